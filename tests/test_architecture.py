@@ -1,4 +1,4 @@
-"""The three rules of the layers, read from the sources."""
+"""The rules of the architecture that the import linter (pyproject.toml) does not check."""
 
 import ast
 from collections.abc import Iterator
@@ -11,7 +11,7 @@ from tests.paths import ROOT
 
 PACKAGE = ROOT / "fabfile"
 MODULES = sorted(PACKAGE.rglob("*.py"))
-LAYERS = {"core": 0, "effects": 1, "flows": 2, "library": 3, "console": 3, "tasks": 4}
+LAYERS = {"core", "effects", "flows", "library", "console", "tasks"}
 # Modules that may be imported inside a function, because `fab --list` must not pay for them.
 SLOW = {"boto3", "botocore", "jinja2", "rich"}
 # Of the kinds of machine only the one that a cluster has is imported.
@@ -44,14 +44,6 @@ def imports(path: Path) -> Iterator[tuple[ast.stmt, str]]:
             module = ".".join([*base, *([node.module] if node.module else [])])
             yield node, module
             yield from ((node, f"{module}.{alias.name}") for alias in node.names if node.level)
-
-
-def test_imports_point_down() -> None:
-    for path in MODULES:
-        for _, module in imports(path):
-            above = LAYERS.get(module.removeprefix("fabfile.").partition(".")[0], 0)
-            if module.startswith("fabfile.") and layer(path):
-                assert above <= LAYERS[layer(path) or ""], f"{name(path)} imports {module}, which is above it"
 
 
 def test_no_import_goes_round() -> None:
@@ -95,11 +87,7 @@ def test_imports_inside_functions_only_save_start_up_time() -> None:
 
 
 FORBIDDEN_IN_CORE = {
-    "boto3",
-    "fabric",
-    "invoke",
     "os",
-    "paramiko",
     "random",
     "secrets",
     "shutil",

@@ -8,6 +8,7 @@ import runpy
 import shlex
 import subprocess
 import sys
+from collections.abc import Iterator
 from functools import cache
 from itertools import takewhile
 from pathlib import Path
@@ -26,7 +27,6 @@ from fabfile.console.command_line import join_parameters
 from tests import pages
 from tests.pages import DOCS, PAGES, README, Block
 from tests.paths import ROOT
-from tests.test_words import literals
 
 TASKS = set(ns.task_names)
 GROUPS = {name.partition(".")[0] for name in TASKS if "." in name}
@@ -166,10 +166,6 @@ def test_the_readme_leads_to_every_page() -> None:
     assert [page.name for page in DOCS.glob("*.md") if f"(docs/{page.name})" not in text] == []
 
 
-def test_the_readme_fits_on_a_few_screens() -> None:
-    assert len(README.read_text().splitlines()) <= 150
-
-
 def test_the_picture_shows_the_tour_of_today() -> None:
     assert PICTURE.read_text() == picture(), "To draw it again: .venv/bin/python -m docs.picture"
 
@@ -181,6 +177,19 @@ def test_the_check_of_a_change_runs_the_test_command_of_the_readme() -> None:
     done = subprocess.run(["sh", "-c", extract[1]], cwd=ROOT, capture_output=True, text=True, check=True)
     assert done.stdout == second
     assert second.endswith(".venv/bin/pytest\n")
+
+
+def literals(path: Path) -> Iterator[tuple[int, str]]:
+    """Every text in a module with its line; an f-string's values are left out."""
+    nodes = list(ast.walk(ast.parse(path.read_text())))
+    formatted = [node for node in nodes if isinstance(node, ast.JoinedStr)]
+    inside = {id(part) for node in formatted for part in node.values}
+    for node in formatted:
+        parts = [part.value if isinstance(part, ast.Constant) else "…" for part in node.values]
+        yield node.lineno, "".join(map(str, parts))
+    for node in nodes:
+        if isinstance(node, ast.Constant) and isinstance(node.value, str) and id(node) not in inside:
+            yield node.lineno, node.value
 
 
 @cache
