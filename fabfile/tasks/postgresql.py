@@ -6,7 +6,7 @@ from functools import partial
 from typing import Any
 
 from ..core.errors import shown
-from ..core.spec.database import PORT, Database
+from ..core.spec.database import LOCALE, PORT, Database
 from ..effects.files import text
 from . import cluster_named, node_named, options, show, task
 from .show.output import line
@@ -25,6 +25,7 @@ _ID = {"id": "the database's id"}
         "client": "a network whose hosts may connect, beside those of the nodes: 10.0.0.0/8; may be repeated",
         "setting": "NAME=VALUE of PostgreSQL's configuration; may be repeated",
         "conf": "a folder of files *.conf with more of its configuration",
+        "locale": f"how a new database sorts text: en_US.UTF-8 (default {LOCALE})",
     },
     iterable=["database", "role", "client", "setting"],
 )
@@ -39,6 +40,7 @@ def add(
     address: str = "auto",
     port: str = str(PORT),
     conf: str = "",
+    locale: str = "",
 ) -> None:
     """Run PostgreSQL with a synchronous copy on every node.
 
@@ -65,6 +67,7 @@ def add(
         clients=tuple(client),
         settings=tuple(settings),
         files=tuple(files),
+        locale=locale,
     )
     typed.refuse(cluster.spec)
     show.postgresql.added(*cluster.add_database(wanted))

@@ -14,6 +14,7 @@ from ..errors import Problem, UsageError, shown
 from ..files.yaml import Document, dump, load, located
 from ..services.file import DATABASE
 from ..spec.database import PORT, Database, problems
+from . import settings
 
 _LISTS = ("databases", "roles", "clients")
 _KEYS = {
@@ -21,6 +22,7 @@ _KEYS = {
     "settings": "a mapping",
     "address": "an address or auto",
     "port": "a number",
+    "locale": "a text",
 }
 # The keys by the fields that problems name.
 _WORDS = {"database": "databases", "role": "roles", "client": "clients", "setting": "settings"}
@@ -40,6 +42,8 @@ def read(name: str, text: str) -> list[Database]:
                 document.lines[id, key] = document.line((*start, id, DATABASE, key))
             databases.append(_database(id, value, found))
     found += problems(databases, ())
+    for database in databases:
+        found += settings.problems(database)
     if found:
         # Other problems of the document are those of its services.
         only = Document(document.value, document.lines)
@@ -64,7 +68,7 @@ def _database(id: str, entry: dict[str, Any], found: list[Problem]) -> Database:
             valid[key] = tuple(value.items())
         elif key == "port" and isinstance(value, str) and value.isdecimal():
             valid[key] = int(value)
-        elif key == "address" and isinstance(value, str):
+        elif key in ("address", "locale") and isinstance(value, str):
             valid[key] = value
         elif key in _KEYS:
             found.append(Problem(id, key, f"{key} must be {_KEYS[key]}, got {shown(value)}"))
@@ -82,7 +86,12 @@ def write(databases: Sequence[Database]) -> str:
     parts = []
     for each in databases:
         options = {key: list(getattr(each, key)) for key in _LISTS if getattr(each, key)}
-        rest = {"settings": dict(each.settings), "address": each.address, "port": each.port}
+        rest = {
+            "settings": dict(each.settings),
+            "address": each.address,
+            "port": each.port,
+            "locale": each.locale,
+        }
         given = options | {key: value for key, value in rest.items() if value and value != PORT}
         parts.append(dump({each.id: {DATABASE: given}}))
     return "\n".join(parts)

@@ -9,6 +9,7 @@ from .. import limits
 from ..errors import Problem, named, shown
 
 PORT = 5432
+LOCALE = "C.UTF-8"
 # The versions of PostgreSQL, by Debian's release.
 VERSIONS = {"bookworm": 15, "trixie": 17}
 # One may be lost, and each write is still on two machines before it is acknowledged.
@@ -16,16 +17,8 @@ LEAST_NODES = 3
 
 _NAME = re.compile(r"[a-z_][a-z0-9_-]{0,62}")
 _RESERVED = {"postgres", "template0", "template1", "replicator", "public"}
-_SETTING = re.compile(r"[a-z_][a-z0-9_]*(\.[a-z_][a-z0-9_]*)?")
-# Settings on which the copies depend: templates/postgresql/cluster.conf.j2 has their values.
-_OURS = {
-    "archive_cleanup_command", "cluster_name", "config_file", "data_directory", "fsync", "full_page_writes",
-    "hba_file", "hot_standby", "listen_addresses", "max_wal_senders", "port", "primary_conninfo",
-    "primary_slot_name", "recovery_min_apply_delay", "recovery_target_timeline", "restart_after_crash",
-    "synchronous_standby_names", "unix_socket_directories", "wal_level", "wal_log_hints",
-}  # fmt: skip
-# Settings that store the log among the backups.
-_ARCHIVE = {"archive_command", "archive_library", "archive_mode"}
+_SETTING = re.compile(r"[A-Za-z_][A-Za-z0-9_]*(\.[A-Za-z_][A-Za-z0-9_]*)*")
+_LOCALE = re.compile(r"(C|[a-z]{2,3}_[A-Z]{2})\.UTF-8")
 _FOLDER = re.compile(r"(/[A-Za-z0-9._-]+)+")
 _BUCKET = re.compile(
     r"s3://[a-z0-9][a-z0-9.-]+(/[A-Za-z0-9._-]+)*(\?(region|endpoint)=[A-Za-z0-9.:-]+(&(region|endpoint)=[A-Za-z0-9.:-]+)?)?"
@@ -44,8 +37,9 @@ class Database:
     roles      more roles that may log in
     clients    networks whose hosts may connect, in addition to the nodes' own: 10.0.0.0/8
     settings   of PostgreSQL, by name
-    files      more configuration: names and texts of files for conf.d
+    files      more configuration: names and texts of files in the format of postgresql.conf
     backup     where its backups are: a folder that all nodes have, or s3://BUCKET/FOLDER
+    locale     how its databases sort and classify text, such as en_US.UTF-8; empty: C.UTF-8
     """
 
     id: str
@@ -58,6 +52,7 @@ class Database:
     settings: tuple[tuple[str, str], ...] = ()
     files: tuple[tuple[str, str], ...] = ()
     backup: str = ""
+    locale: str = ""
 
     @property
     def logins(self) -> tuple[str, ...]:
@@ -119,19 +114,14 @@ def _names(database: Database) -> Iterator[tuple[str, str]]:
 
 
 def _settings(database: Database) -> Iterator[tuple[str, str]]:
+    """Only their form: a saved specification must open, whatever postgresql/settings.py refuses."""
+    if database.locale and not _LOCALE.fullmatch(database.locale):
+        wanted = "a locale with UTF-8, such as en_US.UTF-8"
+        yield "locale", f"{named('locale')} must be {wanted}, got {shown(database.locale)}"
     for name, value in database.settings:
         if not _SETTING.fullmatch(name) or not limits.is_line(value):
-            text = f" must be NAME=VALUE on one line, got {shown(f'{name}={value}')}"
-        elif name in _OURS:
-            text = f"={name} cannot be changed: the copies depend on it"
-        elif name in _ARCHIVE and database.backup:
-            text = f"={name} cannot be set: backups need it ({database.backup})"
-        elif name == "synchronous_commit" and value in ("off", "local", "false", "no", "0"):
-            remedy = "Set it for single transactions or roles instead"
-            text = f"={name}={value} would lose acknowledged writes with the primary. {remedy}"
-        else:
-            continue
-        yield "setting", f"{named('setting')}{text}"
+            got = shown(f"{name}={value}")
+            yield "setting", f"{named('setting')} must be NAME=VALUE on one line, got {got}"
     for name, text in database.files:
         if not re.fullmatch(r"[A-Za-z0-9_-]{1,60}\.conf", name) or not limits.is_utf8(text) or "\0" in text:
             yield "conf", f"{named('conf')} must contain text files NAME.conf, got {shown(name)}"

@@ -36,6 +36,6 @@ def test_every_problem_has_its_line() -> None:
     assert [str(each) for each in caught.value.problems] == [
         "f:1: db: is a database, which has no 'on'",
         "f:4: db: port must be a number, got 'many'",
-        "f:5: db: 'colour' is not one of databases, roles, clients, settings, address, port",
-        "f:6: db: settings=fsync cannot be changed: the copies depend on it",
+        "f:5: db: 'colour' is not one of databases, roles, clients, settings, address, port, locale",
+        "f:6: db: settings fsync=off: can lose acknowledged writes. Leave it on",
     ]

@@ -20,12 +20,10 @@ DB = Database(id="db", address="198.18.0.100", databases=("db",))
         ({"roles": ('a"; drop',)}, "which PostgreSQL does not use itself"),
         ({"clients": ("10.0.0.0/40",)}, "must be a network"),
         ({"settings": (("work_mem", "1\n2"),)}, "on one line"),
-        ({"settings": (("synchronous_standby_names", ""),)}, "the copies depend on it"),
-        ({"settings": (("synchronous_commit", "off"),)}, "would lose acknowledged writes"),
+        ({"locale": "de_DE"}, "a locale with UTF-8"),
         ({"files": (("../evil.conf", ""),)}, "must contain text files"),
         ({"backup": "backups"}, "must be the path of a folder"),
         ({"backup": "s3://shop/db?colour=red"}, "or s3://BUCKET/FOLDER"),
-        ({"backup": "/srv/db", "settings": (("archive_command", "true"),)}, "backups need it"),
     ],
 )
 def test_what_postgresql_or_its_copies_cannot_have_is_refused(changes: dict[str, object], text: str) -> None:
