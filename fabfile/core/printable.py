@@ -36,3 +36,8 @@ def _escaped(match: re.Match[str]) -> str:
 def is_printable(text: str) -> bool:
     """Whether it is printable ASCII, without a line end or a tab."""
     return text.isascii() and text.isprintable()
+
+
+def plural(count: int, noun: str) -> str:
+    """The number with its noun: "1 node", "3 nodes"."""
+    return f"{count} {noun}" if count == 1 else f"{count} {noun}s"

@@ -160,13 +160,13 @@ def memory() -> int:
     return os.sysconf("SC_PAGE_SIZE") * os.sysconf("SC_PHYS_PAGES")
 
 
-_PATIENCE = 1.0  # seconds for a connection
+_CONNECT_TIMEOUT = 1.0  # seconds for a connection
 
 
 def reaches(host: str, port: int) -> bool:
     """Whether something accepts a connection there."""
     try:
-        with socket.create_connection((host, port), timeout=_PATIENCE):
+        with socket.create_connection((host, port), timeout=_CONNECT_TIMEOUT):
             return True
     except OSError:
         return False

@@ -17,7 +17,7 @@ from ..effects.providers import own_hosts
 from .session import Session
 
 
-def defined(wanted: ClusterSpec, given: Sequence[str], file: str, usual: Mapping[str, str]) -> ClusterSpec:
+def define(wanted: ClusterSpec, given: Sequence[str], file: str, usual: Mapping[str, str]) -> ClusterSpec:
     """The specification of a cluster of these hosts, each `[user@]host[:port]`, and those of a file.
 
     `usual` are fields of Host, the defaults for all hosts.  Raises UsageError with every problem.
@@ -64,7 +64,7 @@ def with_hosts(wanted: ClusterSpec, hosts: Sequence[Host], master: str = "") -> 
     return replace(wanted, puppet_master=chosen, size=len(hosts), adhoc=AdhocOptions(hosts=tuple(hosts)))
 
 
-def fenced(session: Session, file: str) -> list[str]:
+def set_fence_devices(session: Session, file: str) -> list[str]:
     """Set the fence devices of the hosts in a definition file, or remove them if the file names none.
 
     Returns the nodes that then have a device; `up` applies the change.  Raises UsageError with every problem.
@@ -86,7 +86,7 @@ def fenced(session: Session, file: str) -> list[str]:
         if host.fence != spec.hosts[index].fence:
             agent = host.fence.agent if host.fence else "nothing"
             changes.announce(Step(node_name(index), f"use {agent} as fence device from the next 'up' on"))
-    session.saved(replace(spec, adhoc=AdhocOptions(hosts=tuple(hosts.values()))))
+    session.save_spec(replace(spec, adhoc=AdhocOptions(hosts=tuple(hosts.values()))))
     return [node_name(index) for index, host in hosts.items() if host.fence]
 
 
@@ -145,7 +145,7 @@ def forget(session: Session, index: int) -> str:
         )
     changes.announce(Step(node.name, f"skip {node.ssh_host} in 'terminate'"))
     provider.forget(index)
-    session.anew()
+    session.clear_cache()
     return f"{node.name} ({node.ssh_host})"
 
 
@@ -176,5 +176,5 @@ def substitute(session: Session, index: int, text: str) -> Host:
         if node.index == index:
             forget(session, index)
     changes.announce(Step(node_name(index), f"use {host} from the next boot on, in place of {before}"))
-    session.saved(wanted)
+    session.save_spec(wanted)
     return host

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from ..core.ec2.audit import Audit, Holdings, Remainder, ended, remainders
 from ..core.errors import ClusterError, Problem, UsageError, named
 from ..core.preview import Step
+from ..core.printable import plural
 from ..core.report import Report
 from ..core.spec.cluster import ClusterSpec
 from ..effects import changes
@@ -44,7 +45,7 @@ def audit(region: str, report: Report) -> Audit:
         except ClusterError as error:
             return error
 
-    with report.step(f"check {len(names)} region{'s' * (len(names) > 1)}"):
+    with report.step(f"check {plural(len(names), 'region')}"):
         looked = at_once(names, look)
     failed = {
         name: error for name, error in zip(names, looked, strict=True) if isinstance(error, ClusterError)

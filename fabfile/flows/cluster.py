@@ -5,6 +5,7 @@ from pathlib import Path
 
 from ..core.errors import ClusterError, Problem, UsageError, named
 from ..core.preview import Step
+from ..core.printable import plural
 from ..core.report import Report
 from ..core.spec.cluster import ClusterSpec, validate
 from ..core.spec.difference import differences
@@ -80,7 +81,7 @@ def create(wanted: ClusterSpec, store: Store, report: Report) -> ClusterSpec:
         report.note(f"{existing.name} ({existing.id}) exists already: nothing to do")
         return existing
     spec = provider_for(replace(wanted, uid=keys.uid()), store).pinned()
-    nodes = f"{spec.size} node{'s' * (spec.size > 1)} on {spec.provider}"
+    nodes = f"{plural(spec.size, 'node')} on {spec.provider}"
     changes.announce(Step(spec.name, f"save the specification: {nodes}"))
     changes.leave(spec.name, ())
     store.save_spec(spec)

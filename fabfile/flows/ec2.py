@@ -92,7 +92,7 @@ def with_profile(session: Session, profile: str) -> Session:
     if problems := on_ec2(session.provider).profile_problems(profile):
         raise UsageError(problems)
     changes.announce(Step(spec.name, f"save the instance profile {profile}"))
-    return session.saved(replace(spec, ec2=replace(spec.ec2, instance_profile=profile)))
+    return session.save_spec(replace(spec, ec2=replace(spec.ec2, instance_profile=profile)))
 
 
 def with_ttl(session: Session, ttl: str) -> Session:
@@ -106,7 +106,7 @@ def with_ttl(session: Session, ttl: str) -> Session:
         return session
     try:
         end = on_ec2(session.provider).restart_lifetime(ttl)
-        session.anew()
+        session.clear_cache()
     except ValueError as error:
         text = (
             f"{named('ttl')} does not work for machines that were launched without it: {error}. To terminate"
@@ -116,7 +116,7 @@ def with_ttl(session: Session, ttl: str) -> Session:
     if end and not changes.active():
         expire = "never expire" if end == NEVER else f"expire at {end}"
         session.report.note(f"the machines of {spec.name} {expire}")
-    return session.saved(replace(spec, ec2=replace(spec.ec2, ttl=ttl)))
+    return session.save_spec(replace(spec, ec2=replace(spec.ec2, ttl=ttl)))
 
 
 def policy(*, imports: bool = False) -> str:

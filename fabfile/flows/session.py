@@ -7,6 +7,7 @@ from typing import Any, TypeVar
 
 from ..core.errors import ClusterError, NodeError, NotFound, StoreError
 from ..core.look import Question
+from ..core.printable import plural
 from ..core.report import Report
 from ..core.result import Result
 from ..core.spec.absence import absent, described
@@ -24,7 +25,7 @@ from ..effects.store.store import Store
 
 T = TypeVar("T")
 
-_PATIENCE = 20  # seconds for a node to answer
+_TIMEOUT = 20  # seconds for a node to answer
 
 
 @dataclass
@@ -46,7 +47,7 @@ class Known:
 class Session:
     """An open cluster.
 
-    Its machines are cached until anew(), its nodes' responses until a command may have changed something.
+    Machines are cached until clear_cache(), answers of nodes until a command may have changed something.
     """
 
     spec: ClusterSpec
@@ -56,7 +57,7 @@ class Session:
     report: Report
     known: Known = field(default_factory=Known, compare=False, repr=False)
 
-    def anew(self) -> "Session":
+    def clear_cache(self) -> "Session":
         """This session, whose caches are now empty, since time has passed or machines have changed."""
         self.known.machines, self.known.answers = None, {}
         return self
@@ -83,7 +84,7 @@ class Session:
 
         def look(node: Node) -> list[Result]:
             scripts = [each.script for each in wanted[node.name]]
-            return self.remote.look(node, scripts, timeout=_PATIENCE)
+            return self.remote.look(node, scripts, timeout=_TIMEOUT)
 
         for name, said in self.remote.ask([each for each in nodes if each.name in wanted], look).items():
             for number, each in enumerate(wanted[name]):
@@ -184,7 +185,7 @@ class Session:
         if not beyond:
             return ""
         return (
-            f"the specification of {name!r} has {size} node{'s' * (size > 1)}, but"
+            f"the specification of {name!r} has {plural(size, 'node')}, but"
             f" {', '.join(node.name for node in beyond)} exist{'s' * (len(beyond) == 1)}. Set its size to"
             f" {beyond[-1].index + 1} or more, or replace all machines: fab down {name} up {name}"
         )
@@ -223,7 +224,7 @@ class Session:
         found = access(self.spec, self.store, self.provider, pem, options=self.remote.access.options)
         return replace(self, remote=Remote(found, self.provider.explain, self.report.note))
 
-    def saved(self, spec: ClusterSpec) -> "Session":
+    def save_spec(self, spec: ClusterSpec) -> "Session":
         """Save another specification; returns a session with it."""
         self.store.save_spec(spec)
         own = self.spec
@@ -233,7 +234,7 @@ class Session:
         }
         if replace(spec, **of_members) == own:
             return replace(self, spec=spec)  # the provider and the connections depend on nothing else
-        return _opened(spec, self.store, self.report, self.remote.access.options)
+        return _open(spec, self.store, self.report, self.remote.access.options)
 
 
 def _read(node: str, question: Question[T], said: Result | ClusterError) -> T | ClusterError:
@@ -246,10 +247,10 @@ def _read(node: str, question: Question[T], said: Result | ClusterError) -> T | 
 def reading(name: str, report: Report, options: SshOptions | None = None) -> Session:
     """Open a cluster to look at it.  Raises NotFound or StoreError."""
     store = Store(name)
-    return _opened(store.spec(), store, report, options)
+    return _open(store.spec(), store, report, options)
 
 
-def _opened(spec: ClusterSpec, store: Store, report: Report, options: SshOptions | None) -> Session:
+def _open(spec: ClusterSpec, store: Store, report: Report, options: SshOptions | None) -> Session:
     options = options or SshOptions()
     provider = provider_for(spec, store, options)
     found = access(spec, store, provider, options=options)
@@ -309,6 +310,6 @@ def changing(
     if not Store(name).exists:
         Store(name).spec()  # reports it, and leaves no lock behind
     with locked(name, deed) as store:
-        opened = _opened(store.spec(), store, report, options)
-        pinned = opened.spec if ending else opened.provider.pinned()
-        yield opened if pinned == opened.spec else opened.saved(pinned)
+        session = _open(store.spec(), store, report, options)
+        pinned = session.spec if ending else session.provider.pinned()
+        yield session if pinned == session.spec else session.save_spec(pinned)

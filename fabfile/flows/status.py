@@ -95,7 +95,7 @@ def wait_ready(session: Session, seconds: float) -> Status:
     said = set[str]()
 
     def ready() -> bool:
-        looks.append(status(session.anew()))
+        looks.append(status(session.clear_cache()))
         lack = looks[-1].missing
         if lack and (len(looks) == 1 or lack != looks[-2].missing):
             session.report.note(f"waiting: {'; '.join(lack)}")

@@ -36,24 +36,24 @@ Repair = Callable[[Session], list[str]]
 _HOSTS = "/etc/hosts"
 
 
-def bring_up(opened: Session, *, timeout: float | None = None) -> list[str]:
+def bring_up(session: Session, *, timeout: float | None = None) -> list[str]:
     """Apply the specification to the cluster.  Returns the changes, one sentence each.
 
     `timeout`: seconds for the machines to respond.
     """
     changed: list[str] = []
     tried: list[Repair] = []
-    while differences := [each for each in _differences(opened) if each[0] not in tried]:
+    while differences := [each for each in _differences(session) if each[0] not in tried]:
         repair, steps = differences[0][0], [step for _, step in differences]
         tried.append(repair)  # once: if it fails to remove a difference, it has warned of that
         if repair is make_members:
-            changed += make_members(opened, timeout=timeout, steps=steps)
+            changed += make_members(session, timeout=timeout, steps=steps)
         else:
             changes.begin(*steps)  # a dry run ends here
-            changed += repair(opened)
-        opened = replace(opened, spec=opened.store.spec())
+            changed += repair(session)
+        session = replace(session, spec=session.store.spec())
     changes.begin()
-    opened.report.note(f"{opened.spec.name} is up: " + ("; ".join(changed) or "no changes"))
+    session.report.note(f"{session.spec.name} is up: " + ("; ".join(changed) or "no changes"))
     return changed
 
 
@@ -85,11 +85,11 @@ def plan(session: Session) -> Iterator[tuple[Repair, Step]]:
     fenced = setup.is_complete(session, found, cib)
     for repair, differences in (
         (provision_nodes, _provisioning(session, machines, files)),
-        (roll.align, _outdated(session, nodes)),
-        (device.align, _quorum_device(session, nodes)),
-        (setup.align, [] if fenced else [Step(name, "enable fencing")]),
+        (roll.restart_outdated_corosync, _outdated(session, nodes)),
+        (device.reconcile_device, _quorum_device(session, nodes)),
+        (setup.reconcile_fencing, [] if fenced else [Step(name, "enable fencing")]),
         (serve, _services(session, nodes, cib)),
-        (copies.align, _databases(session, nodes, cib)),
+        (copies.reconcile_databases, _databases(session, nodes, cib)),
     ):
         yield from ((repair, step) for step in differences)
 
@@ -115,7 +115,7 @@ def _membership(session: Session, nodes: Sequence[Node], files: Mapping[str, obj
     """Nodes that are not members, or run with an outdated configuration or address."""
     text, spec, ids = session.store.text(distribute.CONF), session.spec, {node.node_id for node in nodes}
     yield from (Step(name, "reach it") for name, each in files.items() if isinstance(each, ClusterError))
-    if text is None or text != distribute.rendered(session) or transaction.successor(session) is not None:
+    if text is None or text != distribute.render_conf(session) or transaction.successor(session) is not None:
         yield Step(spec.name, "activate the present corosync.conf")
         return
     if any(bool(node.link) != bool(spec.link) for node in nodes):
@@ -183,89 +183,89 @@ def _databases(session: Session, nodes: Sequence[Node], cib: str) -> Iterator[St
         yield Step(name, "repair its copies of databases", tuple(missing))
 
 
-def make_members(opened: Session, *, timeout: float | None = None, steps: Sequence[Step] = ()) -> list[str]:
+def make_members(session: Session, *, timeout: float | None = None, steps: Sequence[Step] = ()) -> list[str]:
     """Boot the machines, provision them, and make them members.  Returns the changes.
 
     `steps`: the differences, for a dry run.
     """
-    machines, changed = boot.boot(opened, timeout=timeout, then=steps)
+    machines, changed = boot.boot(session, timeout=timeout, then=steps)
     nodes = members(machines)
-    changed += key.resume(opened)
-    known = corosync.addresses(opened, opened.running(machines))
-    if moved := distribute.make_way(opened, known):
+    changed += key.resume(session)
+    known = corosync.addresses(session, session.running(machines))
+    if moved := distribute.make_way(session, known):
         changed.append(f"corosync has outdated addresses of {', '.join(moved)}")
-    changed += link.align(opened, known)
+    changed += link.reconcile_link(session, known)
     if joining := add.newcomers(nodes, known):
-        return changed + _grow(opened, machines, joining)
-    distribute.save(opened)
-    return changed + _start_members(opened, machines, nodes)
+        return changed + _grow(session, machines, joining)
+    distribute.save(session)
+    return changed + _start_members(session, machines, nodes)
 
 
-def _grow(opened: Session, machines: Sequence[Node], joining: Sequence[Node]) -> list[str]:
+def _grow(session: Session, machines: Sequence[Node], joining: Sequence[Node]) -> list[str]:
     """Provision the nodes, repair the running cluster, add new nodes to it.  Returns the changes.
 
     Puppet serves a corosync.conf without the new nodes until they join, since it reloads every change.
     """
     nodes = members(machines)
     present = [node for node in nodes if node not in joining]
-    changed = provision.configure(opened) + provision.apply(opened, machines) + form.form(opened, present)
+    changed = provision.configure(session) + provision.apply(session, machines) + form.form(session, present)
     # So that each node can be fenced from the beginning.
-    changed += setup.align(opened, present)
-    changed += add.admit(opened, nodes, joining)
-    provision.configure(opened)
-    return changed + setup.align(opened)
+    changed += setup.reconcile_fencing(session, present)
+    changed += add.admit(session, nodes, joining)
+    provision.configure(session)
+    return changed + setup.reconcile_fencing(session)
 
 
-def _start_members(opened: Session, machines: Sequence[Node], nodes: Sequence[Node]) -> list[str]:
+def _start_members(session: Session, machines: Sequence[Node], nodes: Sequence[Node]) -> list[str]:
     """Provision the nodes, form the cluster, enable fencing.  Returns the changes.
 
     New nodes of a local cluster take a shorter way: they form the cluster while the Puppet master starts.
     """
 
     def assemble() -> list[str]:
-        return form.form(opened, nodes) + setup.align(opened)
+        return form.form(session, nodes) + setup.reconcile_fencing(session)
 
-    if not provision.all_fresh(opened, nodes):
-        return provision.configure(opened) + provision.apply(opened, machines) + assemble()
-    provision.place(opened, nodes)
+    if not provision.all_fresh(session, nodes):
+        return provision.configure(session) + provision.apply(session, machines) + assemble()
+    provision.place(session, nodes)
     failed: list[ClusterError] = []
 
     def assemble_and_serve() -> list[str]:
         assembled = assemble()
         # Services that do not depend on Puppet do not wait for it.
-        if not (opened.spec.sirikata_url or opened.spec.types):
+        if not (session.spec.sirikata_url or session.spec.types):
             try:
-                assembled += serve(opened)
+                assembled += serve(session)
             except ClusterError as error:
                 failed.append(error)
         return assembled
 
     # Java takes as long to start as everything else together.
-    steps = [lambda: provision.configure(opened), assemble_and_serve]
+    steps = [lambda: provision.configure(session), assemble_and_serve]
     configured, assembled = at_once(steps, lambda step: step())
-    applied = provision.apply(opened, machines)
+    applied = provision.apply(session, machines)
     if failed:
         raise failed[0]
     return configured + applied + assembled
 
 
-def provision_nodes(opened: Session) -> list[str]:
+def provision_nodes(session: Session) -> list[str]:
     """Repair the files of the Puppet master and of running members.  Returns the changes."""
-    machines = [node for node in opened.machines() if not node.gone]
-    differing, nodes = _look(opened, machines), members(machines)
+    machines = [node for node in session.machines() if not node.gone]
+    differing, nodes = _look(session, machines), members(machines)
     nameless = [
         node for node in nodes if isinstance(found := differing[node.name], tuple) and _HOSTS in found
     ]
     if nameless:
-        hosts.write_names(opened, nameless, machines)
+        hosts.write_names(session, nameless, machines)
     changed = [f"repaired {_HOSTS} on {node.name}" for node in nameless]
-    return changed + provision.configure(opened) + provision.apply(opened, machines)
+    return changed + provision.configure(session) + provision.apply(session, machines)
 
 
-def serve(opened: Session) -> list[str]:
+def serve(session: Session) -> list[str]:
     """Restore the cluster's settings, and its services with the data that were saved of them."""
-    changed = capabilities.align(opened, by_name(opened.spec))
-    return changed + release.restore(opened) + kept.restore(opened) + services.restore(opened)
+    changed = capabilities.reconcile_capabilities(session, by_name(session.spec))
+    return changed + release.restore(session) + kept.restore(session) + services.restore(session)
 
 
 def check_same(existing: ClusterSpec, wanted: ClusterSpec, given: Mapping[str, str]) -> None:

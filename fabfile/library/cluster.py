@@ -110,7 +110,7 @@ class Cluster:
 
         `force`: allow more nodes than the host has resources for.
         """
-        with self._change(deed) as session, flows.nodes.charges.named(session):
+        with self._change(deed) as session, flows.nodes.charges.report_costs_on_error(session):
             if not force:
                 flows.machines.boot.require_room(session.spec, session)
             yield session
@@ -249,7 +249,7 @@ class Cluster:
         """The status, queried again for each item; never ends."""
         session = self._look()
         while True:
-            yield flows.status.status(session.anew())
+            yield flows.status.status(session.clear_cache())
 
     def events(self, *, repair: bool = False, every: float = 10.0) -> "Iterator[Event]":
         """The initial state, then each change of a node, a service or the quorum; never ends.
@@ -381,7 +381,7 @@ class Cluster:
         """
         with self._change("cluster.nodes.remove") as session:
             session = flows.membership.remove.remove(session, index)
-            flows.postgresql.copies.align(session)
+            flows.postgresql.copies.reconcile_databases(session)
             return flows.status.status(session)
 
     def replace_node(self, index: int, *, host: str = "", instance_type: str = "") -> "Status":
@@ -454,7 +454,7 @@ class Cluster:
 
     def corosync_conf(self) -> str:
         """The corosync.conf for the present nodes; changes nothing."""
-        return flows.corosync.distribute.rendered(self._look())
+        return flows.corosync.distribute.render_conf(self._look())
 
     def update_addresses(self) -> str:
         """Save the corosync.conf for the present nodes, and return it.  Install it by distribute()."""
@@ -601,7 +601,7 @@ class Cluster:
 
         The tunnel ends with the context.
         """
-        return flows.services.open.opened(self._look(), service_id)
+        return flows.services.open.connect(self._look(), service_id)
 
     def move_service(self, service_id: str, *, to: int) -> "ServiceView":
         """Move a service to the node of that index."""
@@ -729,14 +729,14 @@ class Cluster:
 
         `usual` are fields of Host, for the hosts that do not set them.  Connects to no host.
         """
-        return self.define(flows.adhoc.defined(wanted, hosts, file, usual))
+        return self.define(flows.adhoc.define(wanted, hosts, file, usual))
 
     def fence_hosts(self, file: str) -> list[str]:
         """From the next up() on, fence the hosts by the devices in a definition file.
 
         Hosts that are missing in the file keep their devices.  Returns the nodes that then have a device.
         """
-        return self._do("adhoc.fence", flows.adhoc.fenced, file)
+        return self._do("adhoc.fence", flows.adhoc.set_fence_devices, file)
 
     def replace_host(self, index: int, host: str) -> Host:
         """From the next up() on, use `[user@]host[:port]` as the host of that node."""

@@ -54,9 +54,9 @@ def test_a_cluster_to_be_created_is_locked_without_a_specification() -> None:
 
 def test_a_saved_specification_gets_a_new_provider_only_where_needed() -> None:
     before = session.reading(opened(spec()).spec.name, Silent())
-    with_service = before.saved(replace(before.spec, services=(service(),)))
+    with_service = before.save_spec(replace(before.spec, services=(service(),)))
     assert with_service.provider is before.provider
-    larger = with_service.saved(replace(with_service.spec, size=4))
+    larger = with_service.save_spec(replace(with_service.spec, size=4))
     assert larger.provider is not before.provider
     assert larger.provider.spec == Store("demo").spec() == larger.spec
 

@@ -72,7 +72,7 @@ def test_it_is_waited_for_and_told_only_when_something_changes(monkeypatch: pyte
     monkeypatch.setattr(status, "status", lambda session: looks.pop(0))
     monkeypatch.setattr(status, "POLL", 0.01)
     session: Any = SimpleNamespace(report=Notes())
-    session.anew = lambda: session
+    session.clear_cache = lambda: session
     assert status.wait_ready(session, 20) is WHOLE
     assert looks == [lost]
     assert session.report.said == ["waiting: there is no quorum", "waiting: web is starting"]
@@ -82,7 +82,7 @@ def test_when_the_time_is_over_the_last_look_is_answered(monkeypatch: pytest.Mon
     lost = replace(WHOLE, quorate=False)
     monkeypatch.setattr(status, "status", lambda session: lost)
     session: Any = SimpleNamespace(report=Silent())
-    session.anew = lambda: session
+    session.clear_cache = lambda: session
     assert status.wait_ready(session, 0) is lost
 
 

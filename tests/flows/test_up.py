@@ -72,7 +72,7 @@ def test_each_repair_finds_what_the_one_before_has_saved(monkeypatch: pytest.Mon
     seen: list[int] = []
 
     def save(session: Session) -> list[str]:
-        session.saved(spec(size=5))
+        session.save_spec(spec(size=5))
         return []
 
     def see(session: Session) -> list[str]:
@@ -114,8 +114,8 @@ def steps(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     monkeypatch.setattr(up.provision, "configure", step("master", []))
     monkeypatch.setattr(up.provision, "apply", step("agents", []))
     monkeypatch.setattr(up.form, "form", step("form", []))
-    monkeypatch.setattr(up.setup, "align", step("fencing", []))
-    monkeypatch.setattr(up.capabilities, "align", step("capabilities", []))
+    monkeypatch.setattr(up.setup, "reconcile_fencing", step("fencing", []))
+    monkeypatch.setattr(up.capabilities, "reconcile_capabilities", step("capabilities", []))
     monkeypatch.setattr(up.services, "restore", step("services", []))
     return steps
 
@@ -133,7 +133,7 @@ def test_nodes_that_have_what_they_need_form_the_cluster_while_the_master_starts
 ) -> None:
     monkeypatch.setattr(up.provision, "all_fresh", lambda session, nodes: True)
     formed = threading.Event()
-    monkeypatch.setattr(up.setup, "align", lambda session: formed.set() or [])
+    monkeypatch.setattr(up.setup, "reconcile_fencing", lambda session: formed.set() or [])
     # The server responds only once the cluster has formed: in one thread this would never end.
     monkeypatch.setattr(up.provision, "configure", lambda session: [] if formed.wait(10) else ["too late"])
     assert up.make_members(opened(spec())) == ["booted node0"]

@@ -30,7 +30,7 @@ class Flows:
             return self._locked(arguments[-1])
         if self._name == "session.destroyed":
             return False
-        if self._name == "nodes.charges.named":
+        if self._name == "nodes.charges.report_costs_on_error":
             return nullcontext()
         if self._name == "machines.boot.require_room":
             self.asked_for_room.append(arguments[0])

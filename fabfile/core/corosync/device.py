@@ -9,6 +9,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from ..errors import Problem, named, shown
+from ..printable import plural
 from ..report import listed
 from ..spec.cluster import THIS_MACHINE, ClusterSpec
 from ..spec.host import Host, parse_host
@@ -74,10 +75,7 @@ def device_problems(spec: ClusterSpec, host: str, nodes: Collection[Node]) -> li
         return problems
     name, texts = spec.name, []
     if spec.size % 2:
-        texts.append(
-            f"{name!r} has {spec.size} node{'s' * (spec.size > 1)}, but a quorum device requires an even"
-            " number"
-        )
+        texts.append(f"{name!r} has {plural(spec.size, 'node')}, but a quorum device requires an even number")
     if spec.quorum_device not in ("", host):
         texts.append(
             f"{name!r} has a quorum device {described(spec)}. Remove it first: fab quorum.device {name}"

@@ -42,7 +42,7 @@ def types_in(found: Capabilities, spec: ClusterSpec) -> tuple[str, ...]:
     return spec.types
 
 
-def align(cib: ET.Element, wanted: Capabilities) -> None:
+def set_capabilities(cib: ET.Element, wanted: Capabilities) -> None:
     """Set the nodes' capabilities to those in `wanted`; nodes that the CIB lacks are ignored."""
     for node in edit.section(cib, "nodes"):
         name = node.get("uname", "")
@@ -51,7 +51,7 @@ def align(cib: ET.Element, wanted: Capabilities) -> None:
 
 
 def differences(wanted: Capabilities, present: Capabilities) -> list[tuple[str, str, bool]]:
-    """The changes of align(): each node, capability, and whether the node gains it."""
+    """The changes of set_capabilities(): each node, capability, and whether the node gains it."""
     return [
         (name, word, word not in has)
         for name, has in present.items()

@@ -43,7 +43,7 @@ class MemberView:
     problem: str
 
 
-def rendered(session: Session) -> str:
+def render_conf(session: Session) -> str:
     """The corosync.conf of the present nodes.
 
     Its version number rises only if something else in it changes.  Raises ClusterError if no node exists.
@@ -64,7 +64,7 @@ def rendered(session: Session) -> str:
 
 def save(session: Session) -> str:
     """Store the corosync.conf of the present nodes.  Returns its text."""
-    text = rendered(session)
+    text = render_conf(session)
     if text != (before := session.store.text(CONF)):
         differing = config.differences(before, text) if before else []
         changes.announce(Step(CONF, f"save version {config.config_version(text)}", tuple(differing)))
@@ -85,7 +85,7 @@ def distribute(session: Session) -> Distribution:
     chosen = commands.choose(session)
     nodes, known = chosen.nodes, corosync.addresses(session, chosen.nodes)
     changes.begin(
-        lambda: transaction.steps(session, nodes, rendered(session), in_force(session, nodes)),
+        lambda: transaction.steps(session, nodes, render_conf(session), in_force(session, nodes)),
         *(Step(node.name, agents.PLANNED) for node in nodes),
     )
     key.resume(session)
@@ -129,7 +129,7 @@ def rotate_key(session: Session) -> Distribution | None:
     host.require(session)
     nodes = session.running()
     changes.begin(
-        lambda: transaction.steps(session, nodes, rendered(session), rekeyed=True),
+        lambda: transaction.steps(session, nodes, render_conf(session), rekeyed=True),
         *credentials.renewal(session),
     )
     if not key.resume(session):
@@ -170,7 +170,7 @@ def take_members(
 
     Its corosync.conf lists all existing nodes.  `device`: the address of their quorum device, which counts
     like a member from then on, so it requires that all nodes run.  `listed`: only these are members until the
-    next change of the file, without the quorum device, until `up` finds all nodes online: device.align().
+    next change of the file, without the quorum device, until `up` finds all nodes online.
     """
     if listed is None:
         session.store.update_state(quorum_device=device)

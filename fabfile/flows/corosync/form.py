@@ -5,6 +5,7 @@ from collections.abc import Collection, Mapping, Sequence
 from ...core.errors import ClusterError, NodeError
 from ...core.pacemaker import formation
 from ...core.pacemaker.status import STATUS_COMMAND, status_of
+from ...core.printable import plural
 from ...core.spec.node import Node
 from ...effects.waiting import wait_until
 from ..facts.corosync import member_statuses
@@ -41,7 +42,7 @@ def form(session: Session, nodes: Sequence[Node]) -> list[str]:
             oldest = min(nodes, key=lambda node: reports[node.name].feature_set)
             seed = session.remote.sudo(oldest, formation.make_seed_script(session.spec.provider)).out
             start(session, nodes, seed=seed)
-            changed.append(f"formed the cluster of {len(nodes)} node{'s' * (len(nodes) > 1)}")
+            changed.append(f"formed the cluster of {plural(len(nodes), 'node')}")
         elif idle:
             if running := [node for node in nodes if node not in idle]:
                 fencing.retire(session, running, idle)

@@ -42,7 +42,7 @@ def rekey(session: Session, new: bytes) -> None:
 
     def missed() -> bool:
         nonlocal found
-        found = _running(session.anew())
+        found = _running(session.clear_cache())
         return not off & _seen(found.values())
 
     # A machine may have been cut a moment ago: the others must miss it first.

@@ -46,10 +46,10 @@ def choose(session: Session, wanted: str) -> Session:
         raise UsageError(problems)
     deed = f"add a second link {described(chosen)}" if chosen else "remove the second link"
     changes.announce(Step(spec.name, deed))
-    return session.saved(replace(spec, link=chosen))
+    return session.save_spec(replace(spec, link=chosen))
 
 
-def align(session: Session, known: Mapping[str, Mapping[str, str]]) -> list[str]:
+def reconcile_link(session: Session, known: Mapping[str, Mapping[str, str]]) -> list[str]:
     """Configure the second link of the specification on all members.  Returns the changes.
 
     `known`: the members' addresses, see facts/corosync.py.  A running corosync takes the links by one reload.
@@ -76,7 +76,7 @@ def align(session: Session, known: Mapping[str, Mapping[str, str]]) -> list[str]
     if text is None or not all(known.get(node.name) for node in members):
         return []  # it is part of the file that joining nodes need anyway
     before = {member.name: member.link for member in config.members(text)}
-    after = {member.name: member.link for member in config.members(distribute.rendered(session))}
+    after = {member.name: member.link for member in config.members(distribute.render_conf(session))}
     if before == after or before.keys() != after.keys():
         return []
     distribute.take_members(session, members, device=session.store.state().quorum_device)

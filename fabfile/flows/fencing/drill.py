@@ -54,7 +54,7 @@ def drill(session: Session, index: int, *, force: bool = False) -> Drill:
         others = running_beside(session, node)
         with session.report.step(f"wait for {node.name}, which was just fenced"):
             wait_until(lambda: _online(session, others, node), timeout=limit)
-        found = status.status(session.anew())
+        found = status.status(session.clear_cache())
     if problems := _problems(session, node, found, force=force):
         raise UsageError(problems)
     others = running_beside(session, node)
@@ -99,7 +99,7 @@ def _require_cut(session: Session, node: Node, started: float) -> None:
     """
     try:
         # Looked up again, since its address may have changed.
-        now = next((each for each in session.anew().running() if each.index == node.index), None)
+        now = next((each for each in session.clear_cache().running() if each.index == node.index), None)
         age = int(session.remote.sudo(now, AGE_COMMAND).out) if now else 0
     except (ClusterError, ValueError):
         return  # it is not back, or does not respond
@@ -148,7 +148,7 @@ def _problems(session: Session, node: Node, found: status.Status, *, force: bool
 def _online(session: Session, others: list[Node], node: Node) -> bool:
     """Whether the other nodes count the node as a member; nodes that cannot tell are queried again."""
     try:
-        found = pacemaker.look(session.anew(), others).found
+        found = pacemaker.look(session.clear_cache(), others).found
     except ClusterError:
         return False
     return found is not None and node.name in found.online

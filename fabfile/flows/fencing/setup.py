@@ -30,7 +30,7 @@ _SLACK = 30
 _ENDING = 30
 
 
-def align(session: Session, nodes: Sequence[Node] = ()) -> list[str]:
+def reconcile_fencing(session: Session, nodes: Sequence[Node] = ()) -> list[str]:
     """Enable fencing if it is wanted and possible.  Returns the changes.
 
     `nodes`: the members, if other running nodes have not joined yet.  The devices are tested on every node
@@ -83,7 +83,7 @@ def retire(session: Session, members: Sequence[Node], joining: Sequence[Node]) -
 def on(session: Session) -> None:
     """Enable fencing, and save that setting.  Raises ClusterError with the reasons if that is impossible."""
     nodes, found = _own(session)
-    session = session.saved(replace(session.spec, fencing=True))
+    session = session.save_spec(replace(session.spec, fencing=True))
     fencing = provided(session, nodes)
     if fencing.problems:
         raise ClusterError("\n".join(fencing.problems))
@@ -96,7 +96,7 @@ def on(session: Session) -> None:
 def off(session: Session) -> None:
     """Disable fencing until `on` is called, and save that setting."""
     nodes, found = _own(session)
-    session = session.saved(replace(session.spec, fencing=False))
+    session = session.save_spec(replace(session.spec, fencing=False))
     changes.begin(Step(session.spec.name, "disable fencing"))
     _switch_off(session, nodes, found)
 

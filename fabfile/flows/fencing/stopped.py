@@ -69,7 +69,7 @@ def settle(session: Session, machines: Sequence[Node]) -> None:
 
     def settled() -> bool:
         """Whether the cluster is waiting to fence none of the nodes that are off."""
-        found = pacemaker.look(session.anew(), running).found
+        found = pacemaker.look(session.clear_cache(), running).found
         if found is None or not found.fenced:
             return True
         if found.quorate:

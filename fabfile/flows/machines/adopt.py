@@ -23,11 +23,10 @@ from ...effects.ssh.options import Pem, SshOptions
 from ...effects.ssh.private_keys import check_pem
 from ...effects.store.home import HOME_VARIABLE, names
 from ...effects.store.store import Store
-from .. import session
 from ..facts import corosync, pacemaker
 from ..nodes import credentials
 from ..pacemaker import member
-from ..session import Session
+from ..session import Session, reading
 from . import contact
 
 
@@ -61,8 +60,8 @@ def adopt(
     found = replace(spec, ec2=ec2)
     changes.announce(Step(spec.name, f"save the specification of {spec.id}"))
     files.save_spec(provider_for(found, files).pinned())
-    opened = session.reading(files.name, report, options)
-    return [f"the specification of {spec.id}", *_recover(opened)]
+    session = reading(files.name, report, options)
+    return [f"the specification of {spec.id}", *_recover(session)]
 
 
 def _refreshed(files: Store, region: str, cluster_id: str) -> ClusterSpec:
@@ -107,61 +106,63 @@ def _found(name: str, region: str, cluster_id: str) -> ClusterSpec:
     return matching[0].spec
 
 
-def _recover(opened: Session) -> list[str]:
+def _recover(session: Session) -> list[str]:
     """Fetch the files that only the machines have; if that fails, the cluster stays adopted without them."""
-    complete = opened.store.secret("authkey") is not None
-    machines = [node for node in opened.machines() if node.running]
+    complete = session.store.secret("authkey") is not None
+    machines = [node for node in session.machines() if node.running]
     try:
         if not machines:
             raise ClusterError("none of its machines is running")
-        with opened.report.step("host keys"):
-            contact.save_shown_keys(opened, machines)
-            opened.store.update_state(keyed={node.id: node.host_pattern for node in machines})
-        with opened.report.step("keys and configuration"):
-            return _fetch(opened, machines)
+        with session.report.step("host keys"):
+            contact.save_shown_keys(session, machines)
+            session.store.update_state(keyed={node.id: node.host_pattern for node in machines})
+        with session.report.step("keys and configuration"):
+            return _fetch(session, machines)
     except ClusterError as error:
-        name = opened.spec.name
+        name = session.spec.name
         way = f"fab cluster.adopt {name} --pem=FILE, with a key that they accept"
         end = f"Until then it can only be shown and terminated: fab down {name} cluster.destroy {name}"
         partly = ClusterError(
-            f"the specification of {opened.spec.id} is recovered. To fetch the rest from its machines: {way}."
-            f" {'Nothing else has changed' if complete else end}. The attempt failed: {error}"
+            f"the specification of {session.spec.id} is recovered. To fetch the rest from its machines:"
+            f" {way}. {'Nothing else has changed' if complete else end}. The attempt failed: {error}"
         )
         partly.exit_code = NodeFailures.exit_code_partly
         raise partly from error
 
 
-def with_device(opened: Session, machines: Sequence[Node], address: str) -> ClusterSpec:
+def with_device(session: Session, machines: Sequence[Node], address: str) -> ClusterSpec:
     """The specification with the quorum device of corosync.conf, which is then known to be active."""
-    opened.store.update_state(quorum_device=address)
+    session.store.update_state(quorum_device=address)
     own = master(machines)
-    place = OWN if own and own.address == address else opened.spec.quorum_device or address
-    return replace(opened.spec, quorum_device=place) if address else opened.spec
+    place = OWN if own and own.address == address else session.spec.quorum_device or address
+    return replace(session.spec, quorum_device=place) if address else session.spec
 
 
-def _fetch(opened: Session, machines: Sequence[Node]) -> list[str]:
-    opened.remote.check()
+def _fetch(session: Session, machines: Sequence[Node]) -> list[str]:
+    session.remote.check()
     changes.begin(
         *(Step(node.name, f"add a new key to those that {node.user} accepts") for node in machines),
-        Step(opened.spec.name, "fetch the keys, corosync.conf and the services from the nodes and save them"),
+        Step(
+            session.spec.name, "fetch the keys, corosync.conf and the services from the nodes and save them"
+        ),
     )
-    files = opened.store
+    files = session.store
     credentials.make_login_key(files)
     line = (files.secret("ssh_key.pub") or b"").strip() + b"\n"
-    remote, authorize = opened.remote, script("ec2/authorize.sh")
+    remote, authorize = session.remote, script("ec2/authorize.sh")
     remote.fan_out(machines, "install the new key", lambda node: remote.run(node, authorize, stdin=line))
     nodes = [node for node in machines if node.role == "node"]
-    if not (conf := corosync.in_force(opened, nodes)):
-        raise ClusterError(f"no node of {opened.spec.name!r} has a corosync.conf that can be read")
-    xml = pacemaker.cib(opened, nodes)
-    found, types = parse_services(xml, nodes), types_in(parse_capabilities(xml), opened.spec)
+    if not (conf := corosync.in_force(session, nodes)):
+        raise ClusterError(f"no node of {session.spec.name!r} has a corosync.conf that can be read")
+    xml = pacemaker.cib(session, nodes)
+    found, types = parse_services(xml, nodes), types_in(parse_capabilities(xml), session.spec)
     files.save_text("corosync.conf", conf)
     files.update_state(
         config_version=config_version(conf), certified=tuple(sorted(node.id for node in machines))
     )
-    spec = with_device(opened, machines, quorum_device(conf))
+    spec = with_device(session, machines, quorum_device(conf))
     files.save_spec(replace(spec, types=types, services=tuple(found.values())))
     # Saved last, since its presence means that everything was fetched.
-    key = member.run(opened, nodes, "od -An -v -tx1 /etc/corosync/authkey")
+    key = member.run(session, nodes, "od -An -v -tx1 /etc/corosync/authkey")
     files.save_secret("authkey", bytes.fromhex("".join(key.split())))
     return ["its keys and corosync.conf", *(f"the service {service}" for service in found)]

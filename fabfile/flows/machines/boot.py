@@ -96,7 +96,7 @@ def launch(
     credentials.keep_machines(session, {node.id for node in existing})
     with session.report.step("boot the machines"):
         machines = list(session.provider.boot(make, session.report, roles))
-        session.anew()
+        session.clear_cache()
         elsewhere.refuse(session, machines)
     contact.require_living(session, machines)
     done = "joined" if spec.provider == "adhoc" else "booted"

@@ -29,7 +29,7 @@ def wait_running(session: Session, wanted: set[str], timeout: float) -> list[Nod
     seen: dict[str, Node] = {}
 
     def settled() -> bool:
-        machines = session.anew().machines()
+        machines = session.clear_cache().machines()
         if unlisted := wanted - {node.id for node in machines}:
             _give_way(session, unlisted, machines)
         seen.update((node.id, node) for node in machines if node.id in wanted)
@@ -188,7 +188,7 @@ def reach(
 
 
 def _listed(session: Session) -> "Cached[dict[str, Node]]":
-    return Cached(lambda: {node.id: node for node in session.anew().machines()}, max_age=LOOK)
+    return Cached(lambda: {node.id: node for node in session.clear_cache().machines()}, max_age=LOOK)
 
 
 def _death(session: Session, node: Node) -> NodeError:

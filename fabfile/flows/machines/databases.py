@@ -102,7 +102,7 @@ def wait(session: Session) -> None:
     running = {node.name for node in session.running()}
 
     def current() -> bool:
-        session.anew()
+        session.clear_cache()
         found = [postgresql.view(session, database) for database in session.spec.databases]
         copies = [copy for each in found for copy in each.copies if copy.node in running]
         return all(each.primary for each in found) and all(copy.current for copy in copies)

@@ -55,7 +55,7 @@ def import_nodes(session: Session, ids: Sequence[str], *, user: str = "", pem: s
     keyed = session.store.state().keyed
     session.store.update_state(keyed=keyed | {node.id: node.host_pattern for node in nodes})
     ec2.import_nodes(indexes)
-    session.anew()
+    session.clear_cache()
     return [replace(node, user=spec.user) for node in nodes]
 
 
@@ -181,6 +181,6 @@ def release(session: Session, index: int, *, user: str = "", pem: str = "") -> N
         except ClusterError as error:
             session.report.warn(f"the Puppet master may still have the certificate of {node.name}: {error}")
         ec2.release_node(node)
-    session.anew().remote.forget(node)
+    session.clear_cache().remote.forget(node)
     credentials.forget_machine(session, node)
     return node

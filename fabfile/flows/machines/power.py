@@ -48,7 +48,7 @@ def reboot(session: Session, index: int) -> Node:
 
     def cycle(node: Node) -> None:
         # Otherwise the cluster misses the node while it boots, and cuts its power again.
-        session.provider.reboot(node, lambda: stopped.settle(session, session.anew().machines()))
+        session.provider.reboot(node, lambda: stopped.settle(session, session.clear_cache().machines()))
 
     return _switch(session, index, cycle, "cut the power and restore it")
 
@@ -73,7 +73,7 @@ def _switch(session: Session, index: int, act: Callable[[Node], None], deed: str
     changes.begin(*([] if done else [Step(node.name, deed)]))
     session.remote.forget(node)
     act(node)
-    now = session.anew().node(index)
+    now = session.clear_cache().node(index)
     # A machine that was never contacted, or whose key is missing here, does not accept our login yet.
     if now.running and now.id in session.store.state().keyed and not session.key_problem():
         with session.report.step(f"wait for {now.name}"):

@@ -22,7 +22,7 @@ def terminate(session: Session, *, delete_data: bool = False) -> list[Node]:
 
     Returns the terminated machines, by index, including those that were already terminating.
     """
-    with charges.named(session):
+    with charges.report_costs_on_error(session):
         machines = [] if session.unused else [n for n in session.machines() if n.state != "terminated"]
         keep = bool(machines) and not delete_data
         if keep:
@@ -46,7 +46,7 @@ def terminate(session: Session, *, delete_data: bool = False) -> list[Node]:
                 removed += session.provider.terminate(machines, session.report)
         removed += session.provider.release(session.report)
         session.store.forget_runtime()
-        session.anew()
+        session.clear_cache()
         return sorted(removed, key=lambda node: node.index)
 
 
@@ -99,7 +99,7 @@ def terminate_node(session: Session, index: int, *, force: bool = False, delete_
 
 def end_node(session: Session, node: Node) -> None:
     """Remove a node from the cluster, its services first, then terminate its machine or release its host."""
-    with charges.named(session):
+    with charges.report_costs_on_error(session):
         if node.running:
             try:
                 with session.report.step(f"move the services of {node.name}"):
@@ -109,4 +109,4 @@ def end_node(session: Session, node: Node) -> None:
         session.remote.forget(node)
         with session.report.step(f"terminate {node.name}"):
             session.provider.terminate([node], session.report)
-    session.anew()
+    session.clear_cache()

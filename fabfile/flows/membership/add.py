@@ -54,7 +54,7 @@ def enlarge(session: Session, count: int, hosts: Sequence[str] = (), *, force: b
         raise UsageError(problems)
     names = [node_name(index) for index in wanted.indexes if index not in spec.indexes]
     changes.announce(Step(spec.name, f"grow to {wanted.size} nodes: {', '.join(names)} join"))
-    return session.saved(wanted)
+    return session.save_spec(wanted)
 
 
 def nodes(session: Session, count: int, hosts: Sequence[str] = (), *, force: bool = False) -> Session:

@@ -42,13 +42,13 @@ def change(session: Session, place: str) -> core.DeviceView | None:
         raise UsageError(problems)
     wanted = replace(session.spec, quorum_device=place)
     changes.begin(Step(session.spec.name, f"set up a quorum device {core.described(wanted)}"))
-    session = session.saved(wanted)
+    session = session.save_spec(wanted)
     if nodes:
         _put(session, nodes)
     return quorum_device(session, nodes)
 
 
-def align(session: Session) -> list[str]:
+def reconcile_device(session: Session) -> list[str]:
     """Activate the specified quorum device, or warn why the cluster lacks it.  Returns the changes."""
     nodes = session.members()
     found = quorum_device(session, nodes)
@@ -79,7 +79,7 @@ def _remove(session: Session, running: Sequence[Node]) -> None:
     if running:
         _withdraw(replace(session, spec=without), running)
     device.forget(session)
-    session.saved(without)
+    session.save_spec(without)
 
 
 def _put(session: Session, nodes: Sequence[Node]) -> None:
@@ -96,7 +96,7 @@ def _put(session: Session, nodes: Sequence[Node]) -> None:
     # Corosync must restart if it was started with a rule that excludes a device.
     if tied := [node for node, status in there.items() if status.tie_breaker]:
         distribute.take_members(session, nodes)  # which allows it from then on
-        if not roll.align(session):
+        if not roll.restart_outdated_corosync(session):
             raise ClusterError(
                 f"corosync on {listed(tied)} started with auto_tie_breaker, which excludes a quorum device"
                 " until the next start. To restart corosync on the nodes one by one: fab cluster.roll"
@@ -138,7 +138,7 @@ def _withdraw(session: Session, nodes: Sequence[Node]) -> None:
 def _align_fencing(session: Session) -> None:
     """Configure the fencing of two nodes for a cluster with or without a device: see `Fencing.races`."""
     if session.spec.size == 2:
-        fencing.align(session)
+        fencing.reconcile_fencing(session)
 
 
 INSTALL_TIMEOUT = 900.0  # seconds without output while the package is installed

@@ -41,7 +41,7 @@ def clear(session: Session, release: str) -> Session:
     running = [node for node in session.machines() if node.running]
     found = session.remote.fan_out(running, "check the Debian release", differs)
     if not any(found.values()):
-        return session.saved(wanted)
+        return session.save_spec(wanted)
     deed = f"replace the machine by one with Debian {RELEASES[release]}, {release}"
     changes.begin(*(Step(name, deed) for name, old in found.items() if old))
 
@@ -60,7 +60,7 @@ def clear(session: Session, release: str) -> Session:
         " Debian releases are incompatible"
     )
     terminate.terminate(session)
-    return session.saved(wanted)
+    return session.save_spec(wanted)
 
 
 def _problems(session: Session, release: str) -> list[Problem]:

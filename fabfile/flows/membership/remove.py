@@ -60,7 +60,7 @@ def remove(session: Session, index: int) -> Session:
             key.resume(session)
             distribute.take_members(session, running)
             member.run(session, running, forget_node_script(name))
-    session = session.saved(without(spec, index))
+    session = session.save_spec(without(spec, index))
     _settle(session, name)
     return session
 
@@ -81,6 +81,6 @@ def _settle(session: Session, name: str) -> None:
     changed = puppet_master.configure(session).changed
     if any(not path.endswith("/nodes") for path in changed):  # only the server reads the list of its nodes
         provision.apply(session, machines)
-    fencing.align(session)
-    roll.align(session)
-    device.align(session)
+    fencing.reconcile_fencing(session)
+    roll.restart_outdated_corosync(session)
+    device.reconcile_device(session)

@@ -29,7 +29,7 @@ def clear(session: Session, index: int, *, host: str = "", instance_type: str = 
     if problems:
         raise UsageError(problems)
     if instance_type:
-        session = session.saved(replace(spec, ec2=replace(spec.ec2, instance_type=instance_type)))
+        session = session.save_spec(replace(spec, ec2=replace(spec.ec2, instance_type=instance_type)))
     if not host:
         terminate.terminate_node(session, index)
         return session
@@ -41,4 +41,4 @@ def clear(session: Session, index: int, *, host: str = "", instance_type: str = 
         kept.save(session, [node])
         terminate.end_node(session, node)
     adhoc.substitute(session, index, host)
-    return session.saved(session.store.spec())
+    return session.save_spec(session.store.spec())

@@ -58,7 +58,7 @@ def roll(session: Session, work: Work, *, on: int | None = None, hear: Hear | No
     return [node.name for node in nodes]
 
 
-def align(session: Session) -> list[str]:
+def restart_outdated_corosync(session: Session) -> list[str]:
     """Restart members whose corosync started with a tie-breaking rule that corosync.conf no longer has.
 
     Returns the changes.  If the nodes cannot leave the cluster now, that is a warning.

@@ -9,7 +9,7 @@ from ..session import Session
 
 
 @contextmanager
-def named(session: Session) -> Iterator[None]:
+def report_costs_on_error(session: Session) -> Iterator[None]:
     """If the block fails, add a note on the machines that cost money, and how to terminate them."""
     try:
         yield

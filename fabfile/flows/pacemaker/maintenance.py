@@ -38,7 +38,8 @@ def switch(session: Session, *, on: bool, index: int | None = None, service: str
         else:
             configuration.change(session, lambda cib: edit.hold(cib, service, on=on), seconds=0)
         if not wait_until(
-            lambda: _held(quorum.require(session.anew()), node, service) in (on, None), timeout=_NOTICED
+            lambda: _held(quorum.require(session.clear_cache()), node, service) in (on, None),
+            timeout=_NOTICED,
         ):
             text = f"{what} is not in maintenance yet. To check it, run on a node: crm_mon -1"
             if not on:

@@ -73,7 +73,7 @@ def add(
     new = not present(pacemaker.cib(session, nodes), database.id)
 
     # Saved first: after an interruption the same command, or `up`, completes it.
-    session = session.saved(replace(spec, databases=(*rest, database)))
+    session = session.save_spec(replace(spec, databases=(*rest, database)))
     verb = "change its options" if known else f"run PostgreSQL {database.version} with {len(nodes)} copies"
     names = ", ".join(database.databases)
     details = (f"address {database.address}, port {database.port}", f"databases: {names}")
@@ -83,7 +83,7 @@ def add(
     if key:
         session.store.save_secret(facts.key_of(database), json.dumps(key).encode())
     copies.ensure(session, database, create=True, moment=moment)
-    view = facts.view(session.anew(), database)
+    view = facts.view(session.clear_cache(), database)
     if known and view.primary:
         primary = next(node for node in nodes if node.name == view.primary)
         facts.run(session, database, primary, "sql.sh", stdin=copies.statements(session, database))

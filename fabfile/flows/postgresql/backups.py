@@ -43,12 +43,12 @@ def backup(session: Session, database_id: str, to: str = "") -> Repository:
     if not seen.primary:
         raise ClusterError(f"{database_id} has no primary: fab postgresql.status {name} {database_id}")
     rest = tuple(each for each in session.spec.databases if each != known)
-    session = session.saved(replace(session.spec, databases=(*rest, database)))
+    session = session.save_spec(replace(session.spec, databases=(*rest, database)))
     changes.begin(Step(database_id, f"back it up to {database.backup}"))
     if key:
         session.store.save_secret(facts.key_of(database), json.dumps(key).encode())
     copies.ensure(session, database)
-    if "archive_mode" in facts.view(session.anew(), database).restart:
+    if "archive_mode" in facts.view(session.clear_cache(), database).restart:
         raise ClusterError(
             f"the servers of {database_id} must restart once before their first backup: fab cluster.roll"
             f" {name} --restart. Then run the same command again"
@@ -64,7 +64,7 @@ def backup(session: Session, database_id: str, to: str = "") -> Repository:
                 " folder of a file server on all nodes, or use s3://BUCKET/FOLDER"
             )
         facts.run(session, database, primary, "backup.sh")
-    return facts.backups(session.anew(), database, [primary])[primary.name]
+    return facts.backups(session.clear_cache(), database, [primary])[primary.name]
 
 
 def restore(
@@ -109,5 +109,5 @@ def restore(
 
     with session.report.step(f"discard the copies of {database_id}"):
         session.remote.fan_out(nodes, "discard the copies", discard)
-    copies.ensure(session.anew(), database, create=True, moment=moment)
-    return facts.view(session.anew(), database), {}
+    copies.ensure(session.clear_cache(), database, create=True, moment=moment)
+    return facts.view(session.clear_cache(), database), {}

@@ -28,7 +28,7 @@ _COPIED = 180
 _ELECTED = 120
 
 
-def align(session: Session) -> list[str]:
+def reconcile_databases(session: Session) -> list[str]:
     """Give every node its copies of the cluster's databases, and start them.  Returns the changes.
 
     A database without data is not created anew: that is a warning.
@@ -124,7 +124,7 @@ def statements(session: Session, database: Database) -> bytes:
 
 
 def _complete(session: Session, database: Database, nodes: Sequence[Node]) -> list[str]:
-    sights = facts.look(session.anew(), database, nodes)
+    sights = facts.look(session.clear_cache(), database, nodes)
     return [name for name, each in sights.items() if isinstance(each, Sight) and each.copy == "complete"]
 
 
@@ -167,7 +167,7 @@ def wait(session: Session, database: Database) -> DatabaseView:
     looks: list[DatabaseView] = []
 
     def ready() -> bool:
-        looks.append(facts.view(session.anew(), database))
+        looks.append(facts.view(session.clear_cache(), database))
         states = ", ".join(f"{each.node} {each.state}" for each in looks[-1].copies)
         session.report.node(database.id, states)
         return looks[-1].complete

@@ -37,7 +37,7 @@ def remove(session: Session, database_id: str, *, delete_data: bool = False) -> 
                 lambda node: facts.run(session, database, node, "stop.sh", "delete.sh"),
             )
     rest = tuple(each for each in session.spec.databases if each != database)
-    session = session.saved(replace(session.spec, databases=rest))
+    session = session.save_spec(replace(session.spec, databases=rest))
     addresses.release(session, [database])
     session.store.forget_secret(facts.secret(database))
     session.store.forget_secret(facts.key_of(database))

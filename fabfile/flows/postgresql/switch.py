@@ -58,7 +58,7 @@ def force(session: Session, database_id: str, index: int) -> DatabaseView:
     facts.run(session, database, node, "promote.sh")
     _switched(session, database, node.name)
     copies.ensure(session, database)
-    return facts.view(session.anew(), database)
+    return facts.view(session.clear_cache(), database)
 
 
 def _look(session: Session, database_id: str) -> tuple[Database, DatabaseView]:
@@ -71,7 +71,7 @@ def _switched(session: Session, database: Database, node: str) -> DatabaseView:
     """Wait until that node is the primary, and all is well."""
 
     def switched() -> bool:
-        return facts.view(session.anew(), database).primary == node
+        return facts.view(session.clear_cache(), database).primary == node
 
     with session.report.step(f"make {node} the primary of {database.id}"):
         if not wait_until(switched, timeout=_SWITCHED):

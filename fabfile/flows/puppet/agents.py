@@ -59,7 +59,7 @@ def run(
         with session.report.step("run the Puppet agents"):
             return commands.everywhere(session, "run the Puppet agents", chosen, watch)
     except NodeFailures:
-        host.require(session.anew())  # a master that died meanwhile is the reason
+        host.require(session.clear_cache())  # a master that died meanwhile is the reason
         raise
 
 

@@ -53,7 +53,7 @@ def add(session: Session, service: Service) -> ServiceView:
         raise UsageError(problems)
     hosts.check_hosts(session, nodes, [service])
     # Saved first: if a crash keeps it out of the cluster, the same command or `up` adds it.
-    before, session = session, session.saved(replace(session.spec, services=(*rest, service)))
+    before, session = session, session.save_spec(replace(session.spec, services=(*rest, service)))
     wanted = needed(service.id, session.spec.services)
     missing = [each for each in _missing(session, present) if each.id in wanted]
     changes.leave_services(session.spec.name, (), missing)
@@ -62,7 +62,7 @@ def add(session: Session, service: Service) -> ServiceView:
         found = running.put(session, missing)
     except ClusterError:
         if running.refused(session, [service.id]):
-            before.saved(before.spec)
+            before.save_spec(before.spec)
         raise
     return running.seen(session, found, service.id)
 
@@ -83,7 +83,7 @@ def check(session: Session, *wanted: Service, keep_others: bool = True) -> list[
 
 def restore(session: Session) -> list[str]:
     """Add every saved service that the cluster does not have.  Returns the changes."""
-    session = addresses.followed(session)
+    session = addresses.follow_network(session)
     present = pacemaker.services(session, session.running()) if session.spec.services else {}
     missing = _missing(session, present)
     if missing:

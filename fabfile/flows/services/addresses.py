@@ -35,7 +35,7 @@ def chosen(session: Session, services: Sequence[T]) -> list[T]:
     return found
 
 
-def followed(session: Session) -> Session:
+def follow_network(session: Session) -> Session:
     """The session with the addresses of its services in the network that the machines have now.
 
     A local cluster may get another network with its next machines; its addresses keep their last number.
@@ -52,7 +52,7 @@ def followed(session: Session) -> Session:
 
     services, databases = map(moved, session.spec.services), map(moved, session.spec.databases)
     spec = replace(session.spec, services=tuple(services), databases=tuple(databases))
-    return session if spec == session.spec else session.saved(spec)
+    return session if spec == session.spec else session.save_spec(spec)
 
 
 def agent(session: Session) -> Agent:

@@ -84,7 +84,7 @@ def apply(
     if not found.empty:
         session, now = _change(session, found, present)
     elif session.spec.services != found.wanted:
-        session = session.saved(replace(session.spec, services=found.wanted))
+        session = session.save_spec(replace(session.spec, services=found.wanted))
 
     # Unchanged services have to run, too.
     ids = [service.id for service in wanted]
@@ -105,15 +105,15 @@ def _change(session: Session, found: Plan, present: Mapping[str, Service]) -> tu
     """
     # Removed services stay known until they are gone, without relations that would keep others from running.
     alone = [replace(service, after=(), beside=(), apart_from=()) for service in found.removed]
-    before, session = session, session.saved(replace(session.spec, services=(*found.wanted, *alone)))
+    before, session = session, session.save_spec(replace(session.spec, services=(*found.wanted, *alone)))
     try:
         now = running.put(session, found.touched, [each for each in found.removed if each.id in present])
     except ClusterError as error:
         lost = isinstance(error, NodeError) and not error.said  # without any output the connection broke
         if not lost:
-            before.saved(before.spec)
+            before.save_spec(before.spec)
         raise
-    session = session.saved(replace(session.spec, services=found.wanted))
+    session = session.save_spec(replace(session.spec, services=found.wanted))
     addresses.release(session, [*before.spec.services, *present.values()])
     return session, now
 

@@ -52,7 +52,7 @@ def follow(session: Session, service: Service, lines: int) -> Iterator[list[LogL
     known: set[str] = set()
     last: int | None = lines
     while True:
-        found, silent = _look(session.anew(), service, lines, places)
+        found, silent = _look(session.clear_cache(), service, lines, places)
         _warn(session, [error for name, error in silent.items() if name not in known])
         known = set(silent)
         yield merged(found, last)

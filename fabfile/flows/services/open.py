@@ -24,7 +24,7 @@ def url(session: Session, service_id: str) -> str:
 
 
 @contextmanager
-def opened(session: Session, service_id: str) -> Iterator[tuple[str, bool]]:
+def connect(session: Session, service_id: str) -> Iterator[tuple[str, bool]]:
     """The same as this computer reaches it, and whether that is a tunnel, which ends with the context."""
     host, port, node = _found(session, service_id)
     if reaches(host, port):

@@ -62,13 +62,13 @@ def _remove(session: Session, ids: Sequence[str]) -> None:
     changes.leave_services(session.spec.name, ids)
     # The definition is deleted first, so that no interruption leads to a new start.
     rest = tuple(service for service in session.spec.services if service.id not in ids)
-    before, session = session, session.saved(replace(session.spec, services=rest))
+    before, session = session, session.save_spec(replace(session.spec, services=rest))
     changes.begin(*steps)
     if running:
         try:
             services.put(session, [], [present[each] for each in ids if each in present])
         except ClusterError:
             if not services.refused(session, ids):  # else only the answer was lost
-                before.saved(before.spec)
+                before.save_spec(before.spec)
                 raise
     addresses.release(session, [*before.spec.services, *present.values()])

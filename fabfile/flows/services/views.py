@@ -30,7 +30,7 @@ def find(session: Session, service_id: str, *, wait: float = 0) -> ServiceView:
     said = set[str]()
 
     def running() -> bool:
-        views = {view.id: view for view in overview(session.anew() if looks else session)}
+        views = {view.id: view for view in overview(session.clear_cache() if looks else session)}
         if service_id not in views:
             raise _unknown(session, service_id, list(views))
         looks.append(views[service_id])

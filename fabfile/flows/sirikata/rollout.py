@@ -59,7 +59,7 @@ def roll_out(session: Session, release: Release) -> RolledOut:
     put = (Step(name, f"install Sirikata {release.short}, by Puppet") for name in old)
     changes.begin(*put, restarted_then)
     archives.supply(wanted, master)
-    wanted = wanted.saved(wanted.spec)
+    wanted = wanted.save_spec(wanted.spec)
     if release != now or old:
         _distribute(session, wanted, nodes, release)
     archives.prune(wanted, master)
@@ -91,7 +91,7 @@ def _distribute(before: Session, session: Session, nodes: Sequence[Node], releas
             spec = before.spec
             if releases.current(spec).sha256 == release.sha256:  # by a roll-out that was interrupted
                 spec = releases.with_releases(spec, releases.before(spec), Release())
-            puppet_master.configure(session.saved(spec))
+            puppet_master.configure(session.save_spec(spec))
             kept = releases.current(spec).short
             raise ClusterError(f"{error}\nNothing changed: every node keeps Sirikata {kept}") from error
         session.report.warn(

@@ -52,7 +52,7 @@ def set_type(session: Session, index: int, kind: str) -> Typed:
     # The old type.
     if before not in (DEFAULT, kind):
         session = _withdraw(session, node, before)
-    session = session.saved(with_type(session.spec, index, kind))
+    session = session.save_spec(with_type(session.spec, index, kind))
     notes = []
     ids = ", ".join(each.id for each in session.spec.services if required_capability(each.on) == before)
     if before != DEFAULT and ids and not holders(session.spec).get(before):
@@ -64,7 +64,7 @@ def set_type(session: Session, index: int, kind: str) -> Typed:
         agents.run(session, [node])
     else:
         notes.append(f"{node.name} is {node.state}. Once it is back, run: fab up {session.spec.name}")
-    capabilities.align(session, {node.name: by_name(session.spec)[node.name]})
+    capabilities.reconcile_capabilities(session, {node.name: by_name(session.spec)[node.name]})
     if kind == DEFAULT:
         return Typed(node=node.name, type=kind, notes=tuple(notes))
     # The service that follows the new type.
@@ -117,7 +117,7 @@ def _withdraw(session: Session, node: Node, kind: str) -> Session:
     less, name = with_type(session.spec, node.index, DEFAULT), session.spec.name
     asking = [each for each in session.spec.services if required_capability(each.on) == kind]
     with session.report.step(f"remove the capability {kind} from {node.name}"):
-        capabilities.align(session, {node.name: by_name(less)[node.name]})
+        capabilities.reconcile_capabilities(session, {node.name: by_name(less)[node.name]})
         if asking:
             configuration.until(session, seconds=settling.seconds_for(asking))
         for view in views.overview(session) if asking else []:
@@ -126,7 +126,7 @@ def _withdraw(session: Session, node: Node, kind: str) -> Session:
                     f"{view.id} does not leave {node.name}, whose type therefore stays the same. To check the"
                     f" service: fab service.status {name} {view.id}; then run the same command again"
                 )
-    return session.saved(less)
+    return session.save_spec(less)
 
 
 def _as_added(session: Session, service: Service, kind: str) -> bool:

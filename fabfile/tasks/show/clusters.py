@@ -12,6 +12,7 @@ from ...console import streams
 from ...core.ec2.lifetime import left
 from ...core.ec2.prices import Price, total
 from ...core.errors import ClusterError
+from ...core.printable import plural
 from ...core.spec.capabilities import capabilities, node_type
 from ...core.spec.node import node_name
 from ...core.spec.types import DEFAULT
@@ -31,7 +32,7 @@ if TYPE_CHECKING:
 
 def created(spec: "ClusterSpec") -> None:
     """A saved specification, with the next step."""
-    nodes = f"{spec.size} node{'s' * (spec.size > 1)} on {spec.provider}"
+    nodes = f"{plural(spec.size, 'node')} on {spec.provider}"
     line(f"{spec.name}: {nodes}. Next: fab cluster.nodes.boot {spec.name}")
 
 

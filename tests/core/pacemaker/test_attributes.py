@@ -2,7 +2,7 @@
 
 import xml.etree.ElementTree as ET
 
-from fabfile.core.pacemaker.attributes import align, differences, parse_capabilities, types_in
+from fabfile.core.pacemaker.attributes import differences, parse_capabilities, set_capabilities, types_in
 from fabfile.core.spec.capabilities import by_name
 from fabfile.core.spec.cluster import ClusterSpec
 from tests.builders import spec
@@ -27,7 +27,7 @@ def test_only_what_differs_is_changed_in_one_change() -> None:
         ("node1", "redis", True),
     ]
     cib = ET.fromstring(CIB)
-    align(cib, wanted)
+    set_capabilities(cib, wanted)
     # node2 is not in the configuration yet.
     assert parse_capabilities(ET.tostring(cib, encoding="unicode")) == {
         name: has for name, has in wanted.items() if name != "node2"

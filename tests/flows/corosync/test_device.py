@@ -120,7 +120,7 @@ def fenced(monkeypatch: pytest.MonkeyPatch) -> list[bool]:
     def align(session: Session) -> None:
         calls.append(bool(session.store.state().quorum_device))
 
-    monkeypatch.setattr(device.fencing, "align", align)
+    monkeypatch.setattr(device.fencing, "reconcile_fencing", align)
     monkeypatch.setattr(device.quorum, "require", lambda session: None)
     monkeypatch.setattr(transaction.puppet_master, "publish", lambda *_: None)
     return calls
@@ -139,7 +139,7 @@ def formed(lab: Lab, **changes: Any) -> Session:
 def again(session: Session, lab: Lab) -> Session:
     """The cluster as the next command opens it."""
     cast(Any, session.provider).machines = [master(address=lab.address), *nodes(len(lab.members))]
-    return replace(session.anew(), spec=session.store.spec())
+    return replace(session.clear_cache(), spec=session.store.spec())
 
 
 def in_force(session: Session, lab: Lab) -> bool:
@@ -193,7 +193,7 @@ def test_whatever_is_interrupted_is_ended_by_the_same_command_its_opposite_or_up
         except KeyboardInterrupt:
             lab.cut = 0
         if ending == "up":
-            device.align(again(session, lab))
+            device.reconcile_device(again(session, lab))
         else:
             device.change(again(session, lab), ending)
         wanted = session.store.spec().quorum_device == "own"
@@ -208,10 +208,12 @@ def test_up_gives_a_node_that_was_replaced_its_certificates_and_restarts_no_othe
     device.change(session, "own")
     conf = lab.members["node1"].conf
     lab.members["node1"] = Member(conf=conf, loaded=conf)
-    assert device.align(again(session, lab)) == ["the quorum device beside the Puppet master votes"]
+    assert device.reconcile_device(again(session, lab)) == [
+        "the quorum device beside the Puppet master votes"
+    ]
     assert in_force(session, lab)
     assert [member.starts for member in lab.members.values()] == [1, 1]
-    assert device.align(again(session, lab)) == []
+    assert device.reconcile_device(again(session, lab)) == []
 
 
 def test_up_follows_a_master_that_was_rebuilt() -> None:
@@ -219,7 +221,7 @@ def test_up_follows_a_master_that_was_rebuilt() -> None:
     session = formed(lab)
     device.change(session, "own")
     lab.served, lab.address = b"QQ==\nQw==\n", "198.18.0.3"
-    device.align(again(session, lab))
+    device.reconcile_device(again(session, lab))
     assert in_force(session, lab)
 
 
@@ -237,11 +239,11 @@ def test_up_goes_on_without_a_device_whose_host_is_gone_until_it_is_back() -> No
     session = formed(lab)
     device.change(session, "own")
     lab.silent = True
-    assert device.align(again(session, lab)) == []
+    assert device.reconcile_device(again(session, lab)) == []
     assert "is not active: puppet: cannot be reached" in cast(Told, session.report).warnings[-1]
     assert "two_node: 1" in lab.members["node0"].loaded
     lab.silent = False
-    device.align(again(session, lab))
+    device.reconcile_device(again(session, lab))
     assert in_force(session, lab)
 
 
@@ -249,7 +251,7 @@ def test_members_with_a_tie_breaker_are_restarted_first(monkeypatch: pytest.Monk
     lab = Lab(4)
     session = formed(lab)
     lab.members["node0"].tie_breaker = lab.members["node2"].tie_breaker = True
-    monkeypatch.setattr(device.roll, "align", lambda session: [])
+    monkeypatch.setattr(device.roll, "restart_outdated_corosync", lambda session: [])
     with pytest.raises(ClusterError, match="on node0, node2 started with auto_tie_breaker"):
         device.change(session, "own")
 
@@ -259,7 +261,7 @@ def test_members_with_a_tie_breaker_are_restarted_first(monkeypatch: pytest.Monk
             member.tie_breaker = False
         return ["corosync restarted"]
 
-    monkeypatch.setattr(device.roll, "align", restarted)
+    monkeypatch.setattr(device.roll, "restart_outdated_corosync", restarted)
     device.change(again(session, lab), "own")
     assert in_force(session, lab)
 
@@ -269,7 +271,7 @@ def test_while_a_member_is_missing_nothing_is_changed() -> None:
     session = formed(lab)
     machines = session.machines()
     cast(Any, session.provider).machines = [*machines[:2], replace(machines[2], state="stopped")]
-    session.anew()
+    session.clear_cache()
     with pytest.raises(ClusterError, match="node1 is not online, and the quorum could be lost"):
         device.change(session, "own")
     assert not config.quorum_device(lab.members["node0"].loaded)
@@ -282,7 +284,7 @@ def test_half_of_four_nodes_keep_the_device_that_gives_them_their_quorum() -> No
     machines = session.machines()
     lost = [replace(node, state="stopped") for node in machines[3:]]
     cast(Any, session.provider).machines = [*machines[:3], *lost]
-    session.anew()
+    session.clear_cache()
     with pytest.raises(ClusterError, match="more than half of its 4 nodes must be online"):
         device.change(replace(session, spec=session.store.spec()), "off")
     assert in_force(session, lab)

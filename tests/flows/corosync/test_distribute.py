@@ -193,7 +193,7 @@ def test_a_running_corosync_is_not_given_a_new_address_of_a_member() -> None:
 def test_the_first_file_is_for_nodes_that_exist() -> None:
     cluster = Cluster(machines=[])
     with pytest.raises(ClusterError, match="has no nodes yet"):
-        distribute.rendered(cluster.session)
+        distribute.render_conf(cluster.session)
 
 
 def test_the_views_of_the_others_are_shown_before_a_node_that_is_absent_is_named(

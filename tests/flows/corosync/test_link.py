@@ -46,7 +46,9 @@ def linked() -> Cluster:
 
 
 def up(cluster: Cluster) -> list[str]:
-    return link.align(cluster.session, corosync.addresses(cluster.session, cluster.session.running()))
+    return link.reconcile_link(
+        cluster.session, corosync.addresses(cluster.session, cluster.session.running())
+    )
 
 
 def test_the_members_take_a_second_link_by_one_reload_and_lose_it_by_another() -> None:

@@ -91,7 +91,7 @@ def clustered(remote: Nodes, machines: Sequence[Node] = (), **changes: Any) -> S
 def test_devices_are_asked_before_the_cluster_relies_on_them() -> None:
     remote = Nodes()
     session = clustered(remote)
-    assert setup.align(session) == ["enabled fencing"]
+    assert setup.reconcile_fencing(session) == ["enabled fencing"]
     assert remote.steps() == ["compare", "secrets", "ask", "devices", "known", "rely"]
     assert {name for name, script in remote.scripts if '"$seconds"' in script} == set(NAMES)
     assert session.provider.done == ["prepare"]  # type: ignore[attr-defined]
@@ -99,7 +99,7 @@ def test_devices_are_asked_before_the_cluster_relies_on_them() -> None:
 
 def test_no_secret_is_part_of_a_script_or_of_the_configuration() -> None:
     remote = Nodes()
-    setup.align(clustered(remote))
+    setup.reconcile_fencing(clustered(remote))
     told = [script for _, script in remote.scripts]
     told.append(remote.cib)
     assert not [text for text in told if "secret\n" in text or "c2VjcmV0" in text]
@@ -108,14 +108,14 @@ def test_no_secret_is_part_of_a_script_or_of_the_configuration() -> None:
 def test_a_cluster_that_has_its_fencing_is_left_alone() -> None:
     there = cib(Fencing(devices=(DEVICE,)), NAMES, fenced_properties(Fencing(), 3))
     remote = Nodes(there)
-    assert setup.align(clustered(remote)) == []
+    assert setup.reconcile_fencing(clustered(remote)) == []
     assert remote.steps() == ["compare", "secrets", "ask"]
 
 
 def test_a_cluster_that_runs_gets_what_its_agents_must_be_told() -> None:
     there = cib(Fencing(devices=(DEVICE,)), NAMES, fenced_properties(Fencing(), 3))
     remote = Nodes(there, meta_data=META_DATA.replace("<parameters/>", WAITS))
-    assert setup.align(clustered(remote)) == ["changed the fence devices"]
+    assert setup.reconcile_fencing(clustered(remote)) == ["changed the fence devices"]
     assert 'name="disable_timeout" value="0"' in remote.cib
 
 
@@ -131,7 +131,7 @@ def test_a_cluster_that_runs_gets_what_its_agents_must_be_told() -> None:
 def test_what_cannot_be_relied_on_is_a_warning(said: str, fences: Fencing | None, why: str) -> None:
     remote = Nodes(said=said)
     session = clustered(remote, **({"fences": fences} if fences else {}))
-    assert setup.align(session) == []
+    assert setup.reconcile_fencing(session) == []
     assert not {"devices", "rely"} & set(remote.steps())
     (warning,) = session.report.warnings  # type: ignore[attr-defined]
     assert "a service may run twice" in warning
@@ -141,7 +141,7 @@ def test_what_cannot_be_relied_on_is_a_warning(said: str, fences: Fencing | None
 def test_what_an_agent_does_not_take_is_a_warning_and_no_device_is_asked() -> None:
     remote = Nodes()
     session = clustered(remote, fences=Fencing(devices=(replace(DEVICE, parameters={"usr": "x"}),)))
-    assert setup.align(session) == []
+    assert setup.reconcile_fencing(session) == []
     assert remote.steps() == ["compare"]
     assert "fencing: fence_test has no parameter 'usr'" in session.report.warnings[0]  # type: ignore[attr-defined]
 
@@ -160,7 +160,7 @@ def test_a_device_that_fails_later_does_not_switch_fencing_off() -> None:
     there = cib(Fencing(devices=(DEVICE,)), NAMES, fenced_properties(Fencing(), 3))
     remote = Nodes(there, said="1\t1\tno route\n2\t1\tno route\n")
     session = clustered(remote)
-    assert setup.align(session) == []
+    assert setup.reconcile_fencing(session) == []
     assert not {"devices", "rely"} & set(remote.steps())
     (warning,) = session.report.warnings  # type: ignore[attr-defined]
     assert "fencing does not work now" in warning
@@ -170,7 +170,7 @@ def test_a_device_that_fails_later_does_not_switch_fencing_off() -> None:
 def test_fencing_that_was_switched_off_stays_off() -> None:
     there = cib(Fencing(devices=(DEVICE,)), NAMES, fenced_properties(Fencing(), 3))
     remote = Nodes(there)
-    assert setup.align(clustered(remote, fencing=False)) == ["fencing is off"]
+    assert setup.reconcile_fencing(clustered(remote, fencing=False)) == ["fencing is off"]
     assert remote.steps() == ["compare", "devices"]
 
 
@@ -186,5 +186,5 @@ def test_hosts_that_are_released_are_no_longer_fenced_by_those_that_remain() -> 
 def test_devices_of_another_tool_are_left_to_it() -> None:
     foreign = '<cib><resources><primitive id="apc" class="stonith" type="fence_apc"/></resources></cib>'
     remote = Nodes(foreign)
-    assert setup.align(clustered(remote)) == []
+    assert setup.reconcile_fencing(clustered(remote)) == []
     assert remote.steps() == []

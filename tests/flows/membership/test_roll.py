@@ -120,7 +120,7 @@ def test_members_restart_that_break_ties_otherwise_than_their_file_says(
     monkeypatch.setattr(facts, "member_statuses", found)
     text = config.render(spec(size=size), nodes(size), config_version=1)
     cluster = Cluster(spec=spec(size=size), machines=nodes(size), conf=text)
-    changed = roll.align(cluster.session)
+    changed = roll.restart_outdated_corosync(cluster.session)
     assert (cluster.left, bool(changed)) == (restarted, bool(restarted))
 
 
@@ -129,7 +129,7 @@ def test_services_that_cannot_move_keep_members_from_restarting(monkeypatch: pyt
     monkeypatch.setattr(facts, "member_statuses", lambda session, nodes: old)
     text = config.render(spec(size=4), nodes(4), config_version=1)
     cluster = Cluster(machines=nodes(4), conf=text, maintenance=True).with_services(service("web"))
-    assert roll.align(cluster.session) == []
+    assert roll.restart_outdated_corosync(cluster.session) == []
     (warning,) = cluster.report.warnings
     assert "fab cluster.maintenance demo off\nThen restart corosync on node0, node1" in warning
     assert not cluster.left
@@ -141,7 +141,7 @@ def test_members_do_not_restart_where_that_would_cost_the_quorum(monkeypatch: py
     text = config.render(spec(size=4), nodes(4), config_version=1)
     off = node(3, state="stopped", switched_off=True)
     cluster = Cluster(spec=spec(size=4), machines=[*nodes(3), off], conf=text)
-    assert roll.align(cluster.session) == []
+    assert roll.restart_outdated_corosync(cluster.session) == []
     assert "2 of 4 nodes, but it needs 3" in cluster.report.warnings[0]
 
 

@@ -8,7 +8,7 @@ from tests.flows.simulated import Cluster, actions
 
 def test_what_a_node_has_by_its_type_is_set() -> None:
     cluster = Cluster(spec=spec(types=("default", "redis")))
-    assert capabilities.align(cluster.session, by_name(cluster.session.spec)) == [
+    assert capabilities.reconcile_capabilities(cluster.session, by_name(cluster.session.spec)) == [
         "node1 now has the capability redis"
     ]
     assert actions(cluster) == ["pacemaker/configure"]
@@ -16,7 +16,7 @@ def test_what_a_node_has_by_its_type_is_set() -> None:
 
 def test_nothing_is_changed_where_nothing_differs() -> None:
     cluster = Cluster()
-    assert capabilities.align(cluster.session, by_name(cluster.session.spec)) == []
+    assert capabilities.reconcile_capabilities(cluster.session, by_name(cluster.session.spec)) == []
     assert not cluster.ran
 
 
@@ -25,6 +25,6 @@ def test_other_nodes_stay_as_they_are() -> None:
     cluster.attributes = (
         '<instance_attributes><nvpair name="sirikata-capability-cdn" value="true"/></instance_attributes>'
     )
-    assert capabilities.align(cluster.session, {"node2": frozenset()}) == [
+    assert capabilities.reconcile_capabilities(cluster.session, {"node2": frozenset()}) == [
         "node2 no longer has the capability cdn"
     ]

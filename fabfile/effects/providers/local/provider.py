@@ -14,6 +14,7 @@ from typing import cast
 from ....core.errors import ClusterError, NodeError, Preflight, Problem, named
 from ....core.fencing.device import Device, Fencing
 from ....core.preview import Step
+from ....core.printable import plural
 from ....core.report import Report
 from ....core.result import Result
 from ....core.spec.cluster import THIS_MACHINE, ClusterSpec
@@ -188,7 +189,7 @@ def room_problems(size: int) -> list[Problem]:
     processors, memory = host.processors(), host.memory()
     most = min(processors * _NODES_A_PROCESSOR, max(1, (memory - _MASTER) // _NODE))
     text = (
-        f"this host has resources for {most} node{'s' * (most > 1)}, not {size}: {processors}"
+        f"this host has resources for {plural(most, 'node')}, not {size}: {processors}"
         f" processor{'s' * (processors > 1)} and {memory / 2**30:.0f} GiB of memory: choose a smaller"
         f" {named('size')}, or add {named('force')}"
     )
