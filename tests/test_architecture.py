@@ -1,4 +1,4 @@
-"""The rules of the architecture that the import linter (pyproject.toml) does not check."""
+"""The rules of the layers that the import linter cannot check, read from the sources."""
 
 import ast
 from collections.abc import Iterator

@@ -12,7 +12,7 @@ from ..spec.agents import agent_of, parameters, written
 from ..spec.node import Node
 from ..spec.service import Service
 from ..spec.service_options import OPTIONS
-from . import addresses, cib, edit
+from . import addresses, edit
 from .addresses import IPADDR2, Agent
 from .constraints import constrained, copies_id, service_constraints
 
@@ -53,8 +53,8 @@ def service_resource(service: Service) -> ET.Element:
     else:
         given = {name: getattr(service, name) for name in (*_TEXTS, *_NUMBERS)}
         values = {name: str(value) for name, value in given.items() if value != OPTIONS[name].default}
-        values |= {name: cib.encode(values[name]) for name in _COMMANDS if name in values}
-        values |= {"env": cib.variables(service.env)} if service.env else {}
+        values |= {name: encode(values[name]) for name in _COMMANDS if name in values}
+        values |= {"env": variables(service.env)} if service.env else {}
 
     start = {"interval": "0s", "timeout": f"{service.start_timeout + MARGIN}s"}
     stop = {"interval": "0s", "timeout": f"{service.stop_timeout + STOP_MARGIN}s"}
@@ -120,7 +120,7 @@ def _service(primitive: ET.Element, root: ET.Element, places: Mapping[str, int])
         given["stop_timeout"] = seconds("stop", "timeout", STOP_MARGIN) - STOP_MARGIN
         return constrained(Service(service_id, **given), root, places)
     given |= {name: values[name] for name in _TEXTS if name in values}
-    given |= {name: cib.decode(given[name]) for name in _COMMANDS if name in values}
+    given |= {name: decode(given[name]) for name in _COMMANDS if name in values}
     given |= {
         name: int(values[name]) for name in _NUMBERS if values.get(name, "").removeprefix("-").isdecimal()
     }

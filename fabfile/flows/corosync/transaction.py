@@ -14,7 +14,7 @@ from ...core.templates import script
 from ..facts.corosync import known_statuses
 from ..puppet import master as puppet_master
 from ..session import Session
-from . import form, transaction
+from . import form
 
 CONF = "corosync.conf"
 # The members' key, and during a change of the key its successor.  That is stored before any node gets it, and
@@ -57,9 +57,7 @@ def run(
     everywhere = partial(_everywhere, session)
     try:
         with session.report.step(f"stage and check {what}"):
-            staged = everywhere(
-                "stage", nodes, transaction.stage_script(txn), stdin=transaction.staged(text, new_key)
-            )
+            staged = everywhere("stage", nodes, stage_script(txn), stdin=stage_input(text, new_key))
         active = _active(session, nodes, {name: parse_status(out) for name, out in staged.items()})
         if new_key is not None:
             session.store.save_secret(SUCCESSOR, new_key)  # before any node gets it
@@ -68,27 +66,27 @@ def run(
         if old is not None:
             puppet_master.publish(session, CONF, text.encode())
         with session.report.step(f"activate {what}"):
-            everywhere("commit", nodes, transaction.replace_script("commit", txn))
+            everywhere("commit", nodes, replace_script("commit", txn))
             if active:
-                session.remote.sudo(active[0], transaction.reload_script())
+                session.remote.sudo(active[0], reload_script())
             if new_key is not None:
                 # Nodes that start fetch the key from there.
                 puppet_master.publish(session, KEY, new_key)
             if active and (idle := [node for node in nodes if node not in active]):
                 # All members must know the joining nodes before these start.
-                verify = transaction.verify_script(version, [node.node_id for node in active])
+                verify = verify_script(version, [node.node_id for node in active])
                 everywhere("verify", active, verify)
                 form.start(session, idle)
         if active:
             with session.report.step(f"verify {what} on every node"):
                 ids = [node.node_id for node in nodes]
-                verify = transaction.verify_script(version, ids, rekeyed=new_key is not None)
+                verify = verify_script(version, ids, rekeyed=new_key is not None)
                 everywhere("verify", nodes, verify)
     except BaseException:
         rekeyed = begun is None and successor(session) is not None
         _undo(session, nodes, txn, old or "", rekeyed=rekeyed)
         raise
-    everywhere("clean up", nodes, transaction.replace_script("finish"))
+    everywhere("clean up", nodes, replace_script("finish"))
     settle(session)
 
 
@@ -120,14 +118,14 @@ def _undo(session: Session, nodes: Sequence[Node], txn: str, old: str, *, rekeye
     def reload() -> None:
         found = known_statuses(session, nodes)
         if active := [node for node in nodes if node.name in found and found[node.name].active]:
-            session.remote.sudo(active[0], transaction.reload_script())
+            session.remote.sudo(active[0], reload_script())
 
     steps: list[Callable[[], object]] = []
     if rekeyed and (former := session.store.secret(KEY)) is not None:
         steps.append(partial(puppet_master.publish, session, KEY, former))
     if old:
         steps.append(partial(puppet_master.publish, session, CONF, old.encode()))
-    rollback = transaction.replace_script("rollback", txn)
+    rollback = replace_script("rollback", txn)
     steps += [partial(_everywhere, session, "roll back", nodes, rollback), reload]
     undone = True
     for step in steps:
@@ -169,7 +167,7 @@ def stage_script(txn: str) -> str:
     return script(*_FILES, *STATUS, "corosync/stage.sh", txn=txn)
 
 
-def staged(text: str, key: bytes | None) -> bytes:
+def stage_input(text: str, key: bytes | None) -> bytes:
     """The standard input of stage_script(): a corosync.conf and a new key; None: each node keeps its own."""
     return base64.b64encode(key or b"") + b"\n" + text.encode()
 

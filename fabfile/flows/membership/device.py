@@ -24,7 +24,7 @@ from ..fencing import setup as fencing
 from ..pacemaker import quorum
 from ..puppet import host
 from ..session import Session
-from . import device, roll
+from . import roll
 
 
 def change(session: Session, place: str) -> core.DeviceView | None:
@@ -74,11 +74,11 @@ def _remove(session: Session, running: Sequence[Node]) -> None:
         raise ClusterError(f"without the quorum device {needed}. Bring them back first: fab up {spec.name}")
     if running:
         quorum.require(session)
-    changes.begin(Step(spec.name, "remove the quorum device"), *device.steps(session))
+    changes.begin(Step(spec.name, "remove the quorum device"), *steps(session))
     without = replace(spec, quorum_device="")
     if running:
         _withdraw(replace(session, spec=without), running)
-    device.forget(session)
+    forget(session)
     session.save_spec(without)
 
 
@@ -105,8 +105,8 @@ def _put(session: Session, nodes: Sequence[Node]) -> None:
     run = session.remote.sudo
     try:
         with session.report.step("prepare the quorum device"):
-            address, given = device.serve(session)
-            prepare, seconds = core.prepare_script(session.spec, address), device.INSTALL_TIMEOUT
+            address, given = serve(session)
+            prepare, seconds = core.prepare_script(session.spec, address), INSTALL_TIMEOUT
             session.remote.fan_out(
                 nodes,
                 "prepare corosync-qdevice",

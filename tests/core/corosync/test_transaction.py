@@ -40,7 +40,7 @@ class Folder:
         )
 
     def stage(self, txn: str, text: str, key: bytes | None = None) -> subprocess.CompletedProcess[str]:
-        return self.run(transaction.stage_script(txn), transaction.staged(text, key))
+        return self.run(transaction.stage_script(txn), transaction.stage_input(text, key))
 
     def commit(self, txn: str) -> subprocess.CompletedProcess[str]:
         return self.run(transaction.replace_script("commit", txn))

@@ -9,7 +9,6 @@ from ....core.ec2.prices import DISK_TYPE, Price, hourly, price, price_list_regi
 from ....core.errors import ClusterError, StoreError
 from ....core.spec.node import Node
 from ...store import files, home
-from . import prices
 from .api import Api
 
 # Seconds for which a price holds: AWS changes its list rarely, and announces it.
@@ -71,7 +70,7 @@ def _rates(api: Api, types: Iterable[str]) -> Mapping[str, float | None]:
                 api.without_prices = True
                 return None
 
-        return prices.remembered("prices", " ".join([service, *attributes.values()]), _FRESH, ask)
+        return remembered("prices", " ".join([service, *attributes.values()]), _FRESH, ask)
 
     # On demand, with Linux and nothing else to pay for.
     plain = {"operatingSystem": "Linux", "preInstalledSw": "NA"}
