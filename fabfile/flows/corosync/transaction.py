@@ -159,7 +159,7 @@ _FILES = (_COMMON, "corosync/files.sh")
 
 
 def stage_script(txn: str) -> str:
-    """Put the files of staged(), its standard input, beside those in use, and let corosync check them.
+    """Put the files of stage_input(), its standard input, beside those in use, and let corosync check them.
 
     `txn` names the transaction.  Fails with corosync's own complaint.  Prints the status of the corosync that
     runs.  First repairs what a transaction that was cut off has left.
