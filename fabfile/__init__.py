@@ -4,6 +4,7 @@ For a fabfile of your own: `task` makes tasks whose errors are sentences, as our
 progress.
 """
 
+from types import ModuleType
 from typing import TYPE_CHECKING
 
 from .console import program as program  # first: what fails while the rest is imported is a sentence, too
@@ -11,6 +12,7 @@ from .console import program as program  # first: what fails while the rest is i
 # isort: split
 from invoke.collection import Collection
 
+from .console import hooks as hooks
 from .core.errors import ClusterError, NodeError, NodeFailures, NotFound, Preflight, StoreError, UsageError
 from .core.lazy import loader
 from .tasks import (
@@ -65,6 +67,21 @@ ns.add_collection(Collection.from_module(puppet))
 ns.add_collection(Collection.from_module(resources, name="resource"))
 ns.add_collection(Collection.from_module(services, name="service"))
 ns.add_collection(sirikata.collection())
+
+
+def _module(name: str, content: dict[str, object]) -> ModuleType:
+    """A module of tasks, whose name Invoke takes for that of their collection."""
+    module = ModuleType(f"{__name__}.{name}")
+    vars(module).update({key: value for key, value in content.items() if not key.startswith("_")})
+    return module
+
+
+# Other names under which fabfiles import groups of tasks.
+members = _module("members", {"address_list": corosync.address_list, "info": corosync.info})
+quorum = _module("quorum", {"device": corosync.device})
+nodes = _module("nodes", vars(machines))
+service = _module("service", vars(services))
+apply = _module("apply", {"apply": services.apply, "export": services.export})
 
 __all__ = [
     "Cluster",

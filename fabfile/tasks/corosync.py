@@ -1,4 +1,4 @@
-"""Corosync: its key, its the membership, and the quorum device."""
+"""Corosync: its key, the membership, and the quorum device."""
 
 from dataclasses import asdict
 from typing import Any
