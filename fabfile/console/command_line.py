@@ -13,6 +13,7 @@ from ..core import words
 from ..core.errors import UsageError
 from ..core.printable import printable_line
 from . import former
+from .help import COMMON_TASKS
 
 # Parts of Invoke's messages, whose exceptions have no other attributes.
 _NO_VALUE = re.compile(r"Flag <\w+: ([\w-]+).* needed value")
@@ -21,8 +22,14 @@ _NO_NUMBER = "invalid literal for int() with base 10:"
 
 
 def rewrite(program: Program) -> None:
-    """Translate `TASK --help`, and commands of the first sirikata-cluster, to today's form."""
+    """Translate `help TASK`, `TASK --help` and commands of the first sirikata-cluster to Invoke's form."""
     typed, tasks = program.core.unparsed, program.collection.task_names
+    if typed[:1] == ["help"] and "help" not in program.collection:  # a user's fabfile may have such a task
+        program.args.help.set_value(".".join(typed[1:]) or True, cast=False)
+        typed.clear()
+    if typed[1:] in (["--help"], ["-h"]) and is_group(program, typed[0]):
+        program.args.help.value = typed[0]
+        typed.clear()
     if typed and typed[0] not in tasks:
         arguments = program.argv[program.argv.index("--") :] if "--" in program.argv else []
         known = {str(context.name): context for context in program.collection.to_contexts()}
@@ -35,6 +42,11 @@ def rewrite(program: Program) -> None:
         program.args.help.value = helped[0]
         typed.clear()
     join_parameters(typed)
+
+
+def is_group(program: Program, word: str) -> bool:
+    """Whether a word names a group of tasks, such as `cluster.nodes`."""
+    return any(task.startswith(f"{word}.") for task in program.collection.task_names)
 
 
 def join_parameters(typed: list[str]) -> None:
@@ -78,10 +90,21 @@ def _problem(program: Program, error: ParseError | ValueError) -> str:
     if option := next((each for each in (word, *given) if each.startswith("-")), ""):
         known = [flag for flag in (task.flags if task else program.initial_context.flags) if len(flag) > 2]
         return f"{task.name if task else fab} has no option {option}{_hint(option, known)}: {usage}"
-    hint = _hint(word, program.parser.contexts)
+    if not task and is_group(program, word):
+        return f"{word} is a group of tasks: {fab} --list {word}"
+    hint = _hint(word, program.parser.contexts) if task else _task_hint(word, list(program.parser.contexts))
     if task and not hint:
         hint = f", and {task.name} takes no more arguments (quote values with spaces)"
     return f"there is no task '{word}'{hint}: {fab} --list"
+
+
+def _task_hint(word: str, tasks: list[str]) -> str:
+    """Suggest the tasks that end in a word, common ones first; or else a task with a similar name."""
+    endings = [task for task in tasks if task.endswith(f".{word}")]
+    if not endings:
+        return _hint(word, tasks)
+    common = [task for task in COMMON_TASKS if task in endings]
+    return f" (did you mean {' or '.join(common or endings)}?)"
 
 
 def _hint(word: str, known: Iterable[str]) -> str:

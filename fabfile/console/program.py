@@ -1,6 +1,7 @@
 """Fabric's program with our tasks: errors end it with a sentence and an exit code."""
 
 import inspect
+import re
 import signal
 import textwrap
 import traceback
@@ -18,6 +19,7 @@ from invoke.tasks import Task
 
 from ..core.errors import ClusterError
 from . import command_line, failures, hooks, interrupted, loaded_by, prepare, streams
+from .help import COMMON_TASKS, overview, placeholder
 
 
 @contextmanager
@@ -50,7 +52,23 @@ class Explained(Program):
     def parse_cleanup(self) -> None:
         """Answer --help and --list."""
         with explained(self), command_line.parsing(self):
+            topic = self.args.help.value
+            if isinstance(topic, str) and topic not in self.parser.contexts:
+                if topic == "options":
+                    streams.out("Options before the first task:\n", flush=True)
+                    self.print_columns(self.initial_context.help_tuples())
+                    raise Exit
+                if command_line.is_group(self, topic):
+                    self.args.help.value = ""
+                    self.args.list.value = topic
             super().parse_cleanup()
+
+    def print_help(self) -> None:
+        """Print the common tasks, unless a user's fabfile has left them out or renamed them."""
+        if self.collection.task_names.keys() >= set(COMMON_TASKS):
+            streams.out(overview(self.binary, self.collection.collections), flush=True)
+        else:
+            super().print_help()
 
     def print_task_help(self, name: str) -> None:
         """Print a task's arguments in their order, which Invoke's help lacks, and its options."""
@@ -58,11 +76,16 @@ class Explained(Program):
         # Invoke counts lists as positional, but takes them as options only.
         positional = {each.name: each.help or "" for each in context.positional_args if each.kind is not list}
         arguments = [(name.upper().replace("_", "-"), meaning) for name, meaning in positional.items()]
-        options = [
-            (f"{typed}=…" if option.kind is list else typed, meaning or "")
-            for typed, meaning in context.help_tuples()
-            if (option := context.flags[typed.partition("=")[0]]).name not in positional
-        ]
+        options = []
+        for spelling, meaning in context.help_tuples():
+            flag = spelling.partition("=")[0].split()[-1].removesuffix("[")  # of `-n STRING, --name=STRING`
+            option = context.flags.get(flag)  # None for `--[no-]name`
+            if option and option.name in positional:
+                continue
+            if option and option.kind is list:
+                options.append((f"{spelling}={placeholder(flag)} …", meaning or ""))
+            else:
+                options.append((re.sub("STRING|INT", placeholder(flag), spelling), meaning or ""))
         typed = [name, *(argument for argument, _ in arguments), *(["[options]"] if options else [])]
         streams.out(f"Usage: {self.binary} {' '.join(typed)} [other tasks …]\n\n")
         streams.out(textwrap.indent(inspect.getdoc(self.collection[name]) or "", "  ") + "\n\n")

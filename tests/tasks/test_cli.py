@@ -334,7 +334,7 @@ def test_every_task_is_listed_with_its_line(fab: Fab) -> None:
 def test_an_option_that_may_be_repeated_is_shown_as_it_is_typed() -> None:
     shown = fresh("--help", "adhoc.create").stdout
     assert shown.startswith("Usage: fab adhoc.create NAME [options]")
-    assert "\n  --host=… " in shown
+    assert "\n  --host=HOST … " in shown
 
 
 @pytest.mark.parametrize("option", ["--help", "-h"])
