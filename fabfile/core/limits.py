@@ -1,10 +1,12 @@
-"""Linux's limits on texts: their encoding, and the length of arguments, variables and paths."""
+"""Limits on texts: their encoding, and the length of files, arguments, variables and paths."""
 
 # The bytes of one argument or variable (execve(2), MAX_ARG_STRLEN: 128 KiB with the NUL at its end), less the
 # longest name that stands before a value: `OCF_RESKEY_start_timeout=`.
 STRING = 131_000
 # The bytes of a path, and of a name in it (limits.h: PATH_MAX, with the NUL; NAME_MAX).
 PATH, NAME = 4095, 255
+# The bytes of a text file that a user names, which is read into memory.
+FILE = 4 << 20
 
 
 def is_utf8(text: str) -> bool:

@@ -17,10 +17,15 @@ from typing import Any
 
 import yaml
 
+from .. import limits
 from ..errors import Problem, shown
 
 # Lists and mappings inside of each other, the outermost counted: a Compose file has six.
 DEEPEST = 6
+# The lines of a file; also its keys and values, with every alias counted as the value that it stands for.
+MOST_ITEMS = 200_000
+# PyYAML builds its nodes by recursion in C, which ends the process when the stack is full.
+_DEEPEST_PARSED = 100
 
 # What YAML calls the kinds of value that everything here is made of.
 _KINDS = {f"tag:yaml.org,2002:{kind}" for kind in ("str", "map", "seq", "int", "float", "bool", "null")}
@@ -49,11 +54,13 @@ class Document:
     value     mappings, lists and texts; None when the file cannot be read
     lines     the line, from 1, by path: of a key or of an item in a list
     problems  the problems of the YAML syntax: the line and a sentence
+    folded    the paths of the texts in the folded style, `>`
     """
 
     value: Any = None
     lines: dict[Path, int] = field(default_factory=dict)
     problems: list[tuple[int, str]] = field(default_factory=list)
+    folded: set[Path] = field(default_factory=set)
 
     def line(self, path: Path) -> int:
         """The line of what is at that path, or of the nearest thing around it."""
@@ -62,8 +69,34 @@ class Document:
         return self.lines.get(path, 1)
 
 
+class _TooLarge(Exception):
+    """A document exceeds a limit; the arguments are the line and a sentence."""
+
+
+class _Budget:
+    """Counts the items and characters of a document while it is read."""
+
+    def __init__(self) -> None:
+        self._items = 0
+        self._characters = 0
+
+    def spend(self, line: int, items: int = 0, characters: int = 0) -> None:
+        """Raises _TooLarge at a limit."""
+        self._items += items
+        self._characters += characters
+        if self._items > MOST_ITEMS:
+            limit = f"{MOST_ITEMS:,} keys and values"
+        elif self._characters > limits.FILE:
+            limit = f"{limits.FILE >> 20} MiB"
+        else:
+            return
+        raise _TooLarge(line, f"the file exceeds the limit of {limit}, counting every use of an alias")
+
+
 def load(text: str) -> Document:
     """Read a YAML document; never raises, its problems are in what it returns."""
+    if text.count("\n") > MOST_ITEMS:
+        return Document(problems=[(MOST_ITEMS + 1, f"the file exceeds the limit of {MOST_ITEMS:,} lines")])
     found = Document()
     text = _SPACED.sub(lambda match: re.sub(r"\s|[\u200b\ufeff]", " ", match[0]), text)
     if text.lstrip().startswith("```"):  # copied from a page in Markdown
@@ -71,8 +104,11 @@ def load(text: str) -> Document:
     text = _PAIR.sub(lambda match: json.loads(f'"{match[0]}"'), text)
     try:
         yaml.reader.Reader(text)  # libyaml counts bytes
+        _check_size(text)
         node = yaml.compose(text, Loader=_LOADER)
-        found.value = _plain(node, (), found) if node is not None else None
+        found.value = _plain(node, (), found, _Budget()) if node is not None else None
+    except _TooLarge as error:
+        return Document(problems=[error.args])
     except yaml.MarkedYAMLError as error:
         found.problems.append(_sentence(error, text))
     except yaml.reader.ReaderError as error:
@@ -81,6 +117,22 @@ def load(text: str) -> Document:
     except RecursionError:
         found.problems.append((1, "nested too deeply"))
     return found
+
+
+def _check_size(text: str) -> None:
+    """Raise _TooLarge before nodes are built, which take a hundred times the memory of their text."""
+    budget = _Budget()
+    depth = 0
+    for event in yaml.parse(text, Loader=_LOADER):
+        line = event.start_mark.line + 1 if event.start_mark else 1
+        if isinstance(event, yaml.NodeEvent):
+            budget.spend(line, items=1)
+        if isinstance(event, yaml.CollectionStartEvent):
+            depth += 1
+        elif isinstance(event, yaml.CollectionEndEvent):
+            depth -= 1
+        if depth > _DEEPEST_PARSED:
+            raise _TooLarge(line, "nested too deeply")
 
 
 def inside(field: str, key: str) -> str:
@@ -151,25 +203,29 @@ def _sentence(error: yaml.MarkedYAMLError, text: str) -> tuple[int, str]:
     return number + 1, f"not valid YAML: {said}"
 
 
-def _plain(node: yaml.Node, path: Path, found: Document) -> Any:
+def _plain(node: yaml.Node, path: Path, found: Document, budget: _Budget) -> Any:
     line = node.start_mark.line + 1
     if node.tag not in _KINDS:
         found.problems.append((found.line(path), f"the tag {node.tag!r} is not supported: leave it out"))
     if isinstance(node, yaml.ScalarNode):
+        budget.spend(line, characters=len(node.value))
+        if node.style == ">":
+            found.folded.add(path)
         return None if not node.style and node.value in _NULL else node.value
     if len(path) >= DEEPEST:  # an alias may even hold itself
         found.problems.append((line, "nested deeper than anything that belongs here"))
         return ""
     if isinstance(node, yaml.SequenceNode):
+        budget.spend(line, items=len(node.value))
         for index, item in enumerate(node.value):
             found.lines[*path, index] = item.start_mark.line + 1
-        return [_plain(item, (*path, index), found) for index, item in enumerate(node.value)]
-    return _mapping(node, path, found)
+        return [_plain(item, (*path, index), found, budget) for index, item in enumerate(node.value)]
+    return _mapping(node, path, found, budget)
 
 
-def _mapping(node: yaml.Node, path: Path, found: Document) -> dict[str, Any]:
+def _mapping(node: yaml.Node, path: Path, found: Document, budget: _Budget) -> dict[str, Any]:
     values: dict[str, Any] = {}
-    for source in _sources(node, []):
+    for source in _sources(node, budget):
         for key, value in source.value:
             line, problem = key.start_mark.line + 1, ""
             if not isinstance(key, yaml.ScalarNode):
@@ -178,8 +234,9 @@ def _mapping(node: yaml.Node, path: Path, found: Document) -> dict[str, Any]:
                 if not all(isinstance(each, yaml.MappingNode) for each in _merged(value)):
                     problem = "'<<' must name a mapping, such as *base, or a list of mappings"
             elif key.value not in values:
+                budget.spend(line, characters=len(key.value))
                 found.lines[*path, key.value] = line
-                values[key.value] = _plain(value, (*path, key.value), found)
+                values[key.value] = _plain(value, (*path, key.value), found, budget)
             else:
                 first = found.line((*path, key.value))
                 problem = f"{shown(key.value)} is a duplicate key, first in line {first}"
@@ -188,16 +245,24 @@ def _mapping(node: yaml.Node, path: Path, found: Document) -> dict[str, Any]:
     return values
 
 
-def _sources(node: yaml.Node, found: list[yaml.Node]) -> list[yaml.Node]:
+def _sources(node: yaml.Node, budget: _Budget) -> list[yaml.Node]:
     """A mapping and those that it merges, each once; of duplicate keys, the first one counts.
 
     YAML 1.1, "Merge Key Language-Independent Type" (yaml.org/type/merge.html).
     """
-    if isinstance(node, yaml.MappingNode) and node not in found:
-        found.append(node)
-        for merged in (each for key, value in node.value if _is_merge(key) for each in _merged(value)):
-            _sources(merged, found)
-    return found
+    line = node.start_mark.line + 1
+    sources: dict[yaml.Node, None] = {}
+    waiting = [node]
+    while waiting:
+        source = waiting.pop()
+        if isinstance(source, yaml.MappingNode) and source not in sources:
+            sources[source] = None
+            budget.spend(line, items=2 * len(source.value))
+            for key, value in reversed(source.value):
+                if _is_merge(key):
+                    budget.spend(line, items=len(_merged(value)))
+                    waiting += reversed(_merged(value))
+    return list(sources)
 
 
 def _is_merge(key: yaml.Node) -> bool:

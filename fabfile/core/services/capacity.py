@@ -10,7 +10,7 @@ from ..errors import Problem, named, shown
 from ..pacemaker import cib
 from ..pacemaker.cib import service_resource
 from ..spec.placeholders import WIDEST, fill
-from ..spec.relations import Known, distinct, of_last, pin, set_problems
+from ..spec.relations import MOST_CONFLICTS, Known, distinct, of_last, pin, set_problems
 from ..spec.service import Service, validate
 from ..spec.types import Holders
 
@@ -105,14 +105,12 @@ def crowd_problems(services: Sequence[Service], size: int) -> list[Problem]:
         return []
     apart = _apart(known, together)
     problems, left = list[Problem](), set(apart)
-    while True:
-        # Those that are apart from fewer than `size` others are in no crowd.
-        while few := {each for each in left if len(apart[each] & left) < size}:
-            left = left - few
+    while len(problems) < MOST_CONFLICTS:
+        left = _crowded(apart, left, size)
         found = islice(_cliques(apart, left), CLIQUES)
         crowd = sorted(next((clique for clique in found if len(clique) > size), []))
         if not crowd:
-            return problems
+            break
         names = [" with ".join(together[number]) for number in crowd]
         ids = [each for number in crowd for each in together[number]]
         kept = [f"{each} is bound to node {known[each].on}" for each in ids if pin(known[each]) is not None]
@@ -123,6 +121,19 @@ def crowd_problems(services: Sequence[Service], size: int) -> list[Problem]:
         )
         problems.append(of_last(known, ids, "apart_from", text))
         left = left.difference(crowd)
+    return problems
+
+
+def _crowded(apart: Mapping[int, set[int]], among: set[int], size: int) -> set[int]:
+    """The groups that may be in a crowd: each is apart from at least `size` others of them."""
+    degree = {group: len(apart[group] & among) for group in among}
+    dropped = [group for group in among if degree[group] < size]
+    while dropped:
+        for other in apart[dropped.pop()] & among:
+            degree[other] -= 1
+            if degree[other] == size - 1:
+                dropped.append(other)
+    return {group for group in among if degree[group] >= size}
 
 
 def _apart(known: Known, together: Sequence[Sequence[str]]) -> dict[int, set[int]]:
@@ -134,19 +145,26 @@ def _apart(known: Known, together: Sequence[Sequence[str]]) -> dict[int, set[int
         for other in service.apart_from
         if other in known
     ]
-    pins = [(number[each], pin(service)) for each, service in known.items() if pin(service) is not None]
-    pairs += [(one, other) for (one, node), (other, there) in combinations(pins, 2) if node != there]
     apart: dict[int, set[int]] = {index: set() for index in range(len(together))}
     for one, other in pairs:
         if one != other:
             apart[one].add(other)
             apart[other].add(one)
+
+    # Groups on different nodes fit, so they matter only together with an unbound group that avoids them.
+    pins = {number[each]: pin(service) for each, service in known.items() if pin(service) is not None}
+    for unbound in apart.keys() - pins.keys():
+        avoided = [group for group in apart[unbound] if group in pins]
+        for one, other in islice(combinations(avoided, 2), CLIQUES):
+            if pins[one] != pins[other]:
+                apart[one].add(other)
+                apart[other].add(one)
     return apart
 
 
 def _cliques(apart: Mapping[int, set[int]], among: set[int]) -> Iterator[list[int]]:
     """Every maximal set of groups that are all apart.  Bron and Kerbosch, CACM 16 (1973), with a pivot."""
-    waiting: list[tuple[list[int], set[int], set[int]]] = [([], among, set())]
+    waiting: list[tuple[list[int], set[int], set[int]]] = [([], set(among), set())]
     while waiting:
         found, rest, seen = waiting.pop()
         if not rest:
@@ -156,4 +174,5 @@ def _cliques(apart: Mapping[int, set[int]], among: set[int]) -> Iterator[list[in
         pivot = max(rest | seen, key=lambda each: len(apart[each] & rest))
         for each in rest - apart[pivot]:
             waiting.append(([*found, each], rest & apart[each], seen & apart[each]))
-            rest, seen = rest - {each}, seen | {each}
+            rest.remove(each)
+            seen.add(each)

@@ -21,6 +21,8 @@ from .capacity import wish_problems
 
 # The key of entries that are databases: core/postgresql/file.py reads them.
 DATABASE = "postgresql"
+# The services of a file: more than Pacemaker can schedule, and few enough to be checked in seconds.
+MOST_SERVICES = 5000
 # Variables that Compose replaces from its environment; `$$` stands for a dollar sign.
 _VARIABLE = re.compile(r"\$(?:\{[^}]*\}|[A-Za-z_]\w*)")
 _ON_THE_NODES = "a service is a program on the nodes, not in a container. Leave it out"
@@ -104,6 +106,9 @@ class _Reader:
                 if key not in ("services", "version", "name") and not key.startswith("x-"):
                     self._add((key,), f"{shown(key)} has no meaning here: {_ON_THE_NODES}")
             top, path, self._compose = inner, ("services",), True
+        if isinstance(top, (dict, list)) and len(top) > MOST_SERVICES:
+            self._add(path, f"the file has {len(top):,} entries, but the limit is {MOST_SERVICES:,} services")
+            return []
         if (
             isinstance(top, dict)
             and len(top) > 1
@@ -132,7 +137,10 @@ class _Reader:
 
     def _service(self, service_id: str, value: Any, path: Path) -> Service:
         self._document.lines[service_id,] = self._document.line(path)
-        given = self._options(service_id, value, path) if isinstance(value, dict) else {"command": value}
+        if isinstance(value, dict):
+            given = self._options(service_id, value, path)
+        else:
+            given = {"command": self._unfolded(value, path)}
         if "command" not in given:
             self._add(path, f"{service_id}: has no command")
         service, problems = typed.service(service_id, given)
@@ -151,6 +159,8 @@ class _Reader:
                 self._add(place, f"{service_id}: {shown(key)} sets {field.word} again. Keep one of them")
             elif typed.turns_off(key):
                 given[field.name] = _OPPOSITE.get(str(each).lower(), each)
+            elif field.option.split:
+                given[field.name] = self._unfolded(self._literal(service_id, each, place), place)
             else:
                 given[field.name] = self._literal(service_id, each, place)
             if field is not None:
@@ -161,6 +171,14 @@ class _Reader:
                     line = self._document.line((*place, item))
                     self._document.lines[service_id, field.word, str(item)] = line
         return given
+
+    def _unfolded(self, command: Any, place: Path) -> Any:
+        """A command line after `>` as one line: YAML keeps the line breaks around further indented lines."""
+        if place not in self._document.folded or not words.shell_syntax(command):
+            return command
+        if words.shell_syntax(command.replace("\n", " ")):
+            return command  # quoting would hide the shell syntax from its check
+        return words.join(words.split(command))
 
     def _literal(self, service_id: str, value: Any, place: Path) -> Any:
         """A value of a Compose file with `$` for `$$`, which has no variables that Compose would fill in."""

@@ -5,7 +5,7 @@ never one node.  Services with the same address share a node, too.  A conflict o
 for the last of them, which is the new one.
 """
 
-from collections import Counter
+from collections import Counter, deque
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from graphlib import CycleError, TopologicalSorter
 
@@ -16,6 +16,11 @@ from .service_options import RELATIONS
 from .types import Holders, required_capability
 
 Known = Mapping[str, Service]
+
+# The conflicts of one kind that are reported at once: finding each takes a pass over all services.
+MOST_CONFLICTS = 20
+# The ids that a message offers in place of an unknown one.
+_MOST_OFFERED = 20
 
 
 def set_problems(
@@ -32,8 +37,11 @@ def set_problems(
         for each, count in counts.items()
         if count > 1
     ]
+    offered = sorted(known)
+    if len(offered) > _MOST_OFFERED:
+        offered[_MOST_OFFERED:] = ["…"]
     for service in known.values():
-        listed = ", ".join(sorted(set(known) - {service.id})) or "none"
+        listed = ", ".join(other for other in offered if other != service.id) or "none"
         for field in RELATIONS:
             names: tuple[str, ...] = getattr(service, field)
             texts = [f"names {each} twice" for each, count in Counter(names).items() if count > 1]
@@ -116,20 +124,41 @@ def in_start_order(services: Sequence[Service]) -> list[Service]:
 
 def groups(known: Known) -> dict[str, list[str]]:
     """For each service, the list of those that share its node; it is the same object for all of them."""
-    found = {each: [each] for each in known}
+    partners = _partners(known)
+    group_of: dict[str, list[str]] = {}
+    for service_id in known:
+        if service_id not in group_of:
+            group = list(_reachable(partners, service_id))
+            group_of |= dict.fromkeys(group, group)
+    return group_of
+
+
+def _partners(known: Known) -> dict[str, list[str]]:
+    """For each service, those that it is tied to: by `with` in either direction, or by their address."""
+    partners: dict[str, list[str]] = {service_id: [] for service_id in known}
+    first_at: dict[str, str] = {}
     for service in known.values():
-        for other in _partners(known, service):
-            if found[other] is not found[service.id]:
-                joined = found[service.id] + found[other]
-                found |= dict.fromkeys(joined, joined)
-    return found
+        others = [other for other in service.beside if other in known]
+        ip = ip_of(service.address)
+        if ip not in ("", AUTO):
+            others.append(first_at.setdefault(ip, service.id))
+        for other in others:
+            partners[service.id].append(other)
+            partners[other].append(service.id)
+    return partners
 
 
-def _partners(known: Known, service: Service) -> list[str]:
-    """The services that it shares a node with: by their relation, or since they have one address."""
-    ip = ip_of(service.address)
-    same = [each.id for each in known.values() if ip_of(each.address) == ip and each.id != service.id]
-    return [*(other for other in service.beside if other in known), *(same if ip not in ("", AUTO) else [])]
+def _reachable(partners: Mapping[str, Sequence[str]], start: str) -> dict[str, str]:
+    """The services that share a node with `start`, each with the next service on the shortest way to it."""
+    towards = {start: start}
+    waiting = deque([start])
+    while waiting:
+        service_id = waiting.popleft()
+        for other in partners[service_id]:
+            if other not in towards:
+                towards[other] = service_id
+                waiting.append(other)
+    return towards
 
 
 def distinct(known: Known) -> Iterable[list[str]]:
@@ -146,25 +175,32 @@ def _links(known: Known, field: str) -> dict[str, list[str]]:
 
 def of_last(known: Known, ids: Iterable[str], field: str, text: str) -> Problem:
     """A problem of several services: of the last of those whose field is set, else of the last."""
-    order = list(known)
-    last = max(ids, key=lambda each: (bool(getattr(known[each], field)), order.index(each)))
+    position = _positions(known)
+    last = max(ids, key=lambda each: (bool(getattr(known[each], field)), position[each]))
     return Problem(last, field, text)
+
+
+def _positions(known: Known) -> dict[str, int]:
+    return {service_id: position for position, service_id in enumerate(known)}
 
 
 def _cycle_problems(known: Known, field: str) -> list[Problem]:
     """Cycles, each from its first service on; leaving out the last link of each leaves none."""
-    problems, order, links = list[Problem](), list(known), _links(known, field)
-    while True:
+    problems: list[Problem] = []
+    position = _positions(known)
+    links = _links(known, field)
+    while len(problems) < MOST_CONFLICTS:
         try:
             TopologicalSorter(links).prepare()
-            return problems
+            break
         except CycleError as error:
             cycle = error.args[1][:0:-1]  # each is followed by its successor; the first was also the last
-        first = cycle.index(min(cycle, key=order.index))
+        first = cycle.index(min(cycle, key=position.__getitem__))
         cycle = [*cycle[first:], *cycle[:first]]
         text = f"circular {named(field)}: {' -> '.join([*cycle, cycle[0]])}. Leave one of them out"
         problems.append(of_last(known, cycle, field, text))
         links[cycle[-1]].remove(cycle[0])
+    return problems
 
 
 def _share_problems(known: Known, nodes: Collection[int], holders: Holders) -> list[Problem]:
@@ -182,6 +218,8 @@ def _share_problems(known: Known, nodes: Collection[int], holders: Holders) -> l
             continue
         text = f"{', '.join(sorted(group))} must share a node, but {why}"
         problems.append(of_last(known, group, "beside", text))
+        if len(problems) == MOST_CONFLICTS:
+            break
     return problems
 
 
@@ -193,8 +231,13 @@ def _apart_problems(known: Known, nodes: Collection[int], holders: Holders) -> l
         for other in service.apart_from
         if other != service.id and other in known
     }
-    problems = []
+    # By the first service of each group
+    able_nodes = {group[0]: _able(known, group, nodes, holders) for group in distinct(known)}
+    pins = {group[0]: _pins(known, group) for group in distinct(known)}
+    problems: list[Problem] = []
     for pair in sorted(pairs):
+        if len(problems) == MOST_CONFLICTS:
+            break
         one, other = (sharing[each] for each in pair)
         start = f"{' and '.join(pair)} must run apart, "
         if one is other:
@@ -202,8 +245,8 @@ def _apart_problems(known: Known, nodes: Collection[int], holders: Holders) -> l
             text = f"{start}but also share a node: {' with '.join(chain)}"
             problems.append(of_last(known, chain, "beside", text))
             continue
-        able = _able(known, one, nodes, holders) | _able(known, other, nodes, holders)
-        if both := _pins(known, one) & _pins(known, other):
+        able = able_nodes[one[0]] | able_nodes[other[0]]
+        if both := pins[one[0]] & pins[other[0]]:
             why = f"both are bound to node {min(both)}"
         elif len(able) == 1 < len(nodes):
             needs = [f"{each} needs {known[each].on}" for each in pair if required_capability(known[each].on)]
@@ -235,13 +278,8 @@ def _able(known: Known, group: Sequence[str], nodes: Collection[int], holders: H
 
 def _chain(known: Known, start: str, end: str) -> list[str]:
     """The shortest chain of services between two services of a group that share a node."""
-    ways = {start: [start]}
-    while end not in ways:
-        ways |= {
-            other: [*way, other]
-            for each, way in ways.items()
-            for other in known
-            if other not in ways
-            and (other in _partners(known, known[each]) or each in _partners(known, known[other]))
-        }
-    return ways[end]
+    towards = _reachable(_partners(known), end)
+    chain = [start]
+    while chain[-1] != end:
+        chain.append(towards[chain[-1]])
+    return chain

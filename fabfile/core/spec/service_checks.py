@@ -192,7 +192,9 @@ def for_a_shell(command: str) -> list[str]:
 
     It is not an error for nodes: the program gets it as words, which existing services may rely on.
     """
-    found = words.shell_syntax(command) if command.startswith("/") else ""
+    # An indented line continues the line before it.
+    continued = re.sub(r"\n(?=[ \t])", " ", command)
+    found = words.shell_syntax(continued) if command.startswith("/") else ""
     if not found:
         return []
     if not found.isascii():
@@ -201,7 +203,7 @@ def for_a_shell(command: str) -> list[str]:
     if found == "\n":
         return [
             "has several lines, which only a shell runs one by one: /bin/sh -c '…'. If it is a single"
-            " command, end each line but the last with a backslash"
+            " command, indent the lines after the first"
         ]
     return [
         f"contains {found} outside of quotes, which only a shell interprets. To use a shell:"

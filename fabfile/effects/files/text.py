@@ -9,6 +9,7 @@ from contextlib import contextmanager
 from pathlib import Path
 from typing import Final
 
+from ...core import limits
 from ...core.errors import ClusterError, Problem, UsageError
 
 # The bytes of a password or a key at most.
@@ -42,10 +43,15 @@ def reading(path: Path) -> Iterator[None]:
 def read_text(path: str) -> str:
     """A file's text, in UTF-8, or in UTF-16 with a mark, as Windows PowerShell writes what `>` gets.
 
-    Raises UsageError when it cannot be read.
+    Raises UsageError if it cannot be read, or is larger than `limits.FILE`.
     """
     try:
-        content = path_of(path, "file", "the file").read_bytes()
+        with path_of(path, "file", "the file").open("rb") as file:
+            content = file.read(limits.FILE + 1)  # a pipe has no size to ask for
+        if len(content) > limits.FILE:
+            raise UsageError(
+                f"{path} is larger than the limit of {limits.FILE >> 20} MiB. Check that it is the right file"
+            )
         marked = content.startswith((codecs.BOM_UTF16_LE, codecs.BOM_UTF16_BE))
         return re.sub("\r\n?", "\n", content.decode("utf-16" if marked else "utf-8-sig"))
     except OSError as error:
@@ -67,6 +73,8 @@ def read_secret(path: str) -> bytes:
             raise UsageError(
                 f"{path} contains a secret, but has mode {mode:04o}: chmod 600 {shlex.quote(path)}"
             )
+        if (size := file.stat().st_size) > limits.FILE:
+            raise UsageError(f"{path} must contain a secret of 1 to {SECRET} bytes, but has {size}")
         content = file.read_bytes()
     except OSError as error:
         raise UsageError(f"cannot read {path}: {error.strerror or error}") from error

@@ -7,6 +7,7 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
+from fabfile.core import words
 from fabfile.core.errors import UsageError
 from fabfile.core.services.difference import differing, plan
 from fabfile.core.services.file import read, write
@@ -214,6 +215,25 @@ def test_what_only_a_shell_runs_is_refused_with_the_command_line_that_runs_it() 
     assert "/bin/sh -c '/bin/mkdir -p /a && /bin/b'" in command
     assert health.startswith("s.yaml:3: a: health contains ||")
     assert lines.startswith("s.yaml:4: b: command has several lines")
+
+
+@pytest.mark.parametrize(
+    "text",
+    [
+        "w:\n  command: >\n    /bin/web\n      --root\n      /srv 'a b'\n",
+        "w:\n  command: >-\n    /bin/web\n      --root\n    /srv\n\n    'a b'\n",
+        "w: >\n  /bin/web\n    --root\n  /srv 'a b'\n",
+        "w: |\n  /bin/web\n    --root\n    /srv 'a b'\n",
+    ],
+)
+def test_folded_and_indented_lines_continue_a_command(text: str) -> None:
+    [service] = read("s.yaml", text, range(3))
+    assert words.split(service.command) == ["/bin/web", "--root", "/srv", "a b"]
+
+
+def test_shell_syntax_in_a_folded_command_is_refused() -> None:
+    [problem] = problems("w: >\n  /bin/web\n    80\n    > /tmp/log\n")
+    assert "contains > outside of quotes" in problem
 
 
 def test_what_a_cluster_has_is_not_judged_again_and_is_written_in_quotes() -> None:
