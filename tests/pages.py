@@ -12,6 +12,9 @@ TOUR = DOCS / "tour.md"
 PAGES = [README, ROOT / "CONTRIBUTING.md", ROOT / "CHANGELOG.md", *sorted(DOCS.glob("*.md"))]
 
 _BLOCK = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
+_HEADING_OR_BLOCK = re.compile(rf"^#+ ([^\n]+)$|{_BLOCK.pattern}", re.MULTILINE | re.DOTALL)
+# A command ends with its line, unless a backslash continues it.
+_COMMAND = re.compile(r"^[ ]*([^#\s](?:\\\n|.)*)\n", re.MULTILINE)
 
 
 @dataclass(frozen=True)
@@ -27,6 +30,46 @@ def blocks(*languages: str) -> list[Block]:
     """Every block of those languages, of all pages."""
     found = [(page, *match.groups()) for page in PAGES for match in _BLOCK.finditer(page.read_text())]
     return [Block(*block) for block in found if block[1] in languages]
+
+
+@dataclass(frozen=True)
+class Example:
+    """One command of a page (language `sh`), or a whole block in another language."""
+
+    heading: str
+    language: str
+    text: str
+    # The standard output, if the page shows it.
+    output: str | None = None
+
+    @property
+    def file_name(self) -> str:
+        """The file that a block is meant for, if its first line is a comment such as `# services.yaml`."""
+        match = re.match(r"# ([\w-]+\.\w+)\n", self.text)
+        return match[1] if match else ""
+
+    @property
+    def fails(self) -> bool:
+        """Whether a comment says that the command fails."""
+        return self.language == "sh" and bool(re.search(r" # .*\bfails\b", self.text))
+
+
+def examples(text: str) -> list[Example]:
+    """The examples of a page, in order.  Blocks of plain text are output, and no examples."""
+    result = []
+    heading = ""
+    for title, language, block in _HEADING_OR_BLOCK.findall(text):
+        if title:
+            heading = title
+        elif language == "sh":
+            result += [Example(heading, "sh", command) for command in _COMMAND.findall(block)]
+        elif language == "console":
+            for step in re.split(r"^\$ ", block, flags=re.MULTILINE)[1:]:
+                _, command, output = _COMMAND.split(step, maxsplit=1)
+                result.append(Example(heading, "sh", command, output))
+        elif language not in ("", "text"):
+            result.append(Example(heading, language, block))
+    return result
 
 
 def prose(page: Path) -> str:
@@ -58,9 +101,7 @@ def steps(heading: str, page: Path) -> list[tuple[str, str]]:
 
 def typed(text: str) -> list[tuple[str, str]]:
     """Every command of the `console` blocks, with the output that follows it."""
-    blocks = [block for language, block in _BLOCK.findall(text) if language == "console"]
-    parts = [part for block in blocks for part in block.split("$ ") if part]
-    return [(part.partition("\n")[0], part.partition("\n")[2]) for part in parts]
+    return [(example.text, example.output) for example in examples(text) if example.output is not None]
 
 
 def anchors(page: Path) -> set[str]:
@@ -69,14 +110,26 @@ def anchors(page: Path) -> set[str]:
     return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
+# Patterns of values that differ from run to run, each with its placeholder.
+_VARYING = {
+    r"node\d": "node#",
+    r"198\.18\.\d+\.": "198.18.#.",
+    r"198\.19\.\d+\.\d+": "PUBLIC-ADDRESS",
+    r"\d+\.\d s": "#.# s",
+    r"\b[\d.]+ ([KMG]i)?B\b": "SIZE",
+    r"\b(i|sg|vpc)-[0-9a-f]+": r"\1-#",
+    r"\b(web|demo)-[0-9a-f]{4}\b": r"\1-#",
+    r"\d{4}-\d\d-\d\dT\d\d:\d\dZ, in \d+ h \d+ min": "TIME",
+    r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d": "TIME",
+    r"corosync\.conf \d+": "corosync.conf #",
+    r"(postgresql://\w+):\w+@": r"\1:PASSWORD@",
+    r"\bsirikata-cluster ": "fab ",
+}
+
+
 def shape(text: str) -> list[str]:
-    """What a person compares: the words; which of the nodes it was, and how long it took, differ from run to
-    run."""
-    text = re.sub(r"node\d", "node#", text)
-    text = re.sub(r"198\.18\.\d+\.", "198.18.#.", text)
-    text = re.sub(r"\d+\.\d s", "#.# s", text)
-    text = re.sub(r"\b(i|sg|vpc)-[0-9a-f]+", r"\1-#", text)
-    text = re.sub(r"\bweb-[0-9a-f]{4}\b", "web-#", text)
-    text = re.sub(r"\d{4}-\d\d-\d\dT\d\d:\d\dZ, in \d+ h \d+ min", "#", text)
+    """The lines of an output as a reader compares them: without layout, and without values that vary."""
+    for pattern, placeholder in _VARYING.items():
+        text = re.sub(pattern, placeholder, text)
     lines = (" ".join(line.split()).replace("─", "") for line in text.splitlines())
     return [line for line in lines if line]

@@ -82,6 +82,8 @@ def typed_in_blocks() -> list[tuple[str, str]]:
     """Each `fab` command of the blocks, with its page."""
     found = []
     for block in pages.blocks("console", "sh"):
+        if block.page.name == "library.md":  # its commands name tasks of the fabfiles on that page
+            continue
         for line in block.text.replace("\\\n", " ").splitlines():
             command = line.removeprefix("$ ") if block.language == "console" else line
             if command.startswith("fab ") and (block.language == "sh" or line.startswith("$ ")):

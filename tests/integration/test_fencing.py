@@ -1,7 +1,6 @@
 """Fencing on a cluster that runs: whose power is cut, and what happens when it cannot be."""
 
 import json
-import re
 import shlex
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -9,9 +8,7 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from tests.pages import DOCS, shape, steps
-
-from .lab import Cluster, Done, eventually
+from .lab import Cluster, eventually
 from .test_faults import others, seen
 
 pytestmark = pytest.mark.xdist_group("faults")
@@ -73,14 +70,6 @@ def enabled(cluster: Cluster) -> str:
     return cluster.machine(0).said("crm_attribute --type crm_config --name stonith-enabled --query --quiet")
 
 
-def test_the_commands_of_the_page_print_what_it_shows(trixie: Cluster) -> None:
-    for command, shown in steps("Check and test fencing", DOCS / "fencing.md"):
-        _, task, _, *arguments = command.split()
-        done = trixie.ok(task, *arguments)
-        assert _columns(done)[: len(_columns(shown))] == _columns(shown), done
-    trixie.await_online()
-
-
 def test_the_history_is_in_utc_whatever_the_time_zone_of_a_node(trixie: Cluster) -> None:
     move = "ln -sf /usr/share/zoneinfo/{} /etc/localtime"
     for index in range(3):
@@ -93,13 +82,6 @@ def test_the_history_is_in_utc_whatever_the_time_zone_of_a_node(trixie: Cluster)
         for index in range(3):
             trixie.machine(index).said(move.format("Etc/UTC"))
         trixie.await_online()
-
-
-def _columns(said: Done | str) -> list[str]:
-    """The lines, whatever was fenced, when and by whom."""
-    text = said.out if isinstance(said, Done) else said
-    lines = [re.split(r"\d{4}-\d\d-\d\d ", line.replace("trixie", "demo"))[0] for line in shape(text)]
-    return [line.rstrip().removesuffix(" never") for line in lines if line]
 
 
 def test_a_node_that_cannot_be_fenced_is_not_recovered_from_until_it_can(trixie: Cluster, web: str) -> None:

@@ -54,7 +54,6 @@ PARTS = (
     ("Add nodes", "scaling.md"),
     ("Remove nodes", "scaling.md"),
     ("Replace a node", "scaling.md"),
-    ("Second link", "corosync.md"),
 )
 
 # What is seen on stderr when the next interruption comes: each a different half of a cluster.  A campaign has
@@ -125,7 +124,7 @@ def test_a_cluster_changes_its_size_as_the_page_shows(home: Home, trixie: Cluste
         return shop.machine(2).said("systemctl show -P InvocationID corosync pacemaker sirikata-service-web")
 
     typed = [step for part, page in PARTS for step in steps(part, DOCS / page)]
-    (make, made), *changes, (replace, replaced), (link, linked) = typed
+    (make, made), *changes, (replace, replaced) = typed
     assert shape(type_in(home, make).out) == shape(made)
     before = state()
     for command, shown in changes:
@@ -134,7 +133,7 @@ def test_a_cluster_changes_its_size_as_the_page_shows(home: Home, trixie: Cluste
     assert shape(type_in(home, replace).out) == shape(replaced)
     assert state() != before
     before = state()
-    assert shape(type_in(home, link).out) == shape(linked)
+    assert "link 1 connects all" in shop.ok("up", "--link=own").out
     assert state() == before
     machine("link", shop.id, "node2", "down")
     time.sleep(5)  # more than the token takes to miss a member

@@ -3,7 +3,6 @@ against it."""
 
 import json
 import os
-import shutil
 import subprocess
 import sys
 import sysconfig
@@ -13,6 +12,7 @@ from pathlib import Path
 import pytest
 
 import fabfile
+from tests.installed import install
 from tests.paths import ROOT
 
 FABFILE = '''
@@ -43,26 +43,7 @@ ns.configure({"sirikata_cluster": {"ec2": {"ami": "ami-0123456789abcdef0", "inst
 @pytest.fixture(scope="module")
 def python(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """A fresh environment that the package is installed in, on top of what it depends on."""
-    folder = tmp_path_factory.mktemp("installed")
-    sources, venv = folder / "sources", folder / "venv"
-    sources.mkdir()  # so that the build leaves nothing in this folder
-    for name in ("fabfile", "data", "templates"):
-        shutil.copytree(ROOT / name, sources / name, ignore=shutil.ignore_patterns("__pycache__"))
-    for name in ("LICENSE", "README.md", "pyproject.toml", "requirements.txt"):
-        shutil.copy(ROOT / name, sources)
-    subprocess.run([sys.executable, "-m", "venv", "--without-pip", venv], check=True)
-    pip = [
-        sys.executable,
-        "-m",
-        "pip",
-        "-q",
-        "--python",
-        venv / "bin/python",
-        "install",
-        "--no-deps",
-        sources,
-    ]
-    subprocess.run([*pip, "--disable-pip-version-check"], check=True, timeout=120)
+    venv = install(tmp_path_factory.mktemp("installed"), "--no-deps")
     site = next((venv / "lib").glob("python*/site-packages"))
     (site / "dependencies.pth").write_text(sysconfig.get_path("purelib") + "\n")
     return venv / "bin" / "python"
