@@ -1,80 +1,35 @@
 # shellcheck shell=bash disable=SC2153  # STATE is set by `machine`
 # Fencing: a cluster cuts the power of its own machines, through a listener on this host (fencing.py, power.py).
-# What the listener needs is copied to a folder of the cluster's, so that it works when the checkout is moved or removed.
 # The listener runs while a machine of the cluster does: whatever starts a machine makes sure of it first, under the cluster's
-# lock; and it ends by itself, under that lock.  The lock on `alive` says whether it runs.  Sourced by `machine`.
+# lock; and it ends by itself, under that lock.  Sourced by `machine`.
 
 fencing_port=5470
 # What holds the locks of a machine may take seconds, and is given as many before `fence` fails.
 fencing_patience=5
 
-fencing_dir() { printf '%s/fencing/%s' "$STATE" "$1"; }
-
-# A name that no machine can have, for what machines and the listener keep by name.
-fencing_name() { printf '_fencing'; }
-
-# fencing_sources: prints the programs that the listener needs, one on each line.
-fencing_sources() { printf '%s\n' "$HERE/machine" "$HERE"/*.bash "$HERE"/*.py; }
-
-# fencing_digest: prints what tells these programs from those of other versions.
-fencing_digest() {
-  local file digest
-  digest=$(while read -r file; do sha256sum <"$file"; done < <(fencing_sources) | sha256sum)
-  printf '%s' "${digest:0:12}"
-}
+fencing_dir() { daemon_dir "$1" fencing; }
 
 # fencing_answers CLUSTER ADDRESS: whether it lives and responds: it closes connections of this host, which is not a machine.
 fencing_answers() {
   # shellcheck disable=SC2016  # the inner shell's
-  fencing_lives "$1" &&
+  daemon_lives "$1" fencing &&
     timeout 5 bash -c 'exec 3<>"/dev/tcp/$0/$1" && ! read -r <&3' "$2" "$fencing_port" 2>/dev/null
 }
-
-fencing_lives() { ! flock --shared --nonblock "$(fencing_dir "$1")/alive" true; }
 
 # fencing_start_if_gone CLUSTER: under the cluster's lock, shared or not.  Does nothing for a cluster without a secret.
 fencing_start_if_gone() {
   [[ -e $(fencing_dir "$1")/key ]] || return 0
-  lock 7 exclusive "$RUN/locks/machine.$1.$(fencing_name)"
-  fencing_lives "$1" || fencing_start "$1"
+  lock 7 exclusive "$RUN/locks/machine.$1._fencing"
+  daemon_lives "$1" fencing || fencing_start "$1"
   exec 7>&-
 }
 
 # fencing_start CLUSTER: returns when the listener accepts connections.
 fencing_start() {
-  local cluster=$1 dir number try
-  dir=$(fencing_dir "$cluster")
+  local cluster=$1 number
   number=$(network_number "$cluster") || die "cluster $cluster has no network: run 'machine network $cluster' first"
-  process_kill "$cluster" "$(fencing_name)"
-  process_start "$cluster" "$(fencing_name)" "$dir/console" env "SIRIKATA_LOCAL_STATE=$STATE" python3 -E -s -B "$dir/programs/fencing.py" \
-    "$dir" "$cluster" "$(network_prefix "$number").1:$fencing_port" "$(process_cgroup "$cluster" '*')" "$RUN/locks/cluster.$cluster"
-  for ((try = 0; try < 250; try++)); do
-    fencing_lives "$cluster" && return
-    sleep 0.02
-  done
-  process_kill "$cluster" "$(fencing_name)"
-  tail -n 3 "$dir/console" >&2
-  die "the listener that fences the machines of $cluster did not start"
-}
-
-# fencing_install CLUSTER: copies the programs, unless that was done; each version is whole or is not used.
-fencing_install() {
-  local dir digest files
-  dir=$(fencing_dir "$1")
-  digest=$(fencing_digest)
-  if [[ $(readlink "$dir/programs") == "programs.$digest" ]]; then return; fi
-  rm -rf "$dir"/programs.*
-  mkdir -p "$dir/programs.$digest"
-  mapfile -t files < <(fencing_sources)
-  cp -- "${files[@]}" "$dir/programs.$digest"
-  ln -sfn "programs.$digest" "$dir/programs.new"
-  mv -T "$dir/programs.new" "$dir/programs"
-}
-
-# fencing_end CLUSTER: ends its listener and forgets its secret, under the cluster's lock.
-fencing_end() {
-  process_kill "$1" "$(fencing_name)"
-  rm -rf "$(fencing_dir "$1")"
+  daemon_start "$cluster" fencing "$cluster" "$(network_prefix "$number").1:$fencing_port" "$(process_cgroup "$cluster" '*')" \
+    "$RUN/locks/cluster.$cluster" || die "the listener that fences the machines of $cluster did not start"
 }
 
 # fencing_remember_removed CLUSTER MACHINE: the cluster may still fence a machine that is removed while it is a member: it has
@@ -96,11 +51,11 @@ verb_listen() {
   network_up "$cluster" "$number"
   umask 077
   mkdir -p "$dir"
-  if [[ $(cat "$dir/key" 2>/dev/null) == "$key" && $(readlink "$dir/programs") == "programs.$(fencing_digest)" ]] &&
+  if [[ $(cat "$dir/key" 2>/dev/null) == "$key" ]] && daemon_current "$cluster" fencing &&
     fencing_answers "$cluster" "$(network_prefix "$number").1"; then return; fi
   # First, so that no listener ever runs with other programs, or another secret, than the folder has.
-  process_kill "$cluster" "$(fencing_name)"
-  fencing_install "$cluster"
+  process_kill "$cluster" _fencing
+  daemon_install "$cluster" fencing
   printf '%s\n' "$key" >"$dir/key.new"
   mv "$dir/key.new" "$dir/key"
   fencing_start "$cluster"

@@ -12,7 +12,7 @@ mountpoint       mount                  finds mounted disks
 awk              mawk                   parses the output of other commands
 find             findutils              finds the machines of a cluster
 ssh              openssh-client         opens a shell on a machine
-python3          python3                runs the listener that fences machines
+python3          python3                fences machines and serves their packages
 '
 
 # problem KIND WHAT WHY: prints a line of `machine check`.

@@ -20,6 +20,21 @@ machine_address() {
 # machine_names CLUSTER: prints the names of its machines, one on each line.
 machine_names() { find "$STATE/clusters/$1" -mindepth 1 -maxdepth 1 -type d -printf '%f\n' 2>/dev/null | sort -V; }
 
+# machine_mounted CLUSTER: prints the names of those whose disks are mounted.
+machine_mounted() {
+  local folder
+  for folder in "$RUN/root/$1"/*; do
+    if [[ -d $folder/etc ]]; then printf '%s\n' "${folder##*/}"; fi
+  done
+}
+
+# machine_write ROOT PATH MODE: replaces a file on a mounted disk with stdin.  In a chroot, because a symbolic link on the disk
+# would lead to this host's files.
+machine_write() {
+  # shellcheck disable=SC2016  # for the inner shell
+  chroot "$1" sh -c 'cat >"$0~" && chmod "$1" "$0~" && mv -T "$0~" "$0"' "$2" "$3"
+}
+
 # machine_layer IMAGE: prints the layer above that image for a new machine; nothing for an image of a test's own.
 machine_layer() {
   local layer
@@ -107,6 +122,7 @@ machine_start() {
   mkdir -p "$root"
   host_watches
   retry mount -t overlay -o "lowerdir=$lower,upperdir=$dir/upper,workdir=$dir/work" sirikata "$root"
+  archive_configure "$cluster" "$machine"
   cable_plug "$cluster" "$machine" "$(machine_address "$cluster" "$machine")"
   mapfile -t shared < <(shared_binds "$cluster")
   process_start "$cluster" "$machine" "$dir/console" systemd-nspawn --register=no --keep-unit --settings=no --directory="$root" \
@@ -132,6 +148,7 @@ machine_bring_up() {
   local leader
   rm -f "$(machine_dir "$1" "$2")/off"
   fencing_start_if_gone "$1"
+  archive_start_if_gone "$1"
   if leader=$(process_leader "$1" "$2"); then
     printf 'running\t%s\n' "$leader"
     return
@@ -276,7 +293,8 @@ verb_purge() {
   lock 8 exclusive "$RUN/locks/cluster.$cluster"
   for machine in $(machine_names "$cluster"); do machine_remove "$cluster" "$machine"; done
   relay_end "$cluster"
-  fencing_end "$cluster"
+  daemon_end "$cluster" fencing
+  daemon_end "$cluster" archive
   if number=$(network_number "$cluster"); then
     network_down "$cluster" "$number"
     rm -f "$(shared_file "$cluster")"

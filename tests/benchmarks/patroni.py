@@ -1,6 +1,6 @@
 """PostgreSQL run by Patroni with etcd on nodes of ours, from Debian's packages: a peer to measure beside."""
 
-from ..integration.database import Running, archive
+from ..integration.database import Running
 from ..integration.lab import Cluster, eventually
 from ..integration.writer import Failed, Writer
 from . import packages
@@ -91,13 +91,12 @@ def start(cluster: Cluster) -> Patroni:
     """Run it instead of our cluster on these machines."""
     hosts = ",".join(f"{node['address']}:5432" for node in cluster.status()["nodes"])
     machines = [cluster.machine(node) for node in NODES]
-    with archive(cluster):
-        for each in machines:
-            each.said("systemctl disable --now pacemaker corosync puppet")
-            # Else the package would create a database of its own.
-            each.said("mkdir -p /etc/postgresql-common/createcluster.d")
-            each.said("echo create_main_cluster=false >/etc/postgresql-common/createcluster.d/patroni.conf")
-        packages.install("postgresql-17 patroni python3-etcd etcd-server", cluster, range(len(NODES)))
+    for each in machines:
+        each.said("systemctl disable --now pacemaker corosync puppet")
+        # Else the package would create a database of its own.
+        each.said("mkdir -p /etc/postgresql-common/createcluster.d")
+        each.said("echo create_main_cluster=false >/etc/postgresql-common/createcluster.d/patroni.conf")
+    packages.install("postgresql-17 patroni python3-etcd etcd-server", cluster, range(len(NODES)))
     for each in machines:
         each.sudo("cat >/etc/default/etcd", stdin=_ETCD.replace("NODE", each.name).encode())
         each.sudo("cat >/etc/patroni/config.yml", stdin=_PATRONI.replace("NODE", each.name).encode())

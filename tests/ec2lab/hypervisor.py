@@ -16,7 +16,7 @@ from werkzeug.serving import BaseWSGIServer, make_server
 
 from tests.paths import ROOT
 
-from . import firewall, mirror, stock
+from . import firewall, stock
 from .account import Account
 from .addresses import PRIVATE, mac_of
 from .api import Ec2
@@ -138,9 +138,7 @@ class Hypervisor:
             # Public addresses lead from this host to the machines, as a gateway's would.
             ip("route", "replace", f"{self.publics}.0/24", "dev", f"skb{number}", "src", gateway)
             self._make_layer()
-            if self._stocked:
-                archive = mirror.serve(listen(self._switch, mirror.PORT))
-                self._closing.callback(archive.shutdown)
+            machine("archive", self.cluster)  # the internet access of instances
         except BaseException:
             self._closing.close()
             raise

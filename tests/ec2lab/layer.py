@@ -9,8 +9,7 @@ import shutil
 import subprocess
 from pathlib import Path
 
-from .mirror import image_bash
-from .stock import IMAGES
+from .stock import IMAGES, image_bash
 
 SCRIPT = Path(__file__).with_name("layer.sh")
 # What Puppet installs on nodes that are EC2 instances, and on no others.

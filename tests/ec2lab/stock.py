@@ -3,8 +3,8 @@ a cluster.
 
 Built from the same archive by mmdebstrap, once a recipe, and booted by the local provider's machinery.  Three
 things differ from Debian's own: what a container cannot use is masked (no kernel, no udev, no networkd: the
-network is there before the machine is), apt reaches the archive through a proxy beside the machine
-(`mirror.py`), and dpkg does not wait for the disk after each file, which takes a quarter of the time off an
+network is there before the machine is), apt reaches the archive through this host (`machine
+archive`), and dpkg does not wait for the disk after each file, which takes a quarter of the time off an
 installation (27 s, 21 s).  The daily runs of apt do not wait for a random hour: they start as soon as systemd
 lets them, so an installation of packages at first boot competes with them.
 
@@ -20,7 +20,7 @@ import sys
 from collections.abc import Callable
 from pathlib import Path
 
-from .mirror import PORT, image_bash
+from tests.paths import ROOT
 
 IMAGES = Path("/var/cache/sirikata-cluster/images")
 SUITES = ("trixie", "bookworm")
@@ -50,16 +50,6 @@ Suites: {suites}
 Components: main
 Signed-By: /usr/share/keyrings/debian-archive-keyring.gpg
 """
-_PROXY = f"""#!/bin/sh
-# The proxy of a laboratory's cloud where there is one, else that of the host beside the machine.
-if ip route get 169.254.169.254 >/dev/null 2>&1; then
-  echo http://169.254.169.254:{PORT}
-else
-  address=$(hostname -I)
-  address=${{address%% *}}
-  echo "http://${{address%.*}}.1:{PORT}"
-fi
-"""
 # cloud.cfg stays Debian's; where the user-data is and who makes the network is what an image knows.
 _CLOUD_CFG = """datasource_list: [ NoCloud, None ]
 network: { config: disabled }
@@ -74,13 +64,11 @@ _FILES = {
     "etc/apt/mirrors/debian.list": "http://deb.debian.org/debian\n",
     "etc/apt/mirrors/debian-security.list": "http://deb.debian.org/debian-security\n",
     "etc/apt/sources.list": "# See /etc/apt/sources.list.d/debian.sources\n",
-    "etc/apt/apt.conf.d/80proxy": 'Acquire::http::Proxy-Auto-Detect "/usr/local/sbin/apt-proxy";\n',
     # As the package's own question to the administrator, answered with yes, as in Debian's images.
     "etc/apt/apt.conf.d/20auto-upgrades": (
         'APT::Periodic::Update-Package-Lists "1";\nAPT::Periodic::Unattended-Upgrade "1";\n'
     ),
     "etc/cloud/cloud.cfg.d/90_machine.cfg": _CLOUD_CFG,
-    "usr/local/sbin/apt-proxy": _PROXY,
     "etc/dpkg/dpkg.cfg.d/unsafe-io": "force-unsafe-io\n",
     # A machine that was off since long ago, and has no patience.
     "etc/systemd/system/apt-daily.timer.d/now.conf": "[Timer]\nRandomizedDelaySec=0\n",
@@ -110,6 +98,15 @@ def image(suite: str, tell: Callable[[str], None] = lambda line: None) -> Path:
             work.rename(target)
             _expire(suite, target)
     return target
+
+
+def image_bash(command: str) -> list[str]:
+    """The lines that a command prints which may use what builds the local provider's images."""
+    script = 'set -eu; HERE=$1; source "$1/image.bash"; ' + command
+    done = subprocess.run(
+        ["bash", "-c", script, "-", str(ROOT / "data" / "local")], capture_output=True, text=True, check=True
+    )
+    return done.stdout.splitlines()
 
 
 def _digest() -> str:
@@ -177,7 +174,7 @@ def _customize(suite: str, root: Path) -> None:
         path = root / name
         path.parent.mkdir(parents=True, exist_ok=True)
         path.write_text(text)
-        path.chmod(0o755 if name.startswith("usr/local/sbin/") else 0o644)
+        path.chmod(0o644)
     for path in (root / "var/lib/systemd/timers").glob("stamp-apt-*"):
         os.utime(path, (1_700_000_000, 1_700_000_000))
     shutil.rmtree(root / "var/lib/apt/lists")

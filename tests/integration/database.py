@@ -1,17 +1,14 @@
-"""A database on a cluster of tests, whose machines get their packages through this host."""
+"""A database on a cluster of tests."""
 
 import json
 import re
-from collections.abc import Iterable, Iterator
-from contextlib import AbstractContextManager, contextmanager
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any
 
-from tests.ec2lab import mirror
+from .lab import Cluster, eventually
 
-from .lab import Cluster, Machine, eventually
-
-_PROXY = "/etc/apt/apt.conf.d/99-tests"
 _URL = re.compile(r"postgresql://\S+")
 
 
@@ -49,24 +46,7 @@ def url_in(said: str) -> str:
 
 
 @contextmanager
-def archive_at(gateway: str, machines: Iterable[Machine]) -> Iterator[None]:
-    """Debian's archive for machines without a way out, at this host's address in their network."""
-    proxy = f'Acquire::http::Proxy "http://{gateway}:{mirror.PORT}";'
-    with mirror.served(gateway):
-        for each in machines:
-            each.said(f"echo '{proxy}' >{_PROXY}")
-        yield
-
-
-def archive(cluster: Cluster, size: int = 3) -> AbstractContextManager[None]:
-    """Debian's archive for the nodes of a local cluster."""
-    prefix = cluster.status()["nodes"][0]["address"].rpartition(".")[0]
-    return archive_at(f"{prefix}.1", [cluster.machine(index) for index in range(size)])
-
-
-@contextmanager
 def added(cluster: Cluster, *options: str) -> Iterator[Running]:
     """A new database; it is removed in the end."""
-    with archive(cluster):
-        yield Running(cluster, url_in(cluster.ok("postgresql.add", "db", *options).out))
-        cluster.ok("postgresql.remove", "db", "--delete-data")
+    yield Running(cluster, url_in(cluster.ok("postgresql.add", "db", *options).out))
+    cluster.ok("postgresql.remove", "db", "--delete-data")

@@ -9,11 +9,12 @@ from pathlib import Path
 from fabfile.core.adhoc import membership
 from fabfile.core.puppet.runs import agent_setup
 from fabfile.core.spec.cluster import ClusterSpec
-from tests.ec2lab import mirror, stock
+from tests.ec2lab import stock
+from tests.paths import ROOT
 
 from .lab import MACHINE, SUDO, Done, Machine, call, eventually, machine
 
-INSTALL = (mirror.ROOT / "data/puppet/modules/sirikata_cluster/files/install-packages").read_bytes()
+INSTALL = (ROOT / "data/puppet/modules/sirikata_cluster/files/install-packages").read_bytes()
 PACKAGES = "corosync pacemaker pacemaker-cli-utils resource-agents python3"
 SPEC = ClusterSpec(name="hosts", uid="1ab0", size=2, provider="adhoc")
 
@@ -114,22 +115,22 @@ def hosts(suites: dict[str, str], cluster: str) -> Iterator[dict[str, Host]]:
     gate = machine("network", cluster).out.strip().partition("\t")[2]
     made = {name: Host(cluster, name) for name in suites}
     try:
-        with mirror.served(gate):
-            for index, (name, suite) in enumerate(suites.items()):
-                image: Path = stock.image(suite)
-                done = _boot(cluster, name, f"{gate.rpartition('.')[0]}.{index + 10}", suite, image)
-                assert done.exit == 0, done
-            for host in made.values():
-                eventually(
-                    lambda h=host: h.sudo("test -e /run/cloud-init/result.json").exit == 0,
-                    within=180,
-                    what="booted",
-                )
-                host.sudo(
-                    "systemctl stop apt-daily.timer apt-daily-upgrade.timer; "
-                    "systemctl stop apt-daily apt-daily-upgrade"
-                )
-            yield made
+        assert machine("archive", cluster).exit == 0  # their internet access
+        for index, (name, suite) in enumerate(suites.items()):
+            image: Path = stock.image(suite)
+            done = _boot(cluster, name, f"{gate.rpartition('.')[0]}.{index + 10}", suite, image)
+            assert done.exit == 0, done
+        for host in made.values():
+            eventually(
+                lambda h=host: h.sudo("test -e /run/cloud-init/result.json").exit == 0,
+                within=180,
+                what="booted",
+            )
+            host.sudo(
+                "systemctl stop apt-daily.timer apt-daily-upgrade.timer; "
+                "systemctl stop apt-daily apt-daily-upgrade"
+            )
+        yield made
     finally:
         machine("purge", cluster)
 

@@ -10,7 +10,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from tests.ec2lab import mirror, stock
+from tests.ec2lab import stock
 
 from .hosts import Host
 from .lab import MACHINE, SUDO, Home, call, eventually, machine, person
@@ -98,15 +98,15 @@ def rig(cluster: str, home: Path, *wanted: dict[str, object]) -> Iterator[Rig]:
     assert call(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", str(key)]).exit == 0
     made = Rig(home, gate)
     try:
-        with mirror.served(gate):
-            for number, one in enumerate(wanted, start=10):
-                own = Own(cluster=cluster, address=f"{gate.rpartition('.')[0]}.{number}", **one)  # type: ignore[arg-type]
-                made.hosts[own.name] = own
-                _boot(own, key.with_suffix(".pub").read_text().strip())
-            _write_config(made)
-            for own in made.hosts.values():
-                _settle(made, own)
-            yield made
+        assert machine("archive", cluster).exit == 0  # their internet access
+        for number, one in enumerate(wanted, start=10):
+            own = Own(cluster=cluster, address=f"{gate.rpartition('.')[0]}.{number}", **one)  # type: ignore[arg-type]
+            made.hosts[own.name] = own
+            _boot(own, key.with_suffix(".pub").read_text().strip())
+        _write_config(made)
+        for own in made.hosts.values():
+            _settle(made, own)
+        yield made
     finally:
         machine("purge", cluster)
 

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from .database import Running, added, archive, url_in
+from .database import Running, added, url_in
 from .lab import Cluster, Home
 from .test_postgresql import cut
 from .writer import Writer
@@ -87,11 +87,10 @@ def test_up_restores_what_down_kept(home: Home, folder: Path) -> None:
     cluster.ok("service.add", "notes", "/usr/bin/sleep infinity", *bound)
     write = "mkdir -m 700 /var/lib/notes && echo hello >/var/lib/notes/today"
     cluster.machine(1).said(f"{write} && chown -R daemon /var/lib/notes")
-    with archive(cluster):
-        database = Running(cluster, url_in(cluster.ok("postgresql.add", "db").out))
-        refused = cluster.fab("down")
-        assert (refused.exit, "--to=FOLDER" in refused.err) == (2, True)
-        cluster.ok("postgresql.backup", "db", f"--to={folder}/kept")
+    database = Running(cluster, url_in(cluster.ok("postgresql.add", "db").out))
+    refused = cluster.fab("down")
+    assert (refused.exit, "--to=FOLDER" in refused.err) == (2, True)
+    cluster.ok("postgresql.backup", "db", f"--to={folder}/kept")
     Writer(database.url).query("create table counter as select 1 as n")
     cluster.ok("postgresql.switch", "db")
     stopped = home.start("down", "kept")
@@ -104,8 +103,7 @@ def test_up_restores_what_down_kept(home: Home, folder: Path) -> None:
     cluster.ok("down")
     # The new machines cannot install packages yet.
     assert cluster.fab("up").exit == 1
-    with archive(cluster):
-        cluster.ok("up")
+    cluster.ok("up")
     assert numbers(database) == ["1"]
     notes = "stat -c %U:%a /var/lib/notes && cat /var/lib/notes/today"
     assert cluster.machine(1).said(notes) == "daemon:700\nhello"

@@ -19,7 +19,7 @@ import pytest
 
 from tests.pages import DOCS, shape, steps
 
-from .database import archive_at, url_in
+from .database import url_in
 from .lab import ROOT, SUDO, Home, Machine, call, eventually, machine, next_step
 
 NAME = "web"
@@ -193,10 +193,7 @@ def test_an_address_follows_its_service_between_zones_and_leaves_no_route(cloud:
 
 
 def test_a_database_survives_the_loss_of_a_zone(cloud: Cloud) -> None:
-    gateway = str(urllib.parse.urlsplit(cloud.environment["AWS_ENDPOINT_URL"]).hostname)
-    nodes = [machine for name, machine in cloud.machines().items() if name != "puppet"]
-    with archive_at(gateway, nodes):
-        url = url_in(cloud.home.ok("postgresql.add", NAME, "db", "--client=0.0.0.0/0").out)
+    url = url_in(cloud.home.ok("postgresql.add", NAME, "db", "--client=0.0.0.0/0").out)
 
     def query(sql: str) -> str:
         """The answer of the primary, which a node of another zone asks."""

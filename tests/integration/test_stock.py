@@ -17,7 +17,8 @@ from fabfile.effects import keys
 from fabfile.flows.machines.boot import boot
 from fabfile.flows.machines.contact import first_contact_script
 from fabfile.flows.session import reading
-from tests.ec2lab import mirror, stock
+from tests.ec2lab import stock
+from tests.paths import ROOT
 
 from .lab import Cluster, Home, eventually, machine
 
@@ -27,7 +28,7 @@ pytestmark = [
 ]
 # The master has no copy of it: by way of standard input.
 INSTALL_HERE = "cat >/root/install-packages; sh /root/install-packages"
-INSTALL_TEXT = (mirror.ROOT / "data/puppet/modules/sirikata_cluster/files/install-packages").read_bytes()
+INSTALL_TEXT = (ROOT / "data/puppet/modules/sirikata_cluster/files/install-packages").read_bytes()
 # Holds a lock as apt does, for some seconds.
 HOLD = (
     'python3 -c \'import fcntl,time; f=open("{path}","w"); fcntl.lockf(f,fcntl.LOCK_EX);'
@@ -58,10 +59,9 @@ def cluster(request: pytest.FixtureRequest, tmp_path_factory: pytest.TempPathFac
                 patch.setenv("SIRIKATA_CLUSTER_HOME", str(home.path))
                 boot(reading("ud-stock", Silent()), roles=("master",))
         home.environment["SIRIKATA_LOCAL_IMAGE"] = str(image)
-        with mirror.served(machine("network", made.id).out.split("\t")[1].strip()):
-            # The first boot downloads and installs; on a busy host that takes its time.
-            made.ok("cluster.nodes.boot", "--wait-timeout=900", timeout=1500)
-            yield made
+        # The first boot downloads and installs; on a busy host that takes its time.
+        made.ok("cluster.nodes.boot", "--wait-timeout=900", timeout=1500)
+        yield made
     finally:
         machine("purge", made.id)
 

@@ -27,11 +27,17 @@ def test_the_tour_prints_what_its_page_shows(visitor: Home) -> None:
     assert len(commands) > 10
     for command, shown in commands:
         if command == "fab down demo":
+            install_a_package(Cluster(visitor, "demo"))
             grow_and_shrink(Cluster(visitor, "demo"))
         done = type_in(visitor, command)
         assert done.exit == 0, f"{command}: {done}"
         assert shape(done.out) == shape(shown), f"{command}: the page shows something else"
     assert not list(visitor.path.glob("clusters/*"))
+
+
+def install_a_package(demo: Cluster) -> None:
+    done = demo.ok("cluster.nodes.run", "sudo apt-get install -y hello && hello", "--on=1")
+    assert "Hello, world!" in done.out
 
 
 def grow_and_shrink(demo: Cluster) -> None:

@@ -83,6 +83,7 @@ class LocalProvider(Provider):
         machines = [_node(self.spec, name, f"{prefix}.{number}", "pending") for name, number in hosts.items()]
         planned = [node for node in machines if node.name not in running and node.role in roles]
         texts = {role: user_data(role).encode() for role in {node.role for node in planned}}
+        _machine("archive", self.spec.id)
         if not self.spec.own_master and self.spec.puppet_master != THIS_MACHINE:
             _machine("relay", self.spec.id, str(PUPPET_PORT), self.spec.puppet_master)
 
