@@ -58,6 +58,7 @@ class sirikata_cluster (
   contain sirikata_cluster::corosync
   contain sirikata_cluster::install
   contain sirikata_cluster::programs
+  contain sirikata_cluster::python
   contain sirikata_cluster::services
   contain sirikata_cluster::sirikata
   contain sirikata_cluster::types
@@ -65,6 +66,7 @@ class sirikata_cluster (
   # Configuration before packages: apt keeps ours, so that Debian's default never forms a cluster of one.
   Class['sirikata_cluster::corosync']
   -> Class['sirikata_cluster::install']
+  -> Class['sirikata_cluster::python']
   -> Class['sirikata_cluster::programs']
   -> Class['sirikata_cluster::services', 'sirikata_cluster::types']
 

@@ -6,7 +6,7 @@ class sirikata_cluster::programs {
   $agents = '/usr/lib/ocf/resource.d/sirikata'
   $provider = $sirikata_cluster::provider
 
-  file { [$folder, $agents]:
+  file { $agents:
     ensure => directory,
   }
 

@@ -1,0 +1,45 @@
+"""Reading, replacing and removing files."""
+
+import os
+
+
+def read_bytes(path: str) -> bytes:
+    """The content of a file; empty if it cannot be read."""
+    try:
+        with open(path, "rb") as file:
+            return file.read()
+    except OSError:
+        return b""
+
+
+def read_text(path: str) -> str:
+    """The text of a file, without bytes that are not UTF-8; empty if it cannot be read."""
+    return read_bytes(path).decode(errors="ignore")
+
+
+def remove(path: str) -> None:
+    """Remove a file or a link, if it exists."""
+    try:
+        os.unlink(path)
+    except (FileNotFoundError, NotADirectoryError):
+        return
+
+
+def replace(path: str, content: bytes, mode: int = 0o644) -> bool:
+    """Replace a file atomically, unless it has that content.  Returns whether it changed."""
+    if os.path.exists(path) and read_bytes(path) == content:
+        return False
+
+    folder, name = os.path.split(path)
+    temporary = os.path.join(folder, f".{name}.{os.urandom(4).hex()}")
+    descriptor = os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode)
+    try:
+        with open(descriptor, "wb") as file:
+            os.fchmod(descriptor, mode)  # whatever the umask
+            file.write(content)
+            file.flush()
+            os.fsync(descriptor)
+        os.replace(temporary, path)
+    finally:
+        remove(temporary)
+    return True
