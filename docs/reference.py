@@ -1,4 +1,4 @@
-"""Generates from the code: the reference, and the options of a service on its page and in the agent.
+"""Generates from the code: the reference, and the copies of the options of services and clusters.
 
 .venv/bin/python -m docs.reference            write them
 .venv/bin/python -m docs.reference --check    exit with 1 and name those that are stale
@@ -11,10 +11,12 @@ from pathlib import Path
 from xml.sax.saxutils import escape
 
 from fabfile import ns
+from fabfile.core.spec.cluster import CLUSTER_OPTIONS
 from fabfile.core.spec.service_options import OPTIONS, markdown
 
 DOCS = Path(__file__).resolve().parent
 AGENT = DOCS.parent / "data/puppet/modules/sirikata_cluster/files/service"
+KEYWORDS = DOCS.parent / "fabfile/library/options.py"
 BEGIN, END = "<!-- options: written by `python -m docs.reference` -->\n", "<!-- end of options -->\n"
 
 HEAD = """\
@@ -26,6 +28,16 @@ required, in this order. Options with `…` can be repeated.
 This page is generated from the code by `python -m docs.reference`. To change a text, change the help of its
 task.
 """
+KEYWORDS_HEAD = '''\
+"""Keywords for type checkers and editors.  Generated from Specification by `python -m docs.reference`."""
+
+from typing import TypedDict
+
+
+class Options(TypedDict, total=False):
+    """The options of Cluster.create() and Cluster.up(); Specification describes them."""
+
+'''
 # The headings, by the first word of the tasks' names.
 GROUPS = {
     "": "Up and down",
@@ -52,7 +64,19 @@ def pages() -> dict[Path, str]:
         DOCS / "reference.md": reference(),
         services: f"{before}{BEGIN}\n{markdown()}\n{END}{rest.partition(END)[2]}",
         AGENT: agent(AGENT.read_text()),
+        KEYWORDS: keywords(),
     }
+
+
+def keywords() -> str:
+    """The module that lists the options of a cluster for type checkers, which cannot run the declarations."""
+    text = KEYWORDS_HEAD
+    for option in CLUSTER_OPTIONS.values():
+        is_parameter = option.section or option.name in ("size", "provider")
+        if option.tasks and not is_parameter:
+            kind = "str" if option.choices and not option.is_list else inspect.formatannotation(option.type)
+            text += f"    {option.name}: {kind}\n"
+    return text
 
 
 def agent(text: str) -> str:

@@ -19,6 +19,7 @@ if TYPE_CHECKING:
     from . import machines as machines
     from . import membership as membership
     from . import nodes as nodes
+    from . import options as options
     from . import overview as overview
     from . import pacemaker as pacemaker
     from . import postgresql as postgresql

@@ -4,11 +4,12 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
 from ..core.adhoc import file as adhoc_file
+from ..core.adhoc.fields import as_host
 from ..core.adhoc.membership import RELEASE
 from ..core.errors import NotFound, Problem, UsageError, named
 from ..core.preview import Step
 from ..core.spec.cluster import ClusterSpec, own_master_problems, require_valid, validate
-from ..core.spec.host import AdhocOptions, Host, as_host, host_problems, parse_host
+from ..core.spec.host import AdhocOptions, Host, host_problems, parse_host
 from ..core.spec.node import node_name
 from ..core.spec.types import spanned
 from ..effects import changes

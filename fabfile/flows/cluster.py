@@ -1,15 +1,16 @@
 """Create and destroy clusters."""
 
-from dataclasses import fields, replace
+from dataclasses import replace
 from pathlib import Path
 
 from ..core.errors import ClusterError, Problem, UsageError, named
 from ..core.preview import Step
 from ..core.printable import plural
 from ..core.report import Report
-from ..core.spec.cluster import ClusterSpec, validate
+from ..core.spec.cluster import CLUSTER_OPTIONS, ClusterSpec, validate
 from ..core.spec.difference import differences
-from ..core.spec.ec2 import Ec2Options
+from ..core.spec.link import OWN
+from ..core.spec.request import provider_problems
 from ..effects import changes, keys
 from ..effects.providers import provider_for
 from ..effects.ssh.options import Pem
@@ -23,18 +24,8 @@ from .session import Session
 
 def check_new(wanted: ClusterSpec) -> None:
     """Raise UsageError with every problem of a new specification, including a name that is already in use."""
-    problems = validate(wanted)
-    # Options that this cluster would never use; cluster.create always has `keypair`.
-    if wanted.sirikata_sha256 and not wanted.sirikata_url:
-        text = f"{named('sirikata_sha256')} is the checksum of an archive: add {named('sirikata_url')}"
-        problems.append(Problem("", "sirikata_sha256", text))
-    if wanted.provider != "ec2":
-        for field in fields(Ec2Options):
-            if field.name != "keypair" and getattr(wanted.ec2, field.name) != field.default:
-                remedy = f"leave it out, or add {named('provider')}=ec2"
-                text = f"{named(field.name)} applies to machines on EC2: {remedy}"
-                problems.append(Problem("", field.name, text))
-    elif wanted.ec2.pem:
+    problems = validate(wanted) + _unusable_options(wanted)
+    if wanted.provider == "ec2" and wanted.ec2.pem:
         # The private key file must exist before the machines do.
         try:
             check_pem(Pem(Path(wanted.ec2.pem), named("pem")), prompts=True)
@@ -53,6 +44,23 @@ def check_new(wanted: ClusterSpec) -> None:
         problems.append(Problem("", "name", text))
     if problems:
         raise UsageError(problems)
+
+
+def _unusable_options(wanted: ClusterSpec) -> list[Problem]:
+    """The problems of options that a new cluster would never use."""
+    problems = []
+    if wanted.sirikata_sha256 and not wanted.sirikata_url:
+        text = f"{named('sirikata_sha256')} is the checksum of an archive: add {named('sirikata_url')}"
+        problems.append(Problem("", "sirikata_sha256", text))
+    if wanted.link == OWN and wanted.provider != "local":
+        text = (
+            f"{wanted.name!r} cannot create a second network: give a second network that its nodes already"
+            f" share, for example {named('link')}=10.1.0.0/24"
+        )
+        problems.append(Problem("", "link", text))
+    # cluster.create requires a key pair, whatever the provider.
+    options = [option for option in CLUSTER_OPTIONS.values() if option.key != "ec2.keypair"]
+    return problems + provider_problems(wanted, options)
 
 
 def _taken(wanted: ClusterSpec, existing: ClusterSpec) -> list[Problem]:

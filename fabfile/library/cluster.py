@@ -5,22 +5,24 @@
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager
-from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypedDict, TypeVar, Unpack
+from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, Unpack
 
 from fabric import Group, ThreadingGroup
 
 from .. import flows
 from ..core.pacemaker.rolling import Kind, Work
 from ..core.report import Report, Silent
-from ..core.spec.cluster import ClusterSpec, ProviderName, new_spec, require_valid
+from ..core.spec.cluster import DEFAULT_SIZE, ClusterSpec, ProviderName, new_spec, require_valid
 from ..core.spec.database import Database
 from ..core.spec.ec2 import Ec2Options
 from ..core.spec.host import Host
 from ..core.spec.node import Node
+from ..core.spec.request import new_request, request_of
 from ..core.spec.service import Service
 from ..core.spec.service_options import takes
 from ..effects import changes
 from ..effects.ssh.options import ssh_options
+from .options import Options
 
 if TYPE_CHECKING:
     from datetime import datetime
@@ -54,19 +56,6 @@ if TYPE_CHECKING:
 
 P = ParamSpec("P")
 T = TypeVar("T")
-
-# Options of an existing cluster that up() may change.
-_CHANGEABLE = ("instance_profile", "link", "size", "ttl")
-
-
-class Options(TypedDict, total=False):
-    """Fields of a specification that have a default on every provider; see ClusterSpec."""
-
-    suite: str
-    profile: str
-    puppet_master: str
-    sirikata_url: str
-    sirikata_sha256: str
 
 
 class Cluster:
@@ -125,13 +114,13 @@ class Cluster:
     def create(
         self,
         *,
-        size: int = 3,
+        size: int = DEFAULT_SIZE,
         provider: ProviderName = "local",
         ec2: Ec2Options | None = None,
         hosts: Sequence[Host | str] = (),
         **options: Unpack[Options],
     ) -> ClusterSpec:
-        """Save the specification without booting machines; see ClusterSpec.
+        """Save the specification without booting machines; Specification describes the options.
 
         Raises UsageError with every problem of it.
 
@@ -162,29 +151,29 @@ class Cluster:
         *,
         size: int | None = None,
         provider: ProviderName | None = None,
-        suite: str = "",
-        link: str = "",
+        **options: Unpack[Options],
     ) -> "Status":
         """Create the cluster if it is new, boot, provision and form it, and run its services.
 
         Run again, it repairs what is missing, and adds nodes if there are fewer than `size`.  `link`: the
         networks of a second link between members, `own` for a new network of a local cluster, or `off`.
-        Raises UsageError if the cluster exists with more nodes, or with another provider or suite.  For other
-        options, call create() first.
+        Raises UsageError if the cluster exists with more nodes, or with another value of an option that
+        cannot change in place.  For the options of EC2 and for your own hosts, call create() first.
         """
-        given = {"size": "" if size is None else str(size), "provider": provider or "", "suite": suite}
-        given["link"] = link
-        return self.bring_up(
-            new_spec(self.name, provider or "local", size=3 if size is None else size, suite=suite), given
-        )
+        request = new_request(self.name, {"size": size, "provider": provider, **options})
+        return self.bring_up(request.wanted, request.stated)
 
     def bring_up(
-        self, wanted: ClusterSpec, given: Mapping[str, str], *, force: bool = False, shrink: bool = False
+        self, wanted: ClusterSpec, given: Collection[str], *, force: bool = False, shrink: bool = False
     ) -> "Status":
-        """Like up(), with a whole specification; an existing cluster must match its fields in `given`.
+        """Like up(), with a whole specification.
 
+        `given`: the options that also apply to an existing cluster, `{"size", "ec2.ttl"}`; or a mapping from
+        their names to the typed texts, which are empty for the other options.
         `force`: allow more machines than this host has resources for.  `shrink`: remove surplus nodes.
         """
+        request = request_of(wanted, given)
+        wanted = request.wanted
         require_valid(wanted)
         if not self.exists:
             flows.machines.boot.require_host(wanted)
@@ -192,14 +181,7 @@ class Cluster:
                 flows.machines.boot.require_room(wanted)
             self._define(wanted)
         with self._launch("up", force=force) as session:
-            fixed = {field: text for field, text in given.items() if field not in _CHANGEABLE}
-            flows.up.check_same(session.spec, wanted, fixed)
-            if given.get("size"):
-                to_size = flows.membership.add.to_size
-                session = to_size(session, wanted.size, shrink=shrink, force=force)
-            session = flows.ec2.with_profile(session, given.get("instance_profile", ""))
-            session = flows.ec2.with_ttl(session, given.get("ttl", ""))
-            session = flows.corosync.link.choose(session, given.get("link", ""))
+            session = flows.options.change_options(session, request, force=force, shrink=shrink)
             flows.up.bring_up(session)
             return flows.status.status(session)
 

@@ -18,6 +18,7 @@ from ..core.errors import UsageError
 from ..core.spec.service_options import OPTIONS
 from ..effects import notices
 from . import options, show
+from .options import flags
 from .options.help import COMMON
 from .show.progress import reporter
 
@@ -101,8 +102,7 @@ class ClusterTask(fabric.tasks.Task):  # type: ignore[misc]
 
     def _spell(self, field: str) -> str:
         """A field of a Problem as the user types it: `--stop-timeout`, or SIZE if it is positional."""
-        other = {"subnets": "--subnet", "tags": "--tag"}.get(field, f"--{field.replace('_', '-')}")
-        option = OPTIONS[field].flag if field in OPTIONS else other
+        option = OPTIONS[field].flag if field in OPTIONS else flags.spelled(field)
         name = option.removeprefix("--").replace("-", "_")
         return name.upper() if name in self.positional and name not in self.iterable else option
 

@@ -2,20 +2,18 @@
 
 from typing import Any
 
-from .. import library
-from . import accepts, cluster_named, node_named, show, task
-from .options.help import SPEC_HELP, SPEC_OPTIONS
+from . import accepts, cluster_named, node_named, options, show, task
+from .options import flags
 from .show.output import line
 
-# Properties of all hosts, and options of the cluster.
+# Properties of all hosts.
 _HOST = ("user", "port", "key", "jump", "workdir")
-_SPEC = [name for name in SPEC_OPTIONS if name != "suite"]
 
 
 @task(
     changes=True,
     help={
-        **{key: SPEC_HELP[key] for key in ("name", *_SPEC)},
+        **flags.helps("adhoc.create"),
         "host": "[user@]host[:port] of a node; may be repeated, in the order of the nodes",
         "file": "a YAML file that describes the hosts",
         "user": "the account to log in to: root, or one that may use sudo (default: as ssh would)",
@@ -25,13 +23,13 @@ _SPEC = [name for name in SPEC_OPTIONS if name != "suite"]
         "workdir": "the directory that WORKDIR stands for in services",
         "puppet_master": "the host of the Puppet master, a node or another host (default: the first node)",
     },
-    iterable=["host"],
+    iterable=["host", *flags.repeatable("adhoc.create")],
 )
-@accepts(dict.fromkeys(("file", *_HOST, *_SPEC), ""))
-def create(c: Any, name: str, host: list[str], *, file: str, **given: str) -> None:
+@accepts(dict.fromkeys(("file", *_HOST), "") | flags.defaults("adhoc.create"))
+def create(c: Any, name: str, host: list[str], *, file: str, **arguments: Any) -> None:
     """Create a cluster of existing hosts, without connecting."""
-    wanted = library.new_spec(name, "adhoc", size=1, **{key: given[key] for key in _SPEC})
-    usual = {key: given[key] for key in _HOST}
+    wanted = options.parse.request("adhoc.create", name, {**arguments, "provider": "adhoc"}).wanted
+    usual = {key: arguments[key] for key in _HOST}
     show.clusters.created(cluster_named(c, name).define_adhoc(wanted, host, file=file, usual=usual))
 
 

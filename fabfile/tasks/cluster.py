@@ -1,6 +1,7 @@
 """Clusters: create, list, show, watch, destroy."""
 
 import time
+from functools import partial
 from typing import Any
 
 from invoke.exceptions import Exit
@@ -9,8 +10,9 @@ from .. import library
 from ..console import streams
 from ..core.errors import named, shown
 from ..core.printable import printable_line
+from ..core.spec.ec2 import KEEP_QUORUM
 from . import accepts, cluster_named, options, show, task
-from .options.help import EC2_HELP, EC2_OPTIONS, SPEC_HELP, SPEC_OPTIONS
+from .options import flags
 from .show.output import document, line, present, table
 from .show.progress import reporter
 
@@ -18,18 +20,18 @@ from .show.progress import reporter
 @task(
     changes=True,
     help={
-        **SPEC_HELP,
+        **flags.helps("cluster.create"),
         "size": "the number of nodes, 1 to 32",
         "puppet_master": (
             "the host of the Puppet master; 'own': a separate machine of the cluster; 'localhost': this host"
         ),
         "keypair": "the EC2 key pair; local clusters generate their own key",
         "provider": "ec2 (default) or local; for existing hosts use adhoc.create",
-        **EC2_HELP,
+        "keep_quorum": "use spot instances, except for the Puppet master and a majority of the nodes",
     },
-    iterable=["subnet", "tag"],
+    iterable=flags.repeatable("cluster.create"),
 )
-@accepts({**EC2_OPTIONS, **SPEC_OPTIONS})
+@accepts({**flags.defaults("cluster.create"), "keep_quorum": False})
 def create(
     c: Any,
     name: str,
@@ -39,18 +41,15 @@ def create(
     subnet: list[str],
     tag: list[str],
     provider: str = "ec2",
-    **given: Any,
+    **arguments: Any,
 ) -> None:
     """Save a cluster's specification, without booting machines."""
-    ec2 = {key: given.pop(key) for key in EC2_OPTIONS if key in given}
-    ec2 |= {"keypair": keypair, "subnets": tuple(subnet), "tags": tuple(tag)}
-    if ec2.pop("keep_quorum"):
-        ec2["spot"] = options.defaults.KEEP_QUORUM
-    ec2["types"] = tuple(filter(None, ec2["types"].split(",")))
-    given |= {"size": size, "provider": provider}
-    given["puppet_master"] = "" if puppet_master == "own" else puppet_master
-    wanted = options.parse.wanted_spec(name, given, lambda spec: options.defaults.with_ec2(c, ec2, spec))
-    show.clusters.created(cluster_named(c, name).define(wanted))
+    arguments |= {"size": size, "provider": provider, "keypair": keypair, "subnet": subnet, "tag": tag}
+    arguments["puppet_master"] = "" if puppet_master == "own" else puppet_master
+    if arguments["keep_quorum"]:
+        arguments["spot"] = KEEP_QUORUM
+    request = options.parse.request("cluster.create", name, arguments, partial(options.defaults.with_ec2, c))
+    show.clusters.created(cluster_named(c, name).define(request.wanted))
 
 
 @task(name="list")

@@ -4,7 +4,7 @@ from typing import Any
 
 from .. import library
 from . import accepts, cluster_named, options, show, task
-from .options.help import SPEC_HELP, SPEC_OPTIONS
+from .options import flags
 from .show.output import line, present, table
 from .show.progress import reporter
 
@@ -44,9 +44,13 @@ def purge(c: Any, id: str, delete_data: bool = False) -> None:
     line(f"All machines of {id} are removed.")
 
 
-@task(changes=True, help={**SPEC_HELP, "size": "the number of nodes, 1 to 32"})
-@accepts(SPEC_OPTIONS)
-def create(c: Any, name: str, size: str, **given: str) -> None:
+@task(
+    changes=True,
+    help={**flags.helps("local.create"), "size": "the number of nodes, 1 to 32"},
+    iterable=flags.repeatable("local.create"),
+)
+@accepts(flags.defaults("local.create"))
+def create(c: Any, name: str, size: str, **arguments: Any) -> None:
     """Save the specification of a local cluster."""
-    wanted = options.parse.wanted_spec(name, {**given, "size": size, "provider": "local"})
-    show.clusters.created(cluster_named(c, name).define(wanted))
+    request = options.parse.request("local.create", name, {**arguments, "size": size, "provider": "local"})
+    show.clusters.created(cluster_named(c, name).define(request.wanted))

@@ -87,7 +87,11 @@ def test_a_method_opens_the_cluster_once_and_locks_it_for_a_change(
     monkeypatch: pytest.MonkeyPatch, method: str
 ) -> None:
     parameters = inspect.signature(getattr(Cluster, method)).parameters.values()
-    needed = [each for each in parameters if each.default is each.empty and each.name != "self"]
+    needed = [
+        each
+        for each in parameters
+        if each.default is each.empty and each.kind is not each.VAR_KEYWORD and each.name != "self"
+    ]
     given = {each.name: NAMED.get(each.name, TYPED.get(each.annotation)) for each in needed}
     if method == "create":
         given = {}

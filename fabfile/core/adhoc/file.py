@@ -25,8 +25,9 @@ from typing import Any, Final
 
 from ..errors import Problem, UsageError, as_problems, shown
 from ..files.yaml import Document, load
-from ..spec.host import Host, as_host, duplicate_problems, host_problems, parse_host
+from ..spec.host import Host, duplicate_problems, host_problems, parse_host
 from ..ssh.hostkeys import pasted_key
+from .fields import as_host
 
 # The keys of a host, and their fields.
 WORDS: Final[Mapping[str, str]] = {field.name.replace("_", "-"): field.name for field in fields(Host)}

@@ -1,19 +1,24 @@
-"""The specification of a cluster (ClusterSpec), and its checks."""
+"""A cluster as the user asks for it (Specification), its durable state, and the checks of both."""
+
+# ruff: noqa: RUF009  # option() is a field()
 
 import re
-from dataclasses import dataclass, field, replace
+from collections.abc import Mapping
+from dataclasses import MISSING, dataclass, field, replace
 from itertools import count, islice
-from typing import Any, Literal, get_args
+from typing import Any, Final, Literal, get_args
 
 from .. import limits
 from ..errors import Problem, UsageError, named, shown
-from . import database, link
+from . import database
+from . import link as links
+from . import quorum_device as devices
 from .database import Database
-from .ec2 import Ec2Options, ec2_problems
+from .ec2 import EC2_OPTIONS, Ec2Options, ec2_problems
 from .host import AdhocOptions, Host, adhoc_problems
 from .names import is_host, is_new_user
 from .node import node_name
-from .quorum_device import format_problems
+from .options import Option, declared, option, value_problems
 from .relations import set_problems
 from .service import Service, ip_of
 from .types import type_problems
@@ -28,10 +33,9 @@ PROFILES = ("lan", "cloud")
 # A name becomes part of a host name (RFC 1123), of corosync's cluster_name and of a Puppet certname; with
 # underscores for dashes it is the Puppet environment.
 _NAME = re.compile(r"[a-z]([a-z0-9-]{0,29}[a-z0-9])?")
-# URLs that a node can download from.
-_URL = re.compile(r"(https?|puppet|file)://\S{1,2000}")
 # votequorum and Pacemaker are not tested by their makers above 32 full members.
 MAX_SIZE = 32
+DEFAULT_SIZE = 3
 # The limit of nodes: local ones have addresses in a network of 254.
 _MAX_INDEX = 239
 
@@ -39,47 +43,145 @@ _MAX_INDEX = 239
 THIS_MACHINE = "localhost"
 
 
-@dataclass(frozen=True, kw_only=True)
-class ClusterSpec:
-    """The specification of a cluster.
+def _is_url(text: str) -> bool:
+    """Whether a node can download from that URL."""
+    return bool(re.fullmatch(r"(https?|puppet|file)://\S{1,2000}", text)) and limits.is_line(text)
 
-    name           tells clusters apart, `[a-z][a-z0-9-]*`, at most 31 characters
-    uid            four hexadecimal digits, made at creation: tells two clusters of one name on one host apart
-    size           the number of nodes, 1 to 32, the Puppet master not counted
-    removed        the indexes of nodes that were removed, which no other node gets: see `indexes`
-    puppet_master  an existing host; "localhost" for this machine; empty: a separate machine
-    suite          the Debian release of `local` nodes
-    profile        corosync's timing, `lan` or `cloud`
-    user           the administrator on the nodes, who may use sudo without a password
-    types          the nodes' types, by index; missing ones are `default`
-    fencing        whether fencing is on, if its provider supports it
-    quorum_device  the host of its quorum device, `own` for the Puppet master's; empty: it has none
-    link           the networks of the members' second link, `own` for the provider's; empty: no second link
-    sirikata_url   the address of the Sirikata archive; empty: none; `sirikata_before_url`: the version before
-    databases      its PostgreSQL servers
+
+@dataclass(frozen=True, kw_only=True)
+class Specification:
+    """What the user asks for.
+
+    An option is declared here, or on Ec2Options, and nowhere else: the flags of the tasks, the keywords of
+    the library, `cluster.show` and the reference follow.  See Option for the details.  The other fields:
+
+    name       tells clusters apart, `[a-z][a-z0-9-]*`, at most 31 characters
+    adhoc      the hosts of a cluster of existing hosts
+    types      the nodes' types, by index; missing ones are `default`
+    databases  its PostgreSQL servers
     """
 
     name: str
-    uid: str
-    size: int
-    removed: tuple[int, ...] = ()
-    provider: ProviderName = "local"
-    puppet_master: str = ""
-    suite: str = "trixie"
-    profile: str = "lan"
-    user: str = "admin"
-    sirikata_url: str = ""
-    sirikata_sha256: str = ""
-    sirikata_before_url: str = ""
-    sirikata_before_sha256: str = ""
+    size: int = option(
+        MISSING,
+        f"the number of nodes, 1 to {MAX_SIZE}",
+        unset=f"{DEFAULT_SIZE}; an existing cluster keeps its number",
+        label="size",
+        tasks=("up", "cluster.create", "local.create"),
+        in_place=True,
+        valid=lambda size: 1 <= size <= MAX_SIZE,
+        expected=f"a number of nodes from 1 to {MAX_SIZE}",
+    )
+    provider: ProviderName = option(
+        "local",
+        "local or ec2; for existing hosts use adhoc.create",
+        label="provider",
+        tasks=("up", "cluster.create"),
+        choices=PROVIDERS,
+    )
+    suite: str = option(
+        "trixie",
+        f"the Debian release of the machines: {' or '.join(SUITES)}",
+        label="Debian",
+        tasks=("up", "cluster.create", "local.create"),
+        choices=SUITES,
+    )
+    puppet_master: str = option(
+        "",
+        f"your own Puppet master: a host, or '{THIS_MACHINE}'",
+        unset="a separate machine",
+        label="Puppet master",
+        valid=is_host,
+        expected="a host name or an IP address, for example 'puppet.example.edu'",
+    )
+    profile: str = option(
+        "lan",
+        "how soon a silent node counts as lost: 'lan' (sooner) or 'cloud' (later)",
+        unset="lan; on EC2, cloud",
+        label="timing",
+        choices=PROFILES,
+    )
+    user: str = option(
+        "admin",
+        "the administrator on the nodes, who may use sudo without a password",
+        tasks=(),
+        valid=is_new_user,
+        expected="the name of a Linux account, for example 'admin'",
+    )
+    sirikata_url: str = option(
+        "",
+        "the URL from which the nodes download the Sirikata archive",
+        command="fab sirikata.sync {name} ARCHIVE",
+        valid=_is_url,
+        expected="an http, https or file address",
+    )
+    sirikata_sha256: str = option(
+        "",
+        "the SHA-256 checksum of the archive at --sirikata-url",
+        command="fab sirikata.sync {name} ARCHIVE",
+        pattern=r"[0-9a-f]{64}",
+        expected="64 hexadecimal digits, as sha256sum prints them",
+    )
+    fencing: bool = option(
+        True,
+        "power off a lost node before its services move, if the provider can",
+        tasks=(),
+        command="fab fencing.on {name}, or fab fencing.off {name}",
+    )
+    quorum_device: str = option(
+        "",
+        "the host of the quorum device, or 'own' for the machine of the Puppet master",
+        tasks=(),
+        command="fab quorum.device {name} --host=HOST",
+        valid=devices.is_valid,
+        expected=devices.EXPECTED,
+    )
+    link: str = option(
+        "",
+        "a second network between the nodes, in case the first fails: 10.0.4.0/24, 'own' to create one"
+        " (local clusters only), or 'off'",
+        tasks=("up",),
+        off=links.OFF,
+        in_place=True,
+        valid=links.is_valid,
+        expected=links.EXPECTED,
+    )
     ec2: Ec2Options = field(default_factory=Ec2Options)
     adhoc: AdhocOptions = field(default_factory=AdhocOptions)
     types: tuple[str, ...] = ()
-    fencing: bool = True
-    quorum_device: str = ""
-    link: str = ""
     services: tuple[Service, ...] = ()
     databases: tuple[Database, ...] = ()
+
+
+_GENERAL_OPTIONS: Final = declared(Specification)
+# Every option of a cluster, by key.
+CLUSTER_OPTIONS: Final[Mapping[str, Option]] = {
+    declaration.key: declaration for declaration in (*_GENERAL_OPTIONS, *EC2_OPTIONS)
+}
+
+
+@dataclass(frozen=True, kw_only=True)
+class DurableState:
+    """What this tool chose or remembers, and needs to rebuild the same cluster.  No option sets it.
+
+    uid      four hexadecimal digits, made at creation: tells two clusters of one name on one host apart
+    removed  the indexes of nodes that were removed, which no other node gets
+    sirikata_before_url, sirikata_before_sha256  the previous release of Sirikata, for a rollback
+    """
+
+    uid: str
+    removed: tuple[int, ...] = ()
+    sirikata_before_url: str = ""
+    sirikata_before_sha256: str = ""
+
+
+@dataclass(frozen=True, kw_only=True)
+class ClusterSpec(DurableState, Specification):
+    """A Specification with its DurableState.
+
+    They are saved as one document, because they change together: removing a node changes `size` and
+    `removed`, and either change alone would name other nodes.
+    """
 
     @property
     def id(self) -> str:
@@ -94,7 +196,8 @@ class ClusterSpec:
     @property
     def indexes(self) -> tuple[int, ...]:
         """The indexes of its nodes, in order: from 0 on, without those of removed nodes."""
-        return tuple(islice((index for index in count() if index not in self.removed), max(0, self.size)))
+        usable = (index for index in count() if index not in self.removed)
+        return tuple(islice(usable, max(0, self.size)))
 
     @property
     def node_names(self) -> list[str]:
@@ -114,23 +217,31 @@ class ClusterSpec:
     @property
     def addresses(self) -> set[str]:
         """The IP addresses that follow its services and databases."""
-        all: tuple[Service | Database, ...] = (*self.services, *self.databases)
-        return {ip_of(each.address) for each in all if each.address}
+        owners: tuple[Service | Database, ...] = (*self.services, *self.databases)
+        return {ip_of(owner.address) for owner in owners if owner.address}
 
     def service(self, service_id: str) -> Service | None:
         """The service of that id, or None."""
         return next((service for service in self.services if service.id == service_id), None)
 
 
-def new_spec(name: str, provider: ProviderName = "local", *, size: int = 3, **options: Any) -> ClusterSpec:
+def new_spec(
+    name: str, provider: ProviderName = "local", *, size: int = DEFAULT_SIZE, **options: Any
+) -> ClusterSpec:
     """A specification to create a cluster from, with its provider's timing.
 
-    Other empty options take their defaults.
+    Options that are None or empty text take their defaults.
     """
-    # The machines of a cloud may pause for a moment without being dead.
-    given: dict[str, Any] = {"profile": "cloud" if provider == "ec2" else "lan"}
-    given |= {field: value for field, value in options.items() if value}
-    return ClusterSpec(name=name, uid="0000", provider=provider, size=size, **given)
+    stated = {key: value for key, value in options.items() if is_stated(value)}
+    if provider == "ec2":
+        # The machines of a cloud may pause for a moment without being dead.
+        stated.setdefault("profile", "cloud")
+    return ClusterSpec(name=name, uid="0000", provider=provider, size=size, **stated)
+
+
+def is_stated(value: object) -> bool:
+    """Whether a caller has set an option by this value.  False and 0 are values."""
+    return value not in (None, "", [])
 
 
 def name_problems(name: str) -> list[Problem]:
@@ -153,39 +264,32 @@ def require_valid(spec: ClusterSpec) -> None:
 def validate(spec: ClusterSpec) -> list[Problem]:
     """Every problem of a specification."""
     problems = name_problems(spec.name)
-    if not 1 <= spec.size <= MAX_SIZE:
-        problems.append(_expected("size", f"a number of nodes from 1 to {MAX_SIZE}", spec.size))
-        spec = replace(spec, size=min(max(spec.size, 1), MAX_SIZE))
-    elif spec.indexes[-1] > _MAX_INDEX:
+    problems += value_problems(spec, _GENERAL_OPTIONS)
+    if spec.sirikata_url and not spec.sirikata_sha256:
+        problems.append(_checksum_needed("sirikata_url", "sirikata_sha256"))
+    problems += _state_problems(spec)
+
+    # The remaining checks need a valid size.
+    spec = replace(spec, size=min(max(spec.size, 1), MAX_SIZE))
+    if spec.indexes[-1] > _MAX_INDEX:
         text = (
             f"the cluster has had {_MAX_INDEX + 1} nodes, and names of removed nodes are never used again."
             f" Export its services (fab service.export {spec.name}), and create a new cluster"
         )
         problems.append(Problem("", "size", text))
-    if not all(type(index) is int and index >= 0 for index in spec.removed):
-        problems.append(_expected("removed", "the indexes of nodes, from 0", spec.removed))
-    if not re.fullmatch(r"[0-9a-f]{4}", spec.uid):
-        problems.append(_expected("uid", "four hexadecimal digits", spec.uid))
     problems += type_problems(spec.types, spec.indexes)
     problems += set_problems(spec.services, spec.indexes)
     problems += database.problems(spec.databases, {service.id for service in spec.services})
-    for field_name, choices in (("provider", PROVIDERS), ("suite", SUITES), ("profile", PROFILES)):
-        if getattr(spec, field_name) not in choices:
-            problems.append(_expected(field_name, f"one of {', '.join(choices)}", getattr(spec, field_name)))
-    if spec.puppet_master and not is_host(spec.puppet_master):
-        wanted = "a host name or an IP address, for example 'puppet.example.edu'"
-        problems.append(_expected("puppet_master", wanted, spec.puppet_master))
-    if not is_new_user(spec.user):
-        problems.append(_expected("user", "the name of a Linux account, for example 'admin'", spec.user))
-    problems += _archive_problems(spec, "sirikata") + _archive_problems(spec, "sirikata_before")
-    problems += format_problems(spec.quorum_device, "quorum_device") if spec.quorum_device else []
-    problems += link.format_problems(spec.link, "link") if spec.link else []
+
     if spec.provider == "adhoc":
-        problems += adhoc_problems(spec.adhoc, spec.size) + own_master_problems(spec)
-    return problems + (ec2_problems(spec.ec2) if spec.provider == "ec2" else [])
+        problems += adhoc_problems(spec.adhoc, spec.size)
+        problems += own_master_problems(spec)
+    if spec.provider == "ec2":
+        problems += ec2_problems(spec.ec2)
+    return problems
 
 
-def own_master_problems(spec: ClusterSpec) -> list[Problem]:
+def own_master_problems(spec: Specification) -> list[Problem]:
     """The problems of an ad-hoc cluster's Puppet master, which its hosts find by its name alone."""
     if spec.puppet_master != THIS_MACHINE:
         return []
@@ -199,19 +303,25 @@ def own_master_problems(spec: ClusterSpec) -> list[Problem]:
     return [Problem("", "puppet_master", text)]
 
 
-def _archive_problems(spec: ClusterSpec, prefix: str) -> list[Problem]:
-    """The problems of an archive's URL and checksum: the fields with that prefix."""
-    field, sum_field = f"{prefix}_url", f"{prefix}_sha256"
-    url, sha256 = getattr(spec, field), getattr(spec, sum_field)
+def _state_problems(state: DurableState) -> list[Problem]:
+    """The problems of a state that was edited by hand or damaged."""
     problems = []
-    if url and not (_URL.fullmatch(url) and limits.is_line(url)):
-        problems.append(_expected(field, "an http, https or file address", url))
-    if sha256 and not re.fullmatch(r"[0-9a-f]{64}", sha256):
-        problems.append(_expected(sum_field, "64 hexadecimal digits, as sha256sum prints them", sha256))
-    if url and not sha256:
-        text = f"{named(field)} needs {named(sum_field)}. To print it: sha256sum ARCHIVE"
-        problems.append(Problem("", sum_field, text))
+    if not all(type(index) is int and index >= 0 for index in state.removed):
+        problems.append(_expected("removed", "the indexes of nodes, from 0", state.removed))
+    if not re.fullmatch(r"[0-9a-f]{4}", state.uid):
+        problems.append(_expected("uid", "four hexadecimal digits", state.uid))
+
+    url = replace(CLUSTER_OPTIONS["sirikata_url"], name="sirikata_before_url")
+    checksum = replace(CLUSTER_OPTIONS["sirikata_sha256"], name="sirikata_before_sha256")
+    problems += value_problems(state, [url, checksum])
+    if state.sirikata_before_url and not state.sirikata_before_sha256:
+        problems.append(_checksum_needed(url.name, checksum.name))
     return problems
+
+
+def _checksum_needed(url_field: str, checksum_field: str) -> Problem:
+    text = f"{named(url_field)} needs {named(checksum_field)}. To print it: sha256sum ARCHIVE"
+    return Problem("", checksum_field, text)
 
 
 def _expected(field_name: str, wanted: str, given: object) -> Problem:

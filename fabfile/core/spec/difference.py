@@ -1,52 +1,57 @@
 """The differences between an existing cluster and the typed options of a new one with its name."""
 
-from dataclasses import fields, replace
+from collections.abc import Sequence
+from dataclasses import replace
 
 from ..errors import named, shown
-from .cluster import ClusterSpec
-from .ec2 import Ec2Options
-
-# Options that no creating command sets: generated, or changed by other commands since.
-_NOT_TYPED = (
-    "uid",
-    "removed",
-    "services",
-    "databases",
-    "types",
-    "fencing",
-    "quorum_device",
-    "link",
-    "sirikata_before_url",
-    "sirikata_before_sha256",
-)
-# Options that the user's environment or later commands set if they are not typed.
-_SET_LATER = ("region", "instance_profile", "ttl", "sirikata_url", "sirikata_sha256")
+from .cluster import CLUSTER_OPTIONS, Specification
+from .host import Host
+from .options import Option
 
 
-def differences(existing: ClusterSpec, wanted: ClusterSpec) -> list[str]:
+def differences(existing: Specification, wanted: Specification) -> list[str]:
     """Each different option, with both values, `--group 'web', not 'db'`; empty: none."""
-    before, after = existing.adhoc.hosts, wanted.adhoc.hosts
     if existing.provider != wanted.provider:  # most other options apply to one provider only
-        options: list[tuple[str, object, object]] = [("provider", existing.provider, wanted.provider)]
-    else:
-        # The hosts of an ad-hoc cluster are compared, and not their number.
-        left_out = (*_NOT_TYPED, "ec2", "adhoc", "size" if wanted.provider == "adhoc" else "")
-        names = [field.name for field in fields(ClusterSpec) if field.name not in left_out]
-        options = [(name, getattr(existing, name), getattr(wanted, name)) for name in names]
-        names = [field.name for field in fields(Ec2Options)]
-        options += [(name, getattr(existing.ec2, name), getattr(wanted.ec2, name)) for name in names]
-        options.append(("host", tuple(map(str, before)), tuple(map(str, after))))
-    found = []
-    for name, *values in options:
-        if values[0] != values[1] and (values[1] or name not in _SET_LATER):
-            old, new = (
-                shown(", ".join(value) if isinstance(value, tuple) else value) if value else "unset"
-                for value in values
-            )
-            found.append(f"{named(name)} {old}, not {new}")
-    if options[-1][0] == "host" and options[-1][1] == options[-1][2]:
-        pairs = zip(before, after, strict=True)
+        return [_difference("provider", existing.provider, wanted.provider)]
+
+    texts = []
+    for option in CLUSTER_OPTIONS.values():
+        old = option.value_in(existing)
+        new = option.value_in(wanted)
+        if old != new and _is_compared(option, wanted):
+            texts.append(_difference(option.name, old, new))
+    return texts + _host_differences(existing.adhoc.hosts, wanted.adhoc.hosts)
+
+
+def _is_compared(option: Option, wanted: Specification) -> bool:
+    if option.key == "size":
+        return wanted.provider != "adhoc"  # its hosts are compared instead
+    # A repeated command does not ask to undo what was set since its first run.
+    may_be_set_since = option.in_place or option.command or option.pinned
+    return not may_be_set_since or option.value_in(wanted) != option.default
+
+
+def _host_differences(existing: Sequence[Host], wanted: Sequence[Host]) -> list[str]:
+    old_names = tuple(map(str, existing))
+    new_names = tuple(map(str, wanted))
+    if old_names != new_names:
+        return [_difference("host", old_names, new_names)]
+
+    changed = []
+    for old, new in zip(existing, wanted, strict=True):
         # `adhoc.fence` may have set the fence device since.
-        others = [str(new) for old, new in pairs if replace(new, fence=new.fence or old.fence) != old]
-        found += [f"other options of {', '.join(others)}"] if others else []
-    return found
+        if replace(new, fence=new.fence or old.fence) != old:
+            changed.append(str(new))
+    return [f"other options of {', '.join(changed)}"] if changed else []
+
+
+def _difference(name: str, old: object, new: object) -> str:
+    return f"{named(name)} {_text(old)}, not {_text(new)}"
+
+
+def _text(value: object) -> str:
+    if not value:
+        return "unset"
+    if isinstance(value, tuple):
+        return shown(", ".join(value))
+    return shown(value)

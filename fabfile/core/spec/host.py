@@ -1,16 +1,13 @@
 """Ad-hoc hosts as values: how to reach each, and its resources for services."""
 
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
-from typing import Any, Final, get_type_hints
-
-import msgspec
 
 from .. import limits
 from ..errors import Problem, named, shown
 from ..files.yaml import inside
-from .fence import Fence, fence_of, fence_problems
+from .fence import Fence, fence_problems
 from .names import HOST, is_host, is_login_user, is_loopback
 from .types import TYPES, is_capability
 
@@ -58,34 +55,6 @@ _LOGIN = re.compile(
     rf"(?:ssh://)?(?:(?P<user>.+)@)?(?P<host>{HOST}|\[[0-9a-fA-F:.]+\])(?::(?P<port>[0-9]{{1,5}}))?"
 )
 
-_TYPES: Final = get_type_hints(Host)
-# Descriptions of valid values, by the type of their field.
-_MUST_BE: Final[Mapping[Any, str]] = {
-    str: "text",
-    int: "an integer",
-    tuple[str, ...]: "a list of words",
-    Fence | None: "keys and values, such as 'agent: fence_ipmilan'",
-}
-
-
-def as_host(given: Mapping[str, Any], defaults: Host, subject: str = "") -> tuple[Host, list[Problem]]:
-    """The host of these fields, from a file, a program or options, with defaults for the rest.
-
-    A field of another type is a problem of `subject`, and keeps its default.
-    """
-    values: dict[str, Any] = {}
-    problems = []
-    for field, value in given.items():
-        try:
-            if field == "fence" and isinstance(value, dict):
-                value = fence_of(msgspec.convert(value, dict[str, str]))
-            text = value.strip() if isinstance(value, str) else value
-            values[field] = msgspec.convert(text, _TYPES[field], strict=False)
-        except (msgspec.ValidationError, UnicodeEncodeError):
-            text = f"{named(field)} must be {_MUST_BE[_TYPES[field]]}, got {shown(value)}"
-            problems.append(Problem(subject, field, text))
-    return replace(defaults, **values), problems
-
 
 def parse_host(text: str, defaults: Host) -> Host:
     """`[user@]host[:port]` as a host, with defaults for the rest.
@@ -128,7 +97,7 @@ def _login_problems(host: Host) -> Iterator[tuple[str, str]]:
         yield "port", f"must be from 1 to 65535, got {host.port}"
     if not limits.is_path(host.key):
         yield "key", f"must be the path of a file, got {shown(host.key)}"
-    if host.jump and not all(is_login(hop) for hop in host.jump.split(",")):
+    if host.jump and not all(is_login(hop.strip()) for hop in host.jump.split(",")):
         yield "jump", f"must be [user@]host[:port], several separated by commas, got {shown(host.jump)}"
     if host.address and not is_host(host.address):
         yield "address", f"must be an IP address or a host name, got {shown(host.address)}"

@@ -12,6 +12,7 @@ from ..errors import Problem, named, shown
 # Typed instead of networks: a network of the provider's, and no second link.
 OWN: Final = "own"
 OFF: Final = "off"
+EXPECTED: Final = f"a network such as 10.1.0.0/24, addresses with commas between them, {OWN} or {OFF}"
 
 
 def _networks(text: str) -> list[IPv4Network | IPv6Network]:
@@ -21,8 +22,11 @@ def _networks(text: str) -> list[IPv4Network | IPv6Network]:
 
 def address_in(text: str, present: Sequence[str]) -> str:
     """The first of a node's addresses that is part of one of those networks; empty if there is none."""
-    found = _networks(text)
-    return next((each for each in present if any(ip_address(each) in one for one in found)), "")
+    networks = _networks(text)
+    for address in present:
+        if any(ip_address(address) in network for network in networks):
+            return address
+    return ""
 
 
 def described(text: str) -> str:
@@ -30,13 +34,17 @@ def described(text: str) -> str:
     return "over a network of its own" if text == OWN else f"over {text}"
 
 
-def format_problems(text: str, field: str) -> list[Problem]:
-    """Why a text cannot name the networks of a second link; `field` is its option."""
-    if text == OWN:
-        return []
+def is_valid(text: str) -> bool:
+    """Whether a text names the networks of a second link."""
     try:
         _networks(text)
     except ValueError:
-        wanted = f"a network such as 10.1.0.0/24, addresses with commas between them, {OWN} or {OFF}"
-        return [Problem("", field, f"{named(field)} must be {wanted}, got {shown(text)}")]
-    return []
+        return text == OWN
+    return True
+
+
+def format_problems(text: str, field: str) -> list[Problem]:
+    """Why a text cannot name the networks of a second link; `field` is its option."""
+    if is_valid(text):
+        return []
+    return [Problem("", field, f"{named(field)} must be {EXPECTED}, got {shown(text)}")]

@@ -3,7 +3,7 @@
 import difflib
 import os
 from collections.abc import Mapping, Sequence
-from dataclasses import fields, replace
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -12,47 +12,59 @@ import yaml
 from ...console.failures import files_of
 from ...core.errors import Problem, UsageError, named, shown
 from ...core.files.yaml import load
-from ...core.spec.cluster import ClusterSpec, validate
-from ...core.spec.ec2 import KEEP_QUORUM as KEEP_QUORUM
-from ...core.spec.ec2 import Ec2Options, ec2_problems
+from ...core.spec.cluster import validate
+from ...core.spec.ec2 import EC2_OPTIONS, KEEP_QUORUM, Ec2Options, ec2_problems
+from ...core.spec.request import Request
 from ...effects.files.text import whole
+from .parse import comma_separated
 
 # Variables that the first sirikata-cluster read.
 VARIABLES = {"BASE_AMI": "ami", "INSTANCE_TYPE": "instance_type", "SECURITY_GROUP": "group"}
-_FIELDS = tuple(field.name for field in fields(Ec2Options))
+_FIELDS = {option.name: option for option in EC2_OPTIONS}
 _SECTION = "sirikata_cluster"  # in fabric.yaml
 
 
-def with_ec2(c: Any, typed: Mapping[str, Any], spec: ClusterSpec, *, only: bool = False) -> ClusterSpec:
-    """The specification with its EC2 options: as typed, else from the environment, else from fabric.yaml.
+def with_ec2(c: Any, request: Request, *, only: bool = False) -> Request:
+    """The request with its EC2 options: as typed, else from the environment, else from fabric.yaml.
 
     `only`: the typed options apply to EC2 alone.  Raises UsageError with every problem, and the source of
     each value.
     """
-    given = {field: value for field, value in typed.items() if value}
-    if spec.provider != "ec2":
-        if only and given:
-            options = " and ".join(map(named, given))
-            verb, them = ("applies", "it") if len(given) == 1 else ("apply", "them")
-            text = f"{options} {verb} to machines on EC2: leave {them} out, or add {named('provider')}=ec2"
-            raise UsageError([*validate(spec), Problem("", "provider", text)])
-        return replace(spec, ec2=_options(given))
-    document, problems = _document(c)
-    variables = {field: name for name, field in VARIABLES.items() if os.environ.get(name)}
-    sources = dict.fromkeys(document, f"fabric.yaml, {_SECTION}.ec2") | variables
-    found = {**document, **{field: os.environ[name] for field, name in variables.items()}, **given}
-    for field in found:
-        if field not in given:
-            alone = _options({field: found[field]} | ({"spot": True} if field == "max_price" else {}))
-            problems += [
-                replace(problem, text=f"{problem.text} (from {sources[field]})")
-                for problem in ec2_problems(alone)
-            ]
+    spec = request.wanted
+    values = {option.name: option.value_in(spec) for option in request.options if option.section == "ec2"}
+    problems: list[Problem] = []
+    if spec.provider == "ec2":
+        values, problems = _with_defaults(c, values)
+    elif only and values:
+        options = " and ".join(map(named, values))
+        verb, them = ("applies", "it") if len(values) == 1 else ("apply", "them")
+        text = f"{options} {verb} to machines on EC2: leave {them} out, or add {named('provider')}=ec2"
+        problems.append(Problem("", "provider", text))
     if problems:
-        raise UsageError([*validate(replace(spec, ec2=_options(given))), *problems])
-    if not found.get("spot") and "max_price" not in given:
-        found.pop("max_price", None)  # a default for spot instances only
-    return replace(spec, ec2=_options(found))
+        raise UsageError([*validate(spec), *problems])
+    return replace(request, wanted=replace(spec, ec2=_options(values)))
+
+
+def _with_defaults(c: Any, typed: Mapping[str, Any]) -> tuple[dict[str, Any], list[Problem]]:
+    """The typed options and the defaults of the others, by name; and the problems of these defaults."""
+    defaults, problems = _document(c)
+    sources = dict.fromkeys(defaults, f"fabric.yaml, {_SECTION}.ec2")
+    for variable, field in VARIABLES.items():
+        if os.environ.get(variable):
+            defaults[field] = os.environ[variable]
+            sources[field] = variable
+
+    for field, value in defaults.items():
+        if field in typed:
+            continue
+        alone = _options({"spot": field == "max_price", field: value})
+        for problem in ec2_problems(alone):
+            problems.append(replace(problem, text=f"{problem.text} (from {sources[field]})"))
+
+    values = {**defaults, **typed}
+    if not values.get("spot") and "max_price" not in typed:
+        values.pop("max_price", None)  # a default for spot instances only
+    return values, problems
 
 
 def region(c: Any, typed: str) -> str:
@@ -85,7 +97,8 @@ def _document(c: Any) -> tuple[dict[str, Any], list[Problem]]:
         known = f"choose one of {', '.join(_FIELDS)}"
         wrong += [f"ec2 has no option {key!r}: {known}" for key in values if key not in _FIELDS]
         for field in _FIELDS:
-            value = values.get(field) if field == "spot" else _as_typed(c.config, (_SECTION, "ec2", field))
+            is_switch = isinstance(_FIELDS[field].default, bool)
+            value = values.get(field) if is_switch else _as_typed(c.config, (_SECTION, "ec2", field))
             try:
                 if value not in (None, "", []):
                     found[field] = _value(field, value)
@@ -123,9 +136,20 @@ def _value(field: str, value: Any) -> Any:
         if value not in (True, False, KEEP_QUORUM):
             raise ValueError(f"true, false or {KEEP_QUORUM}")
         return value
-    if field in ("subnets", "tags", "types"):
+    option = _FIELDS[field]
+    if option.type is bool:
+        if not isinstance(value, bool):
+            raise ValueError("true or false")
+        return value
+    if option.type is int:
+        if not str(value).isdecimal():
+            raise ValueError("an integer")
+        return int(value)
+    if option.is_list:
         if field == "tags" and isinstance(value, Mapping):
             value = [f"{key}={text}" for key, text in value.items()]
+        if isinstance(value, str) and not option.singular:
+            return comma_separated(value)
         words = [value] if isinstance(value, str) else value
         if not isinstance(words, list) or not all(isinstance(word, str) for word in words):
             raise ValueError(f"a list of {field}")

@@ -9,9 +9,11 @@ from ...core.pacemaker.rolling import KINDS as KINDS
 from ...core.pacemaker.rolling import Work as Work
 from ...core.pacemaker.rolling import chosen as chosen
 from ...core.services.typed import service as typed_service
-from ...core.spec.cluster import PROVIDERS, ClusterSpec, new_spec, require_valid
+from ...core.spec.cluster import is_stated, require_valid
+from ...core.spec.request import Request, new_request
 from ...core.spec.service import Service
 from ...core.spec.service_options import OPTIONS
+from . import flags
 from .help import parameter, untyped
 
 if TYPE_CHECKING:
@@ -83,21 +85,52 @@ def index_or_any(cluster: "Cluster", text: str) -> int | None:
     return None if text in ("", "any") else number_for(cluster, text, "on")
 
 
-def wanted_spec(
-    name: str, given: Mapping[str, str], finish: Callable[[ClusterSpec], ClusterSpec] = lambda spec: spec
-) -> ClusterSpec:
-    """The specification that the options describe; empty options take the defaults.
+def request(
+    task: str,
+    name: str,
+    arguments: Mapping[str, Any],
+    finish: Callable[[Request], Request] = lambda parsed: parsed,
+) -> Request:
+    """The request that the arguments of a task describe, by parameter; they must include `provider`.
 
-    `finish` adds the provider's options.  Raises UsageError with every problem if the size is not a number or
-    `finish` finds a problem; the flow checks the rest.
+    `finish` adds the provider's defaults.  Raises UsageError with every problem if a value cannot be parsed
+    or `finish` finds a problem; the flow checks the rest.
     """
     typed = Typed()
-    size = typed.number(given.get("size") or "3", "size", instead=3)
-    provider: Any = given.get("provider") or PROVIDERS[0]
-    rest = {field: text for field, text in given.items() if field not in ("size", "provider")}
-    spec = new_spec(name, provider, size=size, **rest)
-    typed.refuse(lambda: require_valid(finish(spec)))
-    return finish(spec)
+    values = {}
+    for flag in flags.of_task(task):
+        argument = arguments[flag.parameter]
+        if argument is False or not is_stated(argument):
+            continue
+        if flag.option.key in values:
+            typed.problem(flag.option.name, "is switched both on and off: leave one of the two out")
+        values[flag.option.key] = _value(flag, argument, typed)
+
+    parsed = new_request(name, {**values, "provider": arguments["provider"]})
+    if typed.problems and task == "adhoc.create":  # it cannot be checked without its hosts
+        raise UsageError(typed.problems)
+    typed.refuse(lambda: require_valid(finish(parsed).wanted))
+    return finish(parsed)
+
+
+def _value(flag: flags.Flag, argument: Any, typed: Typed) -> Any:
+    """The value of a flag that was typed; None if it is invalid."""
+    option = flag.option
+    if flag.sets is False:
+        return False
+    if option.singular:
+        return tuple(argument)
+    if option.is_list:
+        return comma_separated(argument)
+    if option.type is int:
+        return typed.value(lambda: number(argument, option.name), instead=None)
+    return argument
+
+
+def comma_separated(text: str) -> tuple[str, ...]:
+    """The items of `a,b` or `a, b`."""
+    items = [item.strip() for item in text.split(",")]
+    return tuple(item for item in items if item)
 
 
 def service(given: Mapping[str, Any], typed: Typed) -> Service:

@@ -14,7 +14,9 @@ from ...core.ec2.prices import Price, total
 from ...core.errors import ClusterError
 from ...core.printable import plural
 from ...core.spec.capabilities import capabilities, node_type
+from ...core.spec.cluster import CLUSTER_OPTIONS
 from ...core.spec.node import node_name
+from ...core.spec.options import as_text
 from ...core.spec.types import DEFAULT
 from . import output
 from .corosync import device_text
@@ -42,24 +44,25 @@ def described(found: "Inventory", *, as_json: bool = False) -> None:
     if as_json:
         document({"spec": spec, "machines": None if machines is None else _machines(found)})
         return
-    facts = [
-        ("provider", spec.provider),
-        ("size", spec.size),
-        ("Debian", spec.suite),
-        ("Puppet master", spec.puppet_master or "a separate machine"),
-        ("timing", spec.profile),
-        ("services", ", ".join(service.id for service in spec.services) or "none"),
-    ]
+    facts = _options(spec)
+    facts.append(("services", ", ".join(service.id for service in spec.services) or "none"))
     if typed := [f"{node_name(index)} {kind}" for index, kind in enumerate(spec.types) if kind != DEFAULT]:
         facts.append(("types", ", ".join(typed)))
     if spec.provider == "adhoc":
         facts += [(node_name(index), str(host)) for index, host in spec.hosts.items()]
-    if spec.provider == "ec2":
-        options = {key.replace("_", " "): value for key, value in asdict(spec.ec2).items() if value}
-        facts += [(key, " ".join(v) if isinstance(v, tuple) else v) for key, v in options.items()]
     present(table((spec.name, ""), facts))
     if machines is not None:
         nodes(found)
+
+
+def _options(spec: "ClusterSpec") -> list[tuple[str, str]]:
+    """A row for each option that has a label or is set."""
+    rows = []
+    for option in CLUSTER_OPTIONS.values():
+        value = option.value_in(spec)
+        if option.applies_to(spec.provider) and (option.label or value != option.default):
+            rows.append((option.label or option.name.replace("_", " "), as_text(value) or option.unset))
+    return rows
 
 
 def _machines(found: "Inventory") -> list[dict[str, Any]]:

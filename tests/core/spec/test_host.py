@@ -4,11 +4,12 @@ from dataclasses import replace
 
 import pytest
 
+from fabfile.core.adhoc.fields import as_host
 from fabfile.core.errors import Problem
 from fabfile.core.puppet.master import hiera_data
 from fabfile.core.spec.capabilities import capabilities, workdir
 from fabfile.core.spec.cluster import new_spec
-from fabfile.core.spec.host import AdhocOptions, Host, adhoc_problems, as_host, host_problems, parse_host
+from fabfile.core.spec.host import AdhocOptions, Host, adhoc_problems, host_problems, parse_host
 
 USUAL = Host(host="", user="debian", port=2222)
 

@@ -1,0 +1,149 @@
+"""How an option of a cluster is declared: as a field of Specification or Ec2Options, made by option()."""
+
+import re
+from collections.abc import Callable, Iterable
+from dataclasses import MISSING, dataclass, field, fields
+from typing import Any, Final, get_origin
+
+from ..errors import Problem, named, shown
+
+# The tasks that can create a cluster, with the providers of their clusters.
+TASKS: Final = {
+    "up": ("local", "ec2", "adhoc"),
+    "cluster.create": ("local", "ec2"),
+    "local.create": ("local",),
+    "adhoc.create": ("adhoc",),
+}
+
+
+@dataclass(frozen=True, kw_only=True)
+class Option:
+    """An option of a cluster.
+
+    From its field:
+    name      its name in Python
+    section   the field of Specification that contains it: `ec2`; empty: it is a field of Specification
+    type      tasks parse str, int, bool and tuple[str, ...]; they pass any other type on as text
+    default   None: the constructor requires it
+
+    How it is described:
+    help      its description, without the default
+    unset     the default in words, if its value does not say it: "a separate machine"
+    label     its name in `cluster.show`, which shows options without a label only if they are set
+
+    Where it is accepted:
+    provider  the only provider that accepts it; empty: all do
+    tasks     the tasks that have a flag for it, as far as they serve its provider
+    singular  the flag of a list, which is repeated for each item; empty: commas separate the items
+    off       the word that sets it back to its default
+
+    How it changes on an existing cluster; by default, it cannot:
+    in_place  whether `up` changes it
+    command   otherwise, the command that changes it; `{name}` is the cluster's name
+    pinned    whether the user's environment decides it at the creation, if it is not set
+
+    Which values are valid, for each item of a list; the default is always valid:
+    choices   all valid values
+    pattern   a regular expression for the whole value
+    valid     a function that accepts the value
+    expected  the valid values in words, for the error of `pattern` and `valid`
+    hint      returns the end of that error, for a value that is a common mistake
+    """
+
+    name: str
+    section: str
+    type: Any
+    default: Any
+
+    help: str
+    unset: str = ""
+    label: str = ""
+
+    provider: str = ""
+    tasks: tuple[str, ...] = tuple(TASKS)
+    singular: str = ""
+    off: str = ""
+
+    in_place: bool = False
+    command: str = ""
+    pinned: bool = False
+
+    choices: tuple[str, ...] = ()
+    pattern: str = ""
+    valid: Callable[[Any], bool] | None = None
+    expected: str = ""
+    hint: Callable[[Any], str] | None = None
+
+    @property
+    def key(self) -> str:
+        """Its path in a specification: `size`, `ec2.ttl`."""
+        return f"{self.section}.{self.name}" if self.section else self.name
+
+    @property
+    def is_list(self) -> bool:
+        return get_origin(self.type) is tuple
+
+    def applies_to(self, provider: str) -> bool:
+        """Whether clusters of that provider have it."""
+        return self.provider in ("", provider)
+
+    def value_in(self, spec: object) -> Any:
+        """Its value in a specification."""
+        owner = getattr(spec, self.section) if self.section else spec
+        return getattr(owner, self.name)
+
+    def accepts(self, value: Any) -> bool:
+        """Whether a value, or an item of a list, is valid."""
+        if self.choices and value not in self.choices:
+            return False
+        if self.pattern and not re.fullmatch(self.pattern, value):
+            return False
+        return self.valid is None or self.valid(value)
+
+
+def option(default: Any, text: str, **details: Any) -> Any:
+    """A dataclass field that is an option, with its default and help; `details` are fields of Option."""
+    return field(default=default, metadata={"option": {"help": text, **details}})
+
+
+def declared(owner: type, section: str = "") -> list[Option]:
+    """The options among the fields of a dataclass, in order."""
+    options = []
+    for member in fields(owner):
+        if "option" not in member.metadata:
+            continue
+        default = None if member.default is MISSING else member.default
+        details = member.metadata["option"]
+        options.append(
+            Option(name=member.name, section=section, type=member.type, default=default, **details)
+        )
+    return options
+
+
+def value_problems(owner: object, options: Iterable[Option], verb: str = "must be") -> list[Problem]:
+    """A problem for each value of a dataclass that the declaration of its option does not accept."""
+    problems = []
+    for declaration in options:
+        value = getattr(owner, declaration.name)
+        if value == declaration.default:
+            continue
+        items = value if declaration.is_list else [value]
+        problems += [_invalid(declaration, item, verb) for item in items if not declaration.accepts(item)]
+    return problems
+
+
+def _invalid(declaration: Option, value: object, verb: str) -> Problem:
+    expected = declaration.expected or f"one of {', '.join(declaration.choices)}"
+    text = f"{named(declaration.name)} {verb} {expected}, got {shown(value)}"
+    if declaration.hint:
+        text += declaration.hint(value)
+    return Problem("", declaration.name, text)
+
+
+def as_text(value: object) -> str:
+    """The value of an option, for the user to read."""
+    if isinstance(value, bool):
+        return "yes" if value else "no"
+    if isinstance(value, tuple):
+        return " ".join(value)
+    return str(value)

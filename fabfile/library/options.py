@@ -1,0 +1,14 @@
+"""Keywords for type checkers and editors.  Generated from Specification by `python -m docs.reference`."""
+
+from typing import TypedDict
+
+
+class Options(TypedDict, total=False):
+    """The options of Cluster.create() and Cluster.up(); Specification describes them."""
+
+    suite: str
+    puppet_master: str
+    profile: str
+    sirikata_url: str
+    sirikata_sha256: str
+    link: str
