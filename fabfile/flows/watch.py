@@ -42,7 +42,7 @@ def events(
     before: Facts = {}
     not_before = 0.0
     while True:
-        now, gone = _look(look)
+        now, gone = _look(look, before)
         yield from changes(before, now)
         before = now
         if not (gone and repair and time.monotonic() >= not_before):
@@ -61,8 +61,11 @@ def events(
             yield Event(subject=name, text=f"repaired: {'; '.join(changed) or 'no changes'}")
 
 
-def _look(look: Callable[[], Session]) -> tuple[Facts, list[str]]:
-    """The state of everything, and the names of the lost machines."""
+def _look(look: Callable[[], Session], before: Facts) -> tuple[Facts, list[str]]:
+    """The state of everything, and the names of the lost machines.
+
+    Anything that cannot be checked keeps its state from `before`: silence says nothing about it.
+    """
     session = look()
     name = session.spec.name
     try:
@@ -71,13 +74,21 @@ def _look(look: Callable[[], Session]) -> tuple[Facts, list[str]]:
     except NotFound:
         raise
     except ClusterError as error:
-        return {("", name): f"cannot be checked: {error}"}, []
+        return {**before, ("", name): f"cannot be checked: {error}"}, []
     gone = lost(session.spec, machines)
     if not any(not node.gone for node in machines):
         raise ClusterError(
             f"no machine of {name!r} exists, and it is unknown whether they were terminated on purpose. To"
             f" boot them: fab up {name}"
         )
+    if found.quorate is None and before:
+        # The provider still knows which machines do not run.
+        off = {("node", node.name): _node(node) for node in found.nodes if node.machine != "running"}
+        return {**before, ("", name): "no node responds", **off}, gone
+    if found.fenced is None:
+        # Pacemaker runs nowhere, and only it knows its resources and their problems.
+        unknown = {key: "unknown" for key in before if key[0] == "service"}
+        return {**before, **unknown, **facts(found)}, gone
     return facts(found), gone
 
 

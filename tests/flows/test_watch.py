@@ -161,6 +161,38 @@ def test_a_cluster_that_does_not_answer_is_told_and_asked_again(monkeypatch: pyt
     ]
 
 
+@pytest.mark.parametrize(
+    ("silent", "line"), [("provider", "cannot be checked: no response"), ("nodes", "no node responds")]
+)
+def test_a_failed_poll_is_one_line_and_then_only_real_changes_follow(
+    monkeypatch: pytest.MonkeyPatch, silent: str, line: str
+) -> None:
+    def no_response() -> Sequence[Node]:
+        raise ClusterError("no response")
+
+    def fall_silent(cluster: Cluster) -> None:
+        if silent == "provider":
+            monkeypatch.setattr(cluster, "nodes", no_response)
+        cluster.unreachable = {each.name for each in cluster.machines}
+
+    def answer(cluster: Cluster) -> None:
+        monkeypatch.setattr(cluster, "nodes", nodes)
+        cluster.unreachable = set()
+        cluster.places["web"] = "node2"
+
+    told = Watched(monkeypatch, fall_silent, fall_silent, answer).events()[6:]
+    assert told == [f"demo: {line}", "demo: quorate, coordinator node0", "web: running on node2"]
+
+
+def test_no_problem_is_solved_by_stopping_pacemaker(monkeypatch: pytest.MonkeyPatch) -> None:
+    def stop_pacemaker(cluster: Cluster) -> None:
+        cluster.idle = {each.name for each in cluster.machines}
+
+    told = Watched(monkeypatch, stop_pacemaker).events()[6:]
+    assert "web: unknown" in told
+    assert not [line for line in told if line.startswith("solved")]
+
+
 def test_a_cluster_of_which_nothing_is_left_is_not_booted_again(monkeypatch: pytest.MonkeyPatch) -> None:
     def end(cluster: Cluster) -> None:
         cluster.machines = []
