@@ -4,11 +4,14 @@ from collections.abc import Callable, Sequence
 from functools import partial
 from pathlib import Path
 
-from ...core.errors import NodeError, Problem, UsageError, named
+from ...core.errors import ClusterError, NodeError, Problem, UsageError, named
+from ...core.look import Question
 from ...core.spec.node import Node
 from ...core.spec.service import Service
 from ...core.templates import script
 from ...effects.files import archive
+from ...effects.files.saved import damage
+from ...effects.files.text import writing
 from ..facts import pacemaker
 from ..pacemaker import configuration
 from ..session import Session
@@ -46,7 +49,9 @@ def save(session: Session, nodes: Sequence[Node]) -> None:
 
 
 def _fetch(session: Session, node: Node, service: Service) -> None:
-    name = path(session, service).name
+    """Save the data.  Their file gets its name only after a check, since its existence allows deletion."""
+    saved = path(session, service)
+    name = f"{saved.name}.part"
 
     def receive(read: Callable[[int], bytes]) -> None:
         pieces = iter(lambda: read(_PIECE), b"")
@@ -54,9 +59,14 @@ def _fetch(session: Session, node: Node, service: Service) -> None:
 
     try:
         session.remote.receive(node, script("services/keep.sh", path=service.data), receive, sudo=True)
-    except NodeError:
+        received = session.store.secret_path(name)
+        if why := damage(received):
+            problem = f"the data of {service.id} arrived damaged ({why}). Run the same command again"
+            raise NodeError(node.name, problem)
+        with writing(saved):
+            received.replace(saved)
+    finally:
         session.store.forget_secret(name)
-        raise
 
 
 def restore(session: Session) -> list[str]:
@@ -76,16 +86,42 @@ def restore(session: Session) -> list[str]:
 
 
 def require(session: Session, nodes: Sequence[Node]) -> None:
-    """Raise UsageError with the services whose data cannot be saved, since their node does not run."""
+    """Raise UsageError with the services whose data cannot be saved; warn of parts that are left out."""
+    services = _on(session, nodes)
+    holders = [node for node in nodes if any(service.on == node.index for service in services)]
+    if services:
+        session.ask([node for node in holders if node.running], *map(_left_out, services))
+
     problems = []
-    for service in _on(session, [node for node in nodes if not node.running]):
-        if path(session, service).exists():
-            continue
-        text = (
-            f"its data ({service.data}) would be lost, since node{service.on} does not run. Switch it on"
-            f" first; or, to delete them: fab cluster.nodes.terminate {session.spec.name}"
-            f" --index={service.on} {named('delete_data')}"
-        )
-        problems.append(Problem(service.id, "delete_data", text))
+    for node in holders:
+        for service in _on(session, [node]):
+            if obstacle := _obstacle(session, node, service):
+                text = (
+                    f"its data ({service.data}) would be lost, since {obstacle}; or, to delete them: fab"
+                    f" cluster.nodes.terminate {session.spec.name} --index={service.on}"
+                    f" {named('delete_data')}"
+                )
+                problems.append(Problem(service.id, "delete_data", text))
     if problems:
         raise UsageError(problems)
+
+
+def _left_out(service: Service) -> Question[list[str]]:
+    """The parts of its data that are not saved, as sentences; it fails if nothing can be saved."""
+    return Question(script("services/data-folder.sh", path=service.data), lambda done: done.out.splitlines())
+
+
+def _obstacle(session: Session, node: Node, service: Service) -> str:
+    """Why the data of a service cannot be saved, and the next step; empty if they can."""
+    saved = path(session, service)
+    if saved.exists():
+        why = damage(saved)
+        return why and f"{saved} is damaged ({why}). Move that file away"
+    if not node.running:
+        return f"{node.name} does not run. Switch it on first"
+    answer = session.ask([node], _left_out(service))[node.name]
+    if isinstance(answer, ClusterError):
+        return f"they cannot be read ({answer}). Correct that first"
+    for line in answer:
+        session.report.warn(f"{service.id}: on {node.name}, {line}")
+    return ""
