@@ -93,7 +93,7 @@ class Iam:
         self.delay = 0.5
         self.profiles: dict[str, Profile] = {}
         iam_backends[ACCOUNT]["aws"].reset()
-        self.add(PROFILE, json.loads(ec2.node_policy(CLUSTER)))
+        self.add(PROFILE, json.loads(ec2.limited_policy(CLUSTER)))
 
     def add(self, name: str, policy: Mapping[str, Any]) -> Profile:
         """Make a profile, or give the one of that name another policy."""
@@ -148,7 +148,8 @@ class Iam:
         profile = self.profiles[profile.name]
         for resource, tags in self._resources(call):
             statements = profile.policy["Statement"]
-            if not any(_allows(statement, action, resource, tags) for statement in statements):
+            context = {**tags, "aws:RequestedRegion": call.region}
+            if not any(_allows(statement, action, resource, context) for statement in statements):
                 raise _refusal(f"assumed-role/{profile.name}", action, resource)
 
     def check_pass(self, profile: Profile | None) -> None:
@@ -160,7 +161,7 @@ class Iam:
         return next((each for each in self.profiles.values() if each.key == call.access_key), None)
 
     def _resources(self, call: Call) -> list[tuple[str, dict[str, str]]]:
-        """What a call is about, with its tags."""
+        """What a call is about, with its tags and other condition keys."""
         if call.action.startswith("Describe"):
             return [("*", {})]
         named = {"instance": call.many("InstanceId")}
@@ -170,6 +171,8 @@ class Iam:
         ec2, where = self._account.ec2, f"arn:aws:ec2:{call.region}:{ACCOUNT}"
         things = [*self._account.instances(), *ec2.enis.values(), *ec2.addresses, *ec2.route_tables.values()]
         tags = {each.id: {tag["key"]: tag["value"] for tag in each.get_tags()} for each in things}
+        for table in ec2.route_tables.values():
+            tags[table.id]["ec2:Vpc"] = f"{where}:vpc/{table.vpc_id}"
         return [
             (f"{where}:{kind}/{name}", tags.get(name, {})) for kind, names in named.items() for name in names
         ] or [("*", {})]
@@ -200,6 +203,8 @@ def _allows(statement: Mapping[str, Any], action: str, resource: str, tags: Mapp
 def _holds(kind: str, value: str | None, wanted: list[str]) -> bool:
     if kind == "StringEquals":
         return value in wanted
+    if kind in ("StringLike", "ArnLike"):
+        return value is not None and any(fnmatchcase(value, pattern) for pattern in wanted)
     raise NotImplementedError(f"conditions of the kind {kind}")
 
 

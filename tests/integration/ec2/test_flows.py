@@ -2,14 +2,19 @@
 
 import json
 from dataclasses import replace
+from typing import Any
 
+import boto3
 import pytest
+from botocore.exceptions import ClientError
 
 from fabfile import flows
+from fabfile.core.ec2.tags import TAG_ID, launch_tags
 from fabfile.core.errors import Preflight, UsageError
 from fabfile.core.report import Silent
 from fabfile.core.spec.cluster import ClusterSpec
-from fabfile.effects.providers.ec2 import security_groups
+from fabfile.effects.providers.ec2 import catalog, security_groups
+from fabfile.effects.providers.ec2.api import Api
 from fabfile.effects.store.store import Store
 from fabfile.flows.session import Session
 from tests.ec2lab.laboratory import Laboratory
@@ -87,7 +92,48 @@ def test_an_instance_profile_is_saved_for_a_cluster_that_exists(lab: Laboratory)
         assert Store("web").spec() == session.spec
 
 
-def test_the_policy_of_nodes_is_that_of_one_cluster(lab: Laboratory) -> None:
+def test_nodes_may_not_touch_a_cluster_of_the_same_name_or_another_vpc(lab: Laboratory) -> None:
+    spec = opened(a_spec(2)).spec
+    policy = flows.ec2.node_policy("web")
+    assert "ec2:*" not in policy
+    profile = lab.api.iam.add("limited", json.loads(policy))
+    user = boto3.Session().client("ec2")
+    node = boto3.Session(profile.key, profile.secret, profile.token).client("ec2")
+
+    def launch(cluster_id: str, subnet: str) -> Any:
+        tags = launch_tags(spec, "node", [0]) | {TAG_ID: cluster_id}
+        tagged: Any = {"ResourceType": "instance", "Tags": [{"Key": k, "Value": v} for k, v in tags.items()]}
+        launched = user.run_instances(
+            ImageId=catalog.image(Api(), spec).id,
+            InstanceType="t3.small",
+            MinCount=1,
+            MaxCount=1,
+            SubnetId=subnet,
+            TagSpecifications=[tagged],
+        )
+        return launched["Instances"][0]
+
+    def reroute(instance: Any) -> None:
+        tables = user.describe_route_tables(Filters=[{"Name": "vpc-id", "Values": [instance["VpcId"]]}])
+        node.create_route(
+            RouteTableId=tables["RouteTables"][0]["RouteTableId"],
+            DestinationCidrBlock="192.0.2.1/32",
+            NetworkInterfaceId=instance["NetworkInterfaces"][0]["NetworkInterfaceId"],
+        )
+
+    def terminate(instance: Any) -> None:
+        node.terminate_instances(InstanceIds=[instance["InstanceId"]])
+
+    own = launch(spec.id, catalog.network(Api(), spec)[0].id)
+    other = launch("web-0000", lab.account.other_subnet.id)
+    assert flows.ec2.node_policy("web") == policy
+    for change in (reroute, terminate):
+        change(own)
+        with pytest.raises(ClientError, match="UnauthorizedOperation"):
+            change(other)
+
+
+def test_the_policy_of_a_cluster_that_does_not_exist_yet_is_limited_to_its_name(lab: Laboratory) -> None:
     policy = json.loads(flows.ec2.node_policy("web-2"))
     own = [
         each
