@@ -157,5 +157,6 @@ def audit(c: Any, region: str = "", json: bool = False) -> None:
 @task(changes=True, help={"ids": "ids of instances, disks or spot requests, as ec2.audit lists them"})
 def remove(c: Any, ids: str, region: str = "") -> None:
     """Delete orphaned EC2 resources."""
-    for each in library.ec2.remove(ids.split(), region=options.defaults.region(c, region), report=reporter()):
+    listed = ids.replace(",", " ").split()
+    for each in library.ec2.remove(listed, region=options.defaults.region(c, region), report=reporter()):
         line(f"{each.id} ({each.kind}) is removed")

@@ -391,6 +391,8 @@ def _choose(
                 replace(problem, field=name, text=problem.text + address) for problem in error.problems
             ]
             value = ""
+        if name in ("layout", "region", "plugins"):  # lists, which Sirikata reads without spaces
+            value = re.sub(" *, *", ",", value)
         wanted = ""
         if option.choices and value and value not in option.choices:
             wanted = " or ".join(option.choices)

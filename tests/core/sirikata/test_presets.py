@@ -105,6 +105,11 @@ def test_options_with_options_are_one_word() -> None:
     assert "--region=<<-1000,-500,-500>,<1000,500,500>>" in line
 
 
+def test_a_space_may_follow_a_comma() -> None:
+    place = running("redis", "servermap", "pinto")
+    assert "--layout=<2,2,1>" in words(plan(TABLE, "space", {"layout": "<2, 2, 1>"}, place))
+
+
 def test_the_next_free_id_is_taken() -> None:
     place = running("redis", "servermap", "pinto", "space1", "space3", spaces="4")
     second = plan(TABLE, "space", {}, place)

@@ -235,5 +235,5 @@ def _node(spec: ClusterSpec, index: int, address: str) -> Node:
         id=f"{spec.id}/{host.host}",
         imported=True,
         key=host.key,
-        jump=host.jump,
+        jump=",".join(hop.strip() for hop in host.jump.split(",")),
     )
