@@ -106,6 +106,17 @@ class NodeError(ClusterError):
         super().__init__(f"{node}: {problem}" + (f": {self.said}" if self.said else ""))
 
 
+class CommandFailed(NodeError):
+    """A command failed on a node.  Its last lines name the cause, so they come before its `ending`."""
+
+    def __init__(self, node: str, ending: str, said: str) -> None:
+        super().__init__(node, f"a command {ending}", said)
+        if self.said:
+            # Exit code 1 adds nothing, and the lines may end in a command to copy.
+            code = "" if ending == "exited with 1" else f" ({self.problem})"
+            self.args = (f"{node}: {self.said}{code}",)
+
+
 class NodeFailures(ClusterError):
     """Some or all nodes failed at one action.
 

@@ -5,7 +5,7 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import Generic, TypeVar
 
-from .errors import NodeError
+from .errors import CommandFailed
 from .result import Result
 from .templates import Script, script
 
@@ -28,7 +28,7 @@ class Question(Generic[T]):
     def answer(self, node: str, done: Result) -> T:
         """The response of a node.  Raises ClusterError if there is none."""
         if self.checked and not done.ok:
-            raise NodeError(node, f"a command {done.ending}", done.last_words)
+            raise CommandFailed(node, done.ending, done.last_words)
         return self.read(done)
 
 

@@ -17,6 +17,8 @@ from .status import RUNNING, ClusterStatus, Failure, MemberState, ResourceState
 
 # The operation that fails if a service reports its own end (crm_resource(8), --fail).
 ENDED = "asyncmon"
+# The bytes that Pacemaker keeps of the reason which an agent gives for a failure.
+_REASON = 128
 
 
 def reasons(spec: ClusterSpec, service: Service, found: ClusterStatus) -> tuple[str, ...]:
@@ -78,11 +80,23 @@ def sentences(failures: Sequence[Failure]) -> list[str]:
     lines = []
     for (resource, operation, reason), each_of in alike.items():
         where = ", ".join(sorted({each.node for each in each_of}))
-        what = f"{operation} on {where} failed: {reason}"
+        what = f"{operation} on {where} failed: {_whole(reason)}"
         if operation == ENDED:
             what = f"it exited on {where}; see its log"
         lines.append(f"{resource}: {what} ({max(each.when for each in each_of)})")
     return lines
+
+
+def _whole(reason: str) -> str:
+    """A reason; if Pacemaker has cut it off, up to its last whole word, with the place of the rest."""
+    if not is_cut_off(reason):
+        return reason
+    return f"{reason.rsplit(' ', 1)[0]} …; see its log"
+
+
+def is_cut_off(reason: str) -> bool:
+    """Whether Pacemaker has dropped the end of an agent's reason."""
+    return len(reason.encode()) == _REASON
 
 
 def _in_flight(spec: ClusterSpec, service: Service, found: ClusterStatus) -> list[str]:

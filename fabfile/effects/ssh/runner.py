@@ -12,7 +12,7 @@ from typing import TypeVar
 import paramiko
 
 from ...core import look
-from ...core.errors import ClusterError, NodeError
+from ...core.errors import ClusterError, CommandFailed, NodeError
 from ...core.result import Payload, Result
 from ...core.spec.node import Node
 from ...core.ssh.answer import Call, OnOutput, OutputReader
@@ -217,7 +217,7 @@ class Remote:
                 self.forget(node)
                 raise NodeError(node.name, "the connection broke while a command ran", result.last_words)
         if check and not result.ok:
-            raise NodeError(node.name, f"a command {result.ending}", result.last_words)
+            raise CommandFailed(node.name, result.ending, result.last_words)
         return result
 
     def _channel(self, node: Node) -> paramiko.Channel:

@@ -1,5 +1,6 @@
 """First contact with booted machines: wait for them, exchange host keys, install the others' addresses."""
 
+import time
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
@@ -19,6 +20,8 @@ from . import hosts
 BOOTSTRAP_KEY = "ecdsa-sha2-nistp256"
 # Seconds between two calls to the provider, which limits the rate of calls.
 LOOK = 1.0
+# Seconds of a normal boot, in which a machine refuses connections and keys.
+_BOOT = 90
 
 
 def wait_running(session: Session, wanted: set[str], timeout: float) -> list[Node]:
@@ -159,6 +162,7 @@ def reach(
     """Wait until a machine accepts our login.  Raises NodeError.  `known`: _listed(), for many threads."""
     known = known or _listed(session)
     failure: list[NodeError] = []
+    overdue = time.monotonic() + _BOOT
 
     def reachable() -> bool:
         failure.clear()
@@ -169,7 +173,8 @@ def reach(
                 vouched = session.provider.vouch(node) if is_ec2(session.provider) else ""
                 raise NodeError(node.name, error.problem, vouched, lasting=True) from error
             failure.append(error)
-            session.report.node(node.name, f"waiting for SSH: {error.problem}")
+            if time.monotonic() > overdue:
+                session.report.node(node.name, f"waiting for SSH: {error.problem}")
             listed = known.get()
             if node.id not in listed:
                 try:

@@ -3,9 +3,10 @@
 import xml.etree.ElementTree as ET
 from contextlib import suppress
 
-from ...core.errors import ClusterError, UsageError
+from ...core.errors import ClusterError, NodeError, UsageError
 from ...core.pacemaker.foreign import against
 from ...core.pacemaker.formation import cleanup_script, move_script, restart_script
+from ...core.pacemaker.reasons import is_cut_off
 from ...core.pacemaker.status import parse_status
 from ...core.pacemaker.views import ServiceView
 from ...core.preview import Step
@@ -13,11 +14,12 @@ from ...core.report import listed
 from ...core.services import change
 from ...core.spec.capabilities import holders
 from ...core.spec.relations import move_problems, needed_by
+from ...core.spec.service import Service
 from ...effects import changes
 from ..facts import pacemaker
 from ..pacemaker import configuration, member, quorum, settling
 from ..session import Session
-from . import running, views
+from . import logs, running, views
 
 
 def move(session: Session, service_id: str, index: int) -> ServiceView:
@@ -43,8 +45,35 @@ def move(session: Session, service_id: str, index: int) -> ServiceView:
     changes.begin(*([] if service.id in there else [Step(service.id, f"move to {node.name}")]))
     with session.report.step(f"move {service_id} to {node.name}"):
         script = move_script(service_id, node.name, seconds=seconds)
-        said = member.run(session, session.running(), script, seconds=seconds)
+        try:
+            said = member.run(session, session.running(), script, seconds=seconds)
+        except NodeError as error:
+            if not error.said:  # the connection broke
+                raise
+            raise ClusterError(_failure_on(session, service, node.name) or error.said) from error
     return running.seen(session, parse_status(said.partition("\n")[2]), service_id)
+
+
+def _failure_on(session: Session, service: Service, node: str) -> str:
+    """Why a service failed on a node, and where it is now; empty if it did not fail there."""
+    status = pacemaker.look(session, session.members()).found
+    failures = status.failures if status else ()
+    reasons = [each.reason for each in failures if (each.resource, each.node) == (service.id, node)]
+    if not reasons:
+        return ""
+
+    cause = reasons[-1]
+    if is_cut_off(cause):
+        log = logs.read(session, service, views.LAST_LOOK)
+        output = [line.text for line in log if line.node == node and line.source != "systemd"]
+        cause = "\n  ".join(output[-views.LAST_WORDS :]) or f"{cause} …"
+
+    view = views.find(session, service.id)
+    state = f"It runs on {view.node}" if view.running else f"It is {view.state}"
+    return (
+        f"{service.id} failed on {node}: {cause}\n"
+        f"{state}. To see its output: fab service.logs {session.spec.name} {service.id}"
+    )
 
 
 def restart(session: Session, service_id: str) -> ServiceView:

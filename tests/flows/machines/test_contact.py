@@ -7,7 +7,7 @@ from typing import Any
 
 import pytest
 
-from fabfile.core.errors import ClusterError, NodeFailures
+from fabfile.core.errors import ClusterError, NodeError, NodeFailures
 from fabfile.core.spec.node import Node
 from fabfile.core.ssh.hostkeys import KEYS_BEGIN, KEYS_END, shown_keys
 from fabfile.core.templates import script
@@ -50,6 +50,21 @@ def test_a_machine_that_died_is_named_at_once_with_the_reason() -> None:
         "  node2: was terminated while it booted (its zone has no capacity). Boot it again: fab"
         " cluster.nodes.boot demo",
     ]
+
+
+def test_a_refused_connection_is_reported_only_when_waiting_has_failed(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    def refuse(machine: Node) -> None:
+        raise NodeError(machine.name, "refused the connection")
+
+    session = opened(spec(), nodes())
+    progress = []
+    monkeypatch.setattr(session.remote, "connect", refuse, raising=False)
+    monkeypatch.setattr(session.report, "node", lambda name, text: progress.append(text))
+    with pytest.raises(NodeError, match="refused the connection"):
+        contact.reach(session, node(0), 0.0)
+    assert progress == ["waiting for SSH"]
 
 
 def test_the_host_key_is_shown_at_first_contact_and_at_each_boot_after(tmp_path: Path) -> None:
