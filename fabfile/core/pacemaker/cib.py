@@ -25,6 +25,8 @@ AGENT: Mapping[str, str] = {"class": "ocf", "provider": "sirikata", "type": "ser
 MARGIN = 10
 STOP_MARGIN = 20
 MONITOR_TIMEOUT = 20
+# The description of an operation whose timeout is not an option of the service.
+ADVISED = "timeout advised by the agent"
 
 # The agent's parameters, except `env`, by the type of their values.
 _PARAMETERS = [field for field in OPTIONS.values() if field.option.parameter]
@@ -116,8 +118,9 @@ def _service(primitive: ET.Element, root: ET.Element, places: Mapping[str, int])
         given["copies"] = "promotable" if edit.meta(clone, "promotable") == "true" else "all"
     if any(primitive.get(name) != value for name, value in AGENT.items()):
         given["command"] = written(":".join(filter(None, map(primitive.get, AGENT))), values)
-        given["start_timeout"] = seconds("start", "timeout", MARGIN) - MARGIN
-        given["stop_timeout"] = seconds("stop", "timeout", STOP_MARGIN) - STOP_MARGIN
+        for action, margin in {"start": MARGIN, "stop": STOP_MARGIN}.items():
+            if primitive.find(f"operations/op[@name='{action}'][@description='{ADVISED}']") is None:
+                given[f"{action}_timeout"] = seconds(action, "timeout", margin) - margin
         return constrained(Service(service_id, **given), root, places)
     given |= {name: values[name] for name in _TEXTS if name in values}
     given |= {name: decode(given[name]) for name in _COMMANDS if name in values}

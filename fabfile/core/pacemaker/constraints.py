@@ -100,10 +100,36 @@ def service_constraints(service: Service, nodes: Sequence[Node]) -> list[ET.Elem
     return found
 
 
+def follow_promotions(cib: ET.Element) -> None:
+    """Let relations to a promotable resource mean its promoted instance: a standby would satisfy them, too.
+
+    Pacemaker Explained, "Promotable Clone Constraints".
+    """
+    clones = {clone.get("id"): clone for clone in edit.section(cib, "resources").iter("clone")}
+    promotable = {name for name, clone in clones.items() if edit.meta(clone, "promotable") == "true"}
+    everywhere = clones.keys() - promotable
+    for constraint in edit.section(cib, "constraints"):
+        if _kind(constraint) not in (_AFTER, _WITH, _APART):
+            continue
+        for name in ("first-action", "then-action", "rsc-role", "with-rsc-role"):
+            constraint.attrib.pop(name, None)
+        if constraint.get("first") in promotable:
+            constraint.attrib |= {"first-action": "promote", "then-action": "start"}
+        # A service on all nodes accompanies every instance.
+        if constraint.get("with-rsc") in promotable and constraint.get("rsc") not in everywhere:
+            constraint.set("with-rsc-role", "Promoted")
+            if constraint.get("rsc") in promotable:
+                constraint.set("rsc-role", "Promoted")
+
+
+def _kind(constraint: ET.Element) -> str:
+    _, _, rest = constraint.get("id", "").partition(".")
+    return rest.partition(".")[0]
+
+
 def is_own(constraint: ET.Element) -> bool:
     """Whether a constraint is one that this tool creates for services."""
-    _, _, kind = constraint.get("id", "").partition(".")
-    return kind.partition(".")[0] in _KINDS
+    return _kind(constraint) in _KINDS
 
 
 def constrained(service: Service, root: ET.Element, places: Mapping[str, int]) -> Service:

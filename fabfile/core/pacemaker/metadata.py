@@ -10,6 +10,7 @@ from xml.etree import ElementTree
 from ..errors import shown
 
 _BOOLEANS: Final = ("0", "1", "on", "off", "true", "false", "yes", "no")
+_SECONDS: Final = {"": 1, "s": 1, "sec": 1, "m": 60, "min": 60, "h": 3600, "hr": 3600}
 
 
 @dataclass(frozen=True)
@@ -17,7 +18,7 @@ class Parameter:
     """A parameter of an agent.
 
     kind       `string`, `integer`, `boolean`, `select` (one of its `choices`) …
-    required   whether the agent requires it, and has no default
+    required   whether the agent requires it, and has no default or an empty one
     obsoletes  its former name, which the agent still accepts; `former`: this is such a name
     about      what it is, in a few words
     """
@@ -61,7 +62,7 @@ def parse_metadata(xml: str) -> Metadata | None:
         values = ElementTree.Element("content") if content is None else content
         parameters[each.get("name", "")] = Parameter(
             kind=values.get("type", "string"),
-            required=each.get("required") == "1" and values.get("default") is None,
+            required=each.get("required") == "1" and not values.get("default"),
             obsoletes=each.get("obsoletes", ""),
             former=each.get("deprecated") == "1",
             choices=tuple(option.get("value", "") for option in values.iter("option")),
@@ -74,12 +75,19 @@ def parse_metadata(xml: str) -> Metadata | None:
         frozenset(each.get("name", "") for each in actions),
         any(each.get("name") == "on" and each.get("automatic") == "1" for each in actions),
         _line(root.findtext("shortdesc")),
-        {
-            each.get("name", ""): int(found[0])
-            for each in actions
-            if (found := re.match(r"\d+(?=s?$)", each.get("timeout", "")))
-        },
+        _timeouts(actions),
     )
+
+
+def _timeouts(actions: list[ElementTree.Element]) -> dict[str, int]:
+    """The longest timeout of each action, in seconds: `monitor` is listed for each role and depth."""
+    timeouts: dict[str, int] = {}
+    for action in actions:
+        name = action.get("name", "")
+        time = re.fullmatch(r"(\d+) *([a-z]*)", action.get("timeout", ""))
+        if time and time[2] in _SECONDS:
+            timeouts[name] = max(timeouts.get(name, 0), int(time[1]) * _SECONDS[time[2]])
+    return timeouts
 
 
 def _line(text: str | None) -> str:

@@ -1,14 +1,14 @@
 """Changes of services in Pacemaker's configuration."""
 
 import xml.etree.ElementTree as ET
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from copy import deepcopy
 
 from ..errors import Problem
 from ..pacemaker import edit
 from ..pacemaker.addresses import IPADDR2, Agent, is_address
-from ..pacemaker.cib import AGENT, is_own, service_resource, services_xml
-from ..pacemaker.constraints import BEFORE, copies_id, service_of
+from ..pacemaker.cib import ADVISED, AGENT, is_own, service_resource, services_xml
+from ..pacemaker.constraints import BEFORE, copies_id, follow_promotions, service_of
 from ..pacemaker.foreign import is_own_device
 from ..spec.node import Node
 from ..spec.service import Service
@@ -60,6 +60,8 @@ def put(cib: ET.Element, services: Sequence[Service], nodes: Sequence[Node], age
     for primitive in present.values():
         for attributes in primitive.iterfind("instance_attributes"):
             edit.erase(attributes, lambda pair: pair.get("id") not in held)
+        for operation in primitive.iterfind(f"operations/op[@description='{ADVISED}']"):
+            del operation.attrib["description"]
         edit.set_meta(primitive, ROLE, None)
 
     # Constraints of an earlier resource of that name, from any tool, are removed with it.
@@ -82,7 +84,37 @@ def put(cib: ET.Element, services: Sequence[Service], nodes: Sequence[Node], age
         for name in _NAMING:
             if service := service_of(constraint.get(name, "")):
                 constraint.set(name, copies_id(service) if copies_id(service) in clones else service)
+    follow_promotions(cib)
     _prune(cib)
+
+
+def raise_timeouts(
+    cib: ET.Element, services: Sequence[Service], advised: Mapping[str, Mapping[str, int]]
+) -> None:
+    """After put(), give operations at least the time that their agent advises, unless the user chose one.
+
+    `advised`: the seconds of each action, by the service's id.
+    """
+    by_id = {service.id: service for service in services}
+    for primitive in edit.primitives(cib, advised):
+        service = by_id[primitive.get("id", "")]
+        for operation in primitive.iterfind("operations/op"):
+            action = operation.get("name", "")
+            if action in chosen_timeouts(service) or not operation.get("id", "").startswith(f"{service.id}."):
+                continue
+            seconds = advised[service.id].get(action, 0)
+            if seconds > int(operation.get("timeout", "").removesuffix("s")):
+                operation.attrib |= {"timeout": f"{seconds}s", "description": ADVISED}
+
+
+def chosen_timeouts(service: Service) -> dict[str, int]:
+    """The seconds for `start` and `stop` that differ from the defaults."""
+    chosen = {}
+    if service.start_timeout != Service.start_timeout:
+        chosen["start"] = service.start_timeout
+    if service.stop_timeout != Service.stop_timeout:
+        chosen["stop"] = service.stop_timeout
+    return chosen
 
 
 def _prune(cib: ET.Element) -> None:

@@ -4,7 +4,7 @@ A wrong parameter is found before it is written: with it a stop fails, too, and 
 """
 
 import shlex
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from ...core.errors import Problem, named
@@ -12,6 +12,7 @@ from ...core.look import Question
 from ...core.pacemaker.cib import MARGIN
 from ...core.pacemaker.metadata import Metadata, parse_metadata, value_problem
 from ...core.result import Result
+from ...core.services.change import chosen_timeouts
 from ...core.spec.agents import agent_of, parameters
 from ...core.spec.node import Node
 from ...core.spec.service import Service
@@ -51,7 +52,8 @@ def question(service: Service) -> Question[Checked]:
     def parse(done: Result) -> Checked:
         xml, _, rest = done.out.partition(f"{_MARK}\n")
         code, _, said = rest.partition("\n")
-        reasons = [line for line in said.splitlines() if "ocf-exit-reason:" in line] or said.split("\n")
+        lines = said.strip().splitlines() or [f"its validation exited with {code}"]
+        reasons = [line for line in lines if "ocf-exit-reason:" in line] or lines
         reason = reasons[-1].rpartition("ocf-exit-reason:")[2].strip()
         return Checked(parse_metadata(xml), int(code or 0), reason)
 
@@ -69,21 +71,41 @@ def problems(session: Session, nodes: Sequence[Node], services: Sequence[Service
         if not able or not (known := able[0].metadata):
             continue  # no node has it: requirements.py reports that
         agent, given = agent_of(service.command), parameters(service.command)
-        wrong = [value_problem(agent, name, value, known.parameters) for name, value in given.items()]
-        texts = [f"is invalid: {text}" for text in wrong if text]
+        accepted = any(each.code == 0 for each in able)
+        texts = []
+        for name, value in given.items():
+            text = value_problem(agent, name, value, known.parameters)
+            # Types in meta-data are imprecise: Filesystem's force_unmount is "boolean", and takes `safe`.
+            if text and accepted and name in known.parameters:
+                session.report.warn(f"{service.id}: {agent} accepts this, but its meta-data say: {text}")
+            elif text:
+                texts.append(f"is invalid: {text}")
         texts += [
             f"lacks {name}=…, which {agent} requires: {each.about}"
             for name, each in known.parameters.items()
-            if each.required and name not in given
+            if each.required and not each.former and not given.get(name)
         ]
         if not texts and not any(each.code in _NO_PROBLEM for each in able):
             texts = list(dict.fromkeys(f"is refused by the agent: {each.said}" for each in able))
         yield from (Problem(service.id, "command", f"{named('command')} {text}") for text in texts)
-        for name, limit in {"start": service.start_timeout, "stop": service.stop_timeout}.items():
+        for name, limit in chosen_timeouts(service).items():
             if (better := known.timeouts.get(name, 0)) > limit + MARGIN:
                 session.report.warn(
                     f"{service.id}: {agent} recommends {better} s to {name}: --{name}-timeout={better}"
                 )
+
+
+def advised_timeouts(session: Session, services: Sequence[Service]) -> dict[str, Mapping[str, int]]:
+    """The seconds that their agents advise for each action, by the id of the service."""
+    questions = {service.id: question(service) for service in of(services)}
+    if questions:
+        session.ask(session.running(), *questions.values())  # in one command
+    timeouts = {}
+    for service_id, asked in questions.items():
+        for answer in session.ask(session.running(), asked).values():
+            if isinstance(answer, Checked) and answer.metadata:
+                timeouts[service_id] = answer.metadata.timeouts
+    return timeouts
 
 
 def available(session: Session, wanted: str = "") -> dict[str, Metadata]:

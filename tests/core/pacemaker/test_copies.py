@@ -5,7 +5,7 @@ import xml.etree.ElementTree as ET
 import pytest
 
 from fabfile.core.pacemaker.cib import parse_services
-from fabfile.core.services.change import drop, put, restore
+from fabfile.core.services.change import drop, put, raise_timeouts, restore
 from fabfile.core.spec.service import Service, validate
 from tests.builders import nodes, service
 
@@ -36,6 +36,46 @@ def test_constraints_name_the_clone_which_pacemaker_does_not_find_by_its_resourc
         "db.copies",
         "Promoted",
     ]
+
+
+@pytest.mark.parametrize(
+    ("web", "roles"),
+    [
+        (service("web", after="db"), {"first-action": "promote", "then-action": "start"}),
+        (service("web", beside="db"), {"with-rsc-role": "Promoted"}),
+        (service("web", apart_from="db"), {"with-rsc-role": "Promoted"}),
+        (service("web", beside="db", copies="all"), {}),
+        (
+            service("web", REDIS.command, beside="db", copies="promotable"),
+            {"rsc-role": "Promoted", "with-rsc-role": "Promoted"},
+        ),
+    ],
+)
+def test_a_relation_means_the_promoted_instance_while_there_is_one(
+    web: Service, roles: dict[str, str]
+) -> None:
+    def written() -> dict[str, str]:
+        [relation] = (each for each in cib.iterfind(".//constraints/*") if "web." in each.attrib["id"])
+        return {name: value for name, value in relation.items() if name.endswith(("role", "action"))}
+
+    cib = cib_of(REDIS)
+    put(cib, [web], nodes())
+    assert (written(), read(cib)["web"]) == (roles, web)
+    put(cib, [service("db", REDIS.command)], nodes())
+    assert written() == {}
+
+
+def test_advised_timeouts_apply_unless_the_user_chose_one_and_are_no_change_of_the_service() -> None:
+    cib = cib_of()
+    for db, stop in [
+        (service("db", REDIS.command), "120s"),
+        (service("db", REDIS.command, stop_timeout=5), "25s"),
+    ]:
+        put(cib, [db], nodes())
+        raise_timeouts(cib, [db], {"db": {"start": 20, "stop": 120, "monitor": 60}})
+        timeouts = {operation.get("name"): operation.get("timeout") for operation in cib.iter("op")}
+        assert timeouts == {"start": "70s", "stop": stop, "monitor": "60s"}
+        assert read(cib) == {"db": db}
 
 
 def test_copies_change_their_kind_and_end_and_a_failed_change_restores_them() -> None:

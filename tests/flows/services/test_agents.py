@@ -9,8 +9,10 @@ from tests.flows.simulated import Cluster
 
 METADATA = """<resource-agent name="redis"><shortdesc>Redis server</shortdesc><parameters>
 <parameter name="port"><content type="integer" default="6379"/></parameter>
-<parameter name="config" required="1"><shortdesc>The file</shortdesc><content type="string"/></parameter>
-</parameters><actions><action name="start" timeout="120s"/><action name="stop" timeout="20"/></actions>
+<parameter name="config" required="1"><shortdesc>The file</shortdesc>
+<content type="string" default=""/></parameter>
+</parameters><actions><action name="start" timeout="120s"/><action name="stop" timeout="20"/>
+<action name="monitor" timeout="1m"/><action name="monitor" role="Promoted" timeout="30s"/></actions>
 </resource-agent>
 """
 
@@ -23,7 +25,9 @@ def answer(code: int = 0, said: str = "") -> str:
     ("command", "said", "text"),
     [
         ("ocf:heartbeat:redis prt=1 config=/a", answer(), "has no parameter 'prt'. Did you mean 'port'?"),
-        ("ocf:heartbeat:redis port=x config=/a", answer(), "port must be an integer, got 'x'"),
+        ("ocf:heartbeat:redis port=x config=/a", answer(3), "port must be an integer, got 'x'"),
+        ("ocf:heartbeat:redis config=", answer(), "lacks config=…"),
+        ("ocf:heartbeat:redis config=/a", answer(1, "ERROR: no /a"), "refused by the agent: ERROR: no /a"),
         ("ocf:heartbeat:redis", answer(), "lacks config=…, which ocf:heartbeat:redis requires: The file"),
         (
             "ocf:heartbeat:redis config=/a",
@@ -42,10 +46,23 @@ def test_a_wrong_parameter_is_refused(command: str, said: str, text: str) -> Non
 
 def test_a_longer_time_limit_is_recommended() -> None:
     cluster = Cluster(agent=answer())
-    assert add.add(cluster.session, service("db", "ocf:heartbeat:redis config=/a")).running
+    assert add.add(cluster.session, service("db", "ocf:heartbeat:redis config=/a", start_timeout=30)).running
     assert cluster.report.warnings == [
         "db: ocf:heartbeat:redis recommends 120 s to start: --start-timeout=120"
     ]
+
+
+def test_the_agent_decides_on_a_value_that_its_meta_data_do_not_allow() -> None:
+    cluster = Cluster(agent=answer())
+    assert add.add(cluster.session, service("db", "ocf:heartbeat:redis port=auto config=/a")).running
+    [warning] = cluster.report.warnings
+    assert "port must be an integer" in warning
+
+
+def test_the_longest_advice_for_an_action_counts() -> None:
+    services = [service("db", "ocf:heartbeat:redis"), service("web")]
+    advised = agents.advised_timeouts(Cluster(agent=answer()).session, services)
+    assert advised == {"db": {"start": 120, "stop": 20, "monitor": 60}}
 
 
 def test_the_agents_of_the_nodes_are_listed_with_their_parameters() -> None:
