@@ -146,7 +146,7 @@ def type_line(cloud: Cloud, number: int) -> None:
 
 
 def test_the_lines_of_the_readme_are_one_invocation_and_print_what_it_shows(cloud: Cloud) -> None:
-    *typed, _ = steps("EC2", DOCS / "ec2.md")
+    typed = steps("EC2", DOCS / "ec2.md")
     assert len(typed) == 5
     done = cloud.home.ok(*pipeline([command for command, _ in typed]))
     assert shape(done.out) == [line for _, shown in typed for line in shape(shown)]
@@ -307,7 +307,7 @@ def test_nothing_is_left_at_the_end(cloud: Cloud) -> None:
     refused = cloud.home.fab("cluster.destroy", NAME)
     assert refused.exit == 1
     assert "node0 (running)" in refused.err
-    command, shown = steps("EC2", DOCS / "ec2.md")[-1]
+    command, shown = steps("Remove a cluster", DOCS / "ec2.md")[0]
     assert shape(cloud.home.ok(*pipeline([command])).out) == shape(shown)
     assert not (cloud.home.path / "clusters" / NAME).exists()
     assert cloud.tell("leaks") == []
