@@ -12,7 +12,8 @@ def preview(*calls: Callable[[], object]) -> Preview:
     Each call builds on the simulated changes of the earlier ones: `preview(demo.terminate, demo.destroy)`.
     It makes its usual checks, and raises its usual errors before its first change.
     """
-    run, steps = DryRun(), list[Step]()
+    run = DryRun()
+    steps: list[Step] = []
     try:
         for call in calls:
             steps += run.preview(call).steps

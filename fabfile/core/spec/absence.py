@@ -11,8 +11,8 @@ def absent(spec: ClusterSpec, machines: Sequence[Node]) -> list[Node]:
 
     If the provider does not list a node, it has no id.
     """
-    found = {node.index: node for node in machines if node.role == "node"}
-    latest = [found.get(index) or _unlisted(index) for index in spec.indexes]
+    by_index = {node.index: node for node in machines if node.role == "node"}
+    latest = [by_index.get(index) or _unlisted(index) for index in spec.indexes]
     return [node for node in latest if not node.running]
 
 
@@ -20,15 +20,17 @@ def absent_master(spec: ClusterSpec, machines: Sequence[Node]) -> Node | None:
     """The cluster's own Puppet master, if it has one that does not run."""
     if not spec.own_master:
         return None
-    found = next((node for node in machines if node.role == "master"), None) or _unlisted(MASTER_INDEX)
-    return None if found.running else found
+    master = next((node for node in machines if node.role == "master"), None) or _unlisted(MASTER_INDEX)
+    return None if master.running else master
 
 
 def described(node: Node) -> str:
     """The state of a node that does not run: `is terminated (reclaimed by EC2: …)`."""
     if not node.id:
         return "does not exist"
-    return f"is {node.state}" + (f" ({node.reason})" if node.reason else "")
+    if node.reason:
+        return f"is {node.state} ({node.reason})"
+    return f"is {node.state}"
 
 
 def _unlisted(index: int) -> Node:

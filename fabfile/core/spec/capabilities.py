@@ -16,7 +16,9 @@ def node_type(spec: ClusterSpec, index: int) -> str:
 
 def with_type(spec: ClusterSpec, index: int, kind: str) -> ClusterSpec:
     """The specification with another type for that node."""
-    types = [kind if one == index else node_type(spec, one) for one in range(spec.indexes[-1] + 1)]
+    types = [
+        kind if position == index else node_type(spec, position) for position in range(spec.indexes[-1] + 1)
+    ]
     while types and types[-1] == DEFAULT:
         types.pop()
     return replace(spec, types=tuple(types))
@@ -24,10 +26,13 @@ def with_type(spec: ClusterSpec, index: int, kind: str) -> ClusterSpec:
 
 def capabilities(spec: ClusterSpec, index: int) -> tuple[str, ...]:
     """The capabilities of the node of that index: its host's, and its type unless it is the default."""
+    words = []
     kind = node_type(spec, index)
-    host = spec.hosts.get(index)
-    listed = host.capabilities if host else ()
-    return tuple(dict.fromkeys((*(() if kind == DEFAULT else (kind,)), *listed)))
+    if kind != DEFAULT:
+        words.append(kind)
+    if index in spec.hosts:
+        words.extend(spec.hosts[index].capabilities)
+    return tuple(dict.fromkeys(words))
 
 
 def workdir(spec: ClusterSpec, index: int) -> str:
@@ -38,11 +43,11 @@ def workdir(spec: ClusterSpec, index: int) -> str:
 
 def holders(spec: ClusterSpec) -> dict[str, tuple[int, ...]]:
     """The indices of the nodes with each capability."""
-    found: dict[str, tuple[int, ...]] = {}
+    indexes: dict[str, tuple[int, ...]] = {}
     for index in spec.indexes:
         for word in capabilities(spec, index):
-            found[word] = (*found.get(word, ()), index)
-    return found
+            indexes[word] = (*indexes.get(word, ()), index)
+    return indexes
 
 
 def may_run(spec: ClusterSpec, service: Service, index: int) -> bool:

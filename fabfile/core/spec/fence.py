@@ -58,9 +58,16 @@ class Fence:
 
 def fence_of(given: Mapping[str, str]) -> Fence:
     """The device that the keys and values of a definition describe."""
-    named = {key.replace("-", "_"): value for key, value in given.items()}
-    files = {key: named.pop(key) for key in list(named) if key.endswith("_file") and key != "debug_file"}
-    return Fence(agent=named.pop("agent", ""), parameters=named, files=files)
+    parameters = {}
+    files = {}
+    for key, value in given.items():
+        name = key.replace("-", "_")
+        if name.endswith("_file") and name != "debug_file":
+            files[name] = value
+        else:
+            parameters[name] = value
+    agent = parameters.pop("agent", "")
+    return Fence(agent=agent, parameters=parameters, files=files)
 
 
 def fence_problems(fence: Fence) -> Iterator[tuple[str, str]]:
@@ -83,7 +90,8 @@ def fence_problems(fence: Fence) -> Iterator[tuple[str, str]]:
 
 def _parameter_problem(name: str, value: str) -> str:
     """Why an agent cannot have that parameter; empty if it can."""
-    key, problem = name.replace("_", "-"), ""
+    key = name.replace("_", "-")
+    problem = ""
     if not re.fullmatch(r"[A-Za-z][A-Za-z0-9_]{0,63}", name):
         problem = f"{shown(key)} cannot be a parameter of an agent"
     elif re.fullmatch(r"action|nodename|nodeid|pcmk_.*|debug|debug_file", name):

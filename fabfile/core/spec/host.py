@@ -41,7 +41,9 @@ class Host:
     fence: Fence | None = None
 
     def __str__(self) -> str:
-        return (f"{self.user}@" if self.user else "") + self.host + (f":{self.port}" if self.port else "")
+        user = f"{self.user}@" if self.user else ""
+        port = f":{self.port}" if self.port else ""
+        return f"{user}{self.host}{port}"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -61,27 +63,27 @@ def parse_host(text: str, defaults: Host) -> Host:
 
     Any other text is kept as `host`.  An IPv6 address with a port needs brackets.
     """
-    found = _LOGIN.fullmatch(text)
-    if not found:
+    login = _LOGIN.fullmatch(text)
+    if not login:
         return replace(defaults, host=text)
-    host = found["host"].strip("[]")
+    host = login["host"].strip("[]")
     return replace(
-        defaults, host=host, user=found["user"] or defaults.user, port=int(found["port"] or defaults.port)
+        defaults, host=host, user=login["user"] or defaults.user, port=int(login["port"] or defaults.port)
     )
 
 
 def is_login(text: str) -> bool:
     """Whether the text is `[user@]host[:port]`."""
-    found = _LOGIN.fullmatch(text)
-    if found is None or not is_host(found["host"].strip("[]")):
+    login = _LOGIN.fullmatch(text)
+    if login is None or not is_host(login["host"].strip("[]")):
         return False
-    return found["user"] is None or is_login_user(found["user"])
+    return login["user"] is None or is_login_user(login["user"])
 
 
 def host_problems(host: Host) -> list[Problem]:
     """Every problem of a single host; their subject is the host."""
-    found = [*_login_problems(host), *_content_problems(host)]
-    problems = [(field, f"{named(field)} {text}") for field, text in found]
+    predicates = [*_login_problems(host), *_content_problems(host)]
+    problems = [(field, f"{named(field)} {text}") for field, text in predicates]
     if host.fence:
         problems += [(inside("fence", key), text) for key, text in fence_problems(host.fence)]
     return [Problem(str(host), field, text) for field, text in problems]
@@ -115,7 +117,7 @@ def _content_problems(host: Host) -> Iterator[tuple[str, str]]:
     if host.workdir and not re.fullmatch(r"/[A-Za-z0-9._/+@=:,-]{0,254}", host.workdir):
         wanted = "must be an absolute path of letters, digits and ._/+@=:,-, at most 255"
         yield "workdir", f"{wanted}, got {shown(host.workdir)}"
-    elif host.workdir and _is_systems(host.workdir):
+    elif host.workdir and _is_system_folder(host.workdir):
         wanted = "must be a folder for services alone, such as /srv/work"
         yield "workdir", f"{wanted}; {host.workdir} belongs to the system"
     for word in host.capabilities:
@@ -127,11 +129,12 @@ def _content_problems(host: Host) -> Iterator[tuple[str, str]]:
             yield "capabilities", f"cannot include {word!r}, which is a type of nodes. {remedy}"
 
 
-def _is_systems(path: str) -> bool:
+def _is_system_folder(path: str) -> bool:
     """Whether the folder contains system files (hier(7)); `..` is not resolved."""
-    first, *below = [part for part in path.split("/") if part not in ("", ".")] or [".."]
-    if ".." in (first, *below):
+    parts = [part for part in path.split("/") if part not in ("", ".")]
+    if not parts or ".." in parts:
         return True
+    first, *below = parts
     if re.fullmatch(r"home|media|mnt|opt|srv|tmp|var", first):  # the user may have folders below these
         return not below
     systems = r"bin|boot|dev|etc|lib|lib32|lib64|libx32|proc|root|run|sbin|sys|usr|lost\+found"

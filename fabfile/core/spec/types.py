@@ -63,7 +63,8 @@ def place_problems(
 
     `holders`: None if it does not matter which nodes have a capability now.
     """
-    word, text = required_capability(on), ""
+    word = required_capability(on)
+    text = ""
     if isinstance(on, int):
         if on not in nodes:
             text = f"no node {on}: the cluster has {spanned(nodes)}"
@@ -75,10 +76,9 @@ def place_problems(
         )
     elif word and holders is not None and not holders.get(word):
         known = ", ".join(sorted(name for name, nodes in holders.items() if nodes)) or "none"
-        remedy = (
-            f". To set it on a node: fab cluster.nodes.set-type NAME INDEX {word}" if word in TYPES else ""
-        )
-        text = f"no node has the capability {shown(word)} (known: {known}){remedy}"
+        text = f"no node has the capability {shown(word)} (known: {known})"
+        if word in TYPES:
+            text += f". To set it on a node: fab cluster.nodes.set-type NAME INDEX {word}"
     return [Problem(subject, "on", text)] if text else []
 
 
@@ -97,9 +97,9 @@ def type_problems(types: Sequence[str], nodes: Sequence[int]) -> list[Problem]:
 
 def spanned(nodes: Collection[int]) -> str:
     """The indexes of a cluster's nodes, for a sentence: `nodes 0 to 2`, or `nodes 0, 2 and 5`."""
-    found = sorted(nodes)
-    if len(found) == 1:
-        return f"only node {found[0]}"
-    if found == list(range(found[0], found[-1] + 1)):
-        return f"nodes {found[0]} to {found[-1]}"
-    return f"nodes {', '.join(map(str, found[:-1]))} and {found[-1]}"
+    indexes = sorted(nodes)
+    if len(indexes) == 1:
+        return f"only node {indexes[0]}"
+    if indexes == list(range(indexes[0], indexes[-1] + 1)):
+        return f"nodes {indexes[0]} to {indexes[-1]}"
+    return f"nodes {', '.join(map(str, indexes[:-1]))} and {indexes[-1]}"
