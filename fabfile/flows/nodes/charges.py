@@ -14,10 +14,11 @@ def report_costs_on_error(session: Session) -> Iterator[None]:
     try:
         yield
     except (ClusterError, KeyboardInterrupt) as error:
-        provider, name = session.provider, session.spec.name
-        if charged := provider.charged() if is_ec2(provider) else "":
+        if not is_ec2(session.provider):
+            raise
+        if charged := session.provider.charged():
             error.add_note(
                 f"the EC2 machines cost money until they are terminated: {charged}. To continue, run the same"
-                f" command again; to terminate them: fab cluster.nodes.terminate {name}"
+                f" command again; to terminate them: fab cluster.nodes.terminate {session.spec.name}"
             )
         raise

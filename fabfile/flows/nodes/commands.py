@@ -16,16 +16,19 @@ from ...effects.ssh.connection import Connection
 from ..session import Session
 
 # The bytes of output that the results of all nodes keep, and the minimum per node.
-_KEPT, _LEAST = 2 << 20, 64 << 10
+_KEPT_BYTES = 2 << 20
+_MIN_KEPT_BYTES = 64 << 10
 T = TypeVar("T")
 
 
 def ssh(session: Session, index: int, *, pem: str = "", command: str = "") -> None:
     """Become an OpenSSH client on that node, with the keys and known hosts that every command uses."""
-    node = _running(session, index)
+    node = _running_node(session, index)
     client = openssh.client(node, session.with_key(pem).remote.access)
     changes.begin(Step(node.name, f"run {command}" if command else "open a shell"))
-    host.replace_by([*client, *([command] if command else [])])
+    if command:
+        client = [*client, command]
+    host.replace_by(client)
 
 
 def run(
@@ -45,11 +48,13 @@ def run(
         raise UsageError("the command is empty")
     listen = hear or (lambda name, lines: None)
     chosen = choose(session, on)
-    limit, kept = session.remote.access.options.command_timeout, max(_KEPT // len(chosen.nodes), _LEAST)
+    limit = session.remote.access.options.command_timeout
+    kept = max(_KEPT_BYTES // len(chosen.nodes), _MIN_KEPT_BYTES)
 
     def run_on(node: Node) -> Result:
         def on_output(lines: str, error: bool) -> None:
-            if ("stderr" if error else "stdout") not in hide:
+            stream = "stderr" if error else "stdout"
+            if stream not in hide:
                 listen(node.name, lines)
 
         result = session.remote.follow(node, command, on_output, kept=kept, limit=limit)
@@ -87,7 +92,7 @@ def choose(session: Session, on: int | None = None) -> Chosen:
     Raises ClusterError, with the next step, if that node, or every node, does not run.
     """
     if on is not None:
-        return Chosen([_running(session, on)])
+        return Chosen([_running_node(session, on)])
     machines = session.machines()
     nodes = session.running(machines)
     for node in members(machines):
@@ -107,7 +112,7 @@ def everywhere(session: Session, action: str, chosen: Chosen, function: Callable
     return results
 
 
-def _running(session: Session, index: int) -> Node:
+def _running_node(session: Session, index: int) -> Node:
     node = session.node(index)
     if not node.running:
         raise ClusterError(f"{node.name} {session.absence(node)}")

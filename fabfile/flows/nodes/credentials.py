@@ -53,7 +53,8 @@ def require_authkey(session: Session) -> None:
     """Raise Preflight if the key that the machines share is not here: another one would divide them."""
     if session.store.secret("authkey") is not None:
         return
-    name, path = session.spec.name, session.store.secret_path("authkey")
+    name = session.spec.name
+    path = session.store.secret_path("authkey")
     if session.spec.provider == "ec2":
         problem = f"the machines of {name!r} exist, but their keys are missing here"
         remedy = f"To fetch them: fab cluster.adopt {name} --pem=FILE"

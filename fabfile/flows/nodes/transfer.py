@@ -26,10 +26,10 @@ from ...effects.files import tree
 from ...effects.files.landing import Arrival, Landing, without_traces
 from ...effects.files.text import expanded
 from ..session import Session
-from . import commands as nodes
+from . import commands
 
 # The minimum number of bytes between two progress messages of a node.
-_STEP = 8_000_000
+_PROGRESS_BYTES = 8_000_000
 
 
 def put(
@@ -43,26 +43,29 @@ def put(
     """
     problems = path_problems(path, "path", "the target")
     try:
-        found = tree.look(source, "source")
+        content = tree.look(source, "source")
     except UsageError as error:
         raise UsageError([*error.problems, *problems]) from error
     if problems:
         raise UsageError(problems)
-    there = target(path, found.path.name)
-    script, limit = put_script(there, found.kind), session.remote.access.options.command_timeout
+    destination = target(path, content.path.name)
+    script = put_script(destination, content.kind)
+    limit = session.remote.access.options.command_timeout
 
     def send(node: Node) -> Moved:
-        progress = _progress(session, node, found.bytes)
+        progress = _progress(session, node, content.bytes)
         run = session.remote.sudo if sudo else session.remote.run
-        run(node, script, stdin=lambda write: tree.pack(found, write, progress), limit=limit)
-        session.report.node(node.name, f"{there}: {decimal(found.bytes)}, checksums match")
-        return Moved(path=there, kind=found.kind, files=found.files, bytes=found.bytes)
+        run(node, script, stdin=lambda write: tree.pack(content, write, progress), limit=limit)
+        session.report.node(node.name, f"{destination}: {decimal(content.bytes)}, checksums match")
+        return Moved(path=destination, kind=content.kind, files=content.files, bytes=content.bytes)
 
-    chosen = nodes.choose(session, on)
-    what = f"{found.kind} {found.path}, {decimal(found.bytes)}"
-    changes.begin(*(Step(node.name, f"put the {what} in place as {there}") for node in chosen.nodes))
-    with session.report.step(f"put {found.path.name} on {_nodes(chosen.nodes)}"):
-        return nodes.everywhere(session, "put", chosen, send)
+    chosen = commands.choose(session, on)
+    description = f"{content.kind} {content.path}, {decimal(content.bytes)}"
+    changes.begin(
+        *(Step(node.name, f"put the {description} in place as {destination}") for node in chosen.nodes)
+    )
+    with session.report.step(f"put {content.path.name} on {_nodes(chosen.nodes)}"):
+        return commands.everywhere(session, "put", chosen, send)
 
 
 def get(
@@ -78,11 +81,13 @@ def get(
         problems.append(Problem("", "folder", f"the target {folder!r} is not a local folder"))
     if problems:
         raise UsageError(problems)
-    script, limit = get_script(path), session.remote.access.options.command_timeout
+    script = get_script(path)
+    limit = session.remote.access.options.command_timeout
     name = basename(normpath(path))
 
     def fetch(node: Node) -> Moved:
-        landing, progress = Landing(here / node.name / name), _progress(session, node)
+        landing = Landing(here / node.name / name)
+        progress = _progress(session, node)
         arrivals: list[Arrival] = []
 
         def receive(read: Callable[[int], bytes]) -> None:
@@ -91,7 +96,7 @@ def get(
         try:
             with landing.open():
                 result = session.remote.receive(node, script, receive, sudo=sudo, limit=limit)
-                moved = _checked(session, node, result, arrivals[0])
+                moved = _verify_copy(session, node, result, arrivals[0])
                 landing.replace(moved.kind)
         except NodeError:
             raise
@@ -100,18 +105,18 @@ def get(
         session.report.node(node.name, f"{landing.target}: {decimal(moved.bytes)}, checksum matches")
         return replace(moved, path=str(landing.target))
 
-    chosen = nodes.choose(session, on)
+    chosen = commands.choose(session, on)
     changes.begin(*(Step(node.name, f"fetch {path} to {here / node.name / name}") for node in chosen.nodes))
     step = session.report.step(f"get {name} from {_nodes(chosen.nodes)}")
     with without_traces(here / node.name for node in chosen.nodes), step:
-        return nodes.everywhere(session, "get", chosen, fetch)
+        return commands.everywhere(session, "get", chosen, fetch)
 
 
 def _nodes(chosen: Sequence[Node]) -> str:
     return chosen[0].name if len(chosen) == 1 else f"{len(chosen)} nodes"
 
 
-def _checked(session: Session, node: Node, result: Result, arrival: Arrival) -> Moved:
+def _verify_copy(session: Session, node: Node, result: Result, arrival: Arrival) -> Moved:
     """The copy, if it is complete.  Raises NodeError."""
     code, digest = parse_sent(result.err)
     words = "\n".join(line for line in result.err.splitlines() if line.startswith("tar: "))
@@ -127,7 +132,8 @@ def _checked(session: Session, node: Node, result: Result, arrival: Arrival) -> 
 
 def _progress(session: Session, node: Node, total: int = 0) -> Callable[[int], None]:
     """Reports a node's progress: each tenth of the total or, if that is unknown, ever more rarely."""
-    done, due = 0, max(_STEP, total // 10)
+    done = 0
+    due = max(_PROGRESS_BYTES, total // 10)
 
     def add(count: int) -> None:
         nonlocal done, due
@@ -135,12 +141,13 @@ def _progress(session: Session, node: Node, total: int = 0) -> Callable[[int], N
         if done >= due:
             of = f" of {decimal(total)}" if total else ""
             session.report.node(node.name, f"{decimal(done)}{of}")
-            due = done + max(_STEP, (total or 5 * done) // 10)
+            due = done + max(_PROGRESS_BYTES, (total or 5 * done) // 10)
 
     return add
 
 
 def place(session: Session, nodes: Sequence[Node], files: Mapping[str, Placed], action: str) -> None:
     """Install small files of root's, by path, on those nodes.  Raises NodeFailures with that action."""
-    text, put = place_input(files), place_script()
-    session.remote.fan_out(nodes, action, lambda node: session.remote.sudo(node, put, stdin=text))
+    text = place_input(files)
+    script = place_script()
+    session.remote.fan_out(nodes, action, lambda node: session.remote.sudo(node, script, stdin=text))

@@ -1,6 +1,7 @@
 """Restart machines, and install Debian updates."""
 
 from ...core.errors import NodeError
+from ...core.printable import plural
 from ...core.spec.node import Node
 from ...core.templates import Script, script
 from ...effects.waiting import wait_until
@@ -9,8 +10,8 @@ from ..session import Session
 # Deleted by a restart of the machine: /run is created at each boot.
 _RUNNING = "/run/sirikata-cluster-running"
 _APT = "machines/apt.sh"
-_DOWNLOAD = 1800.0  # seconds to download and install packages, during which nothing is printed
-_ANSWER = 20  # seconds for a machine to report whether it has restarted
+_DOWNLOAD_TIMEOUT = 1800.0  # seconds to download and install packages, during which nothing is printed
+_ANSWER_TIMEOUT = 20  # seconds for a machine to report whether it has restarted
 
 
 def restart(session: Session, node: Node) -> None:
@@ -18,31 +19,33 @@ def restart(session: Session, node: Node) -> None:
     session.remote.sudo(node, restart_script())
     session.remote.forget(node)
 
-    def restarted() -> bool:
+    def has_restarted() -> bool:
         try:
-            return session.remote.sudo(node, restarted_script(), timeout=_ANSWER).out.strip() == "yes"
+            return session.remote.sudo(node, restarted_script(), timeout=_ANSWER_TIMEOUT).out.strip() == "yes"
         except NodeError as error:
             if error.lasting:
                 raise
             return False
 
     seconds = session.provider.boot_timeout
-    if not wait_until(restarted, timeout=seconds, poll=1.0):
+    if not wait_until(has_restarted, timeout=seconds, poll=1.0):
         problem = f"does not respond {seconds:.0f} s after its restart"
         raise NodeError(node.name, problem, session.provider.explain(node))
 
 
 def available(session: Session, node: Node) -> bool:
     """Whether Debian has updates for a machine, or a restart is due after earlier updates."""
-    answer = session.remote.sudo(node, updates_script(), timeout=_DOWNLOAD).out
-    count, waits = answer.split()
-    due = ", and a restart is due" if waits == "yes" else ""
-    session.report.node(node.name, f"{count} update{'s' * (count != '1')}{due}")
-    return count != "0" or waits == "yes"
+    answer = session.remote.sudo(node, updates_script(), timeout=_DOWNLOAD_TIMEOUT).out
+    count, needs_restart = answer.split()
+    due = ", and a restart is due" if needs_restart == "yes" else ""
+    session.report.node(node.name, plural(int(count), "update") + due)
+    return count != "0" or needs_restart == "yes"
 
 
 def take(session: Session, node: Node) -> None:
-    if session.remote.sudo(node, upgrade_script(), timeout=_DOWNLOAD).out.strip() == "yes":
+    """Install all updates, and restart the machine if they require it."""
+    needs_restart = session.remote.sudo(node, upgrade_script(), timeout=_DOWNLOAD_TIMEOUT).out.strip()
+    if needs_restart == "yes":
         restart(session, node)
 
 

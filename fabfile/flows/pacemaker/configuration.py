@@ -16,7 +16,7 @@ from ..session import Session
 from . import member
 
 # Seconds in which everything stops.
-_STOPPED = 300
+_STOP_TIMEOUT = 300
 # The number of attempts if others change the same part.
 _TRIES = 10
 
@@ -37,13 +37,16 @@ def change(
     nodes = session.running()
     for _ in range(_TRIES):
         before = pacemaker.cib(session, nodes).strip()
-        after, mark = ET.fromstring(before), keys.mark()
+        after = ET.fromstring(before)
         edit(after)
+
+        mark = keys.mark()
         script = configure_script(mark, running=running, stopped=stopped, seconds=seconds)
-        both = f"{before}\n{mark}\n{ET.tostring(after, encoding='unicode')}\n"
-        done, _, said = member.run(session, nodes, script, stdin=both.encode()).partition("\n")
-        if done == "changed":
-            return until(session, running=running, stopped=stopped, seconds=seconds, show=show, said=said)
+        versions = f"{before}\n{mark}\n{ET.tostring(after, encoding='unicode')}\n"
+        answer = member.run(session, nodes, script, stdin=versions.encode())
+        outcome, _, output = answer.partition("\n")
+        if outcome == "changed":
+            return until(session, running=running, stopped=stopped, seconds=seconds, show=show, output=output)
     raise ClusterError(
         f"other commands keep changing the configuration of {session.spec.name!r}. Run the same command again"
     )
@@ -51,7 +54,7 @@ def change(
 
 def remove(session: Session, ids: Sequence[str], between: Callable[[], object] = lambda: None) -> None:
     """Stop services or databases, call `between`, then remove them with all that refers to them."""
-    change(session, partial(services.halt, ids=ids), stopped=ids, seconds=_STOPPED)
+    change(session, partial(services.halt, ids=ids), stopped=ids, seconds=_STOP_TIMEOUT)
     between()
     change(session, partial(services.drop, ids=ids))
 
@@ -63,18 +66,21 @@ def until(
     stopped: Collection[str] = (),
     seconds: float = TIMEOUT,
     show: Callable[[ClusterStatus], object] = lambda status: None,
-    said: str = "",
+    output: str = "",
 ) -> ClusterStatus:
     """The status once those services run and the others have stopped, or once the cluster has settled.
 
     Without any: once it has settled.  `show` gets the status every other second.  After that many `seconds`
-    the current status is returned.  `said`: the latest output of a script, if there is any.
+    the current status is returned.  `output`: the latest output of a script, if there is any.
     """
-    end, script = time.monotonic() + seconds, until_script(running=running, stopped=stopped)
+    deadline = time.monotonic() + seconds
+    script = until_script(running=running, stopped=stopped)
     while True:
-        word, _, xml = (said or member.run(session, session.running(), script)).partition("\n")
+        if not output:
+            output = member.run(session, session.running(), script)
+        outcome, _, xml = output.partition("\n")
         status = parse_status(xml)
-        if word != WAITING or time.monotonic() >= end:
+        if outcome != WAITING or time.monotonic() >= deadline:
             return status
         show(status)
-        said = ""
+        output = ""

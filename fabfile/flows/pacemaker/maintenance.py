@@ -10,7 +10,7 @@ from ...effects.waiting import wait_until
 from ..session import Session
 from . import configuration, member, quorum, settling
 
-_NOTICED = 20.0  # seconds for the coordinator to apply it
+_TIMEOUT = 20.0  # seconds for the coordinator to apply it
 
 
 def switch(session: Session, *, on: bool, index: int | None = None, service: str = "") -> str:
@@ -23,45 +23,50 @@ def switch(session: Session, *, on: bool, index: int | None = None, service: str
         text = f"{named('node')} and {named('service')} cannot be combined: run the command for each"
         raise UsageError(Problem("", "node", text))
     node = "" if index is None else session.node(index).name
-    found = quorum.require(session)
-    if service and found.resource(service) is None:
-        known = ", ".join(dict.fromkeys(each.id for each in found.resources if not each.fences)) or "none"
+    status = quorum.require(session)
+    if service and status.resource(service) is None:
+        ids = [resource.id for resource in status.resources if not resource.fences]
+        known = ", ".join(dict.fromkeys(ids)) or "none"
         raise NotFound(f"the cluster {session.spec.name!r} has no service {service!r} (known: {known})")
-    what = node or service or session.spec.name
-    if _held(found, node, service) == on:
-        return what
-    deed = "maintenance on: Pacemaker does not monitor, start or stop it" if on else "maintenance off"
-    changes.begin(Step(what, deed))
-    with session.report.step(f"{'start' if on else 'end'} the maintenance of {what}"):
+    target = node or service or session.spec.name
+    if _in_maintenance(status, node, service) == on:
+        return target
+
+    def is_applied() -> bool:
+        current = quorum.require(session.clear_cache())
+        return _in_maintenance(current, node, service) in (on, None)
+
+    action = "maintenance on: Pacemaker does not monitor, start or stop it" if on else "maintenance off"
+    changes.begin(Step(target, action))
+    with session.report.step(f"{'start' if on else 'end'} the maintenance of {target}"):
         if node:
             member.run(session, session.running(), maintenance_script(node, on=on))
         else:
             configuration.change(session, lambda cib: edit.hold(cib, service, on=on), seconds=0)
-        if not wait_until(
-            lambda: _held(quorum.require(session.clear_cache()), node, service) in (on, None),
-            timeout=_NOTICED,
-        ):
-            text = f"{what} is not in maintenance yet. To check it, run on a node: crm_mon -1"
+        if not wait_until(is_applied, timeout=_TIMEOUT):
+            text = f"{target} is not in maintenance yet. To check it, run on a node: crm_mon -1"
             if not on:
                 text = (
-                    f"{what} is still in maintenance: another tool has set that for all resources. To see it,"
-                    " run on a node: cibadmin --query --scope rsc_defaults"
+                    f"{target} is still in maintenance: another tool has set that for all resources. To see"
+                    " it, run on a node: cibadmin --query --scope rsc_defaults"
                 )
             raise ClusterError(text)
         if not on:
             configuration.until(session, seconds=settling.seconds_for(session.spec.services))
-    return what
+    return target
 
 
-def _held(found: ClusterStatus, node: str, service: str) -> bool | None:
+def _in_maintenance(status: ClusterStatus, node: str, service: str) -> bool | None:
     """Whether it is in maintenance; None if that of its node or cluster hides it, or it is offline."""
     if node:
-        known = found.member(node)
-        return known.maintenance if known and known.online else None
+        node_status = status.member(node)
+        return node_status.maintenance if node_status and node_status.online else None
     if not service:
-        return found.maintenance
-    instances = [each for each in found.resources if each.id == service]
-    idle = {each.name for each in found.nodes if each.maintenance}
-    if found.maintenance or any(each.blocked or idle.intersection(each.nodes) for each in instances):
+        return status.maintenance
+    instances = [resource for resource in status.resources if resource.id == service]
+    idle = {peer.name for peer in status.nodes if peer.maintenance}
+    if status.maintenance or any(
+        resource.blocked or idle.intersection(resource.nodes) for resource in instances
+    ):
         return None
-    return not all(each.managed for each in instances)
+    return not all(resource.managed for resource in instances)

@@ -20,20 +20,20 @@ def run(session: Session, nodes: Sequence[Node], script: str, *, stdin: bytes = 
     reached, ClusterError if there is no node, or if Pacemaker runs on none.
     """
     timeout = max(COMMAND_TIMEOUT, seconds + SLACK)
-    for last in (False, True):
-        node = _chosen(session, nodes)
+    for is_last_attempt in (False, True):
+        node = _choose_member(session, nodes)
         try:
             return session.remote.sudo(node, script, stdin=stdin, timeout=timeout).out
         except NodeError as error:
             session.known.member = ""
             # The member may have left the cluster since it was chosen.
-            left = error.said and isinstance(session.ask([node], pacemaker.STATUS)[node.name], NotRunning)
-            if last or not left:
+            has_left = error.said and isinstance(session.ask([node], pacemaker.STATUS)[node.name], NotRunning)
+            if is_last_attempt or not has_left:
                 raise
     raise AssertionError("unreachable")
 
 
-def _chosen(session: Session, nodes: Sequence[Node]) -> Node:
+def _choose_member(session: Session, nodes: Sequence[Node]) -> Node:
     """The member that was chosen before, as long as it can be reached, else another member."""
     for node in nodes:
         if node.name == session.known.member:

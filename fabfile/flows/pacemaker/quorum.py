@@ -31,14 +31,15 @@ def loss(session: Session, node: Node) -> str:
     look = pacemaker.look(session, nodes)
     online = look.found.online if look.found and look.found.quorate else ()
     if not look.answered:
-        online = tuple(each.name for each in nodes if each.running)
+        online = tuple(member.name for member in nodes if member.running)
     if session.spec.size == 1 or node.name not in online:
         return ""
-    device = quorum_device(session, [each for each in nodes if each.name in online])
-    before = [each.index for each in nodes if each.name in online]
-    left = [index for index in before if index != node.index]
+    online_nodes = [member for member in nodes if member.name in online]
+    device = quorum_device(session, online_nodes)
+    before = [member.index for member in online_nodes]
+    after = [index for index in before if index != node.index]
     votes = bool(device.voting) if device and device.address else None
-    if problem := lack(session.spec, left, before, device=votes):
+    if problem := lack(session.spec, after, before, device=votes):
         return (
             f"without {node.name}, {session.spec.name!r} would have no quorum: {problem}. Bring the other"
             f" nodes back first: fab up {session.spec.name}"

@@ -22,28 +22,32 @@ def seconds_for(services: Sequence[Service]) -> int:
     return max(TIMEOUT, SLACK + total)
 
 
-def require_free(session: Session, found: ClusterStatus, ids: Collection[str], *, to: str = "") -> None:
+def require_free(session: Session, status: ClusterStatus, ids: Collection[str], *, to: str = "") -> None:
     """Raise ClusterError if something keeps Pacemaker from starting, stopping or moving resources.
 
-    It names each obstacle with the command that removes it.  `found`: the current status; `to`: their new
+    It names each obstacle with the command that removes it.  `status`: the current status; `to`: their new
     node.  Call this before a change whose effect is waited for.
     """
-    name, target = session.spec.name, found.member(to)
-    held = holds(name, found, ids)
+    name = session.spec.name
+    obstacles = holds(name, status, ids)
+    target = status.member(to)
     if target is not None:
-        held += [node_hold(name, target)] if target.idle else []
-        held += [
-            stopped(name, each) for each in found.resources if each.id in ids and each.target == "Stopped"
-        ]
-    if held:
-        raise ClusterError("\n".join(dict.fromkeys(held)))
+        if target.idle:
+            obstacles.append(node_hold(name, target))
+        for resource in status.resources:
+            if resource.id in ids and resource.target == "Stopped":
+                obstacles.append(stopped(name, resource))
+    if obstacles:
+        raise ClusterError("\n".join(dict.fromkeys(obstacles)))
 
 
 def require_leave(session: Session, node: Node) -> None:
     """Raise ClusterError if something keeps Pacemaker from moving the services off that node."""
-    found = pacemaker.look(session, session.members()).found if node.running else None
-    if found is not None and (there := found.on(node.name)):
-        require_free(session, found, there)
+    if not node.running:
+        return
+    status = pacemaker.look(session, session.members()).found
+    if status is not None and status.on(node.name):
+        require_free(session, status, status.on(node.name))
 
 
 def leave(session: Session, node: Node) -> None:

@@ -28,40 +28,44 @@ def hold(session: Session, node: Node, *, roll: str = "") -> list[ServiceView]:
     and repeated.  Raises ClusterError before any change if an obstacle keeps services from moving; and if
     they have not moved in time.
     """
-    found = quorum.require(session)
-    there = found.on(node.name)
-    settling.require_free(session, found, there)
-    before = found.member(node.name)
-    done = before is not None and before.standby and not there
-    moving = tuple(f"{each} moves, or stops if it cannot run elsewhere" for each in there)
-    changes.begin(*([] if done else [Step(node.name, "go into standby", moving)]))
-    ours = [service for service in session.spec.services if service.id in there]
-    seconds = settling.seconds_for(ours)
+    status = quorum.require(session)
+    ids = status.on(node.name)
+    settling.require_free(session, status, ids)
+    before = status.member(node.name)
+    steps = []
+    if ids or before is None or not before.standby:
+        moves = tuple(f"{service_id} moves, or stops if it cannot run elsewhere" for service_id in ids)
+        steps.append(Step(node.name, "go into standby", moves))
+    changes.begin(*steps)
+
+    services = [service for service in session.spec.services if service.id in ids]
+    seconds = settling.seconds_for(services)
 
     def show(now: ClusterStatus) -> None:
-        session.report.node(node.name, f"{len(now.on(node.name))} of {len(there)} services remain")
+        session.report.node(node.name, f"{len(now.on(node.name))} of {len(ids)} services remain")
 
     with session.report.step(f"move the services of {node.name}"):
         member.run(session, session.running(), standby_script(node.name, on=True, roll=roll))
         configuration.until(session, seconds=seconds, show=show)
+
     nodes = session.members()
-    found_views = pacemaker.service_views(session, nodes, pacemaker.look(session, nodes))
-    views = [view for view in found_views if view.id in there]
-    if left := [view for view in views if node.name in view.node.split()]:
+    all_views = pacemaker.service_views(session, nodes, pacemaker.look(session, nodes))
+    views = [view for view in all_views if view.id in ids]
+    if remaining := [view for view in views if node.name in view.node.split()]:
         step = f"fab cluster.nodes.standby {session.spec.name} {node.index}"
-        lines = [
-            f"{node.name} still runs {listed([view.id for view in left])}, which will move when possible",
-            *(f"  {view.id} is {view.state}: {reason}" for view in left for reason in view.reasons),
-            f"To keep waiting: {step}; to end the standby: {step} --off",
-        ]
+        names = listed([view.id for view in remaining])
+        lines = [f"{node.name} still runs {names}, which will move when possible"]
+        for view in remaining:
+            lines += [f"  {view.id} is {view.state}: {reason}" for reason in view.reasons]
+        lines.append(f"To keep waiting: {step}; to end the standby: {step} --off")
         raise ClusterError("\n".join(lines))
     return views
 
 
 def free(session: Session, node: Node, *, mark: str = "") -> None:
     """End a node's standby, whichever tool has set it; `mark`: the node's new value of ROLL."""
-    found = quorum.require(session).member(node.name)
-    if found is None or (not found.standby and found.roll == mark):
+    node_status = quorum.require(session).member(node.name)
+    if node_status is None or (not node_status.standby and node_status.roll == mark):
         return
     changes.begin(Step(node.name, "end its standby, so that it runs services again"))
     with session.report.step(f"end the standby of {node.name}"):
