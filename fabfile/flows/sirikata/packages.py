@@ -39,7 +39,7 @@ def pack(folder: str, output: str, report: Report) -> Packed:
     entries = archive.scan(folder, content.FOLDERS)
     if problems := content.problems(folder, entries, content.FOLDERS):
         raise UsageError(problems)
-    files = sum(entry.kind != "folder" for entry in entries)
+    files = len([entry for entry in entries if entry.kind != "folder"])
     changes.begin(
         Step(output, f"write an archive of {files} files of {folder}, and {output}.sha256 beside it")
     )
@@ -57,8 +57,10 @@ def sync(session: Session, source: str, sha256: str) -> RolledOut:
     service does not run with it.
     """
     _require_cluster(session)
-    take = _published if releases.is_url(source) else _kept
-    release = take(session, source, sha256)
+    if releases.is_url(source):
+        release = _resolve_url(session, source, sha256)
+    else:
+        release = _store_archive(session, source, sha256)
     session.store.update_state(rolling_back_to="")
     return roll_out(session, release)
 
@@ -69,9 +71,10 @@ def rollback(session: Session) -> RolledOut:
     An interrupted rollback is completed, not reverted.  Raises UsageError if there is no other version,
     otherwise like `sync`.
     """
-    now, before = releases.current(session.spec), releases.before(session.spec)
-    going = session.store.state().rolling_back_to
-    target = now if going and going == now.sha256 else before
+    now = releases.current(session.spec)
+    before = releases.before(session.spec)
+    unfinished = session.store.state().rolling_back_to
+    target = now if unfinished and unfinished == now.sha256 else before
     if not target.sha256:
         raise UsageError(
             f"{session.spec.name!r} has no previous version of Sirikata, only {now.short}. To install"
@@ -79,9 +82,9 @@ def rollback(session: Session) -> RolledOut:
         )
     _require_cluster(session)
     session.store.update_state(rolling_back_to=target.sha256)
-    done = roll_out(session, target)
+    result = roll_out(session, target)
     session.store.update_state(rolling_back_to="")
-    return done
+    return result
 
 
 def _require_cluster(session: Session) -> None:
@@ -91,7 +94,7 @@ def _require_cluster(session: Session) -> None:
     host.find(session)
 
 
-def _kept(session: Session, source: str, sha256: str) -> Release:
+def _store_archive(session: Session, source: str, sha256: str) -> Release:
     """A file as a release: checked, and kept here for the master."""
     name = Path(source).name
     with session.report.step(f"check {name}"):
@@ -100,9 +103,10 @@ def _kept(session: Session, source: str, sha256: str) -> Release:
             problems += content.problems(source, archive.read(source), content.FOLDERS[:1])
         except UsageError as error:
             raise UsageError([*problems, *error.problems]) from error
-        actual, beside = archive.checksum(source), archive.beside(source)
-        published = parse_checksum(beside, name) if beside is not None else None
-        if beside is not None and published != actual:
+        actual = archive.checksum(source)
+        checksum_file = archive.beside(source)
+        published = parse_checksum(checksum_file, name) if checksum_file is not None else None
+        if checksum_file is not None and published != actual:
             text = (
                 f"its checksum is {actual[:12]}…, but {source}.sha256 says {(published or 'none')[:12]}…: one"
                 " of them is damaged or belongs to another version. Download both again"
@@ -119,7 +123,7 @@ def _kept(session: Session, source: str, sha256: str) -> Release:
     return Release(url=f"{releases.SERVED}{actual}", sha256=actual)
 
 
-def _published(session: Session, url: str, sha256: str) -> Release:
+def _resolve_url(session: Session, url: str, sha256: str) -> Release:
     """A URL as a release.
 
     A node reads its checksum: nodes download the archive, and this machine may not reach the URL.
@@ -136,11 +140,11 @@ def _published(session: Session, url: str, sha256: str) -> Release:
         node = session.running()[0]
         with session.report.step(f"read {url}.sha256 on {node.name}"):
             answer = session.remote.run(node, releases.published_checksum_script(url), check=False)
-        found = parse_checksum(answer.out, url.rpartition("/")[2]) if answer.ok else None
-        if found is None:
+        checksum = parse_checksum(answer.out, url.rpartition("/")[2]) if answer.ok else None
+        if checksum is None:
             missing = "it does not contain a checksum of the archive"
             why = missing if answer.ok else answer.last_words.rpartition("\n")[2]
             text = f"{node.name} cannot read {url}.sha256: {why}. Add the checksum by {named('sha256')}"
             raise UsageError(Problem("", "sha256", text))
-        sha256 = found
+        sha256 = checksum
     return Release(url=url, sha256=sha256.lower())

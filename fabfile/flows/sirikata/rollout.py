@@ -39,28 +39,29 @@ def roll_out(session: Session, release: Release) -> RolledOut:
 
     Raises the same errors as `packages.sync`.
     """
-    now, master = releases.current(session.spec), host.find(session)
+    now = releases.current(session.spec)
+    master = host.find(session)
     # A version is identified by its content: the same content from another URL is not another version.
     before = releases.before(session.spec) if release.sha256 == now.sha256 else now
     wanted = replace(session, spec=releases.with_releases(session.spec, release, before))
     chosen = commands.choose(wanted)
     nodes = chosen.nodes
-    old = [name for name, version in _versions(wanted, nodes).items() if version != release.sha256]
+    outdated_nodes = [name for name, version in _versions(wanted, nodes).items() if version != release.sha256]
 
-    def restarted_then() -> list[Step]:
-        ours = _ours(pacemaker.services(wanted, wanted.running()).values())
-        if release != now or old:
+    def restart_steps() -> list[Step]:
+        services = _sirikata_services(pacemaker.services(wanted, wanted.running()).values())
+        if release != now or outdated_nodes:
             states = _states(wanted)
-            going = [service.id for service in ours if states.get(service.id) == "running"]
+            ids = [service.id for service in services if states.get(service.id) == "running"]
         else:
-            going = list(_outdated(wanted, ours))
-        return [Step(each, "restart, once those before it run again") for each in going]
+            ids = list(_outdated(wanted, services))
+        return [Step(service_id, "restart, once those before it run again") for service_id in ids]
 
-    put = (Step(name, f"install Sirikata {release.short}, by Puppet") for name in old)
-    changes.begin(*put, restarted_then)
+    install_steps = (Step(name, f"install Sirikata {release.short}, by Puppet") for name in outdated_nodes)
+    changes.begin(*install_steps, restart_steps)
     archives.supply(wanted, master)
     wanted = wanted.save_spec(wanted.spec)
-    if release != now or old:
+    if release != now or outdated_nodes:
         _distribute(session, wanted, nodes, release)
     archives.prune(wanted, master)
     restarted = _restart_outdated(wanted, release)
@@ -86,8 +87,8 @@ def _distribute(before: Session, session: Session, nodes: Sequence[Node], releas
         puppet_master.configure(session)
         agents.run(session, nodes)
     except NodeFailures as error:
-        have = [name for name, version in _versions(session, nodes).items() if version == release.sha256]
-        if not have:
+        updated = [name for name, version in _versions(session, nodes).items() if version == release.sha256]
+        if not updated:
             spec = before.spec
             if releases.current(spec).sha256 == release.sha256:  # by a roll-out that was interrupted
                 spec = releases.with_releases(spec, releases.before(spec), Release())
@@ -95,9 +96,9 @@ def _distribute(before: Session, session: Session, nodes: Sequence[Node], releas
             kept = releases.current(spec).short
             raise ClusterError(f"{error}\nNothing changed: every node keeps Sirikata {kept}") from error
         session.report.warn(
-            f"Sirikata {release.short} is installed on {', '.join(have)}, for services that start there from"
-            " now on; no service was restarted. Repair the other nodes and run this command again, or roll"
-            f" back: fab sirikata.rollback {session.spec.name}"
+            f"Sirikata {release.short} is installed on {', '.join(updated)}, for services that start there"
+            " from now on; no service was restarted. Repair the other nodes and run this command again, or"
+            f" roll back: fab sirikata.rollback {session.spec.name}"
         )
         raise
 
@@ -108,56 +109,69 @@ def _restart_outdated(session: Session, release: Release) -> tuple[str, ...]:
     Failed services come first.  A service restarts those that depend on it, so it comes before them, and they
     are not restarted twice.  Raises ClusterError if a service does not run again, which ends the work.
     """
-    present = pacemaker.parsed(session, pacemaker.cib(session, session.running()), session.members()).values()
-    ours = _ours(present)
-    done: list[str] = []
-    first = _outdated(session, ours)
+    cib = pacemaker.cib(session, session.running())
+    present = pacemaker.parsed(session, cib, session.members()).values()
+    services = _sirikata_services(present)
+    restarted: list[str] = []
+    outdated_at_first = _outdated(session, services)
     try:
         states = _states(session)
-        for service in ours:
+        for service in services:
             if states.get(service.id) in ("failed", "blocked"):
                 move.cleanup(session, service.id)
-                done.append(service.id)
-        while outdated := _outdated(session, ours):
+                restarted.append(service.id)
+        while outdated := _outdated(session, services):
             node = next(iter(outdated.values()))
-            there = [service_id for service_id, where in outdated.items() if where == node]
-            if again := [service_id for service_id in there if service_id in done]:
+            ids = [service_id for service_id, where in outdated.items() if where == node]
+            if stuck := [service_id for service_id in ids if service_id in restarted]:
                 raise ClusterError(
-                    f"after a restart on {node}, these still use an earlier version: {', '.join(again)}"
+                    f"after a restart on {node}, these still use an earlier version: {', '.join(stuck)}"
                 )
-            with session.report.step(f"restart on {node}: {', '.join(there)}"):
-                for service_id in there:
+            with session.report.step(f"restart on {node}: {', '.join(ids)}"):
+                for service_id in ids:
                     # Otherwise it was restarted with a service that it depends on.
-                    if service_id in _outdated(session, ours):
-                        states = _states(session)
-                        move.restart(session, service_id)
-                        _await(session, [each for each in present if states.get(each.id) == "running"])
-                    done.append(service_id)
+                    if service_id in _outdated(session, services):
+                        _restart(session, service_id, present)
+                    restarted.append(service_id)
     except ClusterError as error:
-        so_far = f"{', '.join(done)} run with the new version" if done else "no service was restarted"
+        so_far = "no service was restarted"
+        if restarted:
+            so_far = f"{', '.join(restarted)} run with the new version"
         raise ClusterError(
             f"{error}\nThe roll-out of Sirikata {release.short} stopped there: {so_far}; the other services"
             " keep running, and use the new version from their next start. Repair the service and run this"
             f" command again, or roll back: fab sirikata.rollback {session.spec.name}"
         ) from error
-    return tuple(dict.fromkeys([*done, *first]))
+    return tuple(dict.fromkeys([*restarted, *outdated_at_first]))
 
 
-def _await(session: Session, ran: Sequence[Service]) -> None:
+def _restart(session: Session, service_id: str, present: Iterable[Service]) -> None:
+    """Restart a service, and wait until all services that ran before run again."""
+    states = _states(session)
+    running = [service for service in present if states.get(service.id) == "running"]
+    move.restart(session, service_id)
+    _wait_running(session, running)
+
+
+def _wait_running(session: Session, services: Sequence[Service]) -> None:
     """Wait until all of those run, or the cluster has given up on one.
 
     Raises ClusterError with the reasons.
     """
     states = _states(session)
-    if missing := [service for service in ran if states.get(service.id) != "running"]:
-        ids = [service.id for service in missing]
-        configuration.until(session, running=ids, seconds=settling.seconds_for(missing))
-        states = _states(session)
-        if lines := views.explained(session, [each.id for each in ran if states.get(each.id) != "running"]):
-            raise ClusterError("\n".join(lines))
+    missing = [service for service in services if states.get(service.id) != "running"]
+    if not missing:
+        return
+    ids = [service.id for service in missing]
+    configuration.until(session, running=ids, seconds=settling.seconds_for(missing))
+
+    states = _states(session)
+    failed = [service.id for service in services if states.get(service.id) != "running"]
+    if reasons := views.explained(session, failed):
+        raise ClusterError("\n".join(reasons))
 
 
-def _ours(present: Iterable[Service]) -> list[Service]:
+def _sirikata_services(present: Iterable[Service]) -> list[Service]:
     """The services that run from an archive of any version, in the order of their start."""
     return in_start_order([service for service in present if releases.runs_from(service)])
 
@@ -166,14 +180,22 @@ def _states(session: Session) -> dict[str, str]:
     return {view.id: view.state for view in views.overview(session)}
 
 
-def _outdated(session: Session, ours: Sequence[Service]) -> dict[str, str]:
+def _outdated(session: Session, services: Sequence[Service]) -> dict[str, str]:
     """The services that run from an earlier version, in the order of their start, and the node of each."""
-    where = {view.id: view.node for view in views.overview(session) if view.running}
-    nodes = {node.name: node for node in session.running()}
-    on = {name: [service.id for service in ours if where.get(service.id) == name] for name in nodes}
-    found = session.remote.fan_out(
-        [node for name, node in nodes.items() if on[name]],
-        "check for services of an earlier version",
-        lambda node: session.remote.sudo(node, releases.outdated_script(on[node.name])).out.split(),
-    )
-    return {service.id: name for service in ours for name, ids in found.items() if service.id in ids}
+    locations = {view.id: view.node for view in views.overview(session) if view.running}
+
+    def ids_on(node: Node) -> list[str]:
+        return [service.id for service in services if locations.get(service.id) == node.name]
+
+    def ask(node: Node) -> list[str]:
+        return session.remote.sudo(node, releases.outdated_script(ids_on(node))).out.split()
+
+    nodes = [node for node in session.running() if ids_on(node)]
+    answers = session.remote.fan_out(nodes, "check for services of an earlier version", ask)
+
+    outdated = {}
+    for service in services:
+        for name, ids in answers.items():
+            if service.id in ids:
+                outdated[service.id] = name
+    return outdated

@@ -14,13 +14,13 @@ from ...core.spec.node import Node
 from ...core.spec.service import Service
 from ...core.spec.types import CAPABILITY, CHOICES, DEFAULT, TYPES, place_problems, required_capability
 from ...effects import changes
-from ..nodes import commands as nodes
+from ..nodes import commands
 from ..pacemaker import capabilities, configuration, quorum, settling
 from ..puppet import agents
 from ..puppet import master as puppet_master
 from ..services import add, remove, views
 from ..session import Session
-from . import presets as sirikata
+from . import presets
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -40,24 +40,26 @@ def set_type(session: Session, index: int, kind: str) -> Typed:
     interrupted and repeated.  Raises UsageError with every problem before anything is changed, ClusterError
     if the node does not run or runs a daemon of its own, and if the service does not start or does not leave.
     """
-    node = _checked(session, index, kind)
+    node = _check_node(session, index, kind)
     settling.require_free(session, quorum.require(session), [])
-    before, preset = node_type(session.spec, index), "" if kind == DEFAULT else TYPES[kind].preset
+    before = node_type(session.spec, index)
+    preset = "" if kind == DEFAULT else TYPES[kind].preset
     steps = []
     if kind != before:
         steps.append(Step(node.name, f"change the type from {before} to {kind}"))
         if preset and not session.spec.service(preset):
             steps.append(Step(preset, f"add it on the nodes with type {kind}, once Puppet has prepared them"))
     changes.begin(*steps)
-    # The old type.
+
     if before not in (DEFAULT, kind):
         session = _withdraw(session, node, before)
     session = session.save_spec(with_type(session.spec, index, kind))
     notes = []
-    ids = ", ".join(each.id for each in session.spec.services if required_capability(each.on) == before)
+    ids = ", ".join(service.id for service in _dependents(session, before))
     if before != DEFAULT and ids and not holders(session.spec).get(before):
         remedy = "it stays stopped until a node has it"
         notes.append(f"no node has the capability {before}, which {ids} needs: {remedy}")
+
     # Puppet installs or removes what the type implies; the other nodes are not affected.
     puppet_master.configure(session)
     if node.running:
@@ -67,23 +69,42 @@ def set_type(session: Session, index: int, kind: str) -> Typed:
     capabilities.reconcile_capabilities(session, {node.name: by_name(session.spec)[node.name]})
     if kind == DEFAULT:
         return Typed(node=node.name, type=kind, notes=tuple(notes))
-    # The service that follows the new type.
-    existing, place = session.spec.service(preset), f"{CAPABILITY}{kind}"
-    if existing is None:
-        sirikata.start(session, sirikata.planned(session, preset, {}, on=place))
-    elif existing.on == place:
-        add.add(session, existing)
-    else:
-        where = f"for {existing.on}" if isinstance(existing.on, str) else f"on node{existing.on}"
-        notes.append(
-            f"the service {preset} exists already, {'on any node' if existing.on is None else where}, and is"
-            f" not changed. To bind it to the type: fab sirikata.{preset} {session.spec.name} --on={place}"
-        )
+
+    notes += _start_service(session, kind)
     session = replace(session, spec=session.store.spec())
     return Typed(node=node.name, type=kind, notes=tuple(notes), service=views.find(session, preset))
 
 
-def _checked(session: Session, index: int, kind: str) -> Node:
+def _start_service(session: Session, kind: str) -> list[str]:
+    """Run the service that follows a type.  Returns a note if the user has placed it elsewhere."""
+    preset = TYPES[kind].preset
+    place = f"{CAPABILITY}{kind}"
+    existing = session.spec.service(preset)
+    if existing is None:
+        presets.start(session, presets.planned(session, preset, {}, on=place))
+        return []
+    if existing.on == place:
+        add.add(session, existing)
+        return []
+
+    if existing.on is None:
+        where = "on any node"
+    elif isinstance(existing.on, str):
+        where = f"for {existing.on}"
+    else:
+        where = f"on node{existing.on}"
+    return [
+        f"the service {preset} exists already, {where}, and is not changed. To bind it to the type: fab"
+        f" sirikata.{preset} {session.spec.name} --on={place}"
+    ]
+
+
+def _dependents(session: Session, kind: str) -> list[Service]:
+    """The services that need the capability of a type."""
+    return [service for service in session.spec.services if required_capability(service.on) == kind]
+
+
+def _check_node(session: Session, index: int, kind: str) -> Node:
     """The node, if it can have that type.  Raises UsageError, NotFound, ClusterError."""
     problems = place_problems(index, session.spec.indexes, None)
     if kind != DEFAULT and kind not in TYPES:
@@ -92,7 +113,7 @@ def _checked(session: Session, index: int, kind: str) -> Node:
         raise UsageError(problems)
     if kind == DEFAULT:
         return session.node(index)
-    (node,) = nodes.choose(session, index).nodes
+    (node,) = commands.choose(session, index).nodes
     unit = TYPES[kind].unit
     if session.remote.sudo(node, f"systemctl is-active --quiet {unit}", check=False).ok:
         name = session.spec.name
@@ -109,30 +130,36 @@ def _withdraw(session: Session, node: Node, kind: str) -> Session:
     Raises UsageError, before anything is changed, if the service would be removed while others refer to it;
     ClusterError if a service does not leave.
     """
-    rest = [index for index in holders(session.spec)[kind] if index != node.index]
+    other_holders = [index for index in holders(session.spec)[kind] if index != node.index]
     service = session.spec.service(TYPES[kind].preset)
-    if service is not None and not rest and _as_added(session, service, kind):
+    if service is not None and not other_holders and _is_as_added(session, service, kind):
         remove.remove(session, service.id)
         session = replace(session, spec=session.store.spec())
-    less, name = with_type(session.spec, node.index, DEFAULT), session.spec.name
-    asking = [each for each in session.spec.services if required_capability(each.on) == kind]
+
+    spec = with_type(session.spec, node.index, DEFAULT)
     with session.report.step(f"remove the capability {kind} from {node.name}"):
-        capabilities.reconcile_capabilities(session, {node.name: by_name(less)[node.name]})
-        if asking:
-            configuration.until(session, seconds=settling.seconds_for(asking))
-        for view in views.overview(session) if asking else []:
-            if view.id in [each.id for each in asking] and node.name in view.node.split():
-                raise ClusterError(
-                    f"{view.id} does not leave {node.name}, whose type therefore stays the same. To check the"
-                    f" service: fab service.status {name} {view.id}; then run the same command again"
-                )
-    return session.save_spec(less)
+        capabilities.reconcile_capabilities(session, {node.name: by_name(spec)[node.name]})
+        if services := _dependents(session, kind):
+            _wait_moved(session, node, services)
+    return session.save_spec(spec)
 
 
-def _as_added(session: Session, service: Service, kind: str) -> bool:
+def _wait_moved(session: Session, node: Node, services: list[Service]) -> None:
+    """Wait until the services have left a node.  Raises ClusterError if one stays."""
+    configuration.until(session, seconds=settling.seconds_for(services))
+    ids = {service.id for service in services}
+    for view in views.overview(session):
+        if view.id in ids and node.name in view.node.split():
+            raise ClusterError(
+                f"{view.id} does not leave {node.name}, whose type therefore stays the same. To check the"
+                f" service: fab service.status {session.spec.name} {view.id}; then run the same command again"
+            )
+
+
+def _is_as_added(session: Session, service: Service, kind: str) -> bool:
     """Whether a service is as set_type() adds it."""
     try:
-        (made,) = sirikata.planned(session, TYPES[kind].preset, {}, on=f"{CAPABILITY}{kind}")
+        (made,) = presets.planned(session, TYPES[kind].preset, {}, on=f"{CAPABILITY}{kind}")
     except UsageError:
         return False
     return not differing(service, made.service)
