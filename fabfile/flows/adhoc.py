@@ -29,7 +29,9 @@ def define(wanted: ClusterSpec, given: Sequence[str], file: str, usual: Mapping[
         problems.append(replace(problem, subject=""))
         # Otherwise each host would repeat it.
         defaults = replace(defaults, **{problem.field: getattr(usual_host, problem.field)})
-    hosts, master = [parse_host(text, defaults) for text in given], ""
+
+    hosts = [parse_host(text, defaults) for text in given]
+    master = ""
     for text, host in zip(given, hosts, strict=True):
         # A field of this host is in the one option that gives it.
         for problem in host_problems(host):
@@ -38,7 +40,8 @@ def define(wanted: ClusterSpec, given: Sequence[str], file: str, usual: Mapping[
     if file:
         try:
             definition = _read(file, defaults)
-            hosts, master = [*hosts, *definition.hosts], definition.puppet_master
+            hosts += definition.hosts
+            master = definition.puppet_master
         except UsageError as error:
             problems += error.problems
     elif not given:
@@ -59,7 +62,9 @@ def define(wanted: ClusterSpec, given: Sequence[str], file: str, usual: Mapping[
 
 def with_hosts(wanted: ClusterSpec, hosts: Sequence[Host], master: str = "") -> ClusterSpec:
     """The specification of a cluster of these hosts; `master` is the Puppet master if none is requested."""
-    chosen = wanted.puppet_master or master or (hosts[0].host if hosts else "")
+    chosen = wanted.puppet_master or master
+    if hosts and not chosen:
+        chosen = hosts[0].host
     # Spelled like the host itself, by which the master is recognized as one of the nodes.
     chosen = next((host.host for host in hosts if host.host.lower() == chosen.lower()), chosen)
     return replace(wanted, puppet_master=chosen, size=len(hosts), adhoc=AdhocOptions(hosts=tuple(hosts)))
@@ -72,11 +77,11 @@ def set_fence_devices(session: Session, file: str) -> list[str]:
     """
     own_hosts(session.provider)
     spec = session.spec
-    described = {_place(host): host for host in _read(file, Host(host="any")).hosts}
-    hosts = {
-        index: replace(host, fence=described.pop(_place(host), host).fence)
-        for index, host in spec.hosts.items()
-    }
+    described = {_endpoint(host): host for host in _read(file, Host(host="any")).hosts}
+    hosts = {}
+    for index, host in spec.hosts.items():
+        description = described.pop(_endpoint(host), host)
+        hosts[index] = replace(host, fence=description.fence)
     if described:
         known = ", ".join(map(str, spec.adhoc.hosts))
         raise UsageError(
@@ -91,20 +96,21 @@ def set_fence_devices(session: Session, file: str) -> list[str]:
     return [node_name(index) for index, host in hosts.items() if host.fence]
 
 
-def _place(host: Host) -> tuple[str, int]:
+def _endpoint(host: Host) -> tuple[str, int]:
     """The address and port of a host, which identify it."""
     return host.host.lower(), host.port or 22
 
 
 def hosts_of(given: Sequence[Host | str]) -> tuple[Host, ...]:
     """Hosts as a program gave them, each as a Host or as [user@]host[:port].  Raises UsageError."""
-    hosts, problems = list[Host](), list[Problem]()
+    hosts = []
+    problems = []
     for index, value in enumerate(given):
         if isinstance(value, str):
             hosts.append(parse_host(value, Host(host="")))
             continue
-        host, wrong = as_host(vars(value), Host(host=""), f"hosts[{index}]")
-        problems += wrong
+        host, type_problems = as_host(vars(value), Host(host=""), f"hosts[{index}]")
+        problems += type_problems
         hosts.append(_secrets_in("", replace(host, key=files.whole(host.key))))
     if problems:
         raise UsageError(problems)
@@ -122,8 +128,8 @@ def _secrets_in(folder: str, host: Host) -> Host:
     """The host with absolute paths of its device's secrets, which are relative to that folder."""
     if not host.fence:
         return host
-    whole = {key: files.whole(path, folder) for key, path in host.fence.files.items()}
-    return replace(host, fence=replace(host.fence, files=whole))
+    paths = {key: files.whole(path, folder) for key, path in host.fence.files.items()}
+    return replace(host, fence=replace(host.fence, files=paths))
 
 
 def forget(session: Session, index: int) -> str:

@@ -1,6 +1,6 @@
 """Remaining EC2 resources of this tool, of known and unknown clusters: list and delete them."""
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 
 from ..core.ec2.audit import Audit, Holdings, Remainder, ended, remainders
 from ..core.errors import ClusterError, Problem, UsageError, named
@@ -27,14 +27,8 @@ def audit(region: str, report: Report) -> Audit:
     Empty: the user's region and those of known clusters.  The regions are queried at once.  Raises
     ClusterError if no region responds.
     """
-    known = _known(report)
-    if region == EVERYWHERE:
-        names = allowed_regions(Api())
-    elif region:
-        names = [in_region(region).region]
-    else:
-        own, named = Api(), {spec.ec2.region for spec in known.values() if spec.ec2.region}
-        names = sorted(named | ({own.region} if own.has_region or not named else set()))
+    known = _known_specs(report)
+    names = _regions(region, known)
     apis = {name: Api(name) for name in names}
     for api in apis.values():
         _ = api.region, api.credentials_source  # boto3 creates its clients one at a time
@@ -46,20 +40,35 @@ def audit(region: str, report: Report) -> Audit:
             return error
 
     with report.step(f"check {plural(len(names), 'region')}"):
-        looked = at_once(names, look)
-    failed = {
-        name: error for name, error in zip(names, looked, strict=True) if isinstance(error, ClusterError)
-    }
-    if len(failed) == len(names):
-        raise next(iter(failed.values()))
-    found = [
-        each for holdings in looked if isinstance(holdings, Holdings) for each in remainders(holdings, known)
-    ]
+        answers = at_once(names, look)
+
+    resources: list[Remainder] = []
+    errors = {}
+    for name, answer in zip(names, answers, strict=True):
+        if isinstance(answer, ClusterError):
+            errors[name] = answer
+        else:
+            resources += remainders(answer, known)
+    if len(errors) == len(names):
+        raise errors[names[0]]
     return Audit(
-        regions=tuple(name for name in names if name not in failed),
-        remainders=tuple(found),
-        unasked={name: str(error) for name, error in failed.items()},
+        regions=tuple(name for name in names if name not in errors),
+        remainders=tuple(resources),
+        unasked={name: str(error) for name, error in errors.items()},
     )
+
+
+def _regions(region: str, known: Mapping[str, ClusterSpec]) -> list[str]:
+    """The regions that audit() searches."""
+    if region == EVERYWHERE:
+        return allowed_regions(Api())
+    if region:
+        return [in_region(region).region]
+    regions = {spec.ec2.region for spec in known.values() if spec.ec2.region}
+    default_api = Api()
+    if default_api.has_region or not regions:
+        regions.add(default_api.region)
+    return sorted(regions)
 
 
 def remove(ids: Sequence[str], region: str, report: Report) -> list[Remainder]:
@@ -71,19 +80,26 @@ def remove(ids: Sequence[str], region: str, report: Report) -> list[Remainder]:
     if not ids:
         text = f"{named('ids')} is empty. To list the remains of deleted clusters: fab ec2.audit --region=all"
         raise UsageError([Problem("", "ids", text)])
-    api, known = in_region(region), _known(report)
+    api = in_region(region)
+    known = _known_specs(report)
     holdings = instances.holdings(api)
-    gone = {each: "removed" for each in ids if traces.find(_KIND, each)} | ended(holdings)
-    found = {each.id: each for each in remainders(holdings, known) if each.id not in ended(holdings)}
-    missing = [each for each in ids if each not in found and each not in gone]
-    wanted = [found[each] for each in dict.fromkeys(ids) if each in found]
-    refused = [each for each in wanted if not each.orphaned or each.kind == "security group"]
-    problems = [
-        f"{each.id} is a security group. To delete it: {each.end}"
-        if each.kind == "security group"
-        else f"{each.id} belongs to the cluster {each.cluster}. To delete it: {each.end}"
-        for each in refused
-    ]
+    final_states = ended(holdings)
+    resources = {resource.id: resource for resource in remainders(holdings, known)}
+
+    targets = []
+    gone = {}
+    missing = []
+    for resource_id in dict.fromkeys(ids):
+        if resource_id in final_states:
+            gone[resource_id] = final_states[resource_id]
+        elif resource_id in resources:
+            targets.append(resources[resource_id])
+        elif traces.find(_KIND, resource_id):
+            gone[resource_id] = "removed"
+        else:
+            missing.append(resource_id)
+
+    problems = _refusals(targets)
     if missing:
         problems.append(
             f"{', '.join(missing)}: not created by this tool, or not in {api.region}. To list its resources:"
@@ -91,18 +107,32 @@ def remove(ids: Sequence[str], region: str, report: Report) -> list[Remainder]:
         )
     if problems:
         raise UsageError(problems)
-    for ended_id in (each for each in dict.fromkeys(ids) if each not in found):
-        report.note(f"{ended_id} is {gone[ended_id]}: nothing to do")
-    changes.begin(*(Step(each.id, f"delete the {each.kind}") for each in wanted))
-    for each in wanted:
-        traces.leave(_KIND, each.id, each.id)
-        instances.remove(api, each)
-    return wanted
+
+    for resource_id, state in gone.items():
+        report.note(f"{resource_id} is {state}: nothing to do")
+    changes.begin(*(Step(target.id, f"delete the {target.kind}") for target in targets))
+    for target in targets:
+        traces.leave(_KIND, target.id, target.id)
+        instances.remove(api, target)
+    return targets
 
 
-def _known(report: Report) -> dict[str, ClusterSpec]:
+def _refusals(targets: Sequence[Remainder]) -> list[str]:
+    """A sentence for each resource that another command has to delete."""
+    problems = []
+    for target in targets:
+        if target.kind == "security group":
+            problems.append(f"{target.id} is a security group. To delete it: {target.end}")
+        elif not target.orphaned:
+            problems.append(
+                f"{target.id} belongs to the cluster {target.cluster}. To delete it: {target.end}"
+            )
+    return problems
+
+
+def _known_specs(report: Report) -> dict[str, ClusterSpec]:
     """The specifications on this machine that are on EC2, by their cluster's id."""
-    found = {}
+    specs = {}
     for name in home.names():
         try:
             spec = Store(name).spec()
@@ -110,5 +140,5 @@ def _known(report: Report) -> dict[str, ClusterSpec]:
             report.warn(f"{name} is treated as unknown: {error}")
             continue
         if spec.provider == "ec2":
-            found[spec.id] = spec
-    return found
+            specs[spec.id] = spec
+    return specs

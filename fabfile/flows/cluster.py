@@ -31,11 +31,13 @@ def check_new(wanted: ClusterSpec) -> None:
             check_pem(Pem(Path(wanted.ec2.pem), named("pem")), prompts=True)
         except UsageError as error:
             problems += error.problems
+    if problems:
+        raise UsageError(problems)
 
-    store = Store(wanted.name) if not problems else None
-    if store and store.exists:
-        problems += _taken(wanted, store.spec())
-    elif store and store.orphaned:
+    store = Store(wanted.name)
+    if store.exists:
+        problems += _name_conflicts(wanted, store.spec())
+    elif store.orphaned:
         text = (
             f"{store.folder} contains the keys of a cluster whose specification is missing, and its machines"
             " may be running. To list them: fab local.list. Restore spec.json; or remove the machines with"
@@ -63,15 +65,16 @@ def _unusable_options(wanted: ClusterSpec) -> list[Problem]:
     return problems + provider_problems(wanted, options)
 
 
-def _taken(wanted: ClusterSpec, existing: ClusterSpec) -> list[Problem]:
+def _name_conflicts(wanted: ClusterSpec, existing: ClusterSpec) -> list[Problem]:
     """Why no cluster can be created under the name of an existing one; empty if the clusters are the same."""
     name = existing.name
-    if not (found := differences(existing, wanted)):
+    differing = differences(existing, wanted)
+    if not differing:
         return []
     text = (
-        f"the cluster {name!r} exists, with {'; '.join(found)}. To use it as it is: fab up {name}; to show"
-        f" it: fab cluster.show {name}. To create a new cluster, choose another name; or remove this cluster"
-        f" first: fab down {name} cluster.destroy {name}"
+        f"the cluster {name!r} exists, with {'; '.join(differing)}. To use it as it is: fab up {name}; to"
+        f" show it: fab cluster.show {name}. To create a new cluster, choose another name; or remove this"
+        f" cluster first: fab down {name} cluster.destroy {name}"
     )
     return [Problem("", "name", text)]
 
@@ -84,7 +87,7 @@ def create(wanted: ClusterSpec, store: Store, report: Report) -> ClusterSpec:
     """
     if store.exists:
         existing = store.spec()
-        if problems := _taken(wanted, existing):
+        if problems := _name_conflicts(wanted, existing):
             raise UsageError(problems)
         report.note(f"{existing.name} ({existing.id}) exists already: nothing to do")
         return existing
@@ -98,7 +101,8 @@ def create(wanted: ClusterSpec, store: Store, report: Report) -> ClusterSpec:
 
 def destroy(session: Session) -> None:
     """Delete the cluster's files.  Raises ClusterError, which lists the machines, if any exist."""
-    name, machines = session.spec.name, [] if session.unused else session.machines()
+    name = session.spec.name
+    machines = [] if session.unused else session.machines()
     if living := [f"{node.name} ({node.state})" for node in machines if node.state != "terminated"]:
         raise ClusterError(
             f"the cluster {name!r} still has machines: {', '.join(living)}. "

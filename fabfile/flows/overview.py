@@ -20,13 +20,21 @@ def overview(report: Report, options: SshOptions) -> list[dict[str, Any]]:
     EC2 is searched for unknown clusters if a specification or the environment shows that the user has access
     to it.  If it does not respond, that is a warning.
     """
-    rows, regions = list[dict[str, Any]](), {ec2.usual_region()} if ec2.is_configured() else set[str]()
+    rows = []
+    regions = set()
+    if ec2.is_configured():
+        regions.add(ec2.usual_region())
     for name in home.names():
         row, spec = _row(name, options)
         rows.append(row)
         if spec and spec.provider == "ec2":
             regions.add(spec.ec2.region)
-    found: dict[str, dict[str, Any]] = {}
+    return rows + _unknown_clusters(regions, report)
+
+
+def _unknown_clusters(regions: set[str], report: Report) -> list[dict[str, Any]]:
+    """A row for each cluster in those regions of EC2 that has no specification here."""
+    unknown: dict[str, dict[str, Any]] = {}
     refusals: dict[str, list[str]] = {}
     for region in sorted(regions):
         try:
@@ -34,23 +42,23 @@ def overview(report: Report, options: SshOptions) -> list[dict[str, Any]]:
         except ClusterError as error:
             refusals.setdefault(str(error), []).append(region)
             continue
-        for each in lost:
+        for cluster in lost:
             taken = f" (its name is in use here, so set {home.HOME_VARIABLE} to another folder)"
-            where = taken if each.name in home.names() else ""
-            found[each.id] = {
-                "name": each.name,
+            where = taken if cluster.name in home.names() else ""
+            unknown[cluster.id] = {
+                "name": cluster.name,
                 "provider": "ec2",
-                "size": each.spec.size if each.spec else each.nodes,
-                "running": each.running,
+                "size": cluster.spec.size if cluster.spec else cluster.nodes,
+                "running": cluster.running,
                 "problem": (
-                    f"{each.id} is not known here. To adopt it{where}: fab cluster.adopt {each.name}"
-                    f" --id={each.id}{ec2.region_option(region)}"
+                    f"{cluster.id} is not known here. To adopt it{where}: fab cluster.adopt {cluster.name}"
+                    f" --id={cluster.id}{ec2.region_option(region)}"
                 ),
             }
-    for said, silent in refusals.items():
-        there = f" in {', '.join(silent)}" if all(silent) else ""
-        report.warn(f"EC2 could not be searched{there} for unknown clusters: {said}")
-    return [*rows, *found.values()]
+    for reason, silent_regions in refusals.items():
+        there = f" in {', '.join(silent_regions)}" if all(silent_regions) else ""
+        report.warn(f"EC2 could not be searched{there} for unknown clusters: {reason}")
+    return list(unknown.values())
 
 
 def _row(name: str, options: SshOptions) -> tuple[dict[str, Any], ClusterSpec | None]:
@@ -64,9 +72,10 @@ def _row(name: str, options: SshOptions) -> tuple[dict[str, Any], ClusterSpec | 
         unused = spec.provider == "ec2" and not store.state().used
         machines = [] if unused else provider.nodes()
         nodes = members(machines)
-        row["running"] = sum(node.running for node in nodes)
-        if nodes and (own := absent_master(spec, machines)):
-            row["problem"] = f"its Puppet master {described(own)}. To boot it: fab up {name}"
+        row["running"] = len([node for node in nodes if node.running])
+        master = absent_master(spec, machines)
+        if nodes and master:
+            row["problem"] = f"its Puppet master {described(master)}. To boot it: fab up {name}"
     except ClusterError as error:
         row |= {"problem": str(error), "running": None}
     return row, spec

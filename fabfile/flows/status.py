@@ -1,7 +1,7 @@
 """The status of a cluster: machines from their provider, members and services from Pacemaker."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 
 from ..core.corosync.device import DeviceView, view_problems
@@ -62,23 +62,25 @@ class Status:
     @property
     def missing(self) -> list[str]:
         """Everything that is missing: quorum, a coordinator, online nodes, running services."""
+        missing = []
         if self.quorate is None:
-            lack = ["no node responds"]
+            missing.append("no node responds")
         else:
-            lack = [] if self.quorate else ["there is no quorum"]
-            lack += [] if self.coordinator else ["there is no coordinator"]
+            if not self.quorate:
+                missing.append("there is no quorum")
+            if not self.coordinator:
+                missing.append("there is no coordinator")
         if len(self.nodes) < self.size:
-            lack.append(f"{self.size - len(self.nodes)} of {self.size} nodes do not exist")
-        lack += [
-            f"{node.name} is {'in ' if node.member in _HELD else ''}{node.member}"
-            for node in self.nodes
-            if node.member != "online"
-        ]
-        return lack + [
-            f"{service.id} is {service.state}"
-            for service in self.services
-            if not (service.running or service.halted)
-        ]
+            missing.append(f"{self.size - len(self.nodes)} of {self.size} nodes do not exist")
+        for node in self.nodes:
+            if node.member in _HELD:
+                missing.append(f"{node.name} is in {node.member}")
+            elif node.member != "online":
+                missing.append(f"{node.name} is {node.member}")
+        for service in self.services:
+            if not (service.running or service.halted):
+                missing.append(f"{service.id} is {service.state}")
+        return missing
 
     @property
     def healthy(self) -> bool:
@@ -91,86 +93,121 @@ def wait_ready(session: Session, seconds: float) -> Status:
 
     Missing parts are reported meanwhile, with the commands that end requested holds.
     """
-    looks: list[Status] = []
-    said = set[str]()
+    history: list[Status] = []
+    reported_holds = set[str]()
 
-    def ready() -> bool:
-        looks.append(status(session.clear_cache()))
-        lack = looks[-1].missing
-        if lack and (len(looks) == 1 or lack != looks[-2].missing):
-            session.report.note(f"waiting: {'; '.join(lack)}")
-        for hold in looks[-1].holds if lack else ():
-            if hold not in said:
+    def is_ready() -> bool:
+        missing_before = history[-1].missing if history else []
+        current = status(session.clear_cache())
+        history.append(current)
+        if current.healthy:
+            return True
+        if current.missing != missing_before:
+            session.report.note(f"waiting: {'; '.join(current.missing)}")
+        for hold in current.holds:
+            if hold not in reported_holds:
                 session.report.note(hold)
-                said.add(hold)
-        return not lack
+                reported_holds.add(hold)
+        return False
 
-    wait_until(ready, timeout=seconds, poll=POLL)
-    return looks[-1]
+    wait_until(is_ready, timeout=seconds, poll=POLL)
+    return history[-1]
 
 
 def status(session: Session) -> Status:
     """The status of a cluster.  Failures are part of it, and raise no error."""
+    spec = session.spec
     machines = session.machines()
-    nodes, gone = members(machines), _lost(session, machines)
-    looked = pacemaker.look(session, nodes)
-    found = looked.found
-    problems = [*looked.problems, *(_about(session, node) for node in [*nodes, *gone] if node.reason)]
-    missing = session.spec.size - len(nodes) - sum(1 for node in gone if node.reason)
-    if problem := session.size_problem(nodes):
-        problems.append(problem)
-    elif missing > 0:
-        problems.append(
-            f"{missing} of {session.spec.size} nodes do not exist. Boot them: fab up {session.spec.name}"
-        )
-    if problem := elsewhere.problem(session, machines):
-        problems.append(problem)
-    problems += _about_master(session, machines, nodes)
-    online = [node for node in nodes if found and node.name in found.online]
-    device, linked = quorum_device(session, online) if found else None, links(session, online)
-    problems += view_problems(session.spec, device) if device else []
-    problems += link_problems(session.spec, linked)
+    nodes = members(machines)
+    lost = _lost_nodes(session, machines)
+    look = pacemaker.look(session, nodes)
+    cluster = look.found
+    problems = [*look.problems, *_machine_problems(session, machines, lost)]
+
+    online = []
+    device = None
+    if cluster:
+        online = [node for node in nodes if node.name in cluster.online]
+        device = quorum_device(session, online)
+    if device:
+        problems += view_problems(spec, device)
+    link_views = links(session, online)
+    problems += link_problems(spec, link_views)
+
     ends = min((node.ends for node in machines if node.ends and not node.gone), default="")
     if is_over(ends, datetime.now(UTC)):
         problems.append(
             f"its machines expired at {ends}, and are terminating. To extend their lifetime: fab up"
-            f" {session.spec.name} --provider=ec2 --ttl=8h"
+            f" {spec.name} --provider=ec2 --ttl=8h"
         )
-    seen = views.nodes(session.spec, [*nodes, *gone], found)
+
+    node_views = views.nodes(spec, [*nodes, *lost], cluster)
+    joined = [view for view in node_views if view.member in ("online", *_HELD)]
     prices = inventory.prices(session, machines)
-    return Status(
-        name=session.spec.name,
-        size=session.spec.size,
-        quorate=bool(found and found.quorate) if looked.answered else None,
-        coordinator=found.coordinator if found else None,
-        online=sum(view.member in ("online", *_HELD) for view in seen) if looked.answered else None,
-        nodes=seen,
-        services=pacemaker.service_views(session, nodes, looked),
-        failures=sentences(found.failures) if found else [],
-        problems=[*problems, *(fencing_problems(session.spec, found) if found else ())],
-        fenced=in_force(found) if found else None,
+    basics = Status(
+        name=spec.name,
+        size=spec.size,
+        quorate=bool(cluster and cluster.quorate) if look.answered else None,
+        coordinator=None,
+        online=len(joined) if look.answered else None,
+        nodes=node_views,
+        services=pacemaker.service_views(session, nodes, look),
+        failures=[],
+        problems=problems,
         device=device,
         price=total(prices.values()) if prices else None,
         ends=ends,
-        holds=holds(session.spec.name, found) if found else [],
-        foreign=foreign(pacemaker.cib(session, [node for node in nodes if node.running])) if found else [],
-        links=linked,
+        links=link_views,
+    )
+    if cluster is None:
+        return basics
+
+    cib = pacemaker.cib(session, [node for node in nodes if node.running])
+    return replace(
+        basics,
+        coordinator=cluster.coordinator,
+        failures=sentences(cluster.failures),
+        problems=[*problems, *fencing_problems(spec, cluster)],
+        fenced=in_force(cluster),
+        holds=holds(spec.name, cluster),
+        foreign=foreign(cib),
     )
 
 
-def _lost(session: Session, machines: Sequence[Node]) -> list[Node]:
+def _machine_problems(session: Session, machines: Sequence[Node], lost: Sequence[Node]) -> list[str]:
+    """The problems that the provider's list of machines shows."""
+    spec = session.spec
+    nodes = members(machines)
+    problems = [_node_problem(session, node) for node in [*nodes, *lost] if node.reason]
+
+    explained = [node for node in lost if node.reason]
+    missing = spec.size - len(nodes) - len(explained)
+    if problem := session.size_problem(nodes):
+        problems.append(problem)
+    elif missing > 0:
+        problems.append(f"{missing} of {spec.size} nodes do not exist. Boot them: fab up {spec.name}")
+
+    if problem := elsewhere.problem(session, machines):
+        problems.append(problem)
+    return problems + _master_problems(session, machines, nodes)
+
+
+def _lost_nodes(session: Session, machines: Sequence[Node]) -> list[Node]:
     """The missing nodes while their provider still lists them; none after `down`."""
     known = session.store.state().keyed
     gone = [node for node in machines if node.role == "node" and node.gone]
-    return [node for node in gone if node.id in known or not all(machine.gone for machine in machines)]
+    if all(machine.gone for machine in machines):
+        return [node for node in gone if node.id in known]
+    return gone
 
 
-def _about_master(session: Session, machines: Sequence[Node], nodes: Sequence[Node]) -> list[str]:
+def _master_problems(session: Session, machines: Sequence[Node], nodes: Sequence[Node]) -> list[str]:
     """The problem of a Puppet master of the cluster's own."""
     name = session.spec.name
-    if nodes and (own := absent_master(session.spec, machines)):
-        remedy = "" if own.state == "unknown" else f". To boot it: fab up {name}"
-        return [f"its Puppet master {described(own)}{remedy}"]
+    absent = absent_master(session.spec, machines)
+    if nodes and absent:
+        remedy = "" if absent.state == "unknown" else f". To boot it: fab up {name}"
+        return [f"its Puppet master {described(absent)}{remedy}"]
     if not nodes and master(machines):
         return [
             f"only its Puppet master exists. To boot the nodes: fab cluster.nodes.boot {name}; to remove the"
@@ -179,7 +216,7 @@ def _about_master(session: Session, machines: Sequence[Node], nodes: Sequence[No
     return []
 
 
-def _about(session: Session, node: Node) -> str:
+def _node_problem(session: Session, node: Node) -> str:
     """The state of a node that does not run, with the provider's reason."""
     if node.gone:
         return f"{node.name} is {node.state} ({node.reason}). To launch a new one: fab up {session.spec.name}"
