@@ -611,13 +611,13 @@ class Cluster:
         Raises NodeFailures if a node should run and does not, with the lines of the others as `results`.
         """
         session = self._look()
-        service = flows.services.views.definition(session, service_id)
+        service = flows.services.views.service_or_database(session, service_id)
         return flows.services.logs.complete(session, service, lines)
 
     def follow_log(self, service_id: str, *, lines: int = 50) -> "Iterator[Sequence[LogLine]]":
         """The last lines of a service's log, then the new lines at each item; never ends."""
         session = self._look()
-        service = flows.services.views.definition(session, service_id)
+        service = flows.services.views.service_or_database(session, service_id)
         return flows.services.logs.follow(session, service, lines)
 
     # PostgreSQL: a server with a copy on every node

@@ -27,15 +27,19 @@ _COPIES = 5
 
 
 def wish_problems(
-    services: Sequence[Service], nodes: Collection[int], holders: Holders | None = None
+    services: Sequence[Service],
+    nodes: Collection[int],
+    holders: Holders | None = None,
+    databases: Collection[str] = (),
 ) -> list[Problem]:
     """The problems of services that are to be added, by themselves and together; `nodes`: indexes.
 
     Too many or too long services are no problem of an existing specification, which must remain repairable.
     """
     size = len(nodes)
-    # On one node each pair is a problem already.
-    problems = set_problems(services, nodes, holders) + (crowd_problems(services, size) if size > 1 else [])
+    problems = set_problems(services, nodes, holders, databases)
+    if size > 1:  # on one node each pair is a problem already
+        problems += crowd_problems(services, size)
     sound = [service for service in services if not validate(service, nodes)]
     problems += [problem for service in sound for problem in length_problems(service)]
     return problems or (message_problems(services, size) if sound == list(services) else [])

@@ -13,6 +13,7 @@ from typing import Any
 from .. import words
 from ..errors import Problem, UsageError, shown
 from ..files.yaml import Document, Path, dump, load, located
+from ..spec.database import Database
 from ..spec.service import Service, shell_problems, validate
 from ..spec.service_options import OPTIONS, WORDS
 from ..spec.types import Holders
@@ -33,15 +34,15 @@ def read(
     name: str,
     text: str,
     nodes: Collection[int],
-    others: Sequence[Service] = (),
+    others: Sequence[Service | Database] = (),
     holders: Holders | None = None,
     stored: Sequence[Service] = (),
 ) -> list[Service]:
     """The services that a file describes, in its order.
 
-    `name`: what messages call the file; `nodes`: the indexes of the cluster's nodes; `others`: services that
-    are kept beside those of the file; `stored`: services whose command lines are not checked again.  Raises
-    UsageError with every problem, each with its line.
+    `name`: what messages call the file; `nodes`: the indexes of the cluster's nodes; `others`: services and
+    databases that are kept beside those of the file; `stored`: services whose command lines are not checked
+    again.  Raises UsageError with every problem, each with its line.
     """
     document = load(text)
     reader = _Reader(document)
@@ -51,8 +52,9 @@ def read(
     for service in services:
         problems += validate(service, nodes, holders) + shell_problems(service, known.get(service.id))
     ids = {service.id for service in services}
-    kept = [other for other in others if other.id not in ids]
-    problems += wish_problems([*kept, *services], nodes, holders)
+    kept = [other for other in others if isinstance(other, Service) and other.id not in ids]
+    databases = [other.id for other in others if isinstance(other, Database)]
+    problems += wish_problems([*kept, *services], nodes, holders, databases)
     if problems or document.problems:
         raise UsageError(located(name, document, problems, WORDS))
     return services

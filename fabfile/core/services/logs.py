@@ -42,12 +42,17 @@ def unit(service_id: str) -> str:
     return f"sirikata-service-{service_id}.service"
 
 
-def log_script(service_id: str, log: str, lines: int, place: Place | None = None) -> str:
-    """Print the last `lines` lines of the journal and of the file `log`, or all lines after a `place`."""
+def database_units(database_id: str) -> str:
+    """A pattern for the units of a database: those of Patroni with PostgreSQL, and that of its backups."""
+    return f"sirikata-p*@{database_id}.service"
+
+
+def log_script(units: str, log: str, lines: int, place: Place | None = None) -> str:
+    """Print the last `lines` of the journal of `units` and of the file `log`, or all after a `place`."""
     read = place or Place()
     return script(
         "services/log.sh",
-        unit=unit(service_id),
+        unit=units,
         log=log,
         mark=_FILE,
         lines=lines if place is None else "",

@@ -49,4 +49,4 @@ def removal_problems(spec: ClusterSpec, index: int) -> list[Problem]:
     less = without(spec, index)
     has = holders(less)
     problems = [problem for service in less.services for problem in validate(service, less.indexes, has)]
-    return problems or wish_problems(less.services, less.indexes, has)
+    return problems or wish_problems(less.services, less.indexes, has, less.database_ids)

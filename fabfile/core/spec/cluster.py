@@ -215,6 +215,10 @@ class ClusterSpec(DurableState, Specification):
         return not self.puppet_master
 
     @property
+    def database_ids(self) -> list[str]:
+        return [server.id for server in self.databases]
+
+    @property
     def addresses(self) -> set[str]:
         """The IP addresses that follow its services and databases."""
         owners: tuple[Service | Database, ...] = (*self.services, *self.databases)
@@ -278,7 +282,7 @@ def validate(spec: ClusterSpec) -> list[Problem]:
         )
         problems.append(Problem("", "size", text))
     problems += type_problems(spec.types, spec.indexes)
-    problems += set_problems(spec.services, spec.indexes)
+    problems += set_problems(spec.services, spec.indexes, databases=spec.database_ids)
     problems += database.problems(spec.databases, {service.id for service in spec.services})
 
     if spec.provider == "adhoc":

@@ -24,11 +24,15 @@ _MOST_OFFERED = 20
 
 
 def set_problems(
-    services: Sequence[Service], nodes: Collection[int], holders: Holders | None = None
+    services: Sequence[Service],
+    nodes: Collection[int],
+    holders: Holders | None = None,
+    databases: Collection[str] = (),
 ) -> list[Problem]:
     """Every conflict among the services of a cluster with the nodes of those indexes.
 
     `holders` are the nodes that have each capability; None: which nodes have it does not matter.
+    `databases` are the ids of the cluster's databases; a relation to one means its primary.
     """
     known = {service.id: service for service in services}
     counts = Counter(service.id for service in services)
@@ -37,7 +41,7 @@ def set_problems(
         for each, count in counts.items()
         if count > 1
     ]
-    offered = sorted(known)
+    offered = sorted({*known, *databases})
     if len(offered) > _MOST_OFFERED:
         offered[_MOST_OFFERED:] = ["…"]
     for service in known.values():
@@ -49,7 +53,7 @@ def set_problems(
             texts += [
                 f"names {shown(each)}, which is not a service (known: {listed})"
                 for each in dict.fromkeys(names)
-                if each not in known
+                if each not in known and each not in databases
             ]
             problems += [Problem(service.id, field, f"{named(field)} {text}") for text in texts]
     problems += _cycle_problems(known, "after") + _cycle_problems(known, "beside")

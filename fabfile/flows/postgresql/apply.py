@@ -32,9 +32,11 @@ def apply_file(
     databases = file.read(path, files.read_text(path))
     if databases:
         # Problems of the services are reported before anything changes.
-        apply.apply_file(session, path, keep_others=keep_others, compare=True)
+        new = [database for database in databases if database.id not in session.spec.database_ids]
+        planned = replace(session.spec, databases=(*session.spec.databases, *new))
+        apply.apply_file(replace(session, spec=planned), path, keep_others=keep_others, compare=True)
     for database in databases:
-        known = {each.id for each in session.spec.databases}
+        known = session.spec.database_ids
         with suppress(changes.Ended):  # a dry run continues with the next one
             found, passwords = add(session, database)
             if database.id not in known:

@@ -76,7 +76,7 @@ def check(session: Session, *wanted: Service, keep_others: bool = True) -> list[
     problems = [problem for service in wanted for problem in validate(service, indexes, has)]
     for service in wanted:
         problems += shell_problems(service, session.spec.service(service.id))
-    if problems := problems + wish_problems([*rest, *wanted], indexes, has):
+    if problems := problems + wish_problems([*rest, *wanted], indexes, has, session.spec.database_ids):
         raise UsageError(problems)
     return rest
 

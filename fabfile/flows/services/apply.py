@@ -36,7 +36,8 @@ def apply_file(
     """Like `apply`, with the services of a file; UsageError has its problems with their lines."""
     kept = session.spec.services if keep_others else ()
     has, text = holders(session.spec), files.read_text(path)
-    wanted = service_file.read(path, text, session.spec.indexes, kept, has, session.spec.services)
+    others = (*kept, *session.spec.databases)
+    wanted = service_file.read(path, text, session.spec.indexes, others, has, session.spec.services)
     return apply(session, wanted, keep_others=keep_others, compare=compare, show=show)
 
 

@@ -3,8 +3,9 @@
 from collections.abc import Iterable, Iterator
 
 from ...core.errors import ClusterError, NodeFailures
-from ...core.services.logs import LogLine, Place, log_script, merged, parse_log
+from ...core.services.logs import LogLine, Place, database_units, log_script, merged, parse_log, unit
 from ...core.spec.capabilities import workdir
+from ...core.spec.database import Database
 from ...core.spec.node import Node
 from ...core.spec.placeholders import fill, values
 from ...core.spec.service import Service
@@ -15,7 +16,7 @@ from ..session import Session
 TIMEOUT = 15
 
 
-def read(session: Session, service: Service, lines: int) -> list[LogLine]:
+def read(session: Session, service: Service | Database, lines: int) -> list[LogLine]:
     """The last lines of a service's log, from the running nodes, by time.
 
     Warns of nodes that do not respond.  Raises ClusterError if no node runs.
@@ -26,7 +27,7 @@ def read(session: Session, service: Service, lines: int) -> list[LogLine]:
     return merged(found, lines)
 
 
-def complete(session: Session, service: Service, lines: int) -> list[LogLine]:
+def complete(session: Session, service: Service | Database, lines: int) -> list[LogLine]:
     """The last lines of a service's log, from all nodes, by time.
 
     Raises NodeFailures with each node that should run and does not respond, and the lines of the others as
@@ -42,7 +43,7 @@ def complete(session: Session, service: Service, lines: int) -> list[LogLine]:
     return found
 
 
-def follow(session: Session, service: Service, lines: int) -> Iterator[list[LogLine]]:
+def follow(session: Session, service: Service | Database, lines: int) -> Iterator[list[LogLine]]:
     """The last lines, then, at every step, the new lines from all nodes; never ends.
 
     A silent node is skipped, with one warning, until it responds again; then all its lines follow.
@@ -65,13 +66,17 @@ def _warn(session: Session, errors: Iterable[ClusterError]) -> None:
 
 
 def _look(
-    session: Session, service: Service, lines: int, places: dict[str, Place]
+    session: Session, service: Service | Database, lines: int, places: dict[str, Place]
 ) -> tuple[list[LogLine], dict[str, ClusterError]]:
     """The new lines from every running node, behind its place in `places`; and why nodes do not respond."""
 
     def read(node: Node) -> tuple[list[LogLine], Place]:
-        log = fill(service.log, values(service, node, session.spec.name, workdir(session.spec, node.index)))
-        script = log_script(service.id, log, lines, places.get(node.name))
+        if isinstance(service, Database):
+            script = log_script(database_units(service.id), "", lines, places.get(node.name))
+        else:
+            folder = workdir(session.spec, node.index)
+            log = fill(service.log, values(service, node, session.spec.name, folder))
+            script = log_script(unit(service.id), log, lines, places.get(node.name))
         out = session.remote.sudo(node, script, check=False, timeout=TIMEOUT).out
         return parse_log(node.name, out, places.get(node.name))
 

@@ -5,6 +5,7 @@ from dataclasses import replace
 
 from ...core.errors import NotFound
 from ...core.pacemaker.views import ServiceView
+from ...core.spec.database import Database
 from ...core.spec.service import Service
 from ...effects.waiting import wait_until
 from ..facts import pacemaker
@@ -54,6 +55,8 @@ def find(session: Session, service_id: str, *, wait: float = 0) -> ServiceView:
 
 def definition(session: Session, service_id: str) -> Service:
     """The service as it is defined here, or else as the cluster has it.  Raises NotFound."""
+    if service_id in session.spec.database_ids:
+        raise NotFound(f"{service_id} is a database, which has its own tasks: fab --list postgresql")
     service = session.spec.service(service_id)
     if service is None:
         running = [node for node in session.members() if node.running]
@@ -61,6 +64,14 @@ def definition(session: Session, service_id: str) -> Service:
     if service is None:
         raise _unknown(session, service_id, [each.id for each in session.spec.services])
     return service
+
+
+def service_or_database(session: Session, resource_id: str) -> Service | Database:
+    """The database of that id, or else the service.  Raises NotFound."""
+    for database in session.spec.databases:
+        if database.id == resource_id:
+            return database
+    return definition(session, resource_id)
 
 
 def explained(session: Session, ids: Sequence[str]) -> list[str]:

@@ -47,7 +47,7 @@ def planned(
         found = [plan(table(), name, given, place, number=number, on=on)]
     wanted = [item.service for item in found]
     problems = [problem for service in wanted for problem in validate(service, spec.indexes, has)]
-    if problems := problems + wish_problems(place.with_(wanted).known, spec.indexes, has):
+    if problems := problems + wish_problems(place.with_(wanted).known, spec.indexes, has, spec.database_ids):
         raise UsageError(problems)
     return found
 

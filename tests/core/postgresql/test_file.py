@@ -39,3 +39,9 @@ def test_every_problem_has_its_line() -> None:
         "f:5: db: 'colour' is not one of databases, roles, clients, settings, address, port, locale",
         "f:6: db: settings fsync=off: can lose acknowledged writes. Leave it on",
     ]
+
+
+def test_a_service_may_depend_on_a_database() -> None:
+    text = "db:\n  postgresql: {}\napp:\n  command: /bin/sleep 99\n  after: db\n"
+    [app] = services.read("f", text, range(3), file.read("f", text))
+    assert app.after == ("db",)
