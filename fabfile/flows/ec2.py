@@ -8,7 +8,6 @@ from ..core.ec2.launch import PlannedLaunch, loss
 from ..core.ec2.rules import group_problems
 from ..core.ec2.tags import TAG_ID
 from ..core.errors import ClusterError, Problem, UsageError, named
-from ..core.preview import Step
 from ..core.report import Report
 from ..core.spec.cluster import ClusterSpec, name_problems
 from ..core.spec.ec2 import NEVER
@@ -81,21 +80,6 @@ def boot_master(session: Session) -> tuple[Node, MasterResult]:
     only: tuple[Role, ...] = ("master",)
     machines, _ = boot.boot(session, roles=only)
     return machines[0], puppet_master.prepare(session)
-
-
-def with_profile(session: Session, profile: str) -> Session:
-    """The session with that instance profile for its nodes, saved if it changes; empty: no change.
-
-    Unlike other options it may be changed for an existing cluster: nodes that were launched before get it,
-    too.  Raises UsageError if EC2 does not accept it.
-    """
-    spec = session.spec
-    if spec.provider != "ec2" or profile in ("", spec.ec2.instance_profile):
-        return session
-    if problems := on_ec2(session.provider).profile_problems(profile):
-        raise UsageError(problems)
-    changes.announce(Step(spec.name, f"save the instance profile {profile}"))
-    return session.save_spec(replace(spec, ec2=replace(spec.ec2, instance_profile=profile)))
 
 
 def with_ttl(session: Session, ttl: str) -> Session:

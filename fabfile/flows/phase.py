@@ -36,7 +36,7 @@ class Phase(Generic[Facts]):
     plan: Callable[[ClusterSpec, Facts], list[Step]]
     apply: Callable[[Session, Sequence[Step]], list[str]]
     rehearse: Callable[[Session, Sequence[Step]], object] = _nothing
-    warnings: Callable[[ClusterSpec, Facts], Sequence[str]] = _nothing
+    warnings: Callable[[ClusterSpec, Facts], Sequence[str]] | None = None
 
     def steps(self, session: Session) -> list[Step]:
         """The plan for the cluster as it is now.  Raises ClusterError if the facts cannot be read."""
@@ -46,3 +46,10 @@ class Phase(Generic[Facts]):
         """Plan and apply this phase alone, once, after `changes.begin()`.  Returns the changes."""
         steps = self.steps(session)
         return self.apply(session, steps) if steps else []
+
+    def warn(self, session: Session) -> None:
+        """Report the warnings of this phase."""
+        if self.warnings is None:
+            return
+        for text in self.warnings(session.spec, self.gather(session)):
+            session.report.warn(text)

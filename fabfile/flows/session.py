@@ -27,6 +27,10 @@ T = TypeVar("T")
 
 _TIMEOUT = 20  # seconds for a node to answer
 
+# By the name of a machine.
+_Questions = dict[str, list[Question[Any]]]
+_Answers = dict[tuple[str, Question[Any]], Result | ClusterError]
+
 
 @dataclass
 class Known:
@@ -34,12 +38,14 @@ class Known:
 
     machines  as their provider lists them; None: not queried yet
     answers   the nodes' responses, by name and question, since so many commands `changed` something
+    master    the responses of a Puppet master of the user's, until it is configured
     member    the member that last reported on the whole cluster
     """
 
     machines: Sequence[Node] | None = None
-    answers: dict[tuple[str, Question[Any]], Result | ClusterError] = field(default_factory=dict)
+    answers: _Answers = field(default_factory=dict)
     changed: int = 0
+    master: dict[Question[Any], Result] = field(default_factory=dict)
     member: str = ""
 
 
@@ -48,6 +54,7 @@ class Session:
     """An open cluster.
 
     Machines are cached until clear_cache(), answers of nodes until a command may have changed something.
+    `batch` names more questions for each running machine, which are sent along whenever an answer is missing.
     """
 
     spec: ClusterSpec
@@ -56,10 +63,13 @@ class Session:
     remote: Remote
     report: Report
     known: Known = field(default_factory=Known, compare=False, repr=False)
+    batch: Sequence[Callable[["Session", Node], Sequence[Question[Any]]]] = ()
 
     def clear_cache(self) -> "Session":
         """This session, whose caches are now empty, since time has passed or machines have changed."""
-        self.known.machines, self.known.answers = None, {}
+        self.known.machines = None
+        self.known.answers = {}
+        self.known.master = {}
         return self
 
     def ask(
@@ -72,24 +82,39 @@ class Session:
 
         The `others` are questions that are asked by the same command, for callers that need them next.
         """
-        own = {node.name: question if isinstance(question, Question) else question(node) for node in nodes}
         if self.known.changed != self.remote.changed:
-            self.known.answers, self.known.changed = {}, self.remote.changed
-        answers = self.known.answers
-        wanted = {
-            node.name: missing
-            for node in nodes
-            if (missing := [each for each in (own[node.name], *others) if (node.name, each) not in answers])
-        }
+            self.known.answers = {}
+            self.known.changed = self.remote.changed
+        cache = self.known.answers  # another thread may replace it meanwhile
+
+        asked = {node.name: question if isinstance(question, Question) else question(node) for node in nodes}
+        wanted = {name: [first, *others] for name, first in asked.items()}
+        if _unanswered(wanted, cache):
+            self._fetch(nodes, wanted, cache)
+        return {name: _read(name, first, cache[name, first]) for name, first in asked.items()}
+
+    def answers(self, nodes: Sequence[Node], question: Question[T]) -> dict[str, T]:
+        """Like ask(), without the nodes that do not respond."""
+        answers = self.ask(nodes, question)
+        return {name: answer for name, answer in answers.items() if not isinstance(answer, ClusterError)}
+
+    def _fetch(self, nodes: Sequence[Node], wanted: _Questions, cache: _Answers) -> None:
+        """Add the missing answers, and those of the batch, to the cache, by one command for each machine."""
+        machines = {node.name: node for node in nodes}
+        running = [node for node in self.machines() if node.running] if self.batch else []
+        for node in running:
+            machines.setdefault(node.name, node)
+            for questions in self.batch:
+                wanted.setdefault(node.name, []).extend(questions(self, node))
+        missing = _unanswered(wanted, cache)
 
         def look(node: Node) -> list[Result]:
-            scripts = [each.script for each in wanted[node.name]]
+            scripts = [question.script for question in missing[node.name]]
             return self.remote.look(node, scripts, timeout=_TIMEOUT)
 
-        for name, said in self.remote.ask([each for each in nodes if each.name in wanted], look).items():
-            for number, each in enumerate(wanted[name]):
-                answers[name, each] = said if isinstance(said, ClusterError) else said[number]
-        return {name: _read(name, each, answers[name, each]) for name, each in own.items()}
+        for name, results in self.remote.ask([machines[name] for name in missing], look).items():
+            for number, question in enumerate(missing[name]):
+                cache[name, question] = results if isinstance(results, ClusterError) else results[number]
 
     def machines(self) -> Sequence[Node]:
         """The machines, including the Puppet master, by their names in known_hosts."""
@@ -113,6 +138,10 @@ class Session:
         """Whether no machine was ever launched, so that the cloud need not be queried."""
         in_cloud = self.spec.provider == "ec2"
         return in_cloud and not self.store.state().used and not changes.booted(self.spec.name)
+
+    def living(self) -> list[Node]:
+        """The machines that are not terminated, including the Puppet master."""
+        return [node for node in self.machines() if not node.gone]
 
     def members(self) -> list[Node]:
         """The existing nodes, by index, as they are now; without the Puppet master."""
@@ -227,14 +256,29 @@ class Session:
     def save_spec(self, spec: ClusterSpec) -> "Session":
         """Save another specification; returns a session with it."""
         self.store.save_spec(spec)
-        own = self.spec
-        of_members = {
-            field: getattr(own, field)
-            for field in ("services", "databases", "types", "quorum_device", "link")
-        }
-        if replace(spec, **of_members) == own:
-            return replace(self, spec=spec)  # the provider and the connections depend on nothing else
+        return self._with_spec(spec)
+
+    def reload(self) -> "Session":
+        """A session with the specification that was saved last."""
+        return self._with_spec(self.store.spec())
+
+    def _with_spec(self, spec: ClusterSpec) -> "Session":
+        # The provider and the connections do not depend on these fields.
+        independent = ("services", "databases", "types", "quorum_device", "link")
+        previous = {name: getattr(self.spec, name) for name in independent}
+        if replace(spec, **previous) == self.spec:
+            return replace(self, spec=spec)
         return _open(spec, self.store, self.report, self.remote.access.options)
+
+
+def _unanswered(wanted: _Questions, cache: _Answers) -> _Questions:
+    """The questions without a cached answer, each once."""
+    missing: _Questions = {}
+    for name, questions in wanted.items():
+        for question in dict.fromkeys(questions):
+            if (name, question) not in cache:
+                missing.setdefault(name, []).append(question)
+    return missing
 
 
 def _read(node: str, question: Question[T], said: Result | ClusterError) -> T | ClusterError:

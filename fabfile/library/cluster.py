@@ -181,9 +181,9 @@ class Cluster:
                 flows.machines.boot.require_room(wanted)
             self._define(wanted)
         with self._launch("up", force=force) as session:
-            session = flows.options.change_options(session, request, force=force, shrink=shrink)
-            flows.up.bring_up(session)
-            return flows.status.status(session)
+            options = flows.options.phase(request, force=force, shrink=shrink)
+            outcome = flows.up.bring_up(session, options)
+            return flows.status.status(outcome.session)
 
     def terminate(self, *, delete_data: bool = False) -> list[Node]:
         """Terminate all machines.  The specification and the services' definitions stay.
@@ -244,7 +244,7 @@ class Cluster:
 
     def _replace(self) -> list[str]:
         with self._launch("cluster.watch") as session:
-            return flows.up.bring_up(session)
+            return flows.up.bring_up(session).changes
 
     def nodes(self) -> list[Node]:
         """The present nodes, by index, without the Puppet master."""
@@ -267,8 +267,8 @@ class Cluster:
         more machines than this host has resources for.
         """
         with self._launch("cluster.nodes.boot", force=force) as session:
-            flows.up.bring_up(session, timeout=timeout)
-            return flows.status.status(session)
+            outcome = flows.up.bring_up(session, timeout=timeout)
+            return flows.status.status(outcome.session)
 
     def launch(self, *, force: bool = False) -> "Inventory":
         """Start every machine that does not run, without waiting.  Returns all machines."""
@@ -353,8 +353,8 @@ class Cluster:
         """
         with self._launch("cluster.nodes.add", force=force) as session:
             session = flows.membership.add.nodes(session, count, hosts, force=force)
-            flows.up.bring_up(session)
-            return flows.status.status(session)
+            outcome = flows.up.bring_up(session)
+            return flows.status.status(outcome.session)
 
     def remove_node(self, index: int) -> "Status":
         """Remove a node for good, after its services have moved; its name is never used again.
@@ -375,8 +375,8 @@ class Cluster:
         with self._launch("cluster.nodes.replace") as session:
             clear = flows.membership.replace.clear
             session = clear(session, index, host=host, instance_type=instance_type)
-            flows.up.bring_up(session)
-            return flows.status.status(session)
+            outcome = flows.up.bring_up(session)
+            return flows.status.status(outcome.session)
 
     def change_release(self, release: str) -> "Status":
         """Replace all machines by machines of a newer Debian release, `trixie`.
@@ -386,8 +386,8 @@ class Cluster:
         """
         with self._launch("cluster.roll") as session:
             session = flows.membership.release.clear(session, release)
-            flows.up.bring_up(session)
-            return flows.status.status(session)
+            outcome = flows.up.bring_up(session)
+            return flows.status.status(outcome.session)
 
     def roll(
         self,

@@ -1,13 +1,18 @@
 # shellcheck shell=sh
-# Prints what is not as the cluster needs it on its own master, a line each.
+# Prints what is not as the cluster needs it on its master, a line each.
 #   sums     CHECKSUM  PATH of each file
 #   owners   MODE OWNER GROUP PATH of each
 #   module   the folder of the module, which has no other files
 #   pending  the file that says that the server must be restarted
+#   shared   not empty for a server of the user's, which may listen on any address
 printf '%s\n' "$sums" | sha256sum --check --quiet 2>/dev/null | sed 's/: FAILED.*//' || :
 printf '%s\n' "$owners" | while read -r mode owner group path; do
   [ "$(stat -c '%a %U %G' "$path" 2>/dev/null)" = "$mode $owner $group" ] || printf '%s\n' "$path"
 done
 find "$module" -type f | while read -r path; do case $sums in *"  $path"*) ;; *) printf '%s\n' "$path" ;; esac; done
 [ ! -e "$pending" ] || echo 'a restart of the server is due'
-bash -c 'exec 3<>/dev/tcp/127.0.0.1/8140' 2>/dev/null || echo 'the server, which does not respond'
+if [ -n "$shared" ]; then
+  systemctl is-active --quiet puppetserver || echo 'the server, which does not run'
+else
+  bash -c 'exec 3<>/dev/tcp/127.0.0.1/8140' 2>/dev/null || echo 'the server, which does not respond'
+fi

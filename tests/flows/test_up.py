@@ -1,153 +1,119 @@
-"""Bringing a cluster up: what must agree, and the order of the steps."""
+"""The loop of `up`, with phases that work on lists."""
 
-import threading
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Sequence
+from dataclasses import replace
 from typing import Any
 
 import pytest
 
-from fabfile.core.errors import ClusterError, UsageError
+from fabfile.core.errors import ClusterError
+from fabfile.core.look import Question
 from fabfile.core.preview import Step
-from fabfile.core.spec.cluster import new_spec, require_valid
+from fabfile.core.result import Result
+from fabfile.core.spec.node import Node
 from fabfile.effects import changes
 from fabfile.flows import up
+from fabfile.flows.phase import Phase
 from fabfile.flows.session import Session
 from tests.builders import nodes, spec
 
-from .fakes import opened
+from .fakes import FakeRemote, opened
 
 
-def test_every_problem_of_a_specification_is_found_before_anything_is_done() -> None:
-    with pytest.raises(UsageError) as caught:
-        require_valid(new_spec("Demo", size=99, suite="potato"))
-    assert len(caught.value.problems) == 3
+def adding(missing: list[str], then: Callable[[Session], object] = lambda session: None) -> Phase[Any]:
+    """A phase with a step for each item of the list, which it empties."""
 
+    def apply(session: Session, steps: Sequence[Step]) -> list[str]:
+        missing.clear()
+        then(session)
+        return [f"added {step.subject}" for step in steps]
 
-def test_an_existing_cluster_must_agree_in_the_options_that_were_given() -> None:
-    up.check_same(spec(size=2), spec(size=3), {"size": "", "suite": "trixie"})
-    with pytest.raises(UsageError, match="size 2, not 3"):
-        up.check_same(spec(size=2), spec(size=3), {"size": "3", "suite": "trixie"})
-
-
-@pytest.mark.parametrize(
-    ("has", "given", "way"),
-    [
-        ("bookworm", "trixie", r"To change it, run: fab cluster\.roll demo --release=trixie$"),
-        ("trixie", "bookworm", r"To change it, keep its services .* fab down demo cluster\.destroy demo"),
-    ],
-)
-def test_another_release_is_a_roll_away_if_it_is_a_newer_one(has: str, given: str, way: str) -> None:
-    with pytest.raises(UsageError, match=way):
-        up.check_same(spec(suite=has), spec(suite=given), {"suite": given})
-
-
-def test_it_repairs_the_first_difference_and_looks_again_until_none_is_left(
-    monkeypatch: pytest.MonkeyPatch,
-) -> None:
-    missing = ["web", "db"]
-
-    def start(session: Session) -> list[str]:
-        return [f"started {missing.pop()}"]
-
-    def fail(session: Session) -> list[str]:
-        session.report.warn("no device answers")
-        return []
-
-    def plan(session: Session) -> Iterator[tuple[up.Repair, Step]]:
-        yield fail, Step("demo", "enable fencing")
-        yield from ((start, Step(each, "add")) for each in missing[:1])
-
-    monkeypatch.setattr(up, "plan", plan)
-    session = opened(spec())
-    assert up.bring_up(session) == ["started db"], "each repair is tried once, also one that fails"
-    assert session.report.notes == ["demo is up: started db"]  # type: ignore[attr-defined]
-    assert changes.DryRun().preview(lambda: up.bring_up(session)).steps == (
-        Step("demo", "enable fencing"),
-        Step("web", "add"),
+    return Phase(
+        gather=lambda session: missing,
+        plan=lambda spec, names: [Step(name, "add") for name in names],
+        apply=apply,
     )
 
 
-def test_each_repair_finds_what_the_one_before_has_saved(monkeypatch: pytest.MonkeyPatch) -> None:
-    """The addresses of services and databases follow a local cluster into another network, for example."""
-    seen: list[int] = []
-
-    def save(session: Session) -> list[str]:
-        session.save_spec(spec(size=5))
-        return []
-
-    def see(session: Session) -> list[str]:
-        seen.append(session.spec.size)
-        return []
-
-    steps = [(save, Step("demo", "restore")), (see, Step("db", "start it"))]
-    monkeypatch.setattr(up, "plan", lambda session: iter(steps))
-    up.bring_up(opened(spec(size=3)))
-    assert seen == [5]
-
-
-def test_machines_that_tell_no_differences_are_repaired_first(monkeypatch: pytest.MonkeyPatch) -> None:
-    def plan(session: Session) -> Iterator[tuple[up.Repair, Step]]:
-        if not formed:
-            raise ClusterError("node1 does not respond")
-        yield from ()
-
-    formed: list[object] = []
-    monkeypatch.setattr(up, "plan", plan)
-    monkeypatch.setattr(up, "make_members", lambda session, **options: formed.append(1) or ["booted node1"])
-    assert up.bring_up(opened(spec())) == ["booted node1"]
-
-
 @pytest.fixture
-def steps(monkeypatch: pytest.MonkeyPatch) -> list[str]:
-    """The steps that form a cluster, by name, as they are taken; none does anything."""
-    steps: list[str] = []
-
-    def step(name: str, result: Any) -> Callable[..., Any]:
-        return lambda *arguments, **options: steps.append(name) or result
-
-    monkeypatch.setattr(up.boot, "boot", step("boot", (nodes(), ["booted node0"])))
-    monkeypatch.setattr(up.corosync, "addresses", lambda session, nodes: {})
-    monkeypatch.setattr(up.distribute, "make_way", step("make way", []))
-    monkeypatch.setattr(up.distribute, "save", step("corosync.conf", ""))
-    monkeypatch.setattr(up.provision, "all_fresh", lambda session, nodes: False)
-    monkeypatch.setattr(up.provision, "place", step("place", None))
-    monkeypatch.setattr(up.provision, "configure", step("master", []))
-    monkeypatch.setattr(up.provision, "apply", step("agents", []))
-    monkeypatch.setattr(up.form, "form", step("form", []))
-    monkeypatch.setattr(up.setup, "reconcile_fencing", step("fencing", []))
-    monkeypatch.setattr(up.capabilities, "reconcile_capabilities", step("capabilities", []))
-    monkeypatch.setattr(up.services, "restore", step("services", []))
-    return steps
+def phases(monkeypatch: pytest.MonkeyPatch) -> list[Phase[Any]]:
+    ordered: list[Phase[Any]] = []
+    monkeypatch.setattr(up, "phases", lambda spec, timeout: ordered)
+    monkeypatch.setattr(up, "_SETTLE_TIMEOUT", 0)
+    return ordered
 
 
-BEFORE, SERVED = ["boot", "make way", "corosync.conf"], ["capabilities", "services"]
+def test_phases_are_applied_in_order_and_a_second_run_changes_nothing(phases: list[Phase[Any]]) -> None:
+    phases += [adding(["db"]), adding([]), adding(["web"])]
+    session = opened(spec())
+    up.bring_up(session)
+    up.bring_up(session)
+    assert session.report.notes == ["demo is up: added db; added web", "demo is up: no changes"]
 
 
-def test_nodes_are_provisioned_before_they_form_the_cluster(steps: list[str]) -> None:
-    assert up.make_members(opened(spec())) == ["booted node0"]
-    assert steps == [*BEFORE, "master", "agents", "form", "fencing"]
+def test_a_phase_that_a_later_one_has_disturbed_is_applied_again(phases: list[Phase[Any]]) -> None:
+    files = ["file"]
+    phases += [adding(files), adding(["db"], then=lambda session: files.append("file"))]
+    assert up.bring_up(opened(spec())).changes == ["added file", "added db", "added file"]
 
 
-def test_nodes_that_have_what_they_need_form_the_cluster_while_the_master_starts(
-    monkeypatch: pytest.MonkeyPatch, steps: list[str]
-) -> None:
-    monkeypatch.setattr(up.provision, "all_fresh", lambda session, nodes: True)
-    formed = threading.Event()
-    monkeypatch.setattr(up.setup, "reconcile_fencing", lambda session: formed.set() or [])
-    # The server responds only once the cluster has formed: in one thread this would never end.
-    monkeypatch.setattr(up.provision, "configure", lambda session: [] if formed.wait(10) else ["too late"])
-    assert up.make_members(opened(spec())) == ["booted node0"]
-    assert steps == [*BEFORE, "place", "form", *SERVED, "agents"], "its services wait for nobody"
+def test_steps_that_remain_are_the_error_and_do_not_stop_later_phases(phases: list[Phase[Any]]) -> None:
+    services = ["web"]
+    phases += [replace(adding(["device"]), apply=lambda session, steps: []), adding(services)]
+    session = opened(spec())
+    with pytest.raises(ClusterError, match=r"These steps remain:\n  device: add\nCheck") as caught:
+        up.bring_up(session)
+    assert caught.value.exit_code == 1
+    assert services == []
+    assert session.report.notes == []
 
 
-def test_a_service_that_does_not_start_early_keeps_no_node_from_its_run_of_puppet(
-    monkeypatch: pytest.MonkeyPatch, steps: list[str]
-) -> None:
-    def fail(session: Session) -> list[str]:
-        raise ClusterError("web is stopped")
+def test_a_warning_does_not_make_it_fail(phases: list[Phase[Any]]) -> None:
+    phases.append(replace(adding(["web"]), warnings=lambda spec, facts: ["no device"]))
+    session = opened(spec())
+    up.bring_up(session)
+    assert session.report.warnings == ["no device"]
 
-    monkeypatch.setattr(up.provision, "all_fresh", lambda session, nodes: True)
-    monkeypatch.setattr(up.services, "restore", fail)
-    with pytest.raises(ClusterError, match="web is stopped"):
-        up.make_members(opened(spec()))
-    assert steps[-1] == "agents"
+
+def test_a_dry_run_lists_the_steps_of_all_phases_and_applies_none(phases: list[Phase[Any]]) -> None:
+    databases = ["db"]
+    phases += [adding(databases), adding(["web"])]
+    session = opened(spec())
+    assert changes.DryRun().preview(lambda: up.bring_up(session)).lines() == ["db: add", "web: add"]
+    assert databases == ["db"]
+
+
+def test_each_phase_finds_the_specification_that_the_one_before_has_saved(phases: list[Phase[Any]]) -> None:
+    links: list[str] = []
+    phases.append(adding(["web"], then=lambda session: links.append(session.spec.link)))
+    up.bring_up(opened(spec()), adding(["link"], then=lambda session: session.save_spec(spec(link="own"))))
+    assert links == ["own"]
+
+
+def test_the_questions_of_all_phases_take_one_command_for_each_machine(phases: list[Phase[Any]]) -> None:
+    commands = []
+
+    class Remote(FakeRemote):
+        changed = 0
+
+        def look(self, node: Node, scripts: Sequence[str], *, timeout: float) -> list[Result]:
+            commands.append((node.name, scripts))
+            return super().look(node, scripts, timeout=timeout)
+
+    def asking(script: str) -> Phase[Any]:
+        question = Question(script, lambda result: result.out)
+        return Phase(
+            questions=lambda session, node: [question],
+            gather=lambda session: session.ask(session.running(), question),
+            plan=lambda spec, answers: [],
+            apply=lambda session, steps: [],
+        )
+
+    phases += [asking("uname"), asking("id"), asking("uname")]
+    up.bring_up(replace(opened(spec(), nodes(2)), remote=Remote()))
+    assert commands == [("node0", ["uname", "id"]), ("node1", ["uname", "id"])]
+
+
+def test_databases_start_before_the_services_that_may_need_them() -> None:
+    ordered = up.phases(spec())
+    assert ordered.index(up.databases.PHASE) < ordered.index(up.services.PHASE)

@@ -166,15 +166,18 @@ def put_script(spec: ClusterSpec, layout: Layout, *, own: bool) -> str:
     )
 
 
-def drift(spec: ClusterSpec, files: Sequence[File]) -> Question[tuple[str, ...]]:
-    """The differences on a master of the cluster's own from all files that it should have."""
-    layout = Layout()
+def drift(
+    spec: ClusterSpec, files: Sequence[File], layout: Layout | None = None
+) -> Question[tuple[str, ...]]:
+    """The differences on a master from all files that it should have; by default in Debian's layout."""
+    layout = layout or Layout()
     asked = script(
         "puppet/master-drift.sh",
         sums=checksums({file.path: file.content for file in files}).strip(),
         owners="\n".join(f"{file.mode:o} root {file.group} {file.path}" for file in files),
         module=module_folder(spec, layout),
         pending=layout.tool("restart-pending"),
+        shared="" if spec.own_master else "yes",
     )
     return Question(asked, lambda done: tuple(dict.fromkeys(done.out.splitlines())))
 

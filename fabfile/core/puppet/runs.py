@@ -80,14 +80,13 @@ def run_script(spec: ClusterSpec, *, catalog: str = "", environment: str = "") -
     )
 
 
-def drift(catalog: str, files: Mapping[str, bytes], names: str = "") -> Question[tuple[str, ...]]:
+def drift(catalog: str, files: Mapping[str, bytes]) -> Question[tuple[str, ...]]:
     """The changes on a node since its last run in the foreground, and whether that had another catalog.
 
-    `files`: files that others than Puppet may have installed, by path.  `names`: the wanted lines of
-    /etc/hosts.
+    `files`: files that others than Puppet may have installed, by path.
     """
     sums = checksums(files).strip()
-    asked = script(_APPLIED, "puppet/agent-drift.sh", catalog=catalog, sums=sums, names=names.strip())
+    asked = script(_APPLIED, "puppet/agent-drift.sh", catalog=catalog, sums=sums)
     changed = {catalog: "the master's files have changed"}
     return Question(asked, lambda done: tuple(changed.get(line, line) for line in done.out.splitlines()))
 

@@ -1,6 +1,7 @@
 """Corosync's facts on each node: the membership, the quorum device, the links."""
 
 from collections.abc import Mapping, Sequence
+from typing import Any
 
 from ...core.corosync.config import compare
 from ...core.corosync.device import DeviceView
@@ -23,10 +24,14 @@ STATUS = Question(status_script(), lambda done: parse_status(done.out))
 ADDRESSES = Question(addresses_script(), lambda done: parse_addresses(done.out))
 
 
+def questions(session: Session, node: Node) -> list[Question[Any]]:
+    """The questions behind these facts, for a phase."""
+    return [STATUS, ADDRESSES] if node.role == "node" else []
+
+
 def addresses(session: Session, nodes: Sequence[Node]) -> dict[str, dict[str, str]]:
     """The members' addresses as corosync on each node knows them, if it runs there.  Raises NodeFailures."""
-    found = session.ask(nodes, ADDRESSES)
-    known = {name: each for name, each in found.items() if not isinstance(each, ClusterError)}
+    known = session.answers(nodes, ADDRESSES)
     return known | session.remote.fan_out(
         [node for node in nodes if node.name not in known],
         "query corosync",
@@ -63,8 +68,8 @@ def links(session: Session, nodes: Sequence[Node]) -> list[LinkView]:
 
 def known_statuses(session: Session, nodes: Sequence[Node]) -> dict[str, MemberStatus]:
     """The status of corosync on each node that reports it."""
-    found = member_statuses(session, nodes)
-    return {name: status for name, status in found.items() if isinstance(status, MemberStatus)}
+    answers = member_statuses(session, nodes)
+    return {name: status for name, status in answers.items() if isinstance(status, MemberStatus)}
 
 
 def in_force(session: Session, nodes: Sequence[Node], *, repaired: bool = False) -> str:

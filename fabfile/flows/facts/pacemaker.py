@@ -1,7 +1,8 @@
 """Pacemaker's facts on the nodes: the cluster's status, its configuration, its services."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
+from typing import Any
 
 from ...core.errors import ClusterError, NodeError
 from ...core.look import Question
@@ -32,6 +33,11 @@ class Look:
     answered: bool = True
 
 
+def questions(session: Session, node: Node) -> list[Question[Any]]:
+    """The questions behind these facts, for a phase."""
+    return [STATUS, CIB] if node.role == "node" else []
+
+
 def look(session: Session, nodes: Sequence[Node]) -> Look:
     """The status that Pacemaker reports on the running nodes."""
     running = [node for node in nodes if node.running]
@@ -50,6 +56,12 @@ def look(session: Session, nodes: Sequence[Node]) -> Look:
         problems=problems,
         answered=not all(isinstance(answer, NodeError) for answer in answers.values()) or not answers,
     )
+
+
+def online(session: Session, nodes: Sequence[Node]) -> Collection[str]:
+    """The names of the members that are online; none while there is no coordinator."""
+    status = look(session, nodes).found
+    return status.online if status and status.coordinator else ()
 
 
 def _best(answers: Mapping[str, ClusterStatus | ClusterError]) -> tuple[str, ClusterStatus | None]:

@@ -12,7 +12,6 @@ from ...core.fencing.metadata import completed, metadata_problems, metadata_scri
 from ...core.files.transfer import Placed
 from ...core.pacemaker import edit
 from ...core.pacemaker.formation import UNFENCED, forget_script
-from ...core.pacemaker.status import ClusterStatus
 from ...core.preview import Step
 from ...core.report import listed
 from ...core.spec.node import Node, members
@@ -45,18 +44,6 @@ def reconcile_fencing(session: Session, nodes: Sequence[Node] = ()) -> list[str]
         session.report.warn(_foreign(session, found))
         return []
     return _fence(session, nodes, found, provided(session, nodes))
-
-
-def is_complete(session: Session, found: ClusterStatus, xml: str) -> bool:
-    """Whether fencing is configured as specified, by the status and the CIB; no device is queried."""
-    present = core.configured(xml)
-    if not session.spec.fencing:
-        return not present.enabled
-    if present.others:
-        return True
-    fencing = offered(session)
-    works = len(found.working) == len(found.devices)
-    return not fencing.problems and works and core.has(present, fencing, session.spec.node_names)
 
 
 def retire(session: Session, members: Sequence[Node], joining: Sequence[Node]) -> None:
@@ -141,9 +128,7 @@ def _switch_off(session: Session, nodes: Sequence[Node], found: core.Configured)
 def _fence(session: Session, nodes: Sequence[Node], found: core.Configured, fencing: Fencing) -> list[str]:
     """Enable fencing with these devices if they work; else warn.  Returns the changes."""
     if problems := fencing.problems or _test(session, nodes, fencing):
-        without = "fencing is off, so a service may run twice after a failure"
-        failing = "fencing does not work now, so the services of a lost node would not start elsewhere"
-        session.report.warn(f"{failing if found.enabled else without}: {'; '.join(problems)}")
+        session.report.warn(warning(found, problems))
         return []
     names = session.spec.node_names
     if found == core.wanted(fencing, names):
@@ -165,6 +150,15 @@ def _fence(session: Session, nodes: Sequence[Node], found: core.Configured, fenc
         session.remote.fan_out(nodes, "test the fence devices", wait)
     _configure(session, fencing, core.fenced_properties(fencing, len(names)))
     return ["enabled fencing" if not found.enabled else "changed the fence devices"]
+
+
+def warning(configured: core.Configured, problems: Sequence[str]) -> str:
+    """The problems of the devices, with their effect on the cluster."""
+    if configured.enabled:
+        effect = "fencing does not work now, so the services of a lost node would not start elsewhere"
+    else:
+        effect = "fencing is off, so a service may run twice after a failure"
+    return f"{effect}: {'; '.join(problems)}"
 
 
 def _configure(session: Session, fencing: Fencing, properties: Mapping[str, str]) -> None:

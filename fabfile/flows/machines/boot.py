@@ -65,14 +65,11 @@ def require_access(session: Session, existing: Sequence[Node]) -> None:
     contact.learn_host_keys(session, existing)
 
 
-def launch(
-    session: Session, roles: Collection[Role] = ROLES, then: Sequence[Step] = ()
-) -> tuple[list[Node], list[str]]:
+def launch(session: Session, roles: Collection[Role] = ROLES) -> tuple[list[Node], list[str]]:
     """Launch or start every machine of those roles, without waiting until it responds.
 
-    `then`: the next steps if all of them run, for a dry run.  Returns all living machines, and what was
-    changed.  Raises Preflight with everything that is missing before anything is started, NodeFailures with
-    each machine that died at once.
+    Returns all living machines, and the changes.  Raises Preflight with everything that is missing before
+    anything is started, NodeFailures with each machine that died at once.
     """
     session.remote.check()
     check(session, roles)
@@ -81,7 +78,7 @@ def launch(
     require_access(session, existing)
     if steps := planned(session, existing, roles):
         changes.leave(spec.name, None)
-    changes.begin(*(steps or then))
+    changes.begin(*steps)
 
     # Why machines of a running cluster are gone: their replacements do not show it.
     if existing:
@@ -110,10 +107,9 @@ def boot(
     *,
     timeout: float | None = None,
     roles: Collection[Role] = ROLES,
-    then: Sequence[Step] = (),
 ) -> tuple[list[Node], list[str]]:
     """Like launch(), then set up SSH keys, within `timeout` seconds; returns machines of those roles."""
-    launched, changed = launch(session, roles, then)
+    launched, changed = launch(session, roles)
     wanted = {node.id for node in launched if node.role in roles}
     limit = session.provider.boot_timeout if timeout is None else timeout
     if session.spec.provider == "adhoc":

@@ -6,6 +6,7 @@ from dataclasses import replace
 from ...core.corosync.status import parts
 from ...core.errors import Problem, UsageError, named
 from ...core.preview import Step
+from ...core.printable import plural
 from ...core.report import listed
 from ...core.services.resize import grown
 from ...core.spec.cluster import ClusterSpec, validate
@@ -26,35 +27,39 @@ def enlarge(session: Session, count: int, hosts: Sequence[str] = (), *, force: b
     `[user@]host[:port]`, reached like its first host unless that says otherwise.  `force`: allow more nodes
     than this host has resources for.  Raises UsageError with every problem.
     """
-    spec, new, problems = session.spec, list[Host](), list[Problem]()
+    spec = session.spec
+    if problems := _request_problems(spec, count, hosts):
+        raise UsageError(problems)
+
+    new_hosts = [parse_host(text, _shared_ssh_options(spec)) for text in hosts]
+    if new_hosts:
+        count = len(new_hosts)
+    wanted = grown(spec, spec.size + count, new_hosts)
+    if problems := _growth_problems(wanted, force=force):
+        raise UsageError(problems)
+
+    changes.announce(size_step(spec, wanted.size))
+    return session.save_spec(wanted)
+
+
+def _request_problems(spec: ClusterSpec, count: int, hosts: Sequence[str]) -> list[Problem]:
+    problems = []
     if spec.provider == "adhoc":
-        # The SSH options that all hosts of a cluster share.
-        like = replace(
-            next(iter(spec.hosts.values())),
-            host="any",
-            address="",
-            host_key="",
-            workdir="",
-            capabilities=(),
-            fence=None,
-        )
-        new = [parse_host(text, like) for text in hosts]
-        count = len(new)
-        if not new:
+        if not hosts:
             text = "a cluster of your own hosts needs a host for each new node: add"
             problems.append(Problem("", "host", f"{text} {named('host')}=[user@]host[:port] for each"))
-    else:
-        if hosts:
-            problems.append(hosts_only(spec, "host"))
-        if count < 1:
-            problems.append(Problem("", "count", f"{named('count')} must be at least 1, got {count}"))
-    wanted = grown(spec, spec.size + max(count, 0), new)
-    problems += [] if problems else [*validate(wanted), *([] if force else room_problems(wanted))]
-    if problems:
-        raise UsageError(problems)
-    names = [node_name(index) for index in wanted.indexes if index not in spec.indexes]
-    changes.announce(Step(spec.name, f"grow to {wanted.size} nodes: {', '.join(names)} join"))
-    return session.save_spec(wanted)
+        return problems
+    if hosts:
+        problems.append(hosts_only(spec, "host"))
+    if count < 1:
+        problems.append(Problem("", "count", f"{named('count')} must be at least 1, got {count}"))
+    return problems
+
+
+def _shared_ssh_options(spec: ClusterSpec) -> Host:
+    """The first host, without the settings that belong to it alone."""
+    first = next(iter(spec.hosts.values()))
+    return replace(first, host="any", address="", host_key="", workdir="", capabilities=(), fence=None)
 
 
 def nodes(session: Session, count: int, hosts: Sequence[str] = (), *, force: bool = False) -> Session:
@@ -74,30 +79,47 @@ def nodes(session: Session, count: int, hosts: Sequence[str] = (), *, force: boo
     return enlarge(session, count, hosts, force=force) if count > 0 or hosts else session
 
 
-def to_size(session: Session, size: int, *, shrink: bool = False, force: bool = False) -> Session:
-    """Set the cluster's size: it grows in the specification, which `up` applies.
+def size_step(spec: ClusterSpec, size: int) -> Step:
+    """The step from the present size to another one."""
+    if size < spec.size:
+        leaving = ", ".join(spec.node_names[size:])
+        return Step(spec.name, f"shrink to {plural(size, 'node')}: remove {leaving}")
+    joining = ", ".join(replace(spec, size=size).node_names[spec.size :])
+    return Step(spec.name, f"grow to {size} nodes: {joining} join")
 
-    To shrink it, the nodes that joined last are removed.  Raises UsageError, which names them, unless
-    `shrink`.
-    """
-    spec = session.spec
+
+def size_problems(spec: ClusterSpec, size: int, *, shrink: bool, force: bool) -> list[Problem]:
+    """Why `up` cannot give a cluster that size.  `shrink`: the user has confirmed that nodes are removed."""
     if size > spec.size and spec.provider == "adhoc":
         text = (
             f"{spec.name!r} consists of {spec.size} of your own hosts. To add one: fab cluster.nodes.add"
             f" {spec.name} --host=[user@]host[:port]"
         )
-        raise UsageError(Problem("", "size", text))
+        return [Problem("", "size", text)]
     if size > spec.size:
-        return enlarge(session, size - spec.size, force=force)
-    leaving = spec.indexes[max(size, 0) :]
-    if leaving and not shrink:
-        names = ", ".join(map(node_name, leaving))
+        return _growth_problems(grown(spec, size, []), force=force)
+    if size < spec.size and not shrink:
+        leaving = ", ".join(spec.node_names[size:])
         text = (
-            f"{spec.name!r} has {spec.size} nodes, and {names} would be removed. To confirm: add"
+            f"{spec.name!r} has {spec.size} nodes, and {leaving} would be removed. To confirm: add"
             f" {named('yes')}; to remove other nodes: fab cluster.nodes.remove {spec.name} INDEX"
         )
-        raise UsageError(Problem("", "size", text))
-    for index in reversed(leaving):
+        return [Problem("", "size", text)]
+    return []
+
+
+def _growth_problems(wanted: ClusterSpec, *, force: bool) -> list[Problem]:
+    problems = list(validate(wanted))
+    if not force:
+        problems += room_problems(wanted)
+    return problems
+
+
+def resize(session: Session, size: int) -> Session:
+    """Add nodes to the specification, or remove the nodes that joined last; see size_problems() first."""
+    if size > session.spec.size:
+        return session.save_spec(grown(session.spec, size, []))
+    for index in reversed(session.spec.indexes[size:]):
         session = remove.remove(session, index)
     return session
 

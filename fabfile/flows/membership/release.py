@@ -7,13 +7,14 @@ from ...core.errors import ClusterError, Preflight, Problem, UsageError, named, 
 from ...core.pacemaker import edit
 from ...core.pacemaker.foreign import carried
 from ...core.preview import Step
-from ...core.spec.cluster import RELEASES, SUITES
+from ...core.spec.cluster import RELEASES, SUITES, ClusterSpec
 from ...core.spec.node import Node
 from ...effects import changes
 from ...effects.providers import is_local, provider_for
 from ..facts import pacemaker
 from ..machines import terminate
 from ..pacemaker import configuration, quorum, settling
+from ..phase import Phase
 from ..session import Session
 
 # Pacemaker's configuration, until the new machines have it: the same command, or `up`, continues.
@@ -101,8 +102,20 @@ def restore(session: Session) -> list[str]:
     except ClusterError as error:
         session.report.warn(
             f"other tools' settings in Pacemaker were not restored: {error}. They are in"
-            f" {session.store.secret_path(KEPT)}"
+            f" {session.store.secret_path(KEPT)}; delete that file to continue without them"
         )
         return []
     session.store.forget_secret(KEPT)
     return ["restored Pacemaker's configuration"]
+
+
+def gather(session: Session) -> bool:
+    """Whether the configuration of the earlier machines still waits on this host."""
+    return session.store.secret(KEPT) is not None
+
+
+def plan(spec: ClusterSpec, waiting: bool) -> list[Step]:
+    return [Step(spec.name, "restore Pacemaker's configuration")] if waiting else []
+
+
+PHASE = Phase(gather=gather, plan=plan, apply=lambda session, steps: restore(session))

@@ -17,7 +17,7 @@ from ..pacemaker import member, quorum, settling
 from ..puppet import host, provision
 from ..puppet import master as puppet_master
 from ..session import Session
-from . import device, roll
+from . import votes
 
 
 def remove(session: Session, index: int) -> Session:
@@ -82,5 +82,4 @@ def _settle(session: Session, name: str) -> None:
     if any(not path.endswith("/nodes") for path in changed):  # only the server reads the list of its nodes
         provision.apply(session, machines)
     fencing.reconcile_fencing(session)
-    roll.restart_outdated_corosync(session)
-    device.reconcile_device(session)
+    votes.PHASE.run(session)

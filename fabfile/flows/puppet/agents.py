@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 
 from ...core.errors import NodeError, NodeFailures
+from ...core.look import Question
 from ...core.preview import Step
 from ...core.puppet import runs
 from ...core.puppet.runs import AgentRun
@@ -70,5 +71,10 @@ def steps(session: Session) -> list[Step]:
 
 def due(session: Session, nodes: Sequence[Node]) -> list[Node]:
     """The nodes with changes since their last run, there or on the master; after a boot always."""
-    found = session.ask(nodes, runs.drift(master.catalog(session), master.corosync_files(session)))
-    return [node for node in nodes if found[node.name] != ()]
+    answers = session.ask(nodes, drift(session))
+    return [node for node in nodes if answers[node.name] != ()]
+
+
+def drift(session: Session) -> Question[tuple[str, ...]]:
+    """The changes since the last run of a node's agent, there or on the master."""
+    return runs.drift(master.catalog(session), master.corosync_files(session))

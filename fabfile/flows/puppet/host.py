@@ -1,8 +1,10 @@
 """The machine of the Puppet server: a machine of the cluster, a host of the user's, or this machine."""
 
 from dataclasses import dataclass, replace
+from typing import TypeVar
 
 from ...core.errors import ClusterError, NodeError
+from ...core.look import Question
 from ...core.result import Payload, Result
 from ...core.spec.absence import absent_master, described
 from ...core.spec.cluster import THIS_MACHINE, ClusterSpec
@@ -12,6 +14,10 @@ from ...effects import host
 from ...effects.ssh.options import Access
 from ...effects.ssh.runner import Remote
 from ..session import Session
+
+T = TypeVar("T")
+
+_ANSWER_TIMEOUT = 120.0  # seconds: a question may start Ruby, or wait for the lock of the master
 
 
 @dataclass(frozen=True)
@@ -35,6 +41,27 @@ class MasterHost:
         if check and not done.ok:
             raise NodeError(self.name, f"a command exited with {done.exit}", done.last_words)
         return done
+
+    def look(self, script: str) -> Result:
+        """Run a script that changes nothing, so that the cached answers of the nodes stay valid."""
+        if self.remote:
+            return self.remote.look(self.node, [script], timeout=_ANSWER_TIMEOUT)[0]
+        return self.sudo(script, check=False)
+
+
+def ask(session: Session, question: Question[T]) -> T:
+    """The master's answer, which the session caches.  Raises ClusterError if there is none."""
+    machine = find(session)
+    if session.spec.own_master:
+        answer = session.ask([machine.node], question)[machine.name]
+        if isinstance(answer, ClusterError):
+            raise answer
+        return answer
+
+    cache = session.known.master
+    if question not in cache:
+        cache[question] = machine.look(question.script)
+    return question.answer(machine.name, cache[question])
 
 
 def find(session: Session) -> MasterHost:

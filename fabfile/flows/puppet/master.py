@@ -59,7 +59,9 @@ def configure(session: Session) -> MasterResult:
 def prepare(session: Session) -> MasterResult:
     """Like `configure`, but before the nodes exist: with the files that are known by then."""
     _secrets(session)  # raises an error if there are no keys
-    machine, spec = host.find(session), session.spec
+    spec = session.spec
+    machine = host.find(session)
+    session.known.master.clear()
     with session.report.step("configure the Puppet master"):
         layout, certname, settings = _settings(session, machine)
         session.report.node(machine.name, "configuring the Puppet server")
@@ -118,6 +120,20 @@ def drift(session: Session) -> Question[tuple[str, ...]]:
     return core.drift(session.spec, _files(session, layout, core.own_files(session.spec)))
 
 
+def differences(session: Session) -> tuple[str, ...]:
+    """The files that differ on any master, and the problems of its server.  Raises ClusterError."""
+    spec = session.spec
+    if spec.own_master:
+        return host.ask(session, drift(session))
+
+    setup = Question(shared.look_script(spec, install=False), lambda result: shared.parse_look(result.out))
+    server = host.ask(session, setup)
+    if problems := shared.problems(server, spec, spec.puppet_master):
+        raise UsageError(problems)
+    files = _files(session, server.layout, _shared_settings(server))
+    return host.ask(session, core.drift(spec, files, server.layout))
+
+
 def publish(session: Session, file: str, content: bytes) -> None:
     """Replace `corosync.conf` or `authkey` on a configured master, which starting nodes get from there."""
     host.find(session).sudo(core.publish_script(session.spec, file), stdin=content)
@@ -150,11 +166,15 @@ def _settings(
     if session.spec.own_master:
         layout = Layout()
         return layout, core.own_certname(session.spec), core.own_files(session.spec)
-    found = _look(session, machine, install=install)
-    settings = shared.shared_files(found)
-    if found.settings.get("made_here") == "yes":  # on a host of the cluster: it serves no others
-        settings += core.tuned_files(found.layout)
-    return found.layout, found.settings["certname"], settings
+    server = _look(session, machine, install=install)
+    return server.layout, server.settings["certname"], _shared_settings(server)
+
+
+def _shared_settings(server: shared.Look) -> list[File]:
+    settings = shared.shared_files(server)
+    if server.settings.get("made_here") == "yes":  # on a host of the cluster: it serves no others
+        settings += core.tuned_files(server.layout)
+    return settings
 
 
 def _look(session: Session, machine: MasterHost, *, install: bool = True) -> shared.Look:

@@ -15,6 +15,13 @@ from . import agents, host
 from . import master as puppet_master
 
 
+def provision(session: Session) -> list[str]:
+    """Configure the master, then run the agents that have something to do.  Returns the changes."""
+    changed = configure(session)
+    changed += apply(session, session.living())
+    return changed
+
+
 def configure(session: Session) -> list[str]:
     """Install the master's files, and wait for its server.  Returns the changes."""
     done = puppet_master.configure(session)

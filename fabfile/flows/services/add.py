@@ -1,6 +1,5 @@
-"""Add services to a cluster, and restore them after the cluster was down."""
+"""Add services to a cluster."""
 
-from collections.abc import Mapping
 from dataclasses import replace
 
 from ...core.errors import ClusterError, Problem, UsageError
@@ -10,14 +9,14 @@ from ...core.services.capacity import wish_problems
 from ...core.services.change import id_problems
 from ...core.services.difference import described
 from ...core.spec.capabilities import holders
-from ...core.spec.relations import in_start_order, needed
+from ...core.spec.relations import needed
 from ...core.spec.service import Service, shell_problems, validate
 from ...effects import changes
 from ...effects.store import log
 from ..facts import pacemaker
 from ..pacemaker import configuration, quorum, settling
 from ..session import Session
-from . import addresses, hosts, running
+from . import addresses, hosts, phase, running
 
 
 def add(session: Session, service: Service) -> ServiceView:
@@ -55,7 +54,8 @@ def add(session: Session, service: Service) -> ServiceView:
     # Saved first: if a crash keeps it out of the cluster, the same command or `up` adds it.
     before, session = session, session.save_spec(replace(session.spec, services=(*rest, service)))
     wanted = needed(service.id, session.spec.services)
-    missing = [each for each in _missing(session, present) if each.id in wanted]
+    differences = phase.compare(session.spec.services, present)
+    missing = [other for other in differences.added if other.id in wanted]
     changes.leave_services(session.spec.name, (), missing)
     changes.begin(*(Step(each.id, "add", tuple(described(each))) for each in missing))
     try:
@@ -79,20 +79,3 @@ def check(session: Session, *wanted: Service, keep_others: bool = True) -> list[
     if problems := problems + wish_problems([*rest, *wanted], indexes, has, session.spec.database_ids):
         raise UsageError(problems)
     return rest
-
-
-def restore(session: Session) -> list[str]:
-    """Add every saved service that the cluster does not have.  Returns the changes."""
-    session = addresses.follow_network(session)
-    present = pacemaker.services(session, session.running()) if session.spec.services else {}
-    missing = _missing(session, present)
-    if missing:
-        found = running.put(session, missing)
-        for service in missing:
-            running.seen(session, found, service.id)
-    return [f"started the service {service.id}" for service in missing]
-
-
-def _missing(session: Session, present: Mapping[str, Service]) -> list[Service]:
-    """The saved services that the cluster does not have, in the order of their start."""
-    return [each for each in in_start_order(session.spec.services) if each.id not in present]

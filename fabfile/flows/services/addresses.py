@@ -13,7 +13,7 @@ from ...core.spec.node import Node
 from ...core.spec.service import Service, ip_of
 from ...core.spec.service_checks import AUTO
 from ...core.templates import script
-from ...effects.providers import is_ec2, is_local
+from ...effects.providers import is_ec2
 from ..facts import pacemaker
 from ..session import Session
 
@@ -33,26 +33,6 @@ def chosen(session: Session, services: Sequence[T]) -> list[T]:
             taken.add(address)
         found.append(service)
     return found
-
-
-def follow_network(session: Session) -> Session:
-    """The session with the addresses of its services in the network that the machines have now.
-
-    A local cluster may get another network with its next machines; its addresses keep their last number.
-    """
-    nodes = session.members()
-    if not (is_local(session.provider) and nodes):
-        return session
-    start = nodes[0].address.rpartition(".")[0]
-
-    def moved(each: T) -> T:
-        if "." not in each.address or each.address.startswith(f"{start}."):
-            return each
-        return replace(each, address=f"{start}.{each.address.rpartition('.')[2]}")
-
-    services, databases = map(moved, session.spec.services), map(moved, session.spec.databases)
-    spec = replace(session.spec, services=tuple(services), databases=tuple(databases))
-    return session if spec == session.spec else session.save_spec(spec)
 
 
 def agent(session: Session) -> Agent:

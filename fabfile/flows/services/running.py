@@ -1,7 +1,7 @@
 """Start and stop services in the cluster; errors explain why a service does not run."""
 
 import xml.etree.ElementTree as ET
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from contextlib import suppress
 
 from ...core.errors import ClusterError, NodeError, NodeFailures
@@ -18,21 +18,31 @@ from ..session import Session
 from . import addresses, views
 
 
-def put(session: Session, new: Sequence[Service], gone: Sequence[Service] = ()) -> ClusterStatus:
+def put(
+    session: Session,
+    new: Sequence[Service],
+    gone: Sequence[Service] = (),
+    *,
+    keep_stopped: Collection[str] = (),
+) -> ClusterStatus:
     """Run services on the cluster, and remove those that are `gone`; returns the cluster's new status.
 
     One change starts and stops them, a second one removes the stopped services.  Raises ClusterError if the
     cluster rejects the change, or if a service does not stop; then everything is restored.
+    `keep_stopped`: ids of services that only get their new configuration.
     """
     nodes, before = session.members(), ET.fromstring(pacemaker.cib(session, session.running()))
     ids, leaving = [service.id for service in new], [service.id for service in gone]
     agent = addresses.agent(session)
-    up = [*ids, *{resource_id(service.address) for service in new if service.address}]
+    started = [service for service in new if service.id not in keep_stopped]
+    up = [service.id for service in started]
+    up += {resource_id(service.address) for service in started if service.address}
     # If a start fails, Pacemaker tries the next node.
     seconds = settling.seconds_for([*[each for each in new for _ in nodes], *gone])
 
     def edit(cib: ET.Element) -> None:
         change.put(cib, new, nodes, agent)
+        change.resume(cib, before, keep_stopped)
         change.halt(cib, leaving, before=ids)
 
     def show(now: ClusterStatus) -> None:

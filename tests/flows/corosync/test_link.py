@@ -9,9 +9,12 @@ from fabfile.core.corosync import config
 from fabfile.core.errors import UsageError
 from fabfile.core.result import Result
 from fabfile.core.spec.node import Node
+from fabfile.core.spec.request import new_request
+from fabfile.flows import options
 from fabfile.flows.corosync import link
 from fabfile.flows.facts import corosync
 from fabfile.flows.puppet import master as puppet_master
+from fabfile.flows.session import Session
 
 from . import members
 
@@ -28,6 +31,10 @@ class Cluster(members.Cluster):
     def run(self, node: Node, script: str) -> Result:
         assert script.startswith("hostname")
         return Result(0, f"{node.address} {self.present.get(node.name, '')}\n", "")
+
+
+def choose(session: Session, wanted: str) -> None:
+    options.phase(new_request("demo", {"link": wanted})).run(session)
 
 
 @pytest.fixture(autouse=True)
@@ -55,7 +62,7 @@ def test_the_members_take_a_second_link_by_one_reload_and_lose_it_by_another() -
     cluster = linked()
     for wanted, links in (("10.1.0.0/24", {"10.1.0.10", "10.1.0.11", "10.1.0.12"}), ("off", {""})):
         cluster.ran.clear()
-        link.choose(cluster.session, wanted)
+        choose(cluster.session, wanted)
         assert len(up(cluster)) == 1
         assert [name for name, _ in cluster.ran].count("corosync/reload") == 1
         for text in cluster.loaded.values():
@@ -67,14 +74,14 @@ def test_each_node_without_an_address_there_is_named_and_nothing_changes() -> No
     cluster = linked()
     cluster.present = {"node1": "10.1.0.11"}
     with pytest.raises(UsageError) as raised:
-        link.choose(cluster.session, "10.1.0.0/24")
+        choose(cluster.session, "10.1.0.0/24")
     assert [problem.subject for problem in raised.value.problems] == ["node0", "node2"]
     assert cluster.spec.link == ""
 
 
 def test_a_node_that_came_later_without_one_is_a_warning_and_all_have_one_link() -> None:
     cluster = linked()
-    link.choose(cluster.session, "10.1.0.0/24")
+    choose(cluster.session, "10.1.0.0/24")
     del cluster.present["node2"]
     assert up(cluster) == []
     (warning,) = cluster.report.warnings
@@ -88,11 +95,11 @@ def test_what_cannot_be_a_second_link_is_refused(wanted: str, said: str) -> None
     cluster = linked()
     cluster.spec = replace(cluster.spec, provider="ec2")
     with pytest.raises(UsageError, match=said):
-        link.choose(cluster.session, wanted)
+        choose(cluster.session, wanted)
 
 
 def test_another_network_needs_the_old_link_to_go_first() -> None:
     cluster = linked()
-    link.choose(cluster.session, "10.1.0.0/24")
+    choose(cluster.session, "10.1.0.0/24")
     with pytest.raises(UsageError, match=r"has a second link over 10\.1\.0\.0/24"):
-        link.choose(cluster.session, "10.2.0.0/24")
+        choose(cluster.session, "10.2.0.0/24")

@@ -1,37 +1,62 @@
-"""New nodes join a cluster that runs: its members know them before they start."""
+"""The order in which running machines become members."""
+
+import threading
+from collections.abc import Callable
+from typing import Any
 
 import pytest
 
-from fabfile.core.corosync import config
-from fabfile.flows.corosync import distribute, transaction
-from fabfile.flows.membership import add
+from fabfile.core.errors import ClusterError
+from fabfile.core.preview import Step
+from fabfile.flows.membership import join
+from fabfile.flows.phase import Phase
 from tests.builders import nodes, spec
-from tests.flows.corosync.members import Cluster
+from tests.flows.fakes import opened
 
 
-@pytest.fixture(autouse=True)
-def _elsewhere(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Without Puppet, Pacemaker and fencing."""
-    monkeypatch.setattr(transaction.puppet_master, "publish", lambda *_: None)
-    monkeypatch.setattr(add.fencing, "retire", lambda session, members, joining: None)
-    monkeypatch.setattr(add.form, "wait_for_members", lambda session, members: None)
+@pytest.fixture
+def steps(monkeypatch: pytest.MonkeyPatch) -> list[str]:
+    """The steps that form a cluster, by name, as they are taken; none does anything."""
+    steps: list[str] = []
+
+    def step(name: str) -> Callable[..., Any]:
+        return lambda *arguments: steps.append(name) or []
+
+    monkeypatch.setattr(join.provision, "all_fresh", lambda session, nodes: True)
+    monkeypatch.setattr(join.provision, "place", step("place"))
+    monkeypatch.setattr(join.provision, "configure", step("master"))
+    monkeypatch.setattr(join.provision, "apply", step("agents"))
+    monkeypatch.setattr(join.form, "form", step("form"))
+    monkeypatch.setattr(join.fencing, "reconcile_fencing", step("fencing"))
+    return steps
 
 
-def test_a_node_that_some_member_does_not_know_is_new() -> None:
-    addresses = {"node0": "198.18.0.10", "node1": "198.18.0.11"}
-    known = {"node0": addresses, "node1": addresses, "node2": {}}
-    assert [node.name for node in add.newcomers(nodes(), known)] == ["node2"]
-    assert add.newcomers(nodes(), {"node0": {}, "node1": {}}) == [], "nothing runs: all start together"
+def make_members(start_services: Callable[..., list[str]]) -> list[str]:
+    early = Phase(gather=lambda session: None, plan=lambda *_: [Step("web", "add")], apply=start_services)
+    return join.make_members(opened(spec(), nodes()), [early])
 
 
-def test_members_have_the_new_file_before_the_new_node_starts() -> None:
-    cluster = Cluster(spec=spec(size=2, puppet_master="pm.example.edu"), machines=nodes(2)).formed()
-    cluster.machines = nodes(5)
-    assert add.admit(cluster.session, nodes(5), nodes(5)[2:]) == [f"node{n} joined" for n in (2, 3, 4)]
-    steps = [(name, node) for name, node in cluster.ran if name in ("corosync/verify", "pacemaker/join")]
-    started = steps.index(("pacemaker/join", "node2"))
-    assert set(steps[:started]) == {("corosync/verify", "node0"), ("corosync/verify", "node1")}
-    assert steps.index(("corosync/verify", "node2")) < steps.index(("pacemaker/join", "node3"))
-    text = cluster.texts[distribute.CONF]
-    assert len(config.members(text)) == 5
-    assert set(cluster.files.values()) == {text}
+def test_nodes_are_provisioned_before_they_form_the_cluster(
+    monkeypatch: pytest.MonkeyPatch, steps: list[str]
+) -> None:
+    monkeypatch.setattr(join.provision, "all_fresh", lambda session, nodes: False)
+    assert make_members(lambda *_: ["too early"]) == []
+    assert steps == ["master", "agents", "form", "fencing"]
+
+
+def test_prepared_nodes_run_their_services_while_the_master_starts(
+    monkeypatch: pytest.MonkeyPatch, steps: list[str]
+) -> None:
+    started = threading.Event()
+    monkeypatch.setattr(join.provision, "configure", lambda session: [] if started.wait(10) else ["too late"])
+    assert make_members(lambda *_: started.set() or ["started web"]) == ["started web"]
+    assert steps == ["place", "form", "fencing", "agents"]
+
+
+def test_a_service_that_does_not_start_early_keeps_no_node_from_its_run_of_puppet(steps: list[str]) -> None:
+    def fail(*_: object) -> list[str]:
+        raise ClusterError("web is stopped")
+
+    with pytest.raises(ClusterError, match="web is stopped"):
+        make_members(fail)
+    assert steps[-1] == "agents"

@@ -52,7 +52,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
         assert session.spec.suite == "bookworm", "until its machines are gone, `up` repairs the old ones"
         found.releases = dict.fromkeys(found.releases, "trixie")
 
-    monkeypatch.setattr(flows_session, "_opened", lambda spec, *_: found.session)
+    monkeypatch.setattr(flows_session, "_open", lambda spec, *_: found.session)
     monkeypatch.setattr(release.terminate, "terminate", end)
     ready = SimpleNamespace(spec=spec(provider="ec2"), preflight=lambda: [])
     monkeypatch.setattr(release, "provider_for", lambda *_: ready)
@@ -89,7 +89,7 @@ def test_what_pacemaker_refuses_stays_in_a_file_that_is_named(cluster: Cluster) 
     cluster.refuses = simulated.CONFIGURE
     assert release.restore(cluster.session) == []
     (warning,) = cluster.report.warnings
-    assert warning.endswith("They are in /home/configuration.xml")
+    assert "They are in /home/configuration.xml" in warning
     assert cluster.secrets
 
 

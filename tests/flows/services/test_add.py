@@ -77,10 +77,3 @@ def test_without_quorum_nothing_is_added() -> None:
     with pytest.raises(ClusterError, match="no quorum"):
         add.add(cluster.session, WEB)
     assert not cluster.ran and cluster.spec.services == ()
-
-
-def test_services_that_a_cluster_lost_are_restored_in_one_change() -> None:
-    cluster = Cluster(spec=spec(services=(service("late", after=("db",)), service("db"))))
-    assert add.restore(cluster.session) == ["started the service db", "started the service late"]
-    assert actions(cluster) == [CONFIGURE]
-    assert add.restore(cluster.session) == []

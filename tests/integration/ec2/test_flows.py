@@ -13,6 +13,7 @@ from fabfile.core.ec2.tags import TAG_ID, launch_tags
 from fabfile.core.errors import Preflight, UsageError
 from fabfile.core.report import Silent
 from fabfile.core.spec.cluster import ClusterSpec
+from fabfile.core.spec.request import new_request
 from fabfile.effects.providers.ec2 import catalog, security_groups
 from fabfile.effects.providers.ec2.api import Api
 from fabfile.effects.store.store import Store
@@ -87,7 +88,9 @@ def test_the_policy_is_valid_json_and_allows_launches(lab: Laboratory) -> None:
 def test_an_instance_profile_is_saved_for_a_cluster_that_exists(lab: Laboratory) -> None:
     session = opened(a_spec(2))
     for profile, kept in (("", ""), ("web-nodes", "web-nodes"), ("", "web-nodes")):
-        session = flows.ec2.with_profile(session, profile)
+        request = new_request(session.spec.name, {"ec2.instance_profile": profile})
+        flows.options.phase(request).run(session)
+        session = session.reload()
         assert session.spec.ec2.instance_profile == kept
         assert Store("web").spec() == session.spec
 

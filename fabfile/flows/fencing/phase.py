@@ -1,0 +1,66 @@
+"""The phase of fencing: it is on, with the provider's devices, unless it is unwanted or impossible."""
+
+from collections.abc import Sequence
+from dataclasses import dataclass
+
+from ...core.fencing import configuration
+from ...core.fencing.configuration import Configured
+from ...core.fencing.device import Fencing
+from ...core.pacemaker.status import ClusterStatus
+from ...core.preview import Step
+from ...core.spec.cluster import ClusterSpec
+from ..facts import pacemaker
+from ..phase import Phase
+from ..session import Session
+from . import setup
+
+
+@dataclass(frozen=True)
+class Facts:
+    """The fencing in Pacemaker's configuration, the provider's devices, and the cluster's status."""
+
+    configured: Configured
+    offered: Fencing
+    status: ClusterStatus | None = None
+
+
+def gather(session: Session) -> Facts:
+    nodes = session.running()
+    configured = configuration.configured(pacemaker.cib(session, nodes))
+    if configured.others or not session.spec.fencing:
+        return Facts(configured, Fencing())
+    return Facts(configured, setup.offered(session), pacemaker.look(session, nodes).found)
+
+
+def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
+    if facts.configured.others:
+        return []  # another tool manages fencing
+    if not spec.fencing:
+        return [Step(spec.name, "disable fencing")] if facts.configured.enabled else []
+    if facts.offered.problems:
+        return []  # the specification names no devices: see warnings()
+    if not configuration.has(facts.configured, facts.offered, spec.node_names):
+        return [Step(spec.name, "enable fencing")]
+    if facts.status is None:
+        return []
+    return [Step(device, "test the fence device, and start it") for device in _broken(facts.status)]
+
+
+def _broken(status: ClusterStatus) -> list[str]:
+    """The ids of the devices that have failed, or are stopped although the user holds nothing back."""
+    if status.maintenance or status.halted or any(node.idle for node in status.nodes):
+        return [device.id for device in status.devices if device.failed]
+    return [device.id for device in status.devices if device.id not in status.working]
+
+
+def apply(session: Session, steps: Sequence[Step]) -> list[str]:
+    return setup.reconcile_fencing(session)
+
+
+def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
+    if not facts.offered.problems:
+        return []
+    return [setup.warning(facts.configured, facts.offered.problems)]
+
+
+PHASE = Phase(questions=pacemaker.questions, gather=gather, plan=plan, apply=apply, warnings=warnings)

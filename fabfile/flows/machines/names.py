@@ -1,0 +1,51 @@
+"""The phase of host names: /etc/hosts on each node lists all machines."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any
+
+from ...core.look import Question
+from ...core.preview import Step
+from ...core.spec.cluster import ClusterSpec
+from ...core.spec.node import Node
+from ..phase import Phase
+from ..session import Session
+from . import hosts
+
+_HOSTS = Question("cat /etc/hosts", lambda result: result.out.splitlines(), checked=False)
+
+
+@dataclass(frozen=True)
+class Facts:
+    """The lines that /etc/hosts needs, and the lines that it has on each node, by name."""
+
+    wanted: Sequence[str]
+    present: Mapping[str, Sequence[str]]
+
+
+def questions(session: Session, node: Node) -> list[Question[Any]]:
+    return [_HOSTS] if node.role == "node" else []
+
+
+def gather(session: Session) -> Facts:
+    wanted = hosts.lines(session, session.living()).splitlines()
+    return Facts(wanted, session.answers(session.running(), _HOSTS))
+
+
+def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
+    steps = []
+    for name, lines in facts.present.items():
+        missing = tuple(line for line in facts.wanted if line not in lines)
+        if missing:
+            steps.append(Step(name, "repair /etc/hosts", missing))
+    return steps
+
+
+def apply(session: Session, steps: Sequence[Step]) -> list[str]:
+    names = {step.subject for step in steps}
+    nodes = [node for node in session.running() if node.name in names]
+    hosts.write_names(session, nodes, session.living())
+    return [f"repaired /etc/hosts on {node.name}" for node in nodes]
+
+
+PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply)

@@ -1,0 +1,82 @@
+"""Make running machines members.  A node needs Puppet before it joins, and fencing as soon as it has."""
+
+from collections.abc import Sequence
+from typing import Any
+
+from ...core.errors import ClusterError
+from ...core.spec.node import Node
+from ...effects.ssh.fan_out import at_once
+from ..corosync import distribute, form, key, link
+from ..facts import corosync
+from ..fencing import setup as fencing
+from ..phase import Phase
+from ..puppet import provision
+from ..session import Session
+from . import add
+
+
+def make_members(session: Session, early: Sequence[Phase[Any]] = ()) -> list[str]:
+    """Provision all nodes, and form, repair or enlarge their cluster.  Returns the changes.
+
+    `early`: phases that new local nodes run while their Puppet server starts.
+    """
+    nodes = session.members()
+    changed = key.resume(session)
+
+    addresses = corosync.addresses(session, session.running())
+    if moved := distribute.make_way(session, addresses):
+        changed.append(f"corosync has outdated addresses of {', '.join(moved)}")
+    changed += link.reconcile_link(session, addresses)
+
+    if joining := add.newcomers(nodes, addresses):
+        return changed + _enlarge(session, nodes, joining)
+
+    distribute.save(session)
+    if provision.all_fresh(session, nodes):
+        return changed + _form_while_puppet_starts(session, nodes, early)
+    changed += provision.provision(session)
+    changed += form.form(session, nodes)
+    changed += fencing.reconcile_fencing(session)
+    return changed
+
+
+def _enlarge(session: Session, nodes: Sequence[Node], joining: Sequence[Node]) -> list[str]:
+    """Repair the running cluster, then add new nodes to it.
+
+    Puppet serves a corosync.conf without the new nodes until they join, since it reloads every change.
+    """
+    present = [node for node in nodes if node not in joining]
+    changed = provision.provision(session)
+    changed += form.form(session, present)
+    changed += fencing.reconcile_fencing(session, present)  # so that a new node can be fenced at once
+
+    changed += add.admit(session, nodes, joining)
+    provision.configure(session)
+    changed += fencing.reconcile_fencing(session)
+    return changed
+
+
+def _form_while_puppet_starts(
+    session: Session, nodes: Sequence[Node], early: Sequence[Phase[Any]]
+) -> list[str]:
+    """Form a cluster of nodes whose image has Puppet's files: Java takes as long to start as all of this."""
+    failures: list[ClusterError] = []
+
+    def form_and_run_phases() -> list[str]:
+        changed = form.form(session, nodes)
+        changed += fencing.reconcile_fencing(session)
+        try:
+            for phase in early:
+                changed += phase.run(session.reload())
+        except ClusterError as error:
+            failures.append(error)  # a broken service must not leave the nodes without Puppet
+        return changed
+
+    provision.place(session, nodes)
+    jobs = [lambda: provision.configure(session), form_and_run_phases]
+    configured, formed = at_once(jobs, lambda job: job())
+
+    applied = provision.apply(session, session.living())
+    if failures:
+        raise failures[0]
+    return configured + applied + formed

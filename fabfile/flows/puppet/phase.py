@@ -1,0 +1,72 @@
+"""The phase of Puppet: the master serves the cluster's files, and every node has applied them."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from ...core.errors import ClusterError
+from ...core.look import Question
+from ...core.preview import Step
+from ...core.spec.cluster import ClusterSpec
+from ...core.spec.node import MASTER_NAME, Node
+from ..phase import Phase
+from ..session import Session
+from . import agents, archives, master, provision
+
+
+@dataclass(frozen=True, kw_only=True)
+class Facts:
+    """The state of the master and the agents.
+
+    master       its files that differ, and problems of its server
+    archives     the versions of Sirikata that the master lacks
+    drift        the changes since the last agent run, by node
+    uncertified  the machines without a certificate of this master, by name
+    """
+
+    master: Sequence[str] = ()
+    archives: Sequence[str] = ()
+    drift: Mapping[str, Sequence[str] | ClusterError] = field(default_factory=dict)
+    uncertified: Sequence[str] = ()
+
+
+def questions(session: Session, node: Node) -> list[Question[Any]]:
+    if node.role == "node":
+        return [agents.drift(session)]
+    if archives.served(session.spec):
+        return [master.drift(session), archives.sizes(session.spec)]
+    return [master.drift(session)]
+
+
+def gather(session: Session) -> Facts:
+    drift = session.ask(session.running(), agents.drift(session))
+    certified = session.store.state().certified
+    uncertified = [node.name for node in session.living() if node.id not in certified]
+    try:
+        differences = master.differences(session)
+        missing = [release.short for release in archives.missing(session)]
+    except ClusterError as error:
+        # Configuring the master installs a missing server, or fails with the whole reason.
+        return Facts(master=[str(error)], drift=drift, uncertified=uncertified)
+    return Facts(master=differences, archives=missing, drift=drift, uncertified=uncertified)
+
+
+def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
+    server = spec.puppet_master or MASTER_NAME
+    steps = []
+    if facts.master:
+        steps.append(Step(server, "configure the Puppet server", tuple(facts.master)))
+    steps += [Step(server, f"get the archive of Sirikata {version}") for version in facts.archives]
+    steps += [Step(name, "get its certificate signed") for name in facts.uncertified]
+    for name, drift in facts.drift.items():
+        details = (str(drift),) if isinstance(drift, ClusterError) else tuple(drift)
+        if details:
+            steps.append(Step(name, "update it from its Puppet master", details))
+    return steps
+
+
+def apply(session: Session, steps: Sequence[Step]) -> list[str]:
+    return provision.provision(session)
+
+
+PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply)

@@ -1,0 +1,70 @@
+"""The phase of addresses: they follow a local cluster into the network that its new machines got."""
+
+from collections.abc import Collection, Sequence
+from dataclasses import dataclass, replace
+from typing import TypeVar
+
+from ...core.pacemaker import edit
+from ...core.pacemaker.addresses import resource_id
+from ...core.preview import Step
+from ...core.spec.cluster import ClusterSpec
+from ...core.spec.database import Database
+from ...core.spec.service import Service
+from ...effects.providers import is_local
+from ..facts import pacemaker
+from ..phase import Phase
+from ..session import Session
+
+Owner = TypeVar("Owner", Service, Database)
+
+
+@dataclass(frozen=True)
+class Facts:
+    """The network of a local cluster; empty for other providers, whose networks never change.
+
+    network    the first three numbers of the nodes' addresses
+    resources  the ids of Pacemaker's resources: an address that is in use stays, in any network
+    """
+
+    network: str = ""
+    resources: Collection[str] = ()
+
+
+def gather(session: Session) -> Facts:
+    if not (is_local(session.provider) and session.spec.addresses):
+        return Facts()
+    nodes = session.running()
+    cib = edit.parse(pacemaker.cib(session, nodes))
+    resources = {primitive.get("id", "") for primitive in cib.iter("primitive")}
+    return Facts(nodes[0].address.rpartition(".")[0], resources)
+
+
+def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
+    owners: list[Service | Database] = [*spec.databases, *spec.services]
+    steps = []
+    for owner in owners:
+        address = _in_network(owner.address, facts)
+        if address != owner.address:
+            steps.append(Step(owner.id, f"change its address to {address}"))
+    return steps
+
+
+def apply(session: Session, steps: Sequence[Step]) -> list[str]:
+    facts = gather(session)
+
+    def move(owners: Sequence[Owner]) -> tuple[Owner, ...]:
+        return tuple(replace(owner, address=_in_network(owner.address, facts)) for owner in owners)
+
+    spec = session.spec
+    session.save_spec(replace(spec, services=move(spec.services), databases=move(spec.databases)))
+    return [f"moved the address of {step.subject} to the new network" for step in steps]
+
+
+def _in_network(address: str, facts: Facts) -> str:
+    """The IPv4 address with the same last number in the present network."""
+    if not facts.network or "." not in address or resource_id(address) in facts.resources:
+        return address
+    return f"{facts.network}.{address.rpartition('.')[2]}"
+
+
+PHASE = Phase(questions=pacemaker.questions, gather=gather, plan=plan, apply=apply, rehearse=apply)
