@@ -88,9 +88,10 @@ class Option:
         return self.provider in ("", provider)
 
     def value_in(self, spec: object) -> Any:
-        """Its value in a specification."""
+        """Its value in a specification; a list that a program passed is returned as a tuple."""
         owner = getattr(spec, self.section) if self.section else spec
-        return getattr(owner, self.name)
+        value = getattr(owner, self.name)
+        return tuple(value) if isinstance(value, list) else value
 
     def accepts(self, value: Any) -> bool:
         """Whether a value, or an item of a list, is valid."""

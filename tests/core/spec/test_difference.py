@@ -64,3 +64,8 @@ def test_hosts_are_compared_by_how_they_are_typed_and_then_by_their_options() ->
     assert found(of(one, two), of(one, replace(two, key="/k"))) == ["other options of joe@b"]
     assert found(of(replace(one, fence=device), two), of(one, two)) == [], "adhoc.fence has set it since"
     assert found(of(one, two), of(replace(one, fence=device), two)) == ["other options of a"]
+
+
+def test_a_list_does_not_differ_from_the_saved_tuple() -> None:
+    saved = replace(TYPED, ec2=Ec2Options(tags=("a=b",)))
+    assert found(saved, replace(TYPED, ec2=Ec2Options(tags=["a=b"]))) == []
