@@ -166,7 +166,8 @@ def _vpc(spec: ClusterSpec, region: str) -> str:
 
 def create_profile(name: str, region: str) -> str:
     """Create or complete the instance profile that a cluster's nodes need for fencing; returns its name."""
-    policy, profile = node_policy(name, region), f"{name}-nodes"
+    policy = node_policy(name, region)
+    profile = f"{name}-nodes"
     profiles.ensure(in_region(region), profile, policy)
     return profile
 

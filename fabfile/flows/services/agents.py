@@ -21,7 +21,8 @@ from ..pacemaker import member
 from ..session import Session
 
 # No line of meta-data starts with these.
-_MARK, _AGENT = "=== validation", "=== agent "
+_MARK = "=== validation"
+_AGENT = "=== agent "
 # Exit codes of agents: not implemented, and not installed here, which requirements.py reports.
 _NO_PROBLEM = (0, 3, 5)
 
@@ -49,10 +50,10 @@ def question(service: Service) -> Question[Checked]:
         "services/agent.sh", provider=provider, kind=kind, id=service.id, parameters=texts, mark=_MARK
     )
 
-    def parse(done: Result) -> Checked:
-        xml, _, rest = done.out.partition(f"{_MARK}\n")
-        code, _, said = rest.partition("\n")
-        lines = said.strip().splitlines() or [f"its validation exited with {code}"]
+    def parse(result: Result) -> Checked:
+        xml, _, rest = result.out.partition(f"{_MARK}\n")
+        code, _, output = rest.partition("\n")
+        lines = output.strip().splitlines() or [f"its validation exited with {code}"]
         reasons = [line for line in lines if "ocf-exit-reason:" in line] or lines
         reason = reasons[-1].rpartition("ocf-exit-reason:")[2].strip()
         return Checked(parse_metadata(xml), int(code or 0), reason)
@@ -67,31 +68,34 @@ def problems(session: Session, nodes: Sequence[Node], services: Sequence[Service
     """
     for service in of(services):
         answers = session.ask(nodes, question(service)).values()
-        able = [each for each in answers if isinstance(each, Checked) and each.metadata]
-        if not able or not (known := able[0].metadata):
+        checks = [answer for answer in answers if isinstance(answer, Checked) and answer.metadata]
+        metadata = checks[0].metadata if checks else None
+        if metadata is None:
             continue  # no node has it: requirements.py reports that
-        agent, given = agent_of(service.command), parameters(service.command)
-        accepted = any(each.code == 0 for each in able)
+        agent = agent_of(service.command)
+        given = parameters(service.command)
+        accepted = any(check.code == 0 for check in checks)
+
         texts = []
         for name, value in given.items():
-            text = value_problem(agent, name, value, known.parameters)
+            text = value_problem(agent, name, value, metadata.parameters)
             # Types in meta-data are imprecise: Filesystem's force_unmount is "boolean", and takes `safe`.
-            if text and accepted and name in known.parameters:
+            if text and accepted and name in metadata.parameters:
                 session.report.warn(f"{service.id}: {agent} accepts this, but its meta-data say: {text}")
             elif text:
                 texts.append(f"is invalid: {text}")
-        texts += [
-            f"lacks {name}=…, which {agent} requires: {each.about}"
-            for name, each in known.parameters.items()
-            if each.required and not each.former and not given.get(name)
-        ]
-        if not texts and not any(each.code in _NO_PROBLEM for each in able):
-            texts = list(dict.fromkeys(f"is refused by the agent: {each.said}" for each in able))
+        for name, parameter in metadata.parameters.items():
+            if parameter.required and not parameter.former and not given.get(name):
+                texts.append(f"lacks {name}=…, which {agent} requires: {parameter.about}")
+        if not texts and not any(check.code in _NO_PROBLEM for check in checks):
+            texts = list(dict.fromkeys(f"is refused by the agent: {check.said}" for check in checks))
         yield from (Problem(service.id, "command", f"{named('command')} {text}") for text in texts)
+
         for name, limit in chosen_timeouts(service).items():
-            if (better := known.timeouts.get(name, 0)) > limit + MARGIN:
+            advised = metadata.timeouts.get(name, 0)
+            if advised > limit + MARGIN:
                 session.report.warn(
-                    f"{service.id}: {agent} recommends {better} s to {name}: --{name}-timeout={better}"
+                    f"{service.id}: {agent} recommends {advised} s to {name}: --{name}-timeout={advised}"
                 )
 
 
@@ -110,10 +114,11 @@ def advised_timeouts(session: Session, services: Sequence[Service]) -> dict[str,
 
 def available(session: Session, wanted: str = "") -> dict[str, Metadata]:
     """The resource agents of the nodes whose names contain a text, by their full names."""
-    printed = member.run(session, session.running(), script("services/agents.sh", wanted=wanted, mark=_AGENT))
-    found = {}
-    for part in f"\n{printed}".split(f"\n{_AGENT}")[1:]:
+    output = member.run(session, session.running(), script("services/agents.sh", wanted=wanted, mark=_AGENT))
+    agents = {}
+    for part in f"\n{output}".split(f"\n{_AGENT}")[1:]:
         name, _, xml = part.partition("\n")
-        if (known := parse_metadata(xml.strip())) is not None:
-            found[name] = known
-    return found
+        metadata = parse_metadata(xml.strip())
+        if metadata is not None:
+            agents[name] = metadata
+    return agents

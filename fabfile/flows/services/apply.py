@@ -35,9 +35,10 @@ def apply_file(
 ) -> Plan:
     """Like `apply`, with the services of a file; UsageError has its problems with their lines."""
     kept = session.spec.services if keep_others else ()
-    has, text = holders(session.spec), files.read_text(path)
+    capable_nodes = holders(session.spec)
+    text = files.read_text(path)
     others = (*kept, *session.spec.databases)
-    wanted = service_file.read(path, text, session.spec.indexes, others, has, session.spec.services)
+    wanted = service_file.read(path, text, session.spec.indexes, others, capable_nodes, session.spec.services)
     return apply(session, wanted, keep_others=keep_others, compare=compare, show=show)
 
 
@@ -56,72 +57,97 @@ def apply(
     every problem before anything is changed, ClusterError if a service does not run.
     """
     check(session, *wanted, keep_others=keep_others)
-    for problem in (each for service in wanted for each in shell_problems(service)):
-        session.report.warn(str(problem))
+    for service in wanted:
+        for problem in shell_problems(service):
+            session.report.warn(str(problem))
 
     # The differences, and whether the nodes can run what is new
     nodes = session.running()
     wanted = addresses.chosen(session, wanted)
     xml = pacemaker.cib(session, nodes)
     present = pacemaker.parsed(session, xml, session.members())
-    if problems := id_problems([each.id for each in wanted], xml):
+    if problems := id_problems([service.id for service in wanted], xml):
         raise UsageError(problems)
-    found = plan(wanted, present, session.spec.services, halted=halted(xml), keep_others=keep_others)
-    asking = [each.after for each in found.changed if _ON_THE_NODE & {*differing(each.before, each.after)}]
-    check_hosts(session, nodes, [*found.added, *asking])
+    differences = plan(wanted, present, session.spec.services, halted=halted(xml), keep_others=keep_others)
+    check_hosts(session, nodes, _with_new_requirements(differences))
     if compare:
-        show(found)
-        return found
+        show(differences)
+        return differences
 
     # What would keep the cluster from changing it
-    touched = [service.id for service in (*found.touched, *found.removed)]
-    now = quorum.require(session)
+    touched = [service.id for service in (*differences.touched, *differences.removed)]
+    status = quorum.require(session)
     if touched:
-        settling.require_free(session, now, touched)
-    changes.leave_services(session.spec.name, [each.id for each in found.removed], found.wanted)
+        settling.require_free(session, status, touched)
+    changes.leave_services(
+        session.spec.name, [service.id for service in differences.removed], differences.wanted
+    )
 
-    changes.begin(*found.steps())
-    show(found)
-    if not found.empty:
-        session, now = _change(session, found, present)
-    elif session.spec.services != found.wanted:
-        session = session.save_spec(replace(session.spec, services=found.wanted))
+    changes.begin(*differences.steps())
+    show(differences)
+    if not differences.empty:
+        session, status = _change(session, differences, present)
+    elif session.spec.services != differences.wanted:
+        session = session.save_spec(replace(session.spec, services=differences.wanted))
 
     # Unchanged services have to run, too.
     ids = [service.id for service in wanted]
-    if _idle(now, ids):
+    if _idle(status, ids):
         with session.report.step("wait until the services run"):
-            now = configuration.until(session, running=ids, seconds=settling.seconds_for(wanted))
-    if idle := _idle(now, ids):
-        more = [f"and {len(idle) - _EXPLAINED} more do not run"] if len(idle) > _EXPLAINED else []
-        hint = f"They stay defined. To try a service again: fab service.cleanup {session.spec.name} ID"
-        raise ClusterError("\n".join([*views.explained(session, idle[:_EXPLAINED]), *more, hint]))
-    return found
+            status = configuration.until(session, running=ids, seconds=settling.seconds_for(wanted))
+    if idle := _idle(status, ids):
+        raise _not_running(session, idle)
+    return differences
 
 
-def _change(session: Session, found: Plan, present: Mapping[str, Service]) -> tuple[Session, ClusterStatus]:
+def _with_new_requirements(differences: Plan) -> list[Service]:
+    """The services that may need something new of the nodes."""
+    services = list(differences.added)
+    for change in differences.changed:
+        if _ON_THE_NODE.intersection(differing(change.before, change.after)):
+            services.append(change.after)
+    return services
+
+
+def _not_running(session: Session, ids: Sequence[str]) -> ClusterError:
+    lines = views.explained(session, ids[:_EXPLAINED])
+    if len(ids) > _EXPLAINED:
+        lines.append(f"and {len(ids) - _EXPLAINED} more do not run")
+    lines.append(f"They stay defined. To try a service again: fab service.cleanup {session.spec.name} ID")
+    return ClusterError("\n".join(lines))
+
+
+def _change(
+    session: Session, differences: Plan, present: Mapping[str, Service]
+) -> tuple[Session, ClusterStatus]:
     """Apply the change, which is saved first: after an interruption the same command completes it.
 
     Raises ClusterError; then the cluster and the specification are restored, unless a response was lost.
     """
     # Removed services stay known until they are gone, without relations that would keep others from running.
-    alone = [replace(service, after=(), beside=(), apart_from=()) for service in found.removed]
-    before, session = session, session.save_spec(replace(session.spec, services=(*found.wanted, *alone)))
+    alone = [replace(service, after=(), beside=(), apart_from=()) for service in differences.removed]
+    before = session
+    session = session.save_spec(replace(session.spec, services=(*differences.wanted, *alone)))
+    leaving = [service for service in differences.removed if service.id in present]
     try:
-        now = running.put(session, found.touched, [each for each in found.removed if each.id in present])
+        status = running.put(session, differences.touched, leaving)
     except ClusterError as error:
         lost = isinstance(error, NodeError) and not error.said  # without any output the connection broke
         if not lost:
             before.save_spec(before.spec)
         raise
-    session = session.save_spec(replace(session.spec, services=found.wanted))
+    session = session.save_spec(replace(session.spec, services=differences.wanted))
     addresses.release(session, [*before.spec.services, *present.values()])
-    return session, now
+    return session, status
 
 
-def _idle(now: ClusterStatus, ids: Sequence[str]) -> list[str]:
-    started = {each.id for each in now.resources if each.role in RUNNING and each.nodes and not each.failed}
-    return [each for each in ids if each not in started]
+def _idle(status: ClusterStatus, ids: Sequence[str]) -> list[str]:
+    """The ids of those services that do not run."""
+    started = set()
+    for resource in status.resources:
+        if resource.role in RUNNING and resource.nodes and not resource.failed:
+            started.add(resource.id)
+    return [service_id for service_id in ids if service_id not in started]
 
 
 def export(session: Session) -> str:
@@ -129,13 +155,14 @@ def export(session: Session) -> str:
     xml = pacemaker.cib(session, session.running())
     present = pacemaker.parsed(session, xml, session.members())
     missing = [service for service in session.spec.services if service.id not in present]
-    name, stopped = session.spec.name, halted(xml)
-    databases = {each.id for each in session.spec.databases}
+    name = session.spec.name
+    stopped = halted(xml)
+
     comments = [f"The services of the cluster {name}. To apply changes: fab service.apply {name} FILE"]
     comments += [
         f"{resource} ({agent}) runs there, too; it was not created by this tool and is not changed."
         for resource, agent in foreign(xml).items()
-        if resource not in databases
+        if resource not in session.spec.database_ids
     ]
     comments += [
         f"{service.id} is defined, but missing in the cluster: applying this file adds it."

@@ -1,7 +1,7 @@
 """Nodes that can run a service: each is checked for the program, user and folder before a change."""
 
 from collections.abc import Mapping, Sequence
-from typing import TypeVar
+from typing import Any, TypeVar
 
 from ...core.errors import ClusterError, NodeFailures, Problem, UsageError
 from ...core.look import Question
@@ -24,47 +24,65 @@ def look(
     """What each node lacks for services; the same command asks what else check_hosts() needs."""
 
     def lacking(node: Node) -> Question[frozenset[str]]:
-        needs = (_needs(session, service, node) for service in services)
-        return requirements.lacking({need for each in needs for need in each})
+        needs: set[str] = set()
+        for service in services:
+            needs.update(_needs(session, service, node))
+        return requirements.lacking(needs)
 
-    more = [addresses.question(session, services)] if any(service.address for service in services) else []
-    return session.ask(
-        nodes, lacking, pacemaker.STATUS, pacemaker.CIB, *more, *map(agents.question, agents.of(services))
-    )
+    questions: list[Question[Any]] = [pacemaker.STATUS, pacemaker.CIB]
+    if any(service.address for service in services):
+        questions.append(addresses.question(session, services))
+    questions += [agents.question(service) for service in agents.of(services)]
+    return session.ask(nodes, lacking, *questions)
 
 
 def check_hosts(session: Session, nodes: Sequence[Node], services: Sequence[Service]) -> None:
     """Raise UsageError for services that no node can run; warn of nodes that cannot take them over."""
-    needed = {
-        node.name: {each.id: needs for each in services if (needs := _needs(session, each, node))}
-        for node in nodes
-    }
-    answers = {name: answer for name, answer in look(session, nodes, services).items() if needed[name]}
-    missing = answered(session, answers, "check the nodes for the command")
+    answers = look(session, nodes, services)
+    relevant = {}
+    for node in nodes:
+        if any(_needs(session, service, node) for service in services):
+            relevant[node.name] = answers[node.name]
+    missing = answered(session, relevant, "check the nodes for the command")
+
     problems = [*addresses.problems(session, nodes, services), *agents.problems(session, nodes, services)]
     for service in services:
-        found = {
-            name: {field: lack(need) for need, field in needed[name][service.id].items() if need in lacks}
-            for name, lacks in missing.items()
-            if service.id in needed[name]
-        }
-        # Without the limit of its CPU a service can run.
-        unlimited = {name: lacks.pop("cpu") for name, lacks in found.items() if "cpu" in lacks}
-        if found and all(found.values()):
-            problems += [
-                Problem(service.id, field, f"{name} has {text}")
-                for name, lacks in found.items()
-                for field, text in lacks.items()
-            ]
-            continue
-        for name, lacks in found.items():
-            if lacks:
-                texts = ", ".join(lacks.values())
-                session.report.warn(f"{name} has {texts}, so {service.id} cannot run there")
-        for name, text in unlimited.items():
-            session.report.warn(f"{service.id}: {name} has {text}")
+        lacks_by_node = {}
+        for node in nodes:
+            needs = _needs(session, service, node)
+            if needs and node.name in missing:
+                unmet = [need for need in needs if need in missing[node.name]]
+                lacks_by_node[node.name] = {needs[need]: lack(need) for need in unmet}
+        problems += _check_service(session, service, lacks_by_node)
     if problems:
         raise UsageError(problems)
+
+
+def _check_service(
+    session: Session, service: Service, lacks_by_node: dict[str, dict[str, str]]
+) -> list[Problem]:
+    """The problems of a service if no node can run it; otherwise warn of the nodes that cannot.
+
+    `lacks_by_node`: for each node that may run the service, what the node lacks, by the service's field.
+    """
+    # A service can run without its CPU limit.
+    unlimited = {}
+    for name, lacks in lacks_by_node.items():
+        if "cpu" in lacks:
+            unlimited[name] = lacks.pop("cpu")
+
+    if all(lacks_by_node.values()):
+        problems = []
+        for name, lacks in lacks_by_node.items():
+            problems += [Problem(service.id, field, f"{name} has {text}") for field, text in lacks.items()]
+        return problems
+
+    for name, lacks in lacks_by_node.items():
+        if lacks:
+            session.report.warn(f"{name} has {', '.join(lacks.values())}, so {service.id} cannot run there")
+    for name, text in unlimited.items():
+        session.report.warn(f"{service.id}: {name} has {text}")
+    return []
 
 
 def _needs(session: Session, service: Service, node: Node) -> dict[str, str]:

@@ -22,9 +22,9 @@ def read(session: Session, service: Service | Database, lines: int) -> list[LogL
     Warns of nodes that do not respond.  Raises ClusterError if no node runs.
     """
     session.running()
-    found, silent = _look(session, service, lines, {})
+    entries, silent = _fetch(session, service, lines, {})
     _warn(session, silent.values())
-    return merged(found, lines)
+    return merged(entries, lines)
 
 
 def complete(session: Session, service: Service | Database, lines: int) -> list[LogLine]:
@@ -34,13 +34,15 @@ def complete(session: Session, service: Service | Database, lines: int) -> list[
     its results; ClusterError if no node runs.
     """
     chosen = commands.choose(session)
-    read, silent = _look(session, service, lines, {})
-    found = merged(read, lines)
+    entries, silent = _fetch(session, service, lines, {})
+    last_lines = merged(entries, lines)
     if failures := {**chosen.absent, **silent}:
-        names = [node.name for node in chosen.nodes if node.name not in failures]
-        each = {name: [line for line in found if line.node == name] for name in names}
-        raise NodeFailures("service.logs", failures, each)
-    return found
+        by_node = {}
+        for node in chosen.nodes:
+            if node.name not in failures:
+                by_node[node.name] = [line for line in last_lines if line.node == node.name]
+        raise NodeFailures("service.logs", failures, by_node)
+    return last_lines
 
 
 def follow(session: Session, service: Service | Database, lines: int) -> Iterator[list[LogLine]]:
@@ -50,13 +52,13 @@ def follow(session: Session, service: Service | Database, lines: int) -> Iterato
     """
     places: dict[str, Place] = {}
     _warn(session, commands.choose(session).absent.values())
-    known: set[str] = set()
+    warned: set[str] = set()
     last: int | None = lines
     while True:
-        found, silent = _look(session.clear_cache(), service, lines, places)
-        _warn(session, [error for name, error in silent.items() if name not in known])
-        known = set(silent)
-        yield merged(found, last)
+        entries, silent = _fetch(session.clear_cache(), service, lines, places)
+        _warn(session, [error for name, error in silent.items() if name not in warned])
+        warned = set(silent)
+        yield merged(entries, last)
         last = None
 
 
@@ -65,7 +67,7 @@ def _warn(session: Session, errors: Iterable[ClusterError]) -> None:
         session.report.warn(f"{error}. Its lines are skipped")
 
 
-def _look(
+def _fetch(
     session: Session, service: Service | Database, lines: int, places: dict[str, Place]
 ) -> tuple[list[LogLine], dict[str, ClusterError]]:
     """The new lines from every running node, behind its place in `places`; and why nodes do not respond."""
@@ -81,7 +83,14 @@ def _look(
         return parse_log(node.name, out, places.get(node.name))
 
     answers = session.remote.ask([node for node in session.members() if node.running], read)
-    found = {name: answer for name, answer in answers.items() if not isinstance(answer, ClusterError)}
-    places |= {name: place for name, (_, place) in found.items()}
-    silent = {name: answer for name, answer in answers.items() if isinstance(answer, ClusterError)}
-    return [line for read_lines, _ in found.values() for line in read_lines], silent
+
+    entries: list[LogLine] = []
+    silent = {}
+    for name, answer in answers.items():
+        if isinstance(answer, ClusterError):
+            silent[name] = answer
+            continue
+        new_lines, place = answer
+        entries += new_lines
+        places[name] = place
+    return entries, silent

@@ -30,35 +30,41 @@ def move(session: Session, service_id: str, index: int) -> ServiceView:
     """
     node = session.node(index)
     service = views.definition(session, service_id)
-    there = {view.id for view in views.overview(session) if view.node == node.name}
-    if problems := move_problems(service.id, index, there, session.spec.services, holders(session.spec)):
+    ids_on_node = {view.id for view in views.overview(session) if view.node == node.name}
+    if problems := move_problems(
+        service.id, index, ids_on_node, session.spec.services, holders(session.spec)
+    ):
         raise UsageError(problems)
     settling.require_free(session, quorum.require(session), [service.id], to=node.name)
-    if bound := against(pacemaker.cib(session, session.running()), service.id, node.name):
+    if bans := against(pacemaker.cib(session, session.running()), service.id, node.name):
         remedy = "Remove it with that tool"
-        if all(each.startswith("cli-") for each in bound):
+        if all(constraint.startswith("cli-") for constraint in bans):
             clear = f"'sudo crm_resource --clear --resource {service_id}' --on={index}"
             remedy = f"To remove it: fab cluster.nodes.run {session.spec.name} {clear}"
-        said = f"{service_id} cannot run on {node.name} because of {listed(bound)}, set by another tool"
-        raise ClusterError(f"{said}. {remedy}")
+        problem = f"{service_id} cannot run on {node.name} because of {listed(bans)}, set by another tool"
+        raise ClusterError(f"{problem}. {remedy}")
+
     seconds = settling.seconds_for(session.spec.services)
-    changes.begin(*([] if service.id in there else [Step(service.id, f"move to {node.name}")]))
+    steps = [] if service.id in ids_on_node else [Step(service.id, f"move to {node.name}")]
+    changes.begin(*steps)
     with session.report.step(f"move {service_id} to {node.name}"):
         script = move_script(service_id, node.name, seconds=seconds)
         try:
-            said = member.run(session, session.running(), script, seconds=seconds)
+            output = member.run(session, session.running(), script, seconds=seconds)
         except NodeError as error:
             if not error.said:  # the connection broke
                 raise
             raise ClusterError(_failure_on(session, service, node.name) or error.said) from error
-    return running.seen(session, parse_status(said.partition("\n")[2]), service_id)
+    return running.seen(session, parse_status(output.partition("\n")[2]), service_id)
 
 
 def _failure_on(session: Session, service: Service, node: str) -> str:
     """Why a service failed on a node, and where it is now; empty if it did not fail there."""
     status = pacemaker.look(session, session.members()).found
     failures = status.failures if status else ()
-    reasons = [each.reason for each in failures if (each.resource, each.node) == (service.id, node)]
+    reasons = [
+        failure.reason for failure in failures if (failure.resource, failure.node) == (service.id, node)
+    ]
     if not reasons:
         return ""
 
@@ -83,9 +89,9 @@ def restart(session: Session, service_id: str) -> ServiceView:
     settling.require_free(session, quorum.require(session), [service_id])
     others = needed_by(service_id, session.spec.services)
     ids = [service_id, *(other for other, fields in others.items() if "after" in fields)]
-    changes.begin(*(Step(each, "stop and start again") for each in ids))
+    changes.begin(*(Step(affected_id, "stop and start again") for affected_id in ids))
     script = restart_script(service_id, seconds=seconds)
-    if _runs(session, service_id):
+    if _is_running(session, service_id):
         return running.run(session, "restart", service_id, script, seconds)
     before = ET.fromstring(pacemaker.cib(session, session.running()))
     # Stopped first, so that a start in progress is not repeated.
@@ -105,11 +111,11 @@ def cleanup(session: Session, service_id: str) -> ServiceView:
     seconds = settling.seconds_for([service])
     settling.require_free(session, quorum.require(session), [service_id])
     changes.begin(Step(service_id, "clear its failures, so that it is started again if it does not run"))
-    if not _runs(session, service_id):
+    if not _is_running(session, service_id):
         running.abort_starts(session, [service_id])
     script = cleanup_script(service_id, seconds=seconds)
     return running.run(session, "clean up", service_id, script, seconds)
 
 
-def _runs(session: Session, service_id: str) -> bool:
+def _is_running(session: Session, service_id: str) -> bool:
     return any(view.id == service_id and view.running for view in views.overview(session))

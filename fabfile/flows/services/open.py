@@ -14,35 +14,38 @@ from ...effects.waiting import wait_until
 from ..session import Session
 from . import views
 
-_TUNNEL = 10  # seconds until a tunnel accepts connections
+_TUNNEL_TIMEOUT = 10  # seconds until a tunnel accepts connections
 
 
 def url(session: Session, service_id: str) -> str:
     """The URL of a service.  Raises ClusterError if it does not run, or accepts no connections."""
-    host, port, _ = _found(session, service_id)
+    host, port, _ = _locate(session, service_id)
     return _url(host, port)
 
 
 @contextmanager
 def connect(session: Session, service_id: str) -> Iterator[tuple[str, bool]]:
     """The same as this computer reaches it, and whether that is a tunnel, which ends with the context."""
-    host, port, node = _found(session, service_id)
+    host, port, node = _locate(session, service_id)
     if reaches(host, port):
         yield _url(host, port), False
         return
     local = free_port(port)
     with session.remote.connection(node).forward_local(local, port, host):
         # It is opened in the background.
-        wait_until(lambda: reaches("localhost", local), timeout=_TUNNEL, poll=0.05)
+        wait_until(lambda: reaches("localhost", local), timeout=_TUNNEL_TIMEOUT, poll=0.05)
         yield _url("localhost", local), True
 
 
 def _url(host: str, port: int) -> str:
-    return f"http://{bracketed(host)}{'' if port == 80 else f':{port}'}"
+    if port == 80:
+        return f"http://{bracketed(host)}"
+    return f"http://{bracketed(host)}:{port}"
 
 
-def _found(session: Session, service_id: str) -> tuple[str, int, Node]:
-    view, service = views.find(session, service_id), views.definition(session, service_id)
+def _locate(session: Session, service_id: str) -> tuple[str, int, Node]:
+    view = views.find(session, service_id)
+    service = views.definition(session, service_id)
     node = next((node for node in session.members() if node.name == view.node), None)
     if node is None or not view.running:
         status = f"fab service.status {session.spec.name} {service_id}"

@@ -7,6 +7,7 @@ from ...core.errors import ClusterError, Problem, UsageError, named
 from ...core.pacemaker.constraints import copies_id
 from ...core.preview import Step
 from ...core.report import listed
+from ...core.spec.node import Node
 from ...core.spec.relations import needed_by
 from ...effects import changes
 from ..facts import pacemaker
@@ -41,32 +42,41 @@ def remove_all(session: Session) -> list[str]:
     return ids
 
 
+def _require_removable(session: Session, nodes: Sequence[Node], ids: Sequence[str]) -> None:
+    """Raise ClusterError if Pacemaker cannot stop those services, or another tool has grouped them."""
+    status = pacemaker.look(session, nodes).found
+    if status is None:
+        return
+    settling.require_free(session, status, ids)
+    grouped = []
+    for resource in status.resources:
+        if resource.id in ids and resource.within not in ("", copies_id(resource.id)):
+            grouped.append(f"{resource.id} belongs to {resource.within}")
+    if grouped:
+        raise ClusterError(
+            f"{listed(grouped)}, which another tool has created. Remove it there with that tool first"
+        )
+
+
 def _remove(session: Session, ids: Sequence[str]) -> None:
     running = [node for node in session.members() if node.running]
-    if running and (found := pacemaker.look(session, running).found):
-        settling.require_free(session, found, ids)
-        grouped = [
-            f"{each.id} belongs to {each.within}"
-            for each in found.resources
-            if each.id in ids and each.within not in ("", copies_id(each.id))
-        ]
-        if grouped:
-            raise ClusterError(
-                f"{listed(grouped)}, which another tool has created. Remove it there with that tool first"
-            )
-    present = pacemaker.services(session, running) if running else {}
-    steps = [
-        Step(each, "stop it, remove it from the cluster and delete its definition" if running else "forget")
-        for each in ids
-    ]
+    present = {}
+    if running:
+        _require_removable(session, running, ids)
+        present = pacemaker.services(session, running)
+
+    action = "stop it, remove it from the cluster and delete its definition" if running else "forget"
+    steps = [Step(service_id, action) for service_id in ids]
     changes.leave_services(session.spec.name, ids)
     # The definition is deleted first, so that no interruption leads to a new start.
     rest = tuple(service for service in session.spec.services if service.id not in ids)
-    before, session = session, session.save_spec(replace(session.spec, services=rest))
+    before = session
+    session = session.save_spec(replace(session.spec, services=rest))
     changes.begin(*steps)
     if running:
+        leaving = [present[service_id] for service_id in ids if service_id in present]
         try:
-            services.put(session, [], [present[each] for each in ids if each in present])
+            services.put(session, [], leaving)
         except ClusterError:
             if not services.refused(session, ids):  # else only the answer was lost
                 before.save_spec(before.spec)

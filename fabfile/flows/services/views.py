@@ -13,7 +13,8 @@ from ..session import Session
 from . import logs
 
 # The number of a service's last lines that are shown as a reason, and the number that is searched.
-LAST_WORDS, LAST_LOOK = 3, 30
+LAST_WORDS = 3
+LAST_LOOK = 30
 
 
 def overview(session: Session) -> list[ServiceView]:
@@ -27,23 +28,27 @@ def find(session: Session, service_id: str, *, wait: float = 0) -> ServiceView:
 
     If it does not run, the reasons end with its own last output.  Raises NotFound for an unknown service.
     """
-    looks: list[ServiceView] = []
-    said = set[str]()
+    history: list[ServiceView] = []
+    reported = set[str]()
 
-    def running() -> bool:
-        views = {view.id: view for view in overview(session.clear_cache() if looks else session)}
+    def is_running() -> bool:
+        if history:
+            session.clear_cache()
+        views = {view.id: view for view in overview(session)}
         if service_id not in views:
             raise _unknown(session, service_id, list(views))
-        looks.append(views[service_id])
-        if looks[-1].running or not wait:
-            return looks[-1].running
-        for reason in set(looks[-1].reasons) - said:
-            session.report.note(f"waiting: {service_id} is {looks[-1].state}: {reason}")
-            said.add(reason)
+        current = views[service_id]
+        history.append(current)
+        if current.running or not wait:
+            return current.running
+        for reason in set(current.reasons) - reported:
+            session.report.note(f"waiting: {service_id} is {current.state}: {reason}")
+            reported.add(reason)
         return False
 
-    wait_until(running, timeout=wait)
-    view, service = looks[-1], session.spec.service(service_id)
+    wait_until(is_running, timeout=wait)
+    view = history[-1]
+    service = session.spec.service(service_id)
     # The last output of a service that was stopped, or waits for others, is irrelevant.
     explained = view.state == "unknown" or (view.state == "stopped" and view.reasons)
     if view.running or service is None or explained:
@@ -60,9 +65,10 @@ def definition(session: Session, service_id: str) -> Service:
     service = session.spec.service(service_id)
     if service is None:
         running = [node for node in session.members() if node.running]
-        service = (pacemaker.services(session, running) if running else {}).get(service_id)
+        if running:
+            service = pacemaker.services(session, running).get(service_id)
     if service is None:
-        raise _unknown(session, service_id, [each.id for each in session.spec.services])
+        raise _unknown(session, service_id, [known.id for known in session.spec.services])
     return service
 
 
@@ -76,12 +82,12 @@ def service_or_database(session: Session, resource_id: str) -> Service | Databas
 
 def explained(session: Session, ids: Sequence[str]) -> list[str]:
     """A line with the state of each service, followed by the reasons, as in an error."""
-    found = (find(session, service_id) for service_id in ids)
-    return [
-        line
-        for view in found
-        for line in (f"{view.id} is {view.state}", *(f"  {reason}" for reason in view.reasons))
-    ]
+    lines = []
+    for service_id in ids:
+        view = find(session, service_id)
+        lines.append(f"{view.id} is {view.state}")
+        lines += [f"  {reason}" for reason in view.reasons]
+    return lines
 
 
 def _unknown(session: Session, service_id: str, ids: Sequence[str]) -> NotFound:

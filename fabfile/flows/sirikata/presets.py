@@ -39,17 +39,23 @@ def planned(
 
     Does not connect to any node.  Raises UsageError with every problem.
     """
-    spec, has = session.spec, holders(session.spec)
-    place = Place(cluster=spec.name, size=spec.size, known=spec.services, capabilities=frozenset(has))
+    spec = session.spec
+    capable_nodes = holders(spec)
+    place = Place(
+        cluster=spec.name, size=spec.size, known=spec.services, capabilities=frozenset(capable_nodes)
+    )
     if name == "world":
-        found = plan_world(table(), given, place)
+        items = plan_world(table(), given, place)
     else:
-        found = [plan(table(), name, given, place, number=number, on=on)]
-    wanted = [item.service for item in found]
-    problems = [problem for service in wanted for problem in validate(service, spec.indexes, has)]
-    if problems := problems + wish_problems(place.with_(wanted).known, spec.indexes, has, spec.database_ids):
+        items = [plan(table(), name, given, place, number=number, on=on)]
+    wanted = [item.service for item in items]
+    problems = []
+    for service in wanted:
+        problems += validate(service, spec.indexes, capable_nodes)
+    problems += wish_problems(place.with_(wanted).known, spec.indexes, capable_nodes, spec.database_ids)
+    if problems:
         raise UsageError(problems)
-    return found
+    return items
 
 
 def start(session: Session, wanted: Sequence[Planned]) -> list[ServiceView]:
@@ -75,14 +81,16 @@ def _check_addresses(session: Session, wanted: Sequence[Planned]) -> None:
 
     Unchanged services of the cluster are not checked.
     """
-    public = {n.index: f"{n.name} ({n.address})" for n in session.members() if is_public(n.address)}
+    public = {
+        node.index: f"{node.name} ({node.address})" for node in session.members() if is_public(node.address)
+    }
     problems = []
     for item in wanted:
         service = item.service
-        able = [name for index, name in public.items() if may_run(session.spec, service, index)]
-        if item.private and able and service not in session.spec.services:
+        hosts = [name for index, name in public.items() if may_run(session.spec, service, index)]
+        if item.private and hosts and service not in session.spec.services:
             text = (
-                f"has no password, and would listen on the public address of {', '.join(able)}. Use private"
+                f"has no password, and would listen on the public address of {', '.join(hosts)}. Use private"
                 f" addresses; or, if a firewall blocks other hosts, allow it: fab sirikata.{service.id}"
                 f" {session.spec.name} --public=yes"
             )
@@ -93,17 +101,18 @@ def _check_addresses(session: Session, wanted: Sequence[Planned]) -> None:
 
 def _check_programs(session: Session, nodes: Sequence[Node], wanted: Sequence[Planned]) -> None:
     """Raise UsageError if a node that may have to run a service lacks its program."""
-    where: dict[str, list[str]] = {}
+    hosts_by_program: dict[str, list[str]] = {}
     for item in wanted:
-        able = [node.name for node in nodes if may_run(session.spec, item.service, node.index)]
+        hosts = [node.name for node in nodes if may_run(session.spec, item.service, node.index)]
         for program in (words.split(item.service.command)[0], item.program):
-            where.setdefault(program, []).extend(able)
-    programs = requirements.lacking({f"program {program}" for program in where})
+            hosts_by_program.setdefault(program, []).extend(hosts)
+    programs = requirements.lacking({f"program {program}" for program in hosts_by_program})
     missing = answered(session, session.ask(nodes, programs), "check the nodes for the programs")
     settings = table().settings
     problems = []
-    for program, able in where.items():
-        if lacking := [name for name in dict.fromkeys(able) if f"program {program}" in missing.get(name, ())]:
+    for program, hosts in hosts_by_program.items():
+        lacking = [name for name in dict.fromkeys(hosts) if f"program {program}" in missing.get(name, ())]
+        if lacking:
             text = f"no {program}. {_remedy(session, program, settings)}"
             problems.append(Problem(", ".join(lacking), "", text))
     if problems:
@@ -125,10 +134,14 @@ def _remedy(session: Session, program: str, settings: Mapping[str, str]) -> str:
 def _publish_places(session: Session, nodes: Sequence[Node], wanted: Sequence[Planned]) -> None:
     """Write the files that every node needs before the first service starts: public names, server maps."""
     members = {node.index: node for node in session.members()}
-    places = {f"sirikata-public-{n.name}": n.ssh_host for n in members.values() if n.ssh_host != n.address}
+    places = {}
+    for node in members.values():
+        if node.ssh_host != node.address:
+            places[f"sirikata-public-{node.name}"] = node.ssh_host
     for item in wanted:
         if item.entry is not None and isinstance(item.service.on, int):
-            node, entry = members[item.service.on], item.entry
+            node = members[item.service.on]
+            entry = item.entry
             ends = f"{node.name}:{entry.internal} {node.ssh_host}:{entry.external} {item.service.id}"
             places[f"sirikata-map-{entry.map}-{entry.number}"] = ends
     if not places:
