@@ -1,0 +1,100 @@
+"""A second fault during each recovery of a database: afterwards every node has every acknowledged row.
+
+Sixty rounds pair each recovery with each fault.  `CAMPAIGN_ROUNDS` (60) and `CAMPAIGN_SEED` (a new one each
+time, printed) choose them; `CAMPAIGN_FIRST` (1) skips the rounds before it.
+"""
+
+import os
+import random
+import time
+
+import pytest
+
+from ..integration.database import Running, added
+from ..integration.lab import Cluster, eventually
+from ..integration.writer import Writer
+from .overlaps import FAULTS, RECOVERIES, Round, happens
+from .servers import Server, servers_of
+
+FIRST = int(os.environ.get("CAMPAIGN_FIRST", "1"))
+ROUNDS = int(os.environ.get("CAMPAIGN_ROUNDS", "60"))
+SEED = int(os.environ.get("CAMPAIGN_SEED", str(time.time_ns() % 1_000_000)))
+# Seconds until the operator repairs power and network: before, and after, a leader's lease expires.
+HOLDS = (4, 8, 25)
+
+
+def strike_anywhere(round: Round, fault: str) -> bool:
+    """Make the fault on a running node that has something for it to hit."""
+    for server in round.chance.sample(round.servers, len(round.servers)):
+        if server.victim.runs() and round.strike(fault, server):
+            return True
+    return False
+
+
+def missing_rows(servers: list[Server], acknowledged: set[int]) -> dict[str, int]:
+    """How many acknowledged rows each node lacks, for those that lack any."""
+    missing = {}
+    for server in servers:
+        rows = {int(row) for row in server.query("select n from counter", patience=10) or ()}
+        if acknowledged - rows:
+            missing[server.name] = len(acknowledged - rows)
+    return missing
+
+
+def contents(servers: list[Server]) -> set[str]:
+    """The distinct contents of the nodes, unacknowledged rows included."""
+    sql = "select (count(*), sum(n), (select count(*) from ballast)) from counter"
+    return {str(server.query(sql, patience=10)) for server in servers}
+
+
+def play(db: Running, servers: list[Server], number: int, acknowledged: set[int]) -> bool:
+    """Play and check a round, and add its rows to `acknowledged`.  Returns whether its faults overlapped."""
+    chance = random.Random(f"{SEED} {number}")
+    recovery = RECOVERIES[(number - 1) % len(RECOVERIES)]
+    fault = list(FAULTS)[(SEED + number) % len(FAULTS)]
+    leader = db.primary
+    [primary] = [server for server in servers if server.name == leader]
+    standbys = [server for server in servers if server != primary]
+    chance.shuffle(standbys)
+    round = Round(db, primary, standbys, chance)
+
+    with Writer(db.url) as writer:
+        writer.await_more(after=time.time(), within=10)
+        with recovery(round) as under_way:
+            struck = strike_anywhere(round, fault)
+        hold = chance.choice(HOLDS)
+        print(f"seed {SEED}, {number}, {recovery.__name__}: {', '.join(round.story)} for {hold} s")
+        time.sleep(hold)
+
+        for server in servers:
+            server.repair()
+        writer.await_more(after=time.time(), within=60)
+        eventually(lambda: all(server.query("select 1") for server in servers), within=60, what="all answer")
+        db.cluster.await_online()
+        db.await_whole()
+        writer.await_more(after=time.time(), within=30)
+
+    acknowledged.update(writer.acknowledged)
+    happens(lambda: len(contents(servers)) == 1, within=60)
+    assert missing_rows(servers, acknowledged) == {}
+    assert len(contents(servers)) == 1
+    overlapped = under_way and struck
+    print(
+        f"    {writer.silence():.1f} s without a write, whole after {time.time() - round.began:.0f} s,"
+        f" {len(acknowledged)} rows on every node, overlapped: {overlapped}"
+    )
+    return overlapped
+
+
+def play_all(db: Running) -> None:
+    Writer(db.url).query("create table if not exists ballast (n integer)", patience=30)
+    servers = servers_of(db)
+    acknowledged: set[int] = set()
+    overlaps = [play(db, servers, number, acknowledged) for number in range(FIRST, ROUNDS + 1)]
+    print(f"the faults overlapped in {sum(overlaps)} of {len(overlaps)} rounds")
+    assert sum(overlaps) >= 0.75 * len(overlaps)
+
+
+def test_every_node_has_every_acknowledged_row(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
+    with added(cluster) as db, capsys.disabled():
+        play_all(db)
