@@ -50,17 +50,15 @@ def problems(command: str) -> list[str]:
     names = [word.partition("=")[0] for word in rest]
     if agent.startswith("systemd:") and names:
         return [f"gives parameters to {agent}, but units have none"]
-    return [
-        *(f"expects KEY=VALUE after the agent, got {shown(word)}" for word in rest if "=" not in word),
-        *(
-            f"has an invalid name of a parameter: {shown(name)}"
-            for name in names
-            if not _NAME.fullmatch(name)
-        ),
-        *(f"sets {name} {count} times: keep one" for name, count in Counter(names).items() if count > 1),
-        *(
-            f"sets {word.partition('=')[0]} to a text with characters beyond printable ASCII"
-            for word in rest
-            if not is_printable(word)
-        ),
-    ]
+
+    texts = [f"expects KEY=VALUE after the agent, got {shown(word)}" for word in rest if "=" not in word]
+    for name in names:
+        if not _NAME.fullmatch(name):
+            texts.append(f"has an invalid name of a parameter: {shown(name)}")
+    for name, count in Counter(names).items():
+        if count > 1:
+            texts.append(f"sets {name} {count} times: keep one")
+    for name, word in zip(names, rest, strict=True):
+        if not is_printable(word):
+            texts.append(f"sets {name} to a text with characters beyond printable ASCII")
+    return texts

@@ -37,8 +37,8 @@ def set_problems(
     known = {service.id: service for service in services}
     counts = Counter(service.id for service in services)
     problems = [
-        Problem(each, "id", f"is defined {count} times: keep one of them")
-        for each, count in counts.items()
+        Problem(name, "id", f"is defined {count} times: keep one of them")
+        for name, count in counts.items()
         if count > 1
     ]
     offered = sorted({*known, *databases})
@@ -48,12 +48,13 @@ def set_problems(
         listed = ", ".join(other for other in offered if other != service.id) or "none"
         for field in RELATIONS:
             names: tuple[str, ...] = getattr(service, field)
-            texts = [f"names {each} twice" for each, count in Counter(names).items() if count > 1]
-            texts += ["names the service itself"] if service.id in names else []
+            texts = [f"names {name} twice" for name, count in Counter(names).items() if count > 1]
+            if service.id in names:
+                texts.append("names the service itself")
             texts += [
-                f"names {shown(each)}, which is not a service (known: {listed})"
-                for each in dict.fromkeys(names)
-                if each not in known and each not in databases
+                f"names {shown(name)}, which is not a service (known: {listed})"
+                for name in dict.fromkeys(names)
+                if name not in known and name not in databases
             ]
             problems += [Problem(service.id, field, f"{named(field)} {text}") for text in texts]
     problems += _cycle_problems(known, "after") + _cycle_problems(known, "beside")
@@ -70,9 +71,9 @@ def move_problems(
     """
     known = {service.id: service for service in services}
     texts = []
-    for each in groups(known).get(service_id, []):
-        service = known[each]
-        who = "it" if each == service_id else f"{each}, which shares its node,"
+    for member_id in groups(known).get(service_id, []):
+        service = known[member_id]
+        who = "it" if member_id == service_id else f"{member_id}, which shares its node,"
         if service.copies:
             texts.append(f"{who} runs on every node that can run it")
         if not service.failover and service.on != index:
@@ -80,7 +81,8 @@ def move_problems(
                 f"{who} is bound to node {service.on}. To move it, remove it and add it without"
                 f" {named('failover')}"
             )
-        if (word := required_capability(service.on)) and index not in holders.get(word, ()):
+        word = required_capability(service.on)
+        if word and index not in holders.get(word, ()):
             able = ", ".join(f"node {holder}" for holder in holders.get(word, ())) or "none"
             texts.append(
                 f"{who} needs the capability {word}, which node {index} lacks (nodes that have it: {able})"
@@ -88,32 +90,32 @@ def move_problems(
         texts += [
             f"{who} must not share a node with {other}, which is on node {index}. Move {other} away first"
             for other in known
-            if other in there and (other in service.apart_from or each in known[other].apart_from)
+            if other in there and (other in service.apart_from or member_id in known[other].apart_from)
         ]
     return [Problem(service_id, "", text) for text in texts]
 
 
 def needed_by(service_id: str, services: Sequence[Service]) -> dict[str, list[str]]:
     """The other services that refer to it, by id, and the fields in which they do."""
-    found = {
-        service.id: [field for field in RELATIONS if service_id in getattr(service, field)]
-        for service in services
-        if service.id != service_id
-    }
-    return {other: names for other, names in found.items() if names}
+    dependents = {}
+    for service in services:
+        fields = [field for field in RELATIONS if service_id in getattr(service, field)]
+        if fields and service.id != service_id:
+            dependents[service.id] = fields
+    return dependents
 
 
 def needed(service_id: str, services: Sequence[Service]) -> set[str]:
     """A service's id, and all that it refers to, directly or not, without which the cluster refuses it."""
     known = {service.id: service for service in services}
-    found: set[str] = set()
+    ids: set[str] = set()
     waiting = [service_id]
     while waiting:
-        each = waiting.pop()
-        if each in known and each not in found:
-            found.add(each)
-            waiting += [*known[each].after, *known[each].beside, *known[each].apart_from]
-    return found
+        next_id = waiting.pop()
+        if next_id in known and next_id not in ids:
+            ids.add(next_id)
+            waiting += [*known[next_id].after, *known[next_id].beside, *known[next_id].apart_from]
+    return ids
 
 
 def in_start_order(services: Sequence[Service]) -> list[Service]:
@@ -123,7 +125,7 @@ def in_start_order(services: Sequence[Service]) -> list[Service]:
         order = list(TopologicalSorter(_links(known, "after")).static_order())
     except CycleError:
         return list(services)
-    return [known[each] for each in order]
+    return [known[service_id] for service_id in order]
 
 
 def groups(known: Known) -> dict[str, list[str]]:
@@ -171,16 +173,17 @@ def distinct(known: Known) -> Iterable[list[str]]:
 
 def _links(known: Known, field: str) -> dict[str, list[str]]:
     """For each service, the others that its field refers to, without duplicates."""
-    return {
-        each: [other for other in dict.fromkeys(getattr(service, field)) if other in known and other != each]
-        for each, service in known.items()
-    }
+    links = {}
+    for service_id, service in known.items():
+        others = dict.fromkeys(getattr(service, field))
+        links[service_id] = [other for other in others if other in known and other != service_id]
+    return links
 
 
 def of_last(known: Known, ids: Iterable[str], field: str, text: str) -> Problem:
     """A problem of several services: of the last of those whose field is set, else of the last."""
     position = _positions(known)
-    last = max(ids, key=lambda each: (bool(getattr(known[each], field)), position[each]))
+    last = max(ids, key=lambda service_id: (bool(getattr(known[service_id], field)), position[service_id]))
     return Problem(last, field, text)
 
 
@@ -211,13 +214,19 @@ def _share_problems(known: Known, nodes: Collection[int], holders: Holders) -> l
     """Services that cannot share a node: bound to different nodes, or no node has all capabilities."""
     problems = []
     for group in distinct(known):
-        services = [known[each] for each in sorted(group)]
-        kept = [f"{each.id} is bound to node {each.on}" for each in services if pin(each) is not None]
+        services = [known[service_id] for service_id in sorted(group)]
+        bindings = [
+            f"{service.id} is bound to node {service.on}" for service in services if pin(service) is not None
+        ]
         if len(_pins(known, group)) > 1:
-            why = " and ".join(kept)
+            why = " and ".join(bindings)
         elif len(group) > 1 and not _able(known, group, nodes, holders):
-            needs = [f"{each.id} needs {each.on}" for each in services if required_capability(each.on)]
-            why = " and ".join([*needs, *kept]) + ("" if kept else ", and no node has all capabilities")
+            needs = [
+                f"{service.id} needs {service.on}" for service in services if required_capability(service.on)
+            ]
+            why = " and ".join([*needs, *bindings])
+            if not bindings:
+                why += ", and no node has all capabilities"
         else:
             continue
         text = f"{', '.join(sorted(group))} must share a node, but {why}"
@@ -229,12 +238,9 @@ def _share_problems(known: Known, nodes: Collection[int], holders: Holders) -> l
 
 def _apart_problems(known: Known, nodes: Collection[int], holders: Holders) -> list[Problem]:
     sharing = groups(known)
-    pairs = {
-        (min(service.id, other), max(service.id, other))
-        for service in known.values()
-        for other in service.apart_from
-        if other != service.id and other in known
-    }
+    pairs = set()
+    for service_id, others in _links(known, "apart_from").items():
+        pairs |= {(min(service_id, other), max(service_id, other)) for other in others}
     # By the first service of each group
     able_nodes = {group[0]: _able(known, group, nodes, holders) for group in distinct(known)}
     pins = {group[0]: _pins(known, group) for group in distinct(known)}
@@ -242,7 +248,8 @@ def _apart_problems(known: Known, nodes: Collection[int], holders: Holders) -> l
     for pair in sorted(pairs):
         if len(problems) == MOST_CONFLICTS:
             break
-        one, other = (sharing[each] for each in pair)
+        one = sharing[pair[0]]
+        other = sharing[pair[1]]
         start = f"{' and '.join(pair)} must run apart, "
         if one is other:
             chain = _chain(known, *pair)
@@ -252,8 +259,8 @@ def _apart_problems(known: Known, nodes: Collection[int], holders: Holders) -> l
         able = able_nodes[one[0]] | able_nodes[other[0]]
         if both := pins[one[0]] & pins[other[0]]:
             why = f"both are bound to node {min(both)}"
-        elif len(able) == 1 < len(nodes):
-            needs = [f"{each} needs {known[each].on}" for each in pair if required_capability(known[each].on)]
+        elif len(able) == 1 and len(nodes) > 1:
+            needs = [f"{name} needs {known[name].on}" for name in pair if required_capability(known[name].on)]
             why = f"both can run only on node {min(able)} ({', '.join(needs)})"
         elif len(nodes) == 1:
             why = "the cluster has only one node"
@@ -269,15 +276,20 @@ def pin(service: Service) -> int | None:
 
 
 def _pins(known: Known, group: Sequence[str]) -> set[int]:
-    return {node for each in group if (node := pin(known[each])) is not None}
+    pins = [pin(known[service_id]) for service_id in group]
+    return {index for index in pins if index is not None}
 
 
 def _able(known: Known, group: Sequence[str], nodes: Collection[int], holders: Holders) -> set[int]:
     """The nodes that meet all requirements of a group."""
     able = set(nodes)
-    for each in group:
-        able &= set(holders.get(required_capability(known[each].on), ())) or able
-    return able & _pins(known, group) if _pins(known, group) else able
+    for service_id in group:
+        capability = required_capability(known[service_id].on)
+        if holders.get(capability):
+            able &= set(holders[capability])
+    if pins := _pins(known, group):
+        able &= pins
+    return able
 
 
 def _chain(known: Known, start: str, end: str) -> list[str]:

@@ -2,7 +2,7 @@
 
 # ruff: noqa: RUF009  # _option() is a field()
 
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field, fields
 from typing import TYPE_CHECKING, Any, Final
 
@@ -148,14 +148,14 @@ class Service:
 
     def __post_init__(self) -> None:
         """Convert lists, single ids and None to tuples, and mappings of variables, too."""
-        for each in fields(self):
-            if each.default == ():
-                value = getattr(self, each.name)
+        for member in fields(self):
+            if member.default == ():
+                value = getattr(self, member.name)
                 if isinstance(value, Mapping):
                     value = value.items()
                 elif isinstance(value, str):
                     value = [value]
-                object.__setattr__(self, each.name, tuple(value or ()))
+                object.__setattr__(self, member.name, tuple(value or ()))
 
 
 def ip_of(address: str) -> str:
@@ -173,41 +173,53 @@ def validate(service: Service, nodes: Collection[int], holders: Holders | None =
     `holders` are the nodes that have each capability; None: do not check whether any node has the required
     one.  For its relations see relations.set_problems().
     """
-    capability, agent = required_capability(service.on), agent_of(service.command)
-    leads = service.copies == "promotable"
-    changed = [each for each in fields(Service) if getattr(service, each.name) != each.default]
-    found = [
-        (each.name, f"{named(each.name)} {said}")
-        for each in changed
-        for said in each.metadata["option"].check(getattr(service, each.name))
-    ]
-    found += [(each.field, each.text) for each in place_problems(service.on, nodes, holders)]
+    changed: dict[str, Option] = {}
+    for member in fields(Service):
+        if getattr(service, member.name) != member.default:
+            changed[member.name] = member.metadata["option"]
+
+    texts = []
+    for name, option in changed.items():
+        for predicate in option.check(getattr(service, name)):
+            texts.append((name, f"{named(name)} {predicate}"))
+    texts += [(problem.field, problem.text) for problem in place_problems(service.on, nodes, holders)]
+    texts += _binding_problems(service)
+    # An agent has its own parameters in place of the options of a command line.
+    if agent := agent_of(service.command):
+        for name, option in changed.items():
+            if option.parameter and name not in GENERAL:
+                texts.append((name, f"{named(name)} applies to command lines, not to {agent}"))
+    if service.copies:
+        texts += _copies_problems(service)
+    return [Problem(service.id, name, text) for name, text in texts]
+
+
+def _binding_problems(service: Service) -> Iterator[tuple[str, str]]:
+    """The problems of a service that has to stay on one node: each field, and a sentence."""
     if not service.failover and not isinstance(service.on, int):
-        why = f": any node with {service.on} may run it" if capability else ""
+        rule = "without failover a service must be bound to a node"
         remedy = f"Set {named('on')} to the index of a node"
-        text = f"without failover a service must be bound to a node{why}. {remedy}"
-        found.append(("on" if capability else "failover", text))
+        if required_capability(service.on):
+            yield "on", f"{rule}: any node with {service.on} may run it. {remedy}"
+        else:
+            yield "failover", f"{rule}. {remedy}"
     if service.data and service.failover:
         text = f"are on one node, so it must stay there: add {named('on')} and {named('failover')}"
-        found.append(("data", f"{named('data')}: its data {text}"))
-    # An agent has its own parameters in place of the options of a command line.
-    found += [
-        (each.name, f"{named(each.name)} applies to command lines, not to {agent}")
-        for each in changed
-        if agent and each.metadata["option"].parameter and each.name not in GENERAL
-    ]
-    if service.copies:
-        if not service.failover:
-            text = "binds it to one node, but its copies run on several"
-            found.append(("failover", f"{named('failover')} {text}"))
-        if service.apart_from:
-            found.append(("apart_from", f"{named('apart_from')} cannot hold for copies on every node"))
-        if service.address and not leads:
-            found.append(("address", f"{named('address')} leads to one node: it needs promotable copies"))
-        if leads and not agent:
-            text = "cannot be promotable: a command line has no copy that leads. Use an agent that has"
-            found.append(("copies", f"{named('copies')} {text}"))
-    return [Problem(service.id, name, text) for name, text in found]
+        yield "data", f"{named('data')}: its data {text}"
+
+
+def _copies_problems(service: Service) -> Iterator[tuple[str, str]]:
+    """The options that conflict with copies on several nodes: each field, and a sentence."""
+    is_promotable = service.copies == "promotable"
+    if not service.failover:
+        yield "failover", f"{named('failover')} binds it to one node, but its copies run on several"
+    if service.apart_from:
+        yield "apart_from", f"{named('apart_from')} cannot hold for copies on every node"
+    if service.address and not is_promotable:
+        yield "address", f"{named('address')} leads to one node: it needs promotable copies"
+    if is_promotable and not agent_of(service.command):
+        text = "cannot be promotable: a command line has no copy that leads. Use an agent that has"
+        yield "copies", f"{named('copies')} {text}"
 
 
 def shell_problems(service: Service, known: Service | None = None) -> list[Problem]:
@@ -215,9 +227,11 @@ def shell_problems(service: Service, known: Service | None = None) -> list[Probl
 
     `known`: the present service of the cluster, whose command lines are not checked again.
     """
-    return [
-        Problem(service.id, each.name, f"{named(each.name)} {said}")
-        for each in fields(Service)
-        if each.metadata["option"].split and getattr(service, each.name) != getattr(known, each.name, None)
-        for said in checks.for_a_shell(getattr(service, each.name))
-    ]
+    problems = []
+    for member in fields(Service):
+        value = getattr(service, member.name)
+        if not member.metadata["option"].split or value == getattr(known, member.name, None):
+            continue
+        for predicate in checks.for_a_shell(value):
+            problems.append(Problem(service.id, member.name, f"{named(member.name)} {predicate}"))
+    return problems

@@ -89,13 +89,13 @@ def address(text: str) -> list[str]:
     if text == AUTO:
         return []
     try:
-        found = ip_interface(text).ip
+        ip = ip_interface(text).ip
     except ValueError:
         return [f"must be an IP address, such as 10.0.3.50, or {AUTO}, got {shown(text)}"]
-    if found.is_loopback or found.is_multicast or found.is_unspecified or found.is_link_local:
+    if ip.is_loopback or ip.is_multicast or ip.is_unspecified or ip.is_link_local:
         return [f"must be an address that other machines can reach, got {shown(text)}"]
-    if text.partition("/")[0] != str(found):
-        return [f"must be written as {found}, got {shown(text)}"]
+    if text.partition("/")[0] != str(ip):
+        return [f"must be written as {ip}, got {shown(text)}"]
     return []
 
 
@@ -104,21 +104,21 @@ def environment(variables: tuple[tuple[str, str], ...]) -> list[str]:
 
     The values, which may be secret, are not shown.
     """
-    counts = Counter(name for name, _ in variables)
-    return [
-        *(f"sets {shown(name)} to a value that contains a NUL" for name, value in variables if "\0" in value),
-        *(
-            f"sets {shown(name)} to a value that is not UTF-8"
-            for name, value in variables
-            if not limits.is_utf8(value)
-        ),
-        *(f"sets {name} {count} times: keep one of them" for name, count in counts.items() if count > 1),
-        *(
-            f"expects names of letters, digits and '_' that do not start with a digit, got {shown(name)}"
-            for name, _ in variables
-            if not re.fullmatch("[A-Za-z_][A-Za-z0-9_]*", name)
-        ),
-    ]
+    problems = []
+    for name, value in variables:
+        if "\0" in value:
+            problems.append(f"sets {shown(name)} to a value that contains a NUL")
+        if not limits.is_utf8(value):
+            problems.append(f"sets {shown(name)} to a value that is not UTF-8")
+    names = [name for name, _ in variables]
+    for name, count in Counter(names).items():
+        if count > 1:
+            problems.append(f"sets {name} {count} times: keep one of them")
+    for name in names:
+        if not re.fullmatch("[A-Za-z_][A-Za-z0-9_]*", name):
+            expected = "names of letters, digits and '_' that do not start with a digit"
+            problems.append(f"expects {expected}, got {shown(name)}")
+    return problems
 
 
 def seconds(number: int) -> list[str]:
@@ -134,14 +134,16 @@ def probe(text: str) -> list[str]:
         host, _, port = text.removeprefix("tcp:").rpartition(":")
         host = host or "127.0.0.1"
     elif text.startswith("http://"):
-        end = text.removeprefix("http://").partition("/")[0]
+        authority = text.removeprefix("http://").partition("/")[0]
         if not re.fullmatch(r"http://[^/?#][!#-&(-\[\]-~]*", text):
             wrong = "contains characters that a URL cannot contain: write them as %XX (a space is %20)"
             return [f"{wrong}, got {shown(text)}"]
-        if "@" in end:
+        if "@" in authority:
             secret = "contains a user name, which requires a program as probe, such as '/usr/bin/curl -fsu …'"
             return [f"{secret}, got {shown(text)}"]
-        host, _, port = end.rpartition(":") if ":" in end.rpartition("]")[2] else (end, "", "80")
+        if ":" not in authority.rpartition("]")[2]:
+            authority += ":80"
+        host, _, port = authority.rpartition(":")
     elif text.startswith("https://"):
         return [f"needs a program that speaks TLS, such as '/usr/bin/curl -fsk URL', got {shown(text)}"]
     else:
@@ -164,8 +166,8 @@ def what_runs(command: str) -> list[str]:
 
 def command_line(command: str) -> list[str]:
     """Why a node could not run a command line."""
-    if said := _unreadable(command):
-        return said
+    if problems := _unreadable(command):
+        return problems
     program = words.split(command)[0]
     if program.startswith("/"):
         return []
@@ -194,18 +196,18 @@ def for_a_shell(command: str) -> list[str]:
     """
     # An indented line continues the line before it.
     continued = re.sub(r"\n(?=[ \t])", " ", command)
-    found = words.shell_syntax(continued) if command.startswith("/") else ""
-    if not found:
+    syntax = words.shell_syntax(continued) if command.startswith("/") else ""
+    if not syntax:
         return []
-    if not found.isascii():
-        name = f"{unicodedata.name(found).lower()} (U+{ord(found):04X})"
+    if not syntax.isascii():
+        name = f"{unicodedata.name(syntax).lower()} (U+{ord(syntax):04X})"
         return [f"contains the character {name} outside of quotes. Retype it, or quote it"]
-    if found == "\n":
+    if syntax == "\n":
         return [
             "has several lines, which only a shell runs one by one: /bin/sh -c '…'. If it is a single"
             " command, indent the lines after the first"
         ]
     return [
-        f"contains {found} outside of quotes, which only a shell interprets. To use a shell:"
+        f"contains {syntax} outside of quotes, which only a shell interprets. To use a shell:"
         f" {words.join(['/bin/sh', '-c', command.strip()])}. To pass it unchanged, quote it"
     ]

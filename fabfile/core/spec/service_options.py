@@ -52,7 +52,9 @@ class Field:
         """Its default as text; empty: there is none."""
         if isinstance(self.default, bool):
             return "yes" if self.default else "no"
-        return self.option.unset or ("" if self.default in (None, "", ()) else str(self.default))
+        if self.option.unset or self.default in (None, "", ()):
+            return self.option.unset
+        return str(self.default)
 
     @property
     def help(self) -> str:
@@ -67,48 +69,52 @@ class Field:
 def fields_of(service: type[Service]) -> dict[str, Field]:
     """The declared fields of a class of services, in order."""
     return {
-        each.name: Field(
-            name=each.name,
-            type=each.type,
-            default=None if each.default is MISSING else each.default,
-            required=each.default is MISSING,
-            option=each.metadata["option"],
+        member.name: Field(
+            name=member.name,
+            type=member.type,
+            default=None if member.default is MISSING else member.default,
+            required=member.default is MISSING,
+            option=member.metadata["option"],
         )
-        for each in fields(service)
+        for member in fields(service)
     }
 
 
 OPTIONS: Final[Mapping[str, Field]] = fields_of(Service)
 # The key of each field in files; the id is the key of the entry itself.
-WORDS: Final[Mapping[str, str]] = {name: each.word for name, each in OPTIONS.items() if name != "id"}
+WORDS: Final[Mapping[str, str]] = {name: field.word for name, field in OPTIONS.items() if name != "id"}
 # Options that refer to other services: `--after=db`, or `after: [db]` in a file.
-RELATIONS: Final[Mapping[str, str]] = {name: each.word for name, each in OPTIONS.items() if each.type == Ids}
+RELATIONS: Final[Mapping[str, str]] = {
+    name: field.word for name, field in OPTIONS.items() if field.type == Ids
+}
 
 
 def table(options: Mapping[str, Field] = OPTIONS) -> list[tuple[str, str, str, str]]:
     """A row for each option: its typed form, its key in a file, its default, its description."""
-    return [
-        (
-            each.option.metavar
-            if each.required
-            else each.flag + ("" if each.switch else f"={each.option.metavar}"),
-            each.word if each.name != "id" else "",
-            each.shown_default,
-            f"{each.option.negated}; in a file: `{each.word}: no`"
-            if each.switch
-            else each.option.help + ("; may be repeated" if each.repeatable else ""),
-        )
-        for each in options.values()
-    ]
+    rows = []
+    for field in options.values():
+        typed = field.flag
+        text = field.option.help
+        if field.required:
+            typed = field.option.metavar
+        elif field.switch:
+            text = f"{field.option.negated}; in a file: `{field.word}: no`"
+        else:
+            typed += f"={field.option.metavar}"
+        if field.repeatable:
+            text += "; may be repeated"
+        word = "" if field.name == "id" else field.word
+        rows.append((typed, word, field.shown_default, text))
+    return rows
 
 
 def markdown(options: Mapping[str, Field] = OPTIONS) -> str:
     """The same as a table in Markdown."""
-    head = "| option | in a file | default | meaning |\n|---|---|---|---|\n"
-    return head + "".join(
-        f"| `{typed}` | {f'`{word}`' if word else 'the key'} | {default} | {text} |\n"
-        for typed, word, default, text in table(options)
-    )
+    page = "| option | in a file | default | meaning |\n|---|---|---|---|\n"
+    for typed, word, default, text in table(options):
+        key = f"`{word}`" if word else "the key"
+        page += f"| `{typed}` | {key} | {default} | {text} |\n"
+    return page
 
 
 def takes(
@@ -126,10 +132,10 @@ def takes(
                 kwargs["id"] = kwargs.pop("service_id")
             return method(self, make(*args, **kwargs))
 
-        own = inspect.signature(method)
-        first = next(iter(own.parameters.values()))
+        signature = inspect.signature(method)
+        first = next(iter(signature.parameters.values()))
         parameters = [first, *inspect.signature(make).parameters.values()]
-        call.__signature__ = own.replace(parameters=parameters)  # type: ignore[attr-defined]
+        call.__signature__ = signature.replace(parameters=parameters)  # type: ignore[attr-defined]
         return call
 
     return decorate
