@@ -25,21 +25,21 @@ def add(session: Session, service: Service) -> ServiceView:
     Raises UsageError with every problem before anything is changed; ClusterError if it does not run: then it
     stays defined for inspection.
     """
-    rest = check(session, service)
+    others = check(session, service)
     nodes = session.running()
     [service] = addresses.chosen(session, [service])
-    known = session.spec.service(service.id) == service
+    is_saved = session.spec.service(service.id) == service
     hosts.look(session, nodes, [service])
     settling.require_free(session, quorum.require(session), [service.id])
     present = pacemaker.services(session, nodes)
-    if service.id in present and known:
+
+    if service.id in present and is_saved:
         changes.begin()
         # An earlier call was interrupted after the cluster had accepted the service: it only remains to wait
         # for it.
-        seconds = settling.seconds_for([service for _ in nodes])
-        return running.seen(
-            session, configuration.until(session, running=[service.id], seconds=seconds), service.id
-        )
+        seconds = settling.seconds_for([service] * len(nodes))
+        status = configuration.until(session, running=[service.id], seconds=seconds)
+        return running.seen(session, status, service.id)
     if service.id in present:
         name = session.spec.name
         text = (
@@ -51,31 +51,39 @@ def add(session: Session, service: Service) -> ServiceView:
     if problems := id_problems([service.id], pacemaker.cib(session, nodes)):
         raise UsageError(problems)
     hosts.check_hosts(session, nodes, [service])
+
     # Saved first: if a crash keeps it out of the cluster, the same command or `up` adds it.
-    before, session = session, session.save_spec(replace(session.spec, services=(*rest, service)))
-    wanted = needed(service.id, session.spec.services)
+    before = session
+    session = session.save_spec(replace(session.spec, services=(*others, service)))
+    needed_ids = needed(service.id, session.spec.services)
     differences = phase.compare(session.spec.services, present)
-    missing = [other for other in differences.added if other.id in wanted]
+    missing = [other for other in differences.added if other.id in needed_ids]
     changes.leave_services(session.spec.name, (), missing)
-    changes.begin(*(Step(each.id, "add", tuple(described(each))) for each in missing))
+    changes.begin(*(Step(added.id, "add", tuple(described(added))) for added in missing))
+
     try:
-        found = running.put(session, missing)
+        status = running.put(session, missing)
     except ClusterError:
         if running.refused(session, [service.id]):
             before.save_spec(before.spec)
         raise
-    return running.seen(session, found, service.id)
+    return running.seen(session, status, service.id)
 
 
 def check(session: Session, *wanted: Service, keep_others: bool = True) -> list[Service]:
     """Raise UsageError with every problem that is visible without a node; returns the services to keep."""
     log.conceal(value for service in wanted for _, value in service.env)
     ids = {service.id for service in wanted}
-    rest = [known for known in session.spec.services if keep_others and known.id not in ids]
-    has, indexes = holders(session.spec), session.spec.indexes
-    problems = [problem for service in wanted for problem in validate(service, indexes, has)]
+    others = [known for known in session.spec.services if keep_others and known.id not in ids]
+    capable_nodes = holders(session.spec)
+    indexes = session.spec.indexes
+
+    problems = []
+    for service in wanted:
+        problems += validate(service, indexes, capable_nodes)
     for service in wanted:
         problems += shell_problems(service, session.spec.service(service.id))
-    if problems := problems + wish_problems([*rest, *wanted], indexes, has, session.spec.database_ids):
+    problems += wish_problems([*others, *wanted], indexes, capable_nodes, session.spec.database_ids)
+    if problems:
         raise UsageError(problems)
-    return rest
+    return others

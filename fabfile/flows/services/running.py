@@ -31,47 +31,66 @@ def put(
     cluster rejects the change, or if a service does not stop; then everything is restored.
     `keep_stopped`: ids of services that only get their new configuration.
     """
-    nodes, before = session.members(), ET.fromstring(pacemaker.cib(session, session.running()))
-    ids, leaving = [service.id for service in new], [service.id for service in gone]
+    nodes = session.members()
+    before = ET.fromstring(pacemaker.cib(session, session.running()))
+    ids = [service.id for service in new]
+    leaving = [service.id for service in gone]
     agent = addresses.agent(session)
     started = [service for service in new if service.id not in keep_stopped]
-    up = [service.id for service in started]
-    up += {resource_id(service.address) for service in started if service.address}
+    awaited = [service.id for service in started]
+    awaited += {resource_id(service.address) for service in started if service.address}
     # If a start fails, Pacemaker tries the next node.
-    seconds = settling.seconds_for([*[each for each in new for _ in nodes], *gone])
+    attempts = list(new) * len(nodes)
+    seconds = settling.seconds_for([*attempts, *gone])
 
     def edit(cib: ET.Element) -> None:
         change.put(cib, new, nodes, agent)
         change.resume(cib, before, keep_stopped)
         change.halt(cib, leaving, before=ids)
 
-    def show(now: ClusterStatus) -> None:
+    def show(current: ClusterStatus) -> None:
         if ids:
-            done = len({each.id for each in now.resources if each.id in ids and each.role in RUNNING})
+            done = len(
+                {
+                    resource.id
+                    for resource in current.resources
+                    if resource.id in ids and resource.role in RUNNING
+                }
+            )
             session.report.node("services", f"{done} of {len(ids)} run")
-        starting = [each.id for each in now.resources if each.id in leaving and each.role == "Starting"]
+        starting = [
+            resource.id
+            for resource in current.resources
+            if resource.id in leaving and resource.role == "Starting"
+        ]
         if starting:
             abort_starts(session, starting)
 
-    title = " and ".join(
-        f"{verb} {listed(some)}" for verb, some in (("start", ids), ("stop", leaving)) if some
-    )
-    with session.report.step(title):
-        found = configuration.change(session, edit, running=up, stopped=leaving, seconds=seconds, show=show)
-        if active := [each.id for each in found.resources if each.id in leaving and each.active]:
+    actions = []
+    if ids:
+        actions.append(f"start {listed(ids)}")
+    if leaving:
+        actions.append(f"stop {listed(leaving)}")
+    with session.report.step(" and ".join(actions)):
+        status = configuration.change(
+            session, edit, running=awaited, stopped=leaving, seconds=seconds, show=show
+        )
+        active = [resource.id for resource in status.resources if resource.id in leaving and resource.active]
+        if active:
             try:
                 configuration.change(session, lambda cib: change.restore(cib, before, [*ids, *leaving]))
             except ClusterError as error:
                 session.report.warn(f"the change could not be undone: {error}")
-            said = f"{listed(active)} could not be stopped, so nothing was changed"
-            raise ClusterError("\n".join([said, *views.explained(session, active)]))
+            problem = f"{listed(active)} could not be stopped, so nothing was changed"
+            raise ClusterError("\n".join([problem, *views.explained(session, active)]))
         if leaving:
-            if failed := {each.resource for each in found.fail_counts}.intersection(leaving):
+            failed = {count.resource for count in status.fail_counts if count.resource in leaving}
+            if failed:
                 member.run(session, session.running(), forget_script(failed))  # they outlive a resource
-            found = configuration.change(
-                session, lambda cib: change.drop(cib, leaving), running=up, seconds=seconds
+            status = configuration.change(
+                session, lambda cib: change.drop(cib, leaving), running=awaited, seconds=seconds
             )
-    return found
+    return status
 
 
 def abort_starts(session: Session, ids: Sequence[str]) -> None:
@@ -93,29 +112,31 @@ def refused(session: Session, ids: Sequence[str]) -> bool:
     return services.keys().isdisjoint(ids)
 
 
-def run(session: Session, deed: str, service_id: str, script: str, seconds: int) -> ServiceView:
+def run(session: Session, action: str, service_id: str, script: str, seconds: int) -> ServiceView:
     """Run a script that ends when the service runs.  Raises ClusterError with the reasons if it does not."""
-    with session.report.step(f"{deed} {service_id}"):
+    with session.report.step(f"{action} {service_id}"):
         try:
-            said = member.run(session, session.running(), script, seconds=seconds)
+            output = member.run(session, session.running(), script, seconds=seconds)
         except NodeError as error:
             raise _not_running(session, service_id, error.said or str(error)) from error
-        return seen(session, parse_status(said.partition("\n")[2]), service_id)
+        return seen(session, parse_status(output.partition("\n")[2]), service_id)
 
 
-def seen(session: Session, found: ClusterStatus, service_id: str) -> ServiceView:
+def seen(session: Session, status: ClusterStatus, service_id: str) -> ServiceView:
     """A service in that status.  Raises ClusterError with the reasons if it does not run."""
-    for view in pacemaker.service_views(session, session.members(), pacemaker.Look(found=found, problems=())):
+    look = pacemaker.Look(found=status, problems=())
+    for view in pacemaker.service_views(session, session.members(), look):
         if view.id == service_id and view.running:
             return view
     raise _not_running(session, service_id)
 
 
-def _not_running(session: Session, service_id: str, said: str = "") -> ClusterError:
-    if (reasons := views.find(session, service_id).reasons) or not said:
-        said = "\n".join([f"{service_id} does not run", *(f"  {reason}" for reason in reasons)])
+def _not_running(session: Session, service_id: str, text: str = "") -> ClusterError:
+    reasons = views.find(session, service_id).reasons
+    if reasons or not text:
+        text = "\n".join([f"{service_id} does not run", *(f"  {reason}" for reason in reasons)])
     name = session.spec.name
     return ClusterError(
-        f"{said}\n{service_id} stays defined. To check it: fab service.status {name} {service_id}; to remove"
+        f"{text}\n{service_id} stays defined. To check it: fab service.status {name} {service_id}; to remove"
         f" it: fab service.remove {name} {service_id}"
     )
