@@ -363,7 +363,7 @@ class Cluster:
         """
         with self._change("cluster.nodes.remove") as session:
             session = flows.membership.remove.remove(session, index)
-            flows.postgresql.copies.reconcile_databases(session)
+            flows.postgresql.phase.PHASE.run(session)
             return flows.status.status(session)
 
     def replace_node(self, index: int, *, host: str = "", instance_type: str = "") -> "Status":
@@ -418,7 +418,7 @@ class Cluster:
         `node`, `service`: only for the services on that node, or for that service.  Returns a phrase for the
         target.
         """
-        switch = flows.pacemaker.maintenance.switch
+        switch = flows.postgresql.maintenance.switch
         return self._do("cluster.maintenance", switch, on=on, index=node, service=service)
 
     # Corosync: its key, its configuration, and the membership as each node sees it

@@ -1,5 +1,6 @@
 # shellcheck shell=sh
 # Deletes the copy of the database $id here, and its files.  The packages and the backups stay.
 systemctl disable --quiet --now "sirikata-postgresql-backup@$id.timer" 2>/dev/null || :
-rm -rf "$data" "$etc" "/etc/sirikata-cluster/postgresql/$id"
-rm -f "$data.unfinished"
+for folder in "$data"/pg_tblspc/*/"PG_${version}_"*; do [ ! -e "$folder" ] || own rm -rf "$folder"; done
+rm -rf "$data" "$data.unfinished" "$etc" "/run/postgresql/$id.pgpass"
+rm -f "/etc/sirikata-cluster/postgresql/$id"

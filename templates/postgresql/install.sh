@@ -1,17 +1,30 @@
 # shellcheck shell=sh
-# Installs PostgreSQL.
-#   id version port   the database, the version of PostgreSQL, and where it is to listen
-#   backup            where its backups are, if it has any
+# Installs PostgreSQL of that $version, Patroni, etcd and the $locales; pgBackRest if there is a place for a $backup.
+# What the host has already stays as it is, and nothing new is started.
 has() { [ "$(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
-packages() { said=$(/usr/local/lib/sirikata-cluster/install-packages "$@" 2>&1) || fail "$said"; }
+must() { said=$("$@" 2>&1) || fail "$said"; }
+
 if ! has "postgresql-$version"; then
-  packages postgresql-common
   # Else the package would create and start a database of its own.
-  mkdir -p /etc/postgresql-common/createcluster.d
+  install -d /etc/postgresql-common/createcluster.d
   echo 'create_main_cluster = false' >/etc/postgresql-common/createcluster.d/sirikata-cluster.conf
-  packages "postgresql-$version"
 fi
-[ -z "$backup" ] || has pgbackrest || packages pgbackrest
-if [ ! -e "/etc/sirikata-cluster/postgresql/$id" ] && ss -Hltn "sport = :$port" | grep -q .; then
-  fail "port $port is in use: choose another one by --port="
+set --
+for package in locales procps "postgresql-$version" python3-etcd patroni ${backup:+pgbackrest}; do
+  has "$package" || set -- "$@" "$package"
+done
+if has etcd-server; then
+  [ "$#" = 0 ] || must /usr/local/lib/sirikata-cluster/install-packages "$@"
+elif [ -e /etc/systemd/system/etcd.service ]; then
+  fail "this host has an etcd.service of its own, which Debian's package etcd-server would restart. Install that package yourself first"
+else
+  must /usr/lib/sirikata-cluster/install-daemon etcd.service etcd-server "$@"
 fi
+
+for name in $locales; do
+  if locale -a | grep -qxF "${name%.*}.utf8"; then continue; fi
+  [ -e "/usr/share/i18n/locales/${name%.*}" ] || fail "Debian has no locale $name: see /usr/share/i18n/SUPPORTED"
+  # An upgrade of the package keeps only the locales in this file.
+  grep -qxF "$name UTF-8" /etc/locale.gen || echo "$name UTF-8" >>/etc/locale.gen
+  must localedef --inputfile="${name%.*}" --charmap=UTF-8 "$name"
+done

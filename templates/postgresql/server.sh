@@ -4,8 +4,6 @@ etc=/etc/postgresql/$version/$id data=/var/lib/postgresql/$version/$id
 own() { (cd / && runuser -u postgres -- "$@"); }
 control() { own "/usr/lib/postgresql/$version/bin/pg_ctl" -D "$data" "$@"; }
 sql() { own psql -X -v ON_ERROR_STOP=1 -q "$@" "port=$port dbname=postgres"; }
-# Pacemaker promotes the copy with the highest score, so this one; then the resource agent makes all equal.  crm_attribute(8)
-prefer() { crm_attribute --promotion="$id" --node "$(crm_node --name)" --lifetime forever --update 100000; }
 backrest() { own pgbackrest --config="$etc/pgbackrest.conf" --stanza="$id" "$@"; }
 # Runs pgBackRest; if it fails, so does the script, with the first of its many lines.
 must_backrest() { said=$(backrest "$@" 2>&1) || fail "pgBackRest: $(printf '%s\n' "$said" | sed -n 's/.*ERROR: //p' | head -n 1)"; }

@@ -1,31 +1,32 @@
 # shellcheck shell=sh
-# Creates an empty database server with the files on standard input, a tar, or updates these.
-#   id version   the database, and the version of PostgreSQL
-etc=/etc/postgresql/$version/$id data=/var/lib/postgresql/$version/$id
-# Comes last, and so says that everything is here.
-main=etc/postgresql/$version/$id/conf.d/zz-sirikata-cluster.conf
+# Writes the files of the database $id, a tar on standard input, and lets its server read them.
+#   tablespaces   the folders of its tablespaces on other nodes, one on each line
 tar -xf - -C "$dir"
-if [ ! -e "/$main" ]; then
-  [ -e "$data.unfinished" ] || [ ! -e "$data" ] || fail "$data exists already: remove it, or choose another id"
-  install -d -o postgres -g postgres "${data%/*}"
-  install -m 600 -o postgres -g postgres /dev/null "$data.unfinished"
-  rm -rf "$etc" "$data"
-  said=$(pg_createcluster "$version" "$id" --start-conf=manual -- --data-checksums 2>&1) || fail "$said"
-fi
 chown -R postgres:postgres "$dir/etc/postgresql"
-changed=''
-for old in "$etc"/conf.d/cluster-*.conf; do
-  if [ -e "$old" ] && [ ! -e "$dir$old" ]; then rm "$old"; changed=$old; fi
+# This comes first, and says that the folders are ours.
+replace "etc/sirikata-cluster/postgresql/$id"
+rm -f "$dir/etc/sirikata-cluster/postgresql/$id"
+install -d -o postgres -g postgres "${data%/*}" "${etc%/*}" "$etc"
+own mkdir -p -m 755 "$etc/conf.d" "$etc/patroni"
+# Exists until the end, so that an interrupted run is repeated.
+own touch "$etc/pending" "$etc/pg_ident.conf"
+[ -s "$etc/postgresql.conf" ] || echo "include 'defaults.conf'" | own tee "$etc/postgresql.conf" >/dev/null
+printf '%s\n' "$tablespaces" | while IFS= read -r folder; do
+  [ -z "$folder" ] || [ -e "$folder" ] || install -d -m 700 -o postgres -g postgres "$folder"
 done
-for new in $(cd "$dir" && find . -type f ! -path "./$main" | cut -c 3-) "$main"; do
-  if ! cmp -s "$dir/$new" "/$new"; then
-    mkdir -p "/${new%/*}"
-    mv -f "$dir/$new" "/$new.new"
-    mv -f "/$new.new" "/$new"
-    changed="$changed /$new"
-  fi
-done
-[ "$changed" ] || exit 0
+
+for old in "$etc"/conf.d/cluster-*.conf; do [ -e "$dir$old" ] || rm -f "$old"; done
+# shellcheck disable=SC2046  # a list
+replace $(find "$dir" -type f -printf '%P\n')
+
 systemctl daemon-reload
-case $changed in *rejoin*) systemctl try-restart "sirikata-postgresql@$id.service" ;; esac
-runuser -u postgres -- "/usr/lib/postgresql/$version/bin/pg_ctl" -D "$data" reload >/dev/null 2>&1 || :
+[ -z "$backup" ] || systemctl enable --quiet --now "sirikata-postgresql-backup@$id.timer"
+if systemctl is-active --quiet "sirikata-patroni@$id.service"; then
+  systemctl reload "sirikata-patroni@$id.service"
+  control reload >/dev/null 2>&1 || :
+  systemctl try-restart "sirikata-patroni-monitor@$id.service"
+else
+  # Pacemaker may have found it "not installed" here.
+  crm_resource --refresh --resource "$id" --node "$(crm_node --name)" >/dev/null 2>&1 || :
+fi
+rm "$etc/pending"

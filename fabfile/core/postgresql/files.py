@@ -1,4 +1,4 @@
-"""The files of a database on a node: PostgreSQL's configuration, and the program that keeps its copy."""
+"""The files of a database on a node: PostgreSQL's configuration, and that of its backups."""
 
 import hashlib
 import hmac
@@ -9,10 +9,10 @@ from collections.abc import Mapping, Sequence
 
 from ..files import transfer
 from ..files.transfer import checksum_line
-from ..spec.database import Database, confirming, majority
+from ..spec.database import Database
 from ..spec.node import Node
 from ..templates import render, text
-from . import repository
+from . import repository, settings
 
 # Text and mode of each file, by its path.
 Files = Mapping[str, tuple[str, int]]
@@ -22,46 +22,21 @@ REPLICATOR = "replicator"
 
 def files(
     database: Database,
-    node: Node,
     nodes: Sequence[Node],
     password: str,
     key: tuple[str, str] | None = None,
 ) -> Files:
-    """The files on one of the nodes.
+    """The files on each of the nodes.
 
     `password` is that of the replication, `key` the access key of S3 for backups, with its secret.
     """
-    names = [each.name for each in nodes]
     folder = f"/etc/postgresql/{database.version}/{database.id}"
     programs, units = "/usr/local/lib/sirikata-cluster", "/etc/systemd/system"
-    known = {
-        "version": database.version,
-        "port": database.port,
-        "node": node.name,
-        "nodes": ",".join(names),
-        "majority": majority(len(nodes)),
-    }
-    settings = {
-        # How much a copy may miss before it is made anew.
-        "wal_keep_size": "1GB",
-        # PostgreSQL reads this only when it starts, so it is on before there are backups.
-        "archive_mode": "on",
-        "archive_command": "/bin/true",
-        **dict(database.settings),
-    }
-    quoted = {name: value.replace("\\", "\\\\").replace("'", "''") for name, value in settings.items()}
+    parameters = settings.parameters(database)
+    quoted = {name: value.replace("\\", "\\\\").replace("'", "''") for name, value in parameters.items()}
     configuration = {
-        **{f"cluster-{name}": content for name, content in database.files},
+        "cluster-includes.conf": settings.includes(database),
         "cluster-settings.conf": "".join(f"{name} = '{value}'\n" for name, value in quoted.items()),
-        "zz-sirikata-cluster.conf": render(
-            "postgresql/cluster.conf.j2",
-            port=database.port,
-            node=node.name,
-            nodes=names,
-            confirming=confirming(len(nodes)),
-            folder=folder,
-            archive=f"{programs}/pgbackrest-archive {database.id}" if database.backup else "",
-        ),
     }
     access = render(
         "postgresql/pg_hba.conf.j2",
@@ -72,13 +47,6 @@ def files(
         **{f"{folder}/conf.d/{name}": (content, 0o644) for name, content in configuration.items()},
         f"{folder}/pg_hba.conf": (access, 0o640),
         f"{folder}/replication.pgpass": (f"*:*:*:{REPLICATOR}:{password}\n", 0o600),
-        f"/etc/sirikata-cluster/postgresql/{database.id}": (
-            "".join(f"{name}={value}\n" for name, value in known.items()),
-            0o644,
-        ),
-        f"{programs}/postgresql-rejoin": (text("postgresql/rejoin"), 0o755),
-        "/usr/lib/ocf/resource.d/sirikata/postgresql": (text("postgresql/agent"), 0o755),
-        f"{units}/sirikata-postgresql@.service": (text("postgresql/rejoin.service"), 0o644),
     }
     if database.backup:
         found |= {

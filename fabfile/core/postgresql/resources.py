@@ -1,17 +1,18 @@
-"""A database in Pacemaker's configuration: a service whose copies run where they are complete.
-
-Man page: ocf_heartbeat_pgsqlms(7).
-"""
+"""A database in Pacemaker's configuration: Patroni on every node, and the address beside the primary."""
 
 import xml.etree.ElementTree as ET
 
 from ..pacemaker import edit
 from ..pacemaker.addresses import Agent
-from ..pacemaker.constraints import DATABASE, copies_id
+from ..pacemaker.constraints import copies_id
 from ..services import change
 from ..spec.agents import written
 from ..spec.database import Database
 from ..spec.service import Service
+from .patroni import ALERT
+
+_ALERT_ID = "sirikata.patroni"
+_TRUE = ("true", "on", "yes", "y", "1")
 
 
 def configured(cib: str, database_id: str) -> bool:
@@ -25,42 +26,51 @@ def present(cib: str, database_id: str) -> bool:
     return configured(cib, database_id) and all(edit.meta(x, change.ROLE) != "Stopped" for x in primitives)
 
 
+def unconverted(cib: str, database_id: str) -> bool:
+    """Whether the resource agent of an earlier version runs the database, and not Patroni."""
+    primitives = edit.primitives(ET.fromstring(cib), [database_id])
+    return any(primitive.get("type") == "postgresql" for primitive in primitives)
+
+
+def held_nodes(cib: str) -> set[str]:
+    """The nodes in maintenance."""
+    nodes = edit.section(ET.fromstring(cib), "nodes")
+    return {node.get("uname", "") for node in nodes if _is_set(node, "maintenance")}
+
+
+def paused(cib: str, database_id: str, primary: str) -> bool:
+    """Whether maintenance keeps the address on the `primary`, so that Patroni must not elect another."""
+    root = ET.fromstring(cib)
+    if primary in held_nodes(cib) or _is_set(edit.section(root, "crm_config"), "maintenance-mode"):
+        return True
+    clones = root.iterfind(f".//clone[@id='{copies_id(database_id)}']")
+    return any(_is_set(clone, "maintenance") for clone in clones)
+
+
+def _is_set(element: ET.Element, name: str) -> bool:
+    pairs = element.iterfind(f".//nvpair[@name='{name}']")
+    return any(pair.get("value", "").lower() in _TRUE for pair in pairs)
+
+
 def put(cib: ET.Element, database: Database, agent: Agent) -> None:
-    """Configure a database with its address, which that agent moves."""
-    own, version = database.id, database.version
-    parameters = {
-        "bindir": f"/usr/lib/postgresql/{version}/bin",
-        "pgdata": f"/var/lib/postgresql/{version}/{own}",
-        "pgport": str(database.port),
-        "start_opts": f"-c config_file=/etc/postgresql/{version}/{own}/postgresql.conf",
-    }
-    service = Service(
-        own,
-        written("ocf:sirikata:postgresql", parameters),  # templates/postgresql/agent
-        copies="promotable",
-        address=database.address,
-        monitor=1,
-        start_timeout=290,
-        stop_timeout=100,
-    )
+    """Configure and start a database with its address, which that agent moves."""
+    command = written("ocf:sirikata:patroni", {})  # templates/patroni/agent
+    service = Service(database.id, command, copies="promotable", address=database.address, monitor=10)
     change.put(cib, [service], (), agent)
-    for operation in (each for primitive in edit.primitives(cib, [own]) for each in primitive.iter("op")):
-        # The operations of an election, during which nobody can write.
-        if operation.get("name") in ("promote", "notify"):
-            operation.set("timeout", "60s")
-        # Less often than at the primary, whose next look starts it again after a crash.
-        if operation.get("role") == "Unpromoted":
-            operation.set("interval", "4s")
-    # It runs where its copy is complete, and only a candidate is promoted.  Pacemaker looks for it on the
-    # other nodes, too (`resource-discovery`): where its daemons were restarted, the attribute is missing for
-    # a moment, and a primary may run.
-    for name, role, test in (
-        ("complete", {}, {"operation": "not_defined"}),
-        ("elected", {"role": "Promoted"}, {"operation": "ne", "value": "candidate"}),
-    ):
-        start = f"{own}.{DATABASE}.{name}"
-        places = edit.section(cib, "constraints")
-        place = ET.SubElement(places, "rsc_location", {"id": start, "rsc": copies_id(own)})
-        rule = ET.SubElement(place, "rule", {"id": f"{start}.rule", "score": "-INFINITY", **role})
-        # The attribute of the nodes that may run it: templates/postgresql/rejoin.
-        ET.SubElement(rule, "expression", {"id": f"{start}.test", "attribute": f"postgresql-{own}", **test})
+
+    [clone] = cib.iterfind(f".//clone[@id='{copies_id(database.id)}']")
+    # Notifications would only delay the address.
+    edit.set_meta(clone, "notify", "false")
+    edit.erase(clone, lambda element: element.tag == "op" and element.get("name") == "notify")
+    # A timeout restarts the server, which a busy node must not cause.
+    for operation in clone.iter("op"):
+        operation.set("timeout", "120s")
+
+    drop_alert(cib)
+    alert = ET.SubElement(edit.section(cib, "alerts"), "alert", id=_ALERT_ID, path=ALERT)
+    ET.SubElement(ET.SubElement(alert, "select"), "select_fencing")
+
+
+def drop_alert(cib: ET.Element) -> None:
+    """Remove the alert that tells all databases of fenced nodes."""
+    edit.erase(cib, lambda element: element.tag == "alert" and element.get("id") == _ALERT_ID)

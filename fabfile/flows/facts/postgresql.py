@@ -34,11 +34,11 @@ def passwords(session: Session, database: Database) -> dict[str, str]:
     return found
 
 
-def files_on(session: Session, database: Database, node: Node) -> files.Files:
+def files_on(session: Session, database: Database) -> files.Files:
     """The files that a node should have."""
     password = passwords(session, database).get(files.REPLICATOR, "")
     key = json.loads(session.store.secret(key_of(database)) or b"null")
-    return files.files(database, node, session.members(), password, key and tuple(key))
+    return files.files(database, session.members(), password, key and tuple(key))
 
 
 def run(
@@ -53,7 +53,12 @@ def run(
 
     They may take as long as a large database needs.
     """
-    files = ("sh/folder.sh", "postgresql/server.sh", *(f"postgresql/{name}" for name in names))
+    files = (
+        "sh/folder.sh",
+        "sh/replace.sh",
+        "postgresql/server.sh",
+        *(f"postgresql/{name}" for name in names),
+    )
     script = status.script_about(database, *files, **(values or {}))
     return session.remote.sudo(node, script, stdin=stdin, timeout=A_DAY).out
 
@@ -61,7 +66,7 @@ def run(
 def look(session: Session, database: Database, nodes: Sequence[Node]) -> dict[str, Sight | ClusterError]:
     """What each running node says of its copy, or why it says nothing."""
     running = [node for node in nodes if node.running]
-    return session.ask(running, lambda node: status.question(database, files_on(session, database, node)))
+    return session.ask(running, status.question(database, files_on(session, database)))
 
 
 def backups(session: Session, database: Database, nodes: Sequence[Node]) -> dict[str, Repository]:
@@ -112,18 +117,3 @@ def view(session: Session, database: Database) -> DatabaseView:
     """The state of a database."""
     nodes = session.members()
     return status.view(database, [node.name for node in nodes], look(session, database, nodes))
-
-
-def lacks(session: Session, nodes: Sequence[Node]) -> Mapping[str, list[str]]:
-    """What each of the nodes lacks for its copies, by name; a silent node is left out."""
-    found: dict[str, list[str]] = {}
-    for database in session.spec.databases:
-        sights = look(session, database, nodes)
-        for node in nodes:
-            sight = sights.get(node.name)
-            missing = (
-                status.missing(sight, files_on(session, database, node)) if isinstance(sight, Sight) else ()
-            )
-            if missing:
-                found.setdefault(node.name, []).extend(f"{database.id}: {each}" for each in missing)
-    return found

@@ -3,12 +3,13 @@
 from collections.abc import Sequence
 
 from ...core.errors import Problem, UsageError, named
+from ...core.postgresql import etcd
 from ...core.postgresql.resources import configured, present
 from ...core.spec.database import LEAST_NODES, Database, majority
 from ...core.spec.node import Node
 from ...effects.waiting import wait_until
-from ..facts import pacemaker, postgresql
-from ..pacemaker import configuration
+from ..facts import pacemaker, patroni, postgresql
+from ..pacemaker import configuration, primaries
 from ..session import Session
 
 # Seconds for a copy to catch up with what it has missed while its node restarted.
@@ -92,20 +93,19 @@ def loss(session: Session, node: Node, *, for_good: bool = False) -> str:
                 f" ({', '.join(left) or 'none'}). Wait until the others are current: fab postgresql.status"
                 f" {name} {database.id}"
             )
+    if patroni.running(session) and not etcd.survives(patroni.etcd_states(session), node.name):
+        return f"without {node.name}, etcd would have no majority. Repair it first: fab up {name}"
     return ""
 
 
 def wait(session: Session) -> None:
-    """Wait until the copies on all running nodes are current; warns if that takes long."""
+    """Wait until the copies on all active nodes are current; warns if that takes long."""
     if not session.spec.databases:
         return
-    running = {node.name for node in session.running()}
 
     def current() -> bool:
         session.clear_cache()
-        found = [postgresql.view(session, database) for database in session.spec.databases]
-        copies = [copy for each in found for copy in each.copies if copy.node in running]
-        return all(each.primary for each in found) and all(copy.current for copy in copies)
+        return all(primaries.is_settled(session, database) for database in session.spec.databases)
 
     with session.report.step("wait for the copies of databases"):
         if not wait_until(current, timeout=_BACK, poll=0.5, longest=5):

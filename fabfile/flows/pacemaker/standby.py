@@ -10,7 +10,7 @@ from ...core.spec.node import Node
 from ...effects import changes
 from ..facts import pacemaker
 from ..session import Session
-from . import configuration, member, quorum, settling
+from . import configuration, member, primaries, quorum, settling
 
 
 def switch(session: Session, index: int, *, on: bool) -> list[ServiceView]:
@@ -44,6 +44,7 @@ def hold(session: Session, node: Node, *, roll: str = "") -> list[ServiceView]:
     def show(now: ClusterStatus) -> None:
         session.report.node(node.name, f"{len(now.on(node.name))} of {len(ids)} services remain")
 
+    primaries.vacate(session, node)
     with session.report.step(f"move the services of {node.name}"):
         member.run(session, session.running(), standby_script(node.name, on=True, roll=roll))
         configuration.until(session, seconds=seconds, show=show)

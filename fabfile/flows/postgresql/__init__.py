@@ -9,6 +9,8 @@ if TYPE_CHECKING:
     from . import apply as apply
     from . import backups as backups
     from . import copies as copies
+    from . import maintenance as maintenance
+    from . import phase as phase
     from . import remove as remove
     from . import switch as switch
     from . import views as views

@@ -1,12 +1,15 @@
 """Add a database to a cluster, or change its options."""
 
 import json
+from collections.abc import Iterator
+from contextlib import contextmanager, nullcontext
 from dataclasses import replace
 from datetime import datetime
 
 from ...core.errors import ClusterError, Problem, UsageError
 from ...core.fencing.configuration import in_force
 from ...core.look import Question
+from ...core.postgresql import settings
 from ...core.postgresql.files import REPLICATOR
 from ...core.postgresql.resources import present
 from ...core.postgresql.status import DatabaseView
@@ -22,7 +25,7 @@ from ..facts import postgresql as facts
 from ..pacemaker import quorum, settling
 from ..services import addresses
 from ..session import Session
-from . import copies
+from . import copies, servers
 
 _VERSION = Question(
     "sed -n 's/^VERSION_CODENAME=//p' /etc/os-release", lambda done: VERSIONS.get(done.out.strip(), 0)
@@ -50,6 +53,7 @@ def add(
         for each in problems((*rest, database), {each.id for each in spec.services})
         if each.subject == database.id
     ]
+    found += settings.problems(database)
     if spec.size < LEAST_NODES:
         remedy = f"To add nodes: fab up {spec.name} --size={LEAST_NODES}"
         text = f"a database needs {LEAST_NODES} nodes, and {spec.name!r} has {spec.size}. {remedy}"
@@ -72,22 +76,47 @@ def add(
     key = copies.s3_key(session, database, anew=known is None)
     new = not present(pacemaker.cib(session, nodes), database.id)
 
-    # Saved first: after an interruption the same command, or `up`, completes it.
-    session = session.save_spec(replace(spec, databases=(*rest, database)))
+    _prepare(session, database, nodes)
+
     verb = "change its options" if known else f"run PostgreSQL {database.version} with {len(nodes)} copies"
     names = ", ".join(database.databases)
     details = (f"address {database.address}, port {database.port}", f"databases: {names}")
-    changes.begin(*([Step(database.id, verb, details)] if known != database else []))
     if made:
         session.store.save_secret(facts.secret(database), json.dumps(there | made).encode())
     if key:
         session.store.save_secret(facts.key_of(database), json.dumps(key).encode())
-    copies.ensure(session, database, create=True, moment=moment)
+    session = session.save_spec(replace(spec, databases=(*rest, database)))
+    changes.begin(*([Step(database.id, verb, details)] if known != database else []))
+
+    with nullcontext() if known else _explain_failure(session, database):
+        copies.ensure(session, database, moment=moment)
     view = facts.view(session.clear_cache(), database)
     if known and view.primary:
         primary = next(node for node in nodes if node.name == view.primary)
         facts.run(session, database, primary, "sql.sh", stdin=copies.statements(session, database))
     return view, {role: each for role, each in ((there if new else {}) | made).items() if role != REPLICATOR}
+
+
+def _prepare(session: Session, database: Database, nodes: list[Node]) -> None:
+    """Do what fails most often while the specification is still unchanged."""
+    copies.require_converted(session, database)
+    servers.require_room(session, database)
+    if not changes.active():
+        servers.install(session, database, nodes)
+        servers.require_open_ports(session, database)
+
+
+@contextmanager
+def _explain_failure(session: Session, database: Database) -> Iterator[None]:
+    """Say how to go on if the creation of a database fails after it was saved."""
+    try:
+        yield
+    except (ClusterError, KeyboardInterrupt):
+        session.report.warn(
+            f"{database.id} is not complete. To resume, run the same command again; to cancel: fab"
+            f" postgresql.remove {session.spec.name} {database.id} --delete-data"
+        )
+        raise
 
 
 def _merged(known: Database, given: Database) -> Database:

@@ -109,5 +109,5 @@ def restore(
 
     with session.report.step(f"discard the copies of {database_id}"):
         session.remote.fan_out(nodes, "discard the copies", discard)
-    copies.ensure(session.clear_cache(), database, create=True, moment=moment)
+    copies.ensure(session.clear_cache(), database, moment=moment)
     return facts.view(session.clear_cache(), database), {}

@@ -1,73 +1,99 @@
-"""The copies of a database: each node gets what it needs, the first one is filled, the others follow."""
+"""Start a database: one node gets its data, Patroni adopts that, and the other nodes clone it."""
 
 import json
-from collections.abc import Sequence
 from datetime import datetime
 from functools import partial
 
 from ...core.errors import ClusterError, Problem, UsageError
-from ...core.pacemaker.addresses import resource_id
 from ...core.postgresql import files, resources
-from ...core.postgresql.status import DatabaseView, Sight, missing
+from ...core.postgresql.patroni import NOBODY
+from ...core.postgresql.status import DatabaseView
 from ...core.report import listed
-from ...core.spec.database import Database, majority
+from ...core.spec.database import LOCALE, Database
 from ...core.spec.node import Node
 from ...effects import keys
-from ...effects.providers import is_local
 from ...effects.store import log
 from ...effects.waiting import wait_until
-from ..facts import pacemaker
+from ..facts import pacemaker, patroni
 from ..facts import postgresql as facts
-from ..pacemaker import configuration
+from ..machines import etcd
+from ..pacemaker import configuration, primaries
 from ..services import addresses
 from ..session import Session
+from . import servers
 
-# Seconds for the copies of an empty database; a large one takes longer, and nobody has to wait for it.
-_COPIED = 180
-# Seconds for an election after all copies are there.
-_ELECTED = 120
+# Seconds for an election and for the standbys.  Those of a large database take longer, unattended.
+_TIMEOUT = 120
 
 
-def reconcile_databases(session: Session) -> list[str]:
-    """Give every node its copies of the cluster's databases, and start them.  Returns the changes.
+def require_converted(session: Session, database: Database) -> None:
+    """Raise UsageError if Patroni does not run the database yet."""
+    if patroni.is_unconverted(session, database):
+        raise UsageError(f"{database.id} was created by an earlier version, and is not converted to Patroni")
 
-    A database without data is not created anew: that is a warning.
+
+def ensure(session: Session, database: Database, *, moment: datetime | None = None) -> list[str]:
+    """Run a server of a database on every node that answers, and wait for them.  Returns the changes.
+
+    If no node has data, it is restored from its backups, to that `moment` or the last one; without backups,
+    it is created empty.  May be interrupted and repeated.
     """
-    return [change for database in session.spec.databases for change in ensure(session, database)]
-
-
-def ensure(
-    session: Session, database: Database, *, create: bool = False, moment: datetime | None = None
-) -> list[str]:
-    """Give every running node its copy of a database, and start it.  Returns the changes.
-
-    If there are no data, they come from the backups, in the state of that `moment`, or the last one.
-    `create`: also if there are no backups.  May be interrupted and repeated.  A copy that takes long
-    continues by itself.
-    """
-    nodes = session.running()
-    present = resources.present(pacemaker.cib(session, nodes), database.id)
-    there = [] if present or create else _complete(session, database, nodes)
-    if not (present or create or len(there) >= majority(len(nodes)) or (database.backup and not there)):
-        name = session.spec.name
-        session.report.warn(
-            f"the machines of {name} have no data of the database {database.id}. To create it anew, empty:"
-            f" fab postgresql.add {name} {database.id}; to forget it: fab postgresql.remove {name}"
-            f" {database.id}"
-        )
-        return []
-    changed = _set_up(session, database, nodes)
-    if not present:
-        _fill(session, database, nodes, moment)
-    if changed or not present:
-        _follow(session, database, nodes)
-    if not present:
-        put = partial(resources.put, database=database, agent=addresses.agent(session))
-        configuration.change(session, put, seconds=0)
-        changed.append(f"started the database {database.id}")
+    changed = start(session, database, moment)
     if changed:
         wait(session, database)
     return changed
+
+
+def start(session: Session, database: Database, moment: datetime | None = None) -> list[str]:
+    """Like ensure(), without waiting."""
+    require_converted(session, database)
+    nodes = session.running()
+    servers.require_room(session, database)
+    changed = servers.install(session, database, nodes)
+    servers.require_open_ports(session, database)
+    changed += etcd.reconcile_etcd(session)
+    changed += servers.configure(session, database)
+
+    if not exists(session, database):
+        _fill(session, database, nodes[0], moment)
+    if patroni.election(session, database).config != patroni.config(session, database):
+        patroni.configure(session, database)
+        changed.append(f"configured the Patroni of {database.id}")
+    if not resources.present(pacemaker.cib(session, nodes), database.id):
+        put = partial(resources.put, database=database, agent=addresses.agent(session))
+        configuration.change(session, put, seconds=0)
+        changed.append(f"started the database {database.id}")
+    return changed
+
+
+def exists(session: Session, database: Database) -> bool:
+    """Whether a node that answers has data of a database, or Pacemaker is supposed to run it."""
+    has_data = any(server.data for server in patroni.servers(session, database).values())
+    return has_data or resources.present(pacemaker.cib(session, session.running()), database.id)
+
+
+def _fill(session: Session, database: Database, node: Node, moment: datetime | None) -> None:
+    """Give a node the first data directory."""
+    if silent := patroni.silent(session):
+        raise ClusterError(
+            f"{listed(silent)} may have data of {database.id}, and must answer first: fab up"
+            f" {session.spec.name}"
+        )
+    with session.report.step(f"{'restore' if database.backup else 'create'} {database.id} on {node.name}"):
+        facts.run(
+            session, database, node, "stop.sh", "create.sh", values={"locale": database.locale or LOCALE}
+        )
+        if database.backup:
+            origin = facts.origin(session, database, node, moment)
+            facts.run(session, database, node, "restore.sh", values=origin)
+        adopt(session, database, node)
+
+
+def adopt(session: Session, database: Database, node: Node) -> None:
+    """Make the data directory of a node the origin of a stopped database, with its roles and databases."""
+    patroni.request(session, node.name, "forget", database=database.id)
+    patroni.configure(session, database, leader=node.name)
+    facts.run(session, database, node, "stop.sh", "fill.sh", stdin=statements(session, database))
 
 
 def s3_key(session: Session, database: Database, *, anew: bool = True) -> tuple[str, str] | None:
@@ -88,34 +114,6 @@ def s3_key(session: Session, database: Database, *, anew: bool = True) -> tuple[
     return found
 
 
-def _set_up(session: Session, database: Database, nodes: Sequence[Node]) -> list[str]:
-    """Install and configure the server where something is missing."""
-    if database.backup.startswith("/") and is_local(session.provider):
-        session.provider.share(database.backup)
-    sights = facts.look(session, database, nodes)
-    wanted = {node.name: facts.files_on(session, database, node) for node in nodes}
-
-    def prepare(node: Node) -> None:
-        sight = sights[node.name]
-        if not (isinstance(sight, Sight) and sight.packages):
-            session.report.node(node.name, "installing PostgreSQL")
-            facts.run(session, database, node, "install.sh")
-        facts.run(session, database, node, "set-up.sh", stdin=files.packed(wanted[node.name]))
-
-    found = [(node, sights[node.name], wanted[node.name]) for node in nodes]
-    lacking = [node for node, sight, known in found if not isinstance(sight, Sight) or missing(sight, known)]
-    if lacking:
-        with session.report.step(f"prepare the copies of {database.id}"):
-            session.remote.fan_out(lacking, "prepare PostgreSQL", prepare)
-    return [f"prepared the copy of {database.id} on {node.name}" for node in lacking]
-
-
-def _follow(session: Session, database: Database, nodes: Sequence[Node]) -> None:
-    session.remote.fan_out(
-        nodes, "start the copies", lambda node: facts.run(session, database, node, "follow.sh") and None
-    )
-
-
 def statements(session: Session, database: Database) -> bytes:
     """The SQL for its roles and databases."""
     passwords = facts.passwords(session, database)
@@ -123,67 +121,49 @@ def statements(session: Session, database: Database) -> bytes:
     return files.statements(database, verifiers).encode()
 
 
-def _complete(session: Session, database: Database, nodes: Sequence[Node]) -> list[str]:
-    sights = facts.look(session.clear_cache(), database, nodes)
-    return [name for name, each in sights.items() if isinstance(each, Sight) and each.copy == "complete"]
-
-
-def _fill(session: Session, database: Database, nodes: Sequence[Node], moment: datetime | None) -> None:
-    """Create the roles and databases in a first copy, or restore it, and copy it to the others.
-
-    Nothing is left to do if a majority has copies: together they have everything.
-    """
-
-    def copied() -> bool:
-        done = _complete(session, database, nodes)
-        session.report.node(database.id, f"{len(done)} of {len(nodes)} copies are complete")
-        return len(done) == len(nodes)
-
-    there = _complete(session, database, nodes)
-    if len(there) >= majority(len(nodes)):
-        return
-    first = next((node for node in nodes if node.name in there), nodes[0])
-    if database.backup and not there:
-        with session.report.step(f"restore {database.id} on {first.name}"):
-            origin = facts.origin(session, database, first, moment)
-            facts.run(session, database, first, "restore.sh", values=origin)
-    with session.report.step(f"create {database.id} on {first.name}, and copy it"):
-        facts.run(session, database, first, "fill.sh", stdin=statements(session, database))
-        _follow(session, database, [node for node in nodes if node != first])
-        if not wait_until(copied, timeout=facts.A_DAY if database.backup else _COPIED, poll=0.5, longest=5):
-            done = listed(_complete(session, database, nodes)) or "none"
-            raise ClusterError(
-                f"only {done} of {len(nodes)} nodes have a copy of {database.id}. The log of each says why:"
-                f" journalctl -u sirikata-postgresql@{database.id}"
-            )
-        facts.run(session, database, first, "filled.sh")
-
-
 def wait(session: Session, database: Database) -> DatabaseView:
-    """Wait until the database runs and all its copies are current.
+    """Wait until a database accepts writes at its address, and its standbys can take over.
 
-    A copy that takes longer is a note.  Raises ClusterError if there is no primary.
+    A standby that takes longer is a note.  Raises ClusterError if there is no primary.
     """
-    looks: list[DatabaseView] = []
 
-    def ready() -> bool:
-        looks.append(facts.view(session.clear_cache(), database))
-        states = ", ".join(f"{each.node} {each.state}" for each in looks[-1].copies)
-        session.report.node(database.id, states)
-        return looks[-1].complete
+    def settled() -> bool:
+        return primaries.is_settled(session.clear_cache(), database)
 
-    with session.report.step(f"wait until {database.id} runs with all copies"):
-        wait_until(ready, timeout=_ELECTED, poll=0.5)
-        # The address comes last.
-        configuration.until(session, running=[resource_id(database.address)])
-    found = looks[-1]
-    if not found.primary:
-        name = session.spec.name
-        raise ClusterError(
-            f"{database.id} has no primary. Failures are in: fab cluster.status {name}; the copies: fab"
-            f" postgresql.status {name} {database.id}. If most copies are lost for good, choose one of"
-            f" the others: fab postgresql.promote {name} {database.id} INDEX"
-        )
-    if behind := [each.node for each in found.copies if not each.current]:
+    def awaits_first_standby() -> bool:
+        view = facts.view(session.clear_cache(), database)
+        return view.state == "read-only" and any(copy.state == "copying" for copy in view.copies)
+
+    with_data = {name for name, server in patroni.servers(session, database).items() if server.data}
+    candidates = patroni.election(session, database).candidates
+    if not candidates or with_data.intersection(candidates):
+        with session.report.step(f"wait for the primary and the standbys of {database.id}"):
+            while not wait_until(settled, timeout=_TIMEOUT, poll=0.5, longest=2) and awaits_first_standby():
+                session.report.note(f"{database.id} accepts writes once its first standby is cloned")
+
+    view = facts.view(session, database)
+    if not view.primary:
+        raise ClusterError(f"{database.id} has no primary: {why_no_primary(session, database)}")
+    if behind := [copy.node for copy in view.copies if not copy.current]:
         session.report.note(f"{listed(behind)}: the copy of {database.id} is not current yet")
-    return found
+    return view
+
+
+def why_no_primary(session: Session, database: Database) -> str:
+    """What keeps Patroni from electing a primary, and the way out."""
+    name = session.spec.name
+    election = patroni.election(session, database)
+    promote = f"fab postgresql.promote {name} {database.id} INDEX"
+    if not election.config:
+        return f"etcd has no majority. To repair it: fab up {name}"
+    if election.config.get("pause"):
+        return f"Patroni is paused for maintenance, which this shows: fab cluster.status {name}"
+    if election.candidates == (NOBODY,):
+        return (
+            f"most of etcd was lost, so it is not known which server has all writes. To choose one: {promote}"
+        )
+    return (
+        f"only {' or '.join(election.candidates)} can be promoted without losing acknowledged writes. To"
+        f" bring nodes back: fab up {name}; their log is in: journalctl -u sirikata-patroni@{database.id}. If"
+        f" their data is lost for good, choose another server: {promote}"
+    )

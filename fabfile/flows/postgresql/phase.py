@@ -1,56 +1,151 @@
-"""The phase of databases: each of them runs, with a server on every node."""
+"""The phase of databases: etcd has its members, and each database runs with a server on every node."""
 
-from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
 from typing import Any
 
 from ...core.look import Question
-from ...core.postgresql import resources, status
+from ...core.postgresql import answers, etcd, resources
+from ...core.postgresql.patroni import question
 from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
+from ...core.spec.database import Database
 from ...core.spec.node import Node
-from ..facts import pacemaker, postgresql
+from ..facts import pacemaker, patroni
 from ..phase import Phase
 from ..session import Session
-from . import copies
+from . import copies, servers
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, kw_only=True)
+class DatabaseFacts:
+    """A database that Patroni is to run.
+
+    started      whether Pacemaker is supposed to run it
+    configured   whether etcd has the dynamic configuration that it should have
+    led          whether it has a primary, or is paused
+    uninstalled  the nodes that lack packages
+    outdated     the files that differ, by node
+    """
+
+    started: bool = True
+    configured: bool = True
+    led: bool = True
+    uninstalled: Sequence[str] = ()
+    outdated: Mapping[str, Sequence[str]] = field(default_factory=dict)
+
+
+@dataclass(frozen=True, kw_only=True)
 class Facts:
-    """The ids of the databases that Pacemaker has, and the files that each node lacks, by its name."""
+    """The state of all databases.
 
-    configured: Collection[str]
-    missing: Mapping[str, Sequence[str]]
+    databases      those that Patroni is to run, by id
+    unconverted    the ids of those that an earlier version has set up; they are left alone
+    lost           the ids of those with neither data nor backups; only the user creates them again
+    members        the state of etcd, by node
+    etcd_outdated  the nodes on which files of etcd differ
+    """
+
+    databases: Mapping[str, DatabaseFacts] = field(default_factory=dict)
+    unconverted: Sequence[str] = ()
+    lost: Sequence[str] = ()
+    members: Mapping[str, etcd.State] = field(default_factory=dict)
+    etcd_outdated: Sequence[str] = ()
 
 
 def questions(session: Session, node: Node) -> list[Question[Any]]:
-    if node.role != "node":
+    if node.role != "node" or not session.spec.databases:
         return []
-    return [
-        status.question(database, postgresql.files_on(session, database, node))
-        for database in session.spec.databases
-    ]
+    return [pacemaker.CIB, etcd.question(), *map(question, session.spec.databases)]
 
 
 def gather(session: Session) -> Facts:
-    nodes = session.running()
-    cib = pacemaker.cib(session, nodes)
-    configured = {database.id for database in session.spec.databases if resources.present(cib, database.id)}
-    return Facts(configured, postgresql.lacks(session, nodes))
+    databases = {}
+    unconverted = []
+    lost = []
+    for database in session.spec.databases:
+        if patroni.is_unconverted(session, database):
+            unconverted.append(database.id)
+        elif database.backup or copies.exists(session, database):
+            databases[database.id] = _gather_database(session, database)
+        else:
+            lost.append(database.id)
+
+    members = patroni.etcd_states(session) if databases else {}
+    outdated = [
+        name
+        for name, state in members.items()
+        if answers.outdated(state.files, patroni.etcd_files(session, name))
+    ]
+    return Facts(
+        databases=databases, unconverted=unconverted, lost=lost, members=members, etcd_outdated=outdated
+    )
+
+
+def _gather_database(session: Session, database: Database) -> DatabaseFacts:
+    election = patroni.election(session, database)
+    config = patroni.config(session, database)
+    return DatabaseFacts(
+        started=resources.present(pacemaker.cib(session, session.running()), database.id),
+        configured=election.config == config,
+        led=bool(election.leader or config["pause"]),
+        uninstalled=[
+            name for name, server in patroni.servers(session, database).items() if not server.installed
+        ],
+        outdated=servers.outdated(session, database),
+    )
 
 
 def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
-    steps = []
-    for database in spec.databases:
-        if database.id not in facts.configured:
-            steps.append(Step(database.id, "start it"))
-    for name, files in facts.missing.items():
-        steps.append(Step(name, "repair its copies of databases", tuple(files)))
+    steps = _plan_etcd(spec, facts) if facts.databases else []
+    for database_id, database in facts.databases.items():
+        for node in database.uninstalled:
+            steps.append(Step(node, f"install the packages of {database_id}"))
+        for node, paths in database.outdated.items():
+            steps.append(Step(node, f"configure its server of {database_id}", tuple(paths)))
+        if not database.started:
+            steps.append(Step(database_id, "start it"))
+        elif not database.configured:
+            steps.append(Step(database_id, "configure its Patroni"))
+        elif not database.led:
+            steps.append(Step(database_id, "wait for a primary"))
     return steps
 
 
+def _plan_etcd(spec: ClusterSpec, facts: Facts) -> list[Step]:
+    if not etcd.agreed(facts.members).healthy:
+        return [Step(spec.name, "start etcd")]
+    changes = etcd.changes(spec.node_names, facts.members)
+    leaving = sorted({*changes.remove, *changes.wipe} - {*changes.join})
+    return [
+        *(Step(node, "configure etcd") for node in facts.etcd_outdated),
+        *(Step(node, "leave etcd") for node in leaving),
+        *(Step(node, "join etcd") for node in changes.join),
+    ]
+
+
+def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
+    lines = []
+    for database_id in facts.unconverted:
+        lines.append(f"{database_id} was created by an earlier version, and is not converted to Patroni")
+    for database_id in facts.lost:
+        lines.append(
+            f"the machines of {spec.name} have no data of the database {database_id}. To create it anew,"
+            f" empty: fab postgresql.add {spec.name} {database_id}; to forget it: fab postgresql.remove"
+            f" {spec.name} {database_id} --delete-data"
+        )
+    return lines
+
+
 def apply(session: Session, steps: Sequence[Step]) -> list[str]:
-    return copies.reconcile_databases(session)
+    ids = gather(session).databases
+    databases = [database for database in session.spec.databases if database.id in ids]
+    changed = []
+    for database in databases:
+        changed += copies.start(session, database)
+    for database in databases:
+        copies.wait(session, database)
+    return changed
 
 
-PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply)
+PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply, warnings=warnings)

@@ -4,8 +4,12 @@ from dataclasses import replace
 
 from ...core.errors import Problem, UsageError, named
 from ...core.preview import Step
+from ...core.report import listed
+from ...core.spec.relations import needed_by
 from ...effects import changes
+from ..facts import patroni
 from ..facts import postgresql as facts
+from ..machines import etcd
 from ..pacemaker import configuration, quorum, settling
 from ..services import addresses
 from ..session import Session
@@ -18,6 +22,8 @@ def remove(session: Session, database_id: str, *, delete_data: bool = False) -> 
     Raises UsageError without `delete_data`.  May be interrupted and repeated.
     """
     database, nodes = views.find(session, database_id), [each for each in session.members() if each.running]
+    if users := list(needed_by(database_id, session.spec.services)):
+        raise UsageError(f"{database_id} is needed by {listed(users)}: change or remove these services first")
     if nodes and not delete_data:
         text = (
             f"this deletes the data of {database_id} on all nodes. Save them first (pg_dumpall), then add"
@@ -37,7 +43,12 @@ def remove(session: Session, database_id: str, *, delete_data: bool = False) -> 
                 lambda node: facts.run(session, database, node, "stop.sh", "delete.sh"),
             )
     rest = tuple(each for each in session.spec.databases if each != database)
+    if nodes and all(patroni.is_unconverted(session, other) for other in rest):
+        etcd.remove_etcd(session)
+    elif nodes and patroni.election(session, database).config:
+        patroni.request(session, patroni.etcd_member(session), "forget", database=database_id)
     session = session.save_spec(replace(session.spec, databases=rest))
     addresses.release(session, [database])
     session.store.forget_secret(facts.secret(database))
     session.store.forget_secret(facts.key_of(database))
+    session.store.forget_secret(patroni.server_secret(database))

@@ -1,24 +1,23 @@
 """Make another node the primary of a database, without a failure."""
 
-from ...core.errors import ClusterError, UsageError
+from ...core.errors import UsageError
 from ...core.postgresql.status import DatabaseView
 from ...core.preview import Step
+from ...core.report import listed
 from ...core.spec.database import Database
 from ...core.spec.node import node_name
 from ...effects import changes
-from ...effects.waiting import wait_until
+from ..facts import patroni
 from ..facts import postgresql as facts
-from ..pacemaker import quorum, settling
+from ..pacemaker import primaries, quorum, settling
 from ..session import Session
 from . import copies, views
-
-_SWITCHED = 120  # seconds
 
 
 def switch(session: Session, database_id: str, index: int | None = None) -> DatabaseView:
     """Make the node of that index the primary, or the standby that is most current.
 
-    Raises UsageError if a copy is not current.
+    Raises UsageError if it does not stream.
     """
     database, found = _look(session, database_id)
     standbys = sorted(
@@ -29,52 +28,51 @@ def switch(session: Session, database_id: str, index: int | None = None) -> Data
         session.report.note(f"{wanted} is the primary of {database_id} already")
         changes.begin()
         return found
-    if wanted not in [each.node for each in standbys] or not found.complete:
+    if wanted not in [each.node for each in standbys]:
         raise UsageError(
-            f"the copies of {database_id} must be current before the primary changes: fab postgresql.status"
+            f"only a streaming standby can become the primary of {database_id}: fab postgresql.status"
             f" {session.spec.name} {database_id}"
         )
     changes.begin(Step(database_id, f"make {wanted} its primary instead of {found.primary}"))
-    # What the old primary has to write to its disk before it stops, it writes now.
-    nodes = {node.name: node for node in session.running()}
-    facts.run(session, database, nodes[found.primary], "sql.sh", stdin=b"checkpoint;\n")
-    facts.run(session, database, nodes[wanted], "switch.sh")
-    return _switched(session, database, wanted)
+    primaries.switch_over(session, database, found.primary, wanted)
+    return copies.wait(session, database)
 
 
 def force(session: Session, database_id: str, index: int) -> DatabaseView:
-    """Make a copy the primary although others, which may have more, are lost.
+    """Make a server the primary although others, which may have more, are lost.
 
-    Raises UsageError if there is a primary, or no complete copy on that node.
+    Raises UsageError if there is a primary, if that node has no data, or if a server that may have more can
+    still return: its timeline and the new one could get the same number, and Patroni would not rewind it.
     """
-    database, found = _look(session, database_id)
-    node = session.node(index)
-    state = next((each.state for each in found.copies if each.node == node.name), "unknown")
-    if found.primary:
-        raise UsageError(f"{database_id} has a primary, {found.primary}, so nothing has to be lost")
-    if state not in ("not connected", "stopped"):
-        raise UsageError(f"{node.name} has no complete copy of {database_id}: its state is {state}")
-    changes.begin(Step(database_id, f"make {node.name} its primary, without what only lost copies have"))
-    facts.run(session, database, node, "promote.sh")
-    _switched(session, database, node.name)
-    copies.ensure(session, database)
-    return facts.view(session.clear_cache(), database)
+    database, view = _look(session, database_id)
+    name = session.spec.name
+    node = session.node(index).name
+    servers = patroni.servers(session, database)
+    if view.primary:
+        raise UsageError(f"{database_id} has a primary, {view.primary}, so nothing has to be lost")
+    if node not in servers or not servers[node].data:
+        raise UsageError(
+            f"{node} has no complete copy of {database_id}: fab postgresql.status {name} {database_id}"
+        )
+    timeline = servers[node].timeline
+    ahead = [other for other, server in servers.items() if server.data and server.timeline > timeline]
+    if rivals := [*patroni.silent(session), *ahead]:
+        give_up = f"terminate {name} --index=INDEX --force --delete-data"
+        if session.spec.provider == "adhoc":
+            give_up = f"replace {name} INDEX --host=HOST"
+        raise UsageError(
+            f"{listed(rivals)} may have writes that {node} lacks. To bring nodes back: fab up {name}; to give"
+            f" one up first: fab cluster.nodes.{give_up}"
+        )
+
+    changes.begin(Step(database_id, f"make {node} its primary, without what only lost copies have"))
+    copies.start(session, database)
+    patroni.request(session, node, "appoint", database=database_id, leader=node)
+    return copies.wait(session, database)
 
 
 def _look(session: Session, database_id: str) -> tuple[Database, DatabaseView]:
     database = views.find(session, database_id)
     settling.require_free(session, quorum.require(session), [database_id])
+    copies.require_converted(session, database)
     return database, facts.view(session, database)
-
-
-def _switched(session: Session, database: Database, node: str) -> DatabaseView:
-    """Wait until that node is the primary, and all is well."""
-
-    def switched() -> bool:
-        return facts.view(session.clear_cache(), database).primary == node
-
-    with session.report.step(f"make {node} the primary of {database.id}"):
-        if not wait_until(switched, timeout=_SWITCHED):
-            name = session.spec.name
-            raise ClusterError(f"{node} has not become the primary. Failures: fab cluster.status {name}")
-    return copies.wait(session, database)

@@ -2,6 +2,8 @@
 
 import xml.etree.ElementTree as ET
 
+import pytest
+
 from fabfile.core.pacemaker import edit
 from fabfile.core.pacemaker.addresses import IPADDR2
 from fabfile.core.pacemaker.foreign import foreign
@@ -29,13 +31,33 @@ def test_the_address_shares_the_node_of_the_primary_and_leaves_after_the_demotio
     assert orders == [("demote", "stop")]
 
 
-def test_it_runs_only_where_its_copy_is_complete_and_is_looked_for_everywhere() -> None:
-    constraint = configured().find(".//rsc_location[@id='db.postgresql.complete']")
-    assert constraint is not None
-    assert constraint.get("resource-discovery") is None  # a primary may run where the attribute is missing
-    expression = constraint.find("rule/expression")
-    assert expression is not None
-    assert expression.attrib.items() >= {"attribute": "postgresql-db", "operation": "not_defined"}.items()
+def text(cib: ET.Element) -> str:
+    return ET.tostring(cib, encoding="unicode")
+
+
+def test_configured_twice_it_is_the_same() -> None:
+    cib = configured()
+    resources.put(cib, DB, IPADDR2)
+    assert ET.canonicalize(text(cib)) == ET.canonicalize(text(configured()))
+
+
+def test_the_agent_of_an_earlier_version_marks_it_as_unconverted() -> None:
+    cib = text(configured())
+    assert not resources.unconverted(cib, "db")
+    assert resources.unconverted(cib.replace('type="patroni"', 'type="postgresql"'), "db")
+
+
+@pytest.mark.parametrize(
+    ("held", "paused"), [("", True), ("db", True), ("node0", True), ("node1", False), ("web", False)]
+)
+def test_patroni_pauses_while_maintenance_holds_the_address(held: str, paused: bool) -> None:
+    cib = configured()
+    change.put(cib, [service("web")], nodes())
+    if held.startswith("node"):
+        edit.set_attribute(ET.SubElement(edit.section(cib, "nodes"), "node", uname=held), "maintenance", "on")
+    else:
+        edit.hold(cib, held, on=True)
+    assert resources.paused(text(cib), "db", primary="node0") == paused
 
 
 def test_removed_it_leaves_nothing() -> None:

@@ -1,0 +1,140 @@
+"""The etcd in which Patroni elects primaries: its files, and the changes of its membership.
+
+Members know each other by the names of their nodes, so a new address changes nothing here.
+"Runtime reconfiguration" in etcd's manual.
+"""
+
+import json
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from ..look import Question
+from ..result import Result
+from ..spec.database import majority
+from ..templates import render, script
+from . import answers
+from .files import Files
+
+# Not 2379 and 2380: a host may have an etcd of its own.
+CLIENT_PORT = 12379
+PEER_PORT = 12380
+PORTS = (CLIENT_PORT, PEER_PORT)
+LOCAL = f"localhost:{CLIENT_PORT}"
+_MOST_MEMBERS = 5
+_FOLDER = "/etc/sirikata-cluster/etcd"
+_UNIT = "/etc/systemd/system/sirikata-etcd.service"
+
+
+@dataclass(frozen=True, kw_only=True)
+class State:
+    """What a node says of its etcd.
+
+    files    checksums, by path
+    data     whether it has the data of a member
+    members  the members that it knows, if it runs
+    keys     Patroni's keys, such as `db/leader`; None unless it is part of a majority
+    """
+
+    files: Mapping[str, str] = field(default_factory=dict)
+    data: bool = False
+    members: tuple[str, ...] = ()
+    keys: Mapping[str, str] | None = None
+
+    @property
+    def healthy(self) -> bool:
+        return self.keys is not None
+
+
+@dataclass(frozen=True)
+class Changes:
+    """Members to `remove`; nodes that have data but are not to be members, to `wipe`; nodes to `join`."""
+
+    remove: tuple[str, ...] = ()
+    wipe: tuple[str, ...] = ()
+    join: tuple[str, ...] = ()
+
+
+def voters(nodes: Sequence[str]) -> list[str]:
+    """The nodes that should be members, of all nodes in the order of their indexes."""
+    return list(nodes[:_MOST_MEMBERS])
+
+
+def endpoints(node: str, nodes: Sequence[str]) -> list[str]:
+    """Where the clients on a node find etcd, in the order in which they try."""
+    return [f"{name}:{CLIENT_PORT}" for name in sorted(voters(nodes), key=lambda name: name != node)]
+
+
+def peer_url(node: str) -> str:
+    return f"https://{node}:{PEER_PORT}"
+
+
+def files(node: str, nodes: Sequence[str], authority: str, certificate: str) -> Files:
+    """The files of a node, member or not."""
+    unit = render(
+        "etcd/etcd.service.j2", node=node, folder=_FOLDER, client_port=CLIENT_PORT, peer_port=PEER_PORT
+    )
+    return {
+        f"{_FOLDER}/ca.crt": (authority, 0o644),
+        f"{_FOLDER}/node.pem": (certificate, 0o600),
+        f"{_FOLDER}/endpoints": ("\n".join(endpoints(node, nodes)) + "\n", 0o644),
+        _UNIT: (unit, 0o644),
+    }
+
+
+def question() -> Question[State]:
+    paths = [f"{_FOLDER}/ca.crt", f"{_FOLDER}/node.pem", f"{_FOLDER}/endpoints", _UNIT]
+    return Question(script("etcd/look.sh", paths=paths, endpoint=LOCAL), _state)
+
+
+def _state(done: Result) -> State:
+    values = answers.parse(done.out)
+    running = json.loads("".join(values["state"]) or "{}")
+    return State(
+        files=answers.checksums(values["file"]),
+        data=bool(values["data"]),
+        members=tuple(running.get("members", ())),
+        keys=running.get("keys"),
+    )
+
+
+def agreed(states: Mapping[str, State]) -> State:
+    """The state of a member that is part of a majority; an empty one if there is none."""
+    return next((state for state in states.values() if state.healthy), State())
+
+
+def is_lost(states: Mapping[str, State], silent: Collection[str]) -> bool:
+    """Whether no majority exists, or can ever return: too few members still have their data.
+
+    `silent`: the nodes whose machines exist, but do not answer.  They may have data.
+    """
+    if agreed(states).healthy:
+        return False
+    keepers = {name for name, state in states.items() if state.data} | set(silent)
+    memberships = [state.members for state in states.values() if state.members]
+    if not memberships:
+        return len(keepers) < 2
+    return all(len(keepers.intersection(members)) < majority(len(members)) for members in memberships)
+
+
+def changes(nodes: Sequence[str], states: Mapping[str, State]) -> Changes:
+    """How the members of an etcd with a majority become the voters of these nodes.
+
+    A member that does not work leaves and joins again.  A node that does not answer is left as it is, and
+    while it is a member, etcd admits no other.
+    """
+    wanted = voters(nodes)
+    members = agreed(states).members
+    broken = [name for name, state in states.items() if not state.healthy]
+    remove = [name for name in members if name not in wanted]
+    wipe = [name for name, state in states.items() if state.data and name not in wanted]
+    if any(name in wanted and name not in states for name in members):
+        return Changes(tuple(remove), tuple(wipe))
+    join = [name for name in wanted if name in broken]
+    remove += [name for name in join if name in members]
+    return Changes(tuple(remove), tuple(wipe), tuple(join))
+
+
+def survives(states: Mapping[str, State], node: str) -> bool:
+    """Whether etcd has a majority without that node."""
+    healthy = [name for name, state in states.items() if state.healthy and name != node]
+    return len(healthy) >= majority(len(agreed(states).members))

@@ -1,0 +1,150 @@
+"""What the nodes say of etcd and Patroni, what they should have, and requests to both."""
+
+import json
+from collections.abc import Sequence
+from pathlib import Path
+from typing import Any
+
+from ...core.errors import ClusterError
+from ...core.postgresql import etcd, patroni, resources
+from ...core.postgresql.files import REPLICATOR, Files
+from ...core.spec.database import Database
+from ...core.spec.node import Node
+from ...core.spec.service import ip_of
+from ...effects import certificates
+from ..session import Session
+from . import pacemaker, postgresql
+
+_AUTHORITY = "postgresql-ca.pem"
+_PUBLIC = "postgresql-ca.crt"
+_TIMEOUT = 900  # seconds; each request has a shorter limit on the node
+
+
+def etcd_states(session: Session) -> dict[str, etcd.State]:
+    """The state of etcd on the nodes that answer."""
+    return session.answers(session.running(), etcd.question())
+
+
+def servers(session: Session, database: Database) -> dict[str, patroni.Server]:
+    """What the nodes that answer have of a database."""
+    answers = session.ask(session.running(), patroni.question(database), etcd.question(), pacemaker.CIB)
+    return {name: answer for name, answer in answers.items() if not isinstance(answer, ClusterError)}
+
+
+def silent(session: Session) -> list[str]:
+    """The nodes whose machines exist but do not answer.  They may return with their data."""
+    states = etcd_states(session)
+    return [node.name for node in session.members() if not node.gone and node.name not in states]
+
+
+def election(session: Session, database: Database) -> patroni.Election:
+    """What etcd says of a database; nothing, if it has no majority."""
+    return patroni.election(etcd.agreed(etcd_states(session)).keys or {}, database.id)
+
+
+def is_unconverted(session: Session, database: Database) -> bool:
+    """Whether a database is set up for the resource agent of an earlier version, running or not."""
+    flagged = any(server.unconverted for server in servers(session, database).values())
+    cib = pacemaker.cib(session, session.running())
+    return resources.unconverted(cib, database.id) if resources.configured(cib, database.id) else flagged
+
+
+def running(session: Session) -> list[Database]:
+    """The databases whose Patroni is supposed to run."""
+    if not session.spec.databases:
+        return []
+    cib = pacemaker.cib(session, session.running())
+    present = [database for database in session.spec.databases if resources.present(cib, database.id)]
+    return [database for database in present if not resources.unconverted(cib, database.id)]
+
+
+def request(session: Session, node: str, action: str, **arguments: object) -> Any:
+    """Call a function of sirikata_node.patroni.admin on the node of that name.  Raises NodeError."""
+    [target] = [member for member in session.running() if member.name == node]
+    command = f"{patroni.LAUNCH} patroni.admin {action}"
+    done = session.remote.sudo(target, command, stdin=json.dumps(arguments).encode(), timeout=_TIMEOUT)
+    return json.loads(done.out)
+
+
+def etcd_member(session: Session) -> str:
+    """A node whose etcd is part of a majority.  Raises ClusterError."""
+    for name, state in etcd_states(session).items():
+        if state.healthy:
+            return name
+    name = session.spec.name
+    raise ClusterError(
+        f"etcd has no majority, so the databases of {name} cannot elect a primary. To start its members: fab"
+        f" up {name}. If that does not help, see on each node: journalctl -u sirikata-etcd"
+    )
+
+
+def config(session: Session, database: Database) -> dict[str, Any]:
+    """The dynamic configuration that a database should have."""
+    cib = pacemaker.cib(session, session.running())
+    last_primary = "".join(election(session, database).candidates[:1])
+    return patroni.config(database, paused=resources.paused(cib, database.id, last_primary))
+
+
+def configure(session: Session, database: Database, leader: str = "") -> None:
+    """Store that configuration.  `leader`: the node that may be elected if etcd knows no last primary."""
+    arguments = {"config": config(session, database), "leader": leader or patroni.NOBODY}
+    request(session, etcd_member(session), "configure", database=database.id, **arguments)
+
+
+def etcd_files(session: Session, node: str) -> Files:
+    """The files of etcd that a node should have."""
+    authority = certificates.public(_authority(session)).decode()
+    return etcd.files(node, session.spec.node_names, authority, _node_certificate(session, node))
+
+
+def files(session: Session, database: Database, node: Node) -> Files:
+    """All files of a database that a node should have."""
+    names = session.spec.node_names
+    secrets = patroni.Credentials(
+        password=postgresql.passwords(session, database).get(REPLICATOR, ""),
+        authority=certificates.public(_authority(session)).decode(),
+        node=_node_certificate(session, node.name),
+        server=_certificate(
+            session, server_secret(database), [ip_of(database.address), *names], client=False
+        ),
+    )
+    held = node.name in resources.held_nodes(pacemaker.cib(session, session.running()))
+    return {
+        **postgresql.files_on(session, database),
+        **patroni.files(database, node, names, secrets, held=held),
+    }
+
+
+def authority_path(session: Session) -> Path:
+    """The certificate by which clients verify the servers of the cluster's databases."""
+    return session.store.secret_path(_PUBLIC)
+
+
+def server_secret(database: Database) -> str:
+    """The name of the file with the certificate of a database's servers."""
+    return f"postgresql-{database.id}-server.pem"
+
+
+def _authority(session: Session) -> bytes:
+    """The cluster's certificate authority, created at its first use.  Its key stays on this host."""
+    pem = session.store.secret(_AUTHORITY)
+    if pem is None:
+        pem = certificates.authority(session.spec.id)
+        session.store.save_secret(_AUTHORITY, pem)
+    if session.store.secret(_PUBLIC) != certificates.public(pem):
+        session.store.save_secret(_PUBLIC, certificates.public(pem))
+    return pem
+
+
+def _node_certificate(session: Session, node: str) -> str:
+    return _certificate(session, f"patroni-{node}.pem", [node, "localhost"], client=True)
+
+
+def _certificate(session: Session, secret: str, hosts: Sequence[str], *, client: bool) -> str:
+    """A stored certificate, issued at its first use and when its hosts change."""
+    authority = _authority(session)
+    pem = session.store.secret(secret)
+    if pem is None or not certificates.matches(pem, authority, hosts):
+        pem = certificates.issue(authority, hosts, client=client)
+        session.store.save_secret(secret, pem)
+    return pem.decode()

@@ -1,0 +1,53 @@
+"""Switchovers: the primary of a database moves to another node, and its address follows."""
+
+from ...core.errors import ClusterError
+from ...core.pacemaker.addresses import resource_id
+from ...core.postgresql.patroni import SYNCHRONOUS
+from ...core.spec.database import Database
+from ...core.spec.node import Node
+from ...effects.waiting import wait_until
+from ..facts import pacemaker, patroni, postgresql
+from ..session import Session
+
+_TIMEOUT = 120  # seconds
+
+
+def switch_over(session: Session, database: Database, primary: str, candidate: str) -> None:
+    """Make a streaming standby the primary.  Raises ClusterError."""
+
+    def switched() -> bool:
+        return postgresql.view(session.clear_cache(), database).primary == candidate
+
+    with session.report.step(f"make {candidate} the primary of {database.id}"):
+        patroni.request(session, primary, "switch_over", database=database.id, candidate=candidate)
+        if not wait_until(switched, timeout=_TIMEOUT, poll=0.5, longest=2):
+            raise ClusterError(
+                f"{candidate} has not become the primary: fab postgresql.status {session.spec.name}"
+                f" {database.id}"
+            )
+
+
+def vacate(session: Session, node: Node) -> None:
+    """Switch over the databases whose primary is on a node, if they have a standby that can take over."""
+    for database in patroni.running(session):
+        election = patroni.election(session, database)
+        successors = [name for name in election.candidates if name != node.name]
+        if election.leader == node.name and successors:
+            switch_over(session, database, node.name, successors[0])
+
+
+def is_settled(session: Session, database: Database) -> bool:
+    """Whether the primary has the address, each active node streams, and a standby could take over."""
+    view = postgresql.view(session, database)
+    session.report.node(database.id, ", ".join(f"{copy.node} {copy.state}" for copy in view.copies))
+    status = pacemaker.look(session, session.members()).found if view.primary else None
+    if status is None:
+        return False
+    active = {node.name for node in status.nodes if node.online and not node.standby}
+    current = {copy.node for copy in view.copies if copy.current}
+    address = status.resource(resource_id(database.address))
+    if not active <= current or address is None or view.primary not in address.nodes:
+        return False
+    if database not in patroni.running(session):
+        return True
+    return len(patroni.election(session, database).candidates) >= min(len(current), 1 + SYNCHRONOUS)

@@ -1,0 +1,140 @@
+"""Prepare the nodes for a database: its packages, its ports, its files."""
+
+from collections.abc import Mapping, Sequence
+from functools import partial
+
+from ...core.errors import ClusterError, Problem, UsageError, named
+from ...core.postgresql import answers, etcd, patroni
+from ...core.postgresql.files import packed
+from ...core.report import listed
+from ...core.services import change
+from ...core.spec.database import Database
+from ...core.spec.node import Node
+from ...core.templates import script
+from ...effects.providers import is_local
+from ..facts import patroni as facts
+from ..facts import postgresql
+from ..pacemaker import configuration
+from ..puppet import programs
+from ..session import Session
+
+
+def require_room(session: Session, database: Database) -> None:
+    """Raise UsageError if something else on a node has the folders or the ports of a database."""
+    problems = []
+    servers = facts.servers(session, database)
+    if foreign := [name for name, server in servers.items() if server.occupied and not server.port]:
+        text = f"another PostgreSQL server is named {database.version}/{database.id} on {listed(foreign)}"
+        problems.append(Problem(database.id, "id", f"{text}: remove it, or choose another id"))
+    if database.port in etcd.PORTS:
+        text = f"{named('port')} {database.port} belongs to etcd: choose another port"
+        problems.append(Problem(database.id, "port", text))
+    new_ports = _new_ports(session, database)
+    for port, purpose in patroni.ports(database).items():
+        if busy := [name for name, ports in new_ports.items() if port in ports & servers[name].listening]:
+            remedy = (
+                "stop the program that has it" if purpose == "etcd" else f"choose another {named('port')}"
+            )
+            text = f"port {port}, which {purpose} needs, is in use on {listed(busy)}: {remedy}"
+            problems.append(Problem(database.id, "port", text))
+    if problems:
+        raise UsageError(problems)
+
+
+def require_open_ports(session: Session, database: Database) -> None:
+    """Raise ClusterError if a firewall blocks a port that a node is about to use."""
+    new_ports = _new_ports(session, database)
+    targets = [f"{name}:{port}" for name, ports in new_ports.items() for port in sorted(ports)]
+    if not targets:
+        return
+    nodes = [node for node in session.running() if node.name in new_ports]
+
+    def listen(ports: Mapping[str, set[int]], node: Node) -> None:
+        session.remote.sudo(node, script("patroni/listen.sh", ports=ports.get(node.name, ())))
+
+    def connect(node: Node) -> list[str]:
+        return session.remote.sudo(
+            node, f"{patroni.LAUNCH} patroni.ports connect {' '.join(targets)}"
+        ).out.split()
+
+    try:
+        session.remote.fan_out(nodes, "test the ports", partial(listen, new_ports))
+        blocked = session.remote.fan_out(nodes, "test the ports", connect)
+    finally:
+        session.remote.fan_out(nodes, "test the ports", partial(listen, {}))
+
+    lines = []
+    firewall = "security group" if session.spec.provider == "ec2" else "firewall"
+    for target in targets:
+        if sources := [name for name, failed in blocked.items() if target in failed]:
+            name, port = target.split(":")
+            traffic = f"TCP port {port} ({patroni.ports(database)[int(port)]})"
+            lines.append(f"{listed(sources)} cannot reach {name} on {traffic}: open it in its {firewall}")
+    if lines:
+        raise ClusterError("\n".join(lines))
+
+
+def _new_ports(session: Session, database: Database) -> dict[str, set[int]]:
+    """The ports that each node needs, and is not configured for yet."""
+    new_ports: dict[str, set[int]] = {}
+    states = facts.etcd_states(session)
+    for name, server in facts.servers(session, database).items():
+        new_ports[name] = set()
+        if server.port != database.port:
+            new_ports[name] |= {database.port, patroni.api_port(database)}
+        if name in states and not (states[name].files or states[name].data):
+            new_ports[name] |= set(etcd.PORTS)
+    return new_ports
+
+
+def install(session: Session, database: Database, nodes: Sequence[Node]) -> list[str]:
+    """Install the packages and locales that those nodes lack; nothing is started.  Returns the changes."""
+    changed = programs.install_programs(session)
+    servers = facts.servers(session, database)
+    lacking = [node for node in nodes if node.name in servers and not servers[node.name].installed]
+    values = {"locales": " ".join(patroni.locales(database))}
+
+    def run(node: Node) -> None:
+        postgresql.run(session, database, node, "install.sh", values=values)
+
+    if lacking:
+        with session.report.step("install PostgreSQL, Patroni and etcd"):
+            session.remote.fan_out(lacking, "install PostgreSQL", run)
+    return changed + [f"installed PostgreSQL on {node.name}" for node in lacking]
+
+
+def outdated(session: Session, database: Database) -> dict[str, list[str]]:
+    """The nodes that must be configured, with the paths of the files that differ."""
+    servers = facts.servers(session, database)
+    differences = {}
+    for node in session.running():
+        if server := servers.get(node.name):
+            paths = answers.outdated(server.files, facts.files(session, database, node))
+            if paths or server.pending:
+                differences[node.name] = paths
+    return differences
+
+
+def configure(session: Session, database: Database) -> list[str]:
+    """Write the files that differ, and reload the servers.  Returns the changes.
+
+    A new port stops the database, since its servers find each other by their port.
+    """
+    if database.backup.startswith("/") and is_local(session.provider):
+        session.provider.share(database.backup)
+    servers = facts.servers(session, database).values()
+    names = outdated(session, database)
+    nodes = [node for node in session.running() if node.name in names]
+    if not nodes:
+        return []
+    archives = {node.name: packed(facts.files(session, database, node)) for node in nodes}
+    values = {"tablespaces": "\n".join({folder for server in servers for folder in server.tablespaces})}
+
+    def write(node: Node) -> None:
+        postgresql.run(session, database, node, "set-up.sh", stdin=archives[node.name], values=values)
+
+    with session.report.step(f"configure the servers of {database.id}"):
+        if any(server.port not in (0, database.port) for server in servers):
+            configuration.change(session, partial(change.halt, ids=[database.id]), stopped=[database.id])
+        session.remote.fan_out(nodes, "configure PostgreSQL", write)
+    return [f"configured {database.id} on {node.name}" for node in nodes]

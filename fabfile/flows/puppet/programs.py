@@ -1,0 +1,15 @@
+"""The package of the nodes' programs, which the nodes of an earlier version lack until Puppet has run."""
+
+from ...core.look import Question
+from ...core.postgresql.patroni import LAUNCH
+from ..session import Session
+from . import provision
+
+_INSTALLED = Question(f"test -x {LAUNCH}", lambda done: done.ok, checked=False)
+
+
+def install_programs(session: Session) -> list[str]:
+    """Run Puppet if a running node lacks the package.  Returns the changes."""
+    if False in session.ask(session.running(), _INSTALLED).values():
+        return provision.provision(session)
+    return []

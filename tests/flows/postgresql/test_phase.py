@@ -1,0 +1,40 @@
+"""What `up` plans for databases."""
+
+import pytest
+
+from fabfile.core.postgresql.etcd import State
+from fabfile.core.preview import Step
+from fabfile.core.spec.cluster import ClusterSpec
+from fabfile.flows.postgresql.phase import DatabaseFacts, Facts, plan, warnings
+
+SPEC = ClusterSpec(name="demo", uid="3f2a", size=3)
+MEMBERS = dict.fromkeys(SPEC.node_names, State(data=True, members=tuple(SPEC.node_names), keys={}))
+
+
+@pytest.mark.parametrize(
+    ("database", "steps"),
+    [
+        (DatabaseFacts(), []),
+        (DatabaseFacts(started=False, led=False), [Step("db", "start it")]),
+        (DatabaseFacts(configured=False), [Step("db", "configure its Patroni")]),
+        (DatabaseFacts(led=False), [Step("db", "wait for a primary")]),
+    ],
+)
+def test_each_difference_is_a_step(database: DatabaseFacts, steps: list[Step]) -> None:
+    assert plan(SPEC, Facts(databases={"db": database}, members=MEMBERS)) == steps
+
+
+def test_a_new_machine_joins_etcd_and_gets_a_server() -> None:
+    database = DatabaseFacts(uninstalled=["node2"], outdated={"node2": ["/a"]})
+    assert plan(SPEC, Facts(databases={"db": database}, members=MEMBERS | {"node2": State()})) == [
+        Step("node2", "join etcd"),
+        Step("node2", "install the packages of db"),
+        Step("node2", "configure its server of db", ("/a",)),
+    ]
+
+
+@pytest.mark.parametrize("facts", [Facts(unconverted=["shop"]), Facts(lost=["shop"])])
+def test_an_unconverted_or_lost_database_is_left_alone_with_a_warning(facts: Facts) -> None:
+    assert plan(SPEC, facts) == []
+    [warning] = warnings(SPEC, facts)
+    assert "shop" in warning
