@@ -237,6 +237,9 @@ def new_spec(
     Options that are None or empty text take their defaults.
     """
     stated = {key: value for key, value in options.items() if is_stated(value)}
+    for declaration in _GENERAL_OPTIONS:
+        if stated.get(declaration.name) == declaration.off:
+            del stated[declaration.name]
     if provider == "ec2":
         # The machines of a cloud may pause for a moment without being dead.
         stated.setdefault("profile", "cloud")

@@ -18,7 +18,7 @@ def test_each_field_is_either_specification_or_state() -> None:
 
 def test_false_is_a_value_but_none_and_empty_text_are_not() -> None:
     assert new_spec("d", fencing=False).fencing is False
-    assert new_spec("d", fencing=None, suite="", ec2=None) == new_spec("d")
+    assert new_spec("d", fencing=None, suite="", link="off", ec2=None) == new_spec("d")
     request = new_request("d", {"fencing": False, "size": 0, "suite": "", "provider": None})
     assert request.stated == {"fencing", "size"}
     assert request.wanted == new_spec("d", size=0, fencing=False)
