@@ -2,7 +2,6 @@
 
 import shlex
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
 from pathlib import Path
 
 from ...core import words
@@ -73,7 +72,7 @@ def start(session: Session, wanted: Sequence[Planned]) -> list[ServiceView]:
     apply.apply(session, [item.service for item in wanted], keep_others=True)
     changes.begin()
     ids = {item.service.id for item in wanted}
-    return [view for view in views.overview(replace(session, spec=session.store.spec())) if view.id in ids]
+    return [view for view in views.overview(session.reload()) if view.id in ids]
 
 
 def _check_addresses(session: Session, wanted: Sequence[Planned]) -> None:

@@ -3,7 +3,7 @@
 A new type is prepared completely before the capability is set; an old type loses the capability first.
 """
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 
 from ...core.errors import ClusterError, Problem, UsageError
 from ...core.pacemaker.views import ServiceView
@@ -71,7 +71,7 @@ def set_type(session: Session, index: int, kind: str) -> Typed:
         return Typed(node=node.name, type=kind, notes=tuple(notes))
 
     notes += _start_service(session, kind)
-    session = replace(session, spec=session.store.spec())
+    session = session.reload()
     return Typed(node=node.name, type=kind, notes=tuple(notes), service=views.find(session, preset))
 
 
@@ -134,7 +134,7 @@ def _withdraw(session: Session, node: Node, kind: str) -> Session:
     service = session.spec.service(TYPES[kind].preset)
     if service is not None and not other_holders and _is_as_added(session, service, kind):
         remove.remove(session, service.id)
-        session = replace(session, spec=session.store.spec())
+        session = session.reload()
 
     spec = with_type(session.spec, node.index, DEFAULT)
     with session.report.step(f"remove the capability {kind} from {node.name}"):
