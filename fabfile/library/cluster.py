@@ -68,7 +68,8 @@ class Cluster:
     """
 
     def __init__(self, name: str, *, report: Report | None = None, config: "Config | None" = None) -> None:
-        self.name, self.report = name, report or Silent()
+        self.name = name
+        self.report = report or Silent()
         self.options = ssh_options(config)
 
     def __repr__(self) -> str:
@@ -79,27 +80,27 @@ class Cluster:
         return flows.session.reading(self.name, self.report, options=self.options)
 
     def _do(
-        self, deed: str, flow: "Callable[Concatenate[Session, P], T]", *args: P.args, **kwargs: P.kwargs
+        self, task: str, flow: "Callable[Concatenate[Session, P], T]", *args: P.args, **kwargs: P.kwargs
     ) -> T:
-        """Call a flow that changes the cluster; `deed` is shown to other processes that find it locked."""
-        with self._change(deed) as session:
+        """Call a flow that changes the cluster; `task` is shown to other processes that find it locked."""
+        with self._change(task) as session:
             return flow(session, *args, **kwargs)
 
     @contextmanager
-    def _change(self, deed: str, *, ending: bool = False) -> "Iterator[Session]":
+    def _change(self, task: str, *, ending: bool = False) -> "Iterator[Session]":
         """Open the cluster to change it, locked against other processes.  `ending`: see flows/session.py."""
         changing = flows.session.changing
-        with changing(self.name, self.report, deed, options=self.options, ending=ending) as session:
+        with changing(self.name, self.report, task, options=self.options, ending=ending) as session:
             yield session
         changes.begin()  # a dry run ends here if the flow had nothing to do
 
     @contextmanager
-    def _launch(self, deed: str, *, force: bool = False) -> "Iterator[Session]":
+    def _launch(self, task: str, *, force: bool = False) -> "Iterator[Session]":
         """The same for calls that may launch machines: an error names the machines that cost money.
 
         `force`: allow more nodes than the host has resources for.
         """
-        with self._change(deed) as session, flows.nodes.charges.report_costs_on_error(session):
+        with self._change(task) as session, flows.nodes.charges.report_costs_on_error(session):
             if not force:
                 flows.machines.boot.require_room(session.spec, session)
             yield session
@@ -127,9 +128,11 @@ class Cluster:
         `hosts` are the nodes if provider="adhoc", each a Host or `[user@]host[:port]`; their number is the
         size.
         """
-        own = flows.adhoc.hosts_of(hosts)
+        checked_hosts = flows.adhoc.hosts_of(hosts)
         spec = new_spec(self.name, provider, size=size, ec2=ec2, **options)
-        return self.define(flows.adhoc.with_hosts(spec, own) if provider == "adhoc" else spec)
+        if provider == "adhoc":
+            spec = flows.adhoc.with_hosts(spec, checked_hosts)
+        return self.define(spec)
 
     def define(self, wanted: ClusterSpec) -> ClusterSpec:
         """Save a specification as a new cluster, without booting machines.  Returns it with its `uid`.
@@ -225,7 +228,9 @@ class Cluster:
         `wait`: return once nothing is `missing`, or after that many seconds.
         """
         session = self._look()
-        return flows.status.status(session) if wait is None else flows.status.wait_ready(session, wait)
+        if wait is None:
+            return flows.status.status(session)
+        return flows.status.wait_ready(session, wait)
 
     def watch(self) -> "Iterator[Status]":
         """The status, queried again for each item; never ends."""
@@ -240,9 +245,9 @@ class Cluster:
         are lost, but not when they were only switched off.  Raises ClusterError if none of the machines is
         left.
         """
-        return flows.watch.events(self._look, self._replace if repair else None, every)
+        return flows.watch.events(self._look, self._repair if repair else None, every)
 
-    def _replace(self) -> list[str]:
+    def _repair(self) -> list[str]:
         with self._launch("cluster.watch") as session:
             return flows.up.bring_up(session).changes
 
@@ -273,7 +278,8 @@ class Cluster:
     def launch(self, *, force: bool = False) -> "Inventory":
         """Start every machine that does not run, without waiting.  Returns all machines."""
         with self._launch("cluster.nodes.boot", force=force) as session:
-            return flows.inventory.Inventory(session.spec, flows.machines.boot.launch(session)[0])
+            machines = flows.machines.boot.launch(session)[0]
+            return flows.inventory.Inventory(session.spec, machines)
 
     def connection(self, index: int) -> "Connection":
         """Fabric's connection to that node, open, with the cluster's keys and host keys.
@@ -750,11 +756,11 @@ class Cluster:
         `pem` is a private key file that its machines accept.
         """
         with flows.session.locked(self.name, "cluster.adopt") as store:
-            found = flows.machines.adopt.adopt(
+            recovered = flows.machines.adopt.adopt(
                 store, self.report, region=region, cluster_id=cluster_id, pem=pem, options=self.options
             )
         changes.begin()
-        return found
+        return recovered
 
     def import_instances(self, ids: Sequence[str], *, user: str = "", pem: str = "") -> list[Node]:
         """Import existing EC2 instances as the next nodes, in their order.
