@@ -78,6 +78,20 @@ def test_a_service_moves_and_leaves_no_constraint(trixie: Cluster, web: str) -> 
     assert "rsc_location" not in trixie.machine(0).said("cibadmin --query --scope constraints")
 
 
+def test_a_failed_move_starts_with_its_whole_cause(trixie: Cluster) -> None:
+    program = "/run/a-program-that-only-one-of-the-nodes-has.py"
+    trixie.machine(1).said(f"echo 'import http.server as h; h.test(port=8099)' >{program}")
+    try:
+        trixie.ok("service.add", "app", f"/usr/bin/python3 {program}", "--on=1", "--ready=tcp:8099")
+        done = trixie.fab("service.move", "app", "0")
+        assert done.exit == 1
+        assert "error: app failed on node0: " in done.err
+        assert "No such file or directory" in done.err
+    finally:
+        trixie.fab("service.remove", "app")
+        trixie.machine(1).said(f"rm {program}")
+
+
 def test_a_change_that_fails_leaves_the_configuration_as_it_was(trixie: Cluster, web: str) -> None:
     machine, query = trixie.machine(0), "cibadmin --query --scope configuration"
     there = (home_of(trixie, web) + 1) % 3

@@ -72,7 +72,8 @@ def _failure_on(session: Session, service: Service, node: str) -> str:
     if is_cut_off(cause):
         log = logs.read(session, service, views.LAST_LOOK)
         output = [line.text for line in log if line.node == node and line.source != "systemd"]
-        cause = "\n  ".join(output[-views.LAST_WORDS :]) or f"{cause} …"
+        last = dict.fromkeys(output[-views.LAST_WORDS :])  # each attempt to start writes the same
+        cause = "\n  ".join(last) or f"{cause} …"
 
     view = views.find(session, service.id)
     state = f"It runs on {view.node}" if view.running else f"It is {view.state}"
