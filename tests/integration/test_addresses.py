@@ -89,12 +89,16 @@ def test_a_parameter_that_would_get_a_node_fenced_is_refused(trixie: Cluster) ->
     assert "is refused by the agent: " in done.err
 
 
-def test_an_address_follows_the_copy_that_leads(trixie: Cluster) -> None:
+def test_an_address_and_a_service_follow_the_copy_that_leads(trixie: Cluster) -> None:
     trixie.ok("resource.add", "db", "ocf:pacemaker:Stateful", "--copies=promotable", "--address=auto")
     status = json.loads(trixie.ok("service.status", "db", "--json").out)
     leader, *others = status["node"].split()
     assert len(others) == 2
     assert having(trixie, status["address"]) == [int(leader[4:])]
+    trixie.ok(
+        "service.add", "app", "/usr/bin/sleep 100000", "--with=db", "--after=db", f"--on={others[0][4:]}"
+    )
+    assert trixie.runs_on("app") == [leader]
     trixie.ok("cluster.nodes.standby", leader[4:])
     try:
         eventually(
@@ -102,8 +106,17 @@ def test_an_address_follows_the_copy_that_leads(trixie: Cluster) -> None:
             within=30,
             what="another copy leads, and has the address",
         )
+        [index] = having(trixie, status["address"])
+        eventually(lambda: trixie.runs_on("app") == [f"node{index}"], within=30, what="the service follows")
     finally:
         trixie.ok("cluster.nodes.standby", leader[4:], "--off")
+
+
+def test_a_resource_gets_the_timeouts_that_its_agent_advises(trixie: Cluster) -> None:
+    parameters = ("device=tmpfs", "directory=/mnt", "fstype=tmpfs", "force_unmount=safe")
+    trixie.ok("resource.add", "files", "ocf:heartbeat:Filesystem", *parameters)
+    monitor = trixie.machine(0).said("""cibadmin --query --xpath "//op[@id='files.monitor']" """)
+    assert 'timeout="40s"' in monitor
 
 
 def test_a_command_line_runs_on_every_node(trixie: Cluster) -> None:

@@ -26,6 +26,15 @@ def halted(cib: str) -> set[str]:
     return {each.get("id", "") for each in primitives if is_own(each) and edit.meta(each, ROLE) == "Stopped"}
 
 
+def satisfied_by_standbys(cib: str) -> set[str]:
+    """The ids of the services whose relations to a promotable resource do not name its promoted instance."""
+    root = edit.parse(cib)
+    before = {constraint: dict(constraint.attrib) for constraint in root.iterfind(".//constraints/*")}
+    if before:
+        follow_promotions(root)
+    return {old["id"].partition(".")[0] for constraint, old in before.items() if constraint.attrib != old}
+
+
 def foreign(cib: str) -> dict[str, str]:
     """Other tools' resources: their agents, by id."""
     return {
@@ -96,7 +105,7 @@ def raise_timeouts(
     `advised`: the seconds of each action, by the service's id.
     """
     by_id = {service.id: service for service in services}
-    for primitive in edit.primitives(cib, advised):
+    for primitive in edit.primitives(cib, by_id.keys() & advised.keys()):
         service = by_id[primitive.get("id", "")]
         for operation in primitive.iterfind("operations/op"):
             action = operation.get("name", "")

@@ -6,6 +6,7 @@ Services that the specification lacks stay, and so do stops that a user has requ
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from ...core.pacemaker.constraints import follow_promotions
 from ...core.preview import Step
 from ...core.services import change, difference
 from ...core.spec.cluster import ClusterSpec
@@ -13,7 +14,7 @@ from ...core.spec.relations import in_start_order
 from ...core.spec.service import Service
 from ..facts import pacemaker
 from ..machines import kept
-from ..pacemaker import quorum, settling
+from ..pacemaker import configuration, quorum, settling
 from ..phase import Phase
 from ..session import Session
 from . import addresses, running
@@ -21,10 +22,15 @@ from . import addresses, running
 
 @dataclass(frozen=True)
 class Facts:
-    """The services in Pacemaker's configuration, and the ids of those whose data are saved on this host."""
+    """The services in Pacemaker's configuration.
+
+    saved     the ids of those whose data are saved on this host
+    roleless  the ids of those whose relations a standby satisfies
+    """
 
     present: Mapping[str, Service]
     saved: Sequence[str] = ()
+    roleless: Sequence[str] = ()
 
 
 def gather(session: Session) -> Facts:
@@ -32,7 +38,8 @@ def gather(session: Session) -> Facts:
     if not services:
         return Facts({})
     saved = [service.id for service in services if service.data and kept.path(session, service).exists()]
-    return Facts(pacemaker.services(session, session.running()), saved)
+    roleless = change.satisfied_by_standbys(pacemaker.cib(session, session.running()))
+    return Facts(pacemaker.services(session, session.running()), saved, sorted(roleless))
 
 
 def compare(services: Sequence[Service], present: Mapping[str, Service]) -> difference.Plan:
@@ -42,6 +49,7 @@ def compare(services: Sequence[Service], present: Mapping[str, Service]) -> diff
 
 def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
     steps = [Step(service_id, "restore its data") for service_id in facts.saved]
+    steps += [Step(service_id, "relate it to the promoted copy") for service_id in facts.roleless]
     return steps + compare(spec.services, facts.present).steps()
 
 
@@ -54,6 +62,9 @@ def apply(session: Session, steps: Sequence[Step]) -> list[str]:
         settling.require_free(session, quorum.require(session), updated)
 
     changed = kept.restore(session) if facts.saved else []
+    if facts.roleless:
+        configuration.change(session, follow_promotions, seconds=settling.seconds_for(session.spec.services))
+        changed += [f"related {service_id} to the promoted copy" for service_id in facts.roleless]
     if differences.empty:
         return changed
 

@@ -15,7 +15,7 @@ from ...core.spec.service import Service
 from ..facts import pacemaker
 from ..pacemaker import configuration, member, settling
 from ..session import Session
-from . import addresses, views
+from . import addresses, agents, views
 
 
 def put(
@@ -42,9 +42,12 @@ def put(
     # If a start fails, Pacemaker tries the next node.
     attempts = list(new) * len(nodes)
     seconds = settling.seconds_for([*attempts, *gone])
+    advised = agents.advised_timeouts(session, [*new, *gone])
+    seconds += sum(timeouts.get("start", 0) + timeouts.get("stop", 0) for timeouts in advised.values())
 
     def edit(cib: ET.Element) -> None:
         change.put(cib, new, nodes, agent)
+        change.raise_timeouts(cib, new, advised)
         change.resume(cib, before, keep_stopped)
         change.halt(cib, leaving, before=ids)
 

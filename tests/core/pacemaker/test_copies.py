@@ -5,7 +5,7 @@ import xml.etree.ElementTree as ET
 import pytest
 
 from fabfile.core.pacemaker.cib import parse_services
-from fabfile.core.services.change import drop, put, raise_timeouts, restore
+from fabfile.core.services.change import drop, put, raise_timeouts, restore, satisfied_by_standbys
 from fabfile.core.spec.service import Service, validate
 from tests.builders import nodes, service
 
@@ -63,6 +63,13 @@ def test_a_relation_means_the_promoted_instance_while_there_is_one(
     assert (written(), read(cib)["web"]) == (roles, web)
     put(cib, [service("db", REDIS.command)], nodes())
     assert written() == {}
+
+
+def test_a_relation_without_its_role_is_found() -> None:
+    cib = cib_of(REDIS, CRON, WEB)
+    assert satisfied_by_standbys(ET.tostring(cib, encoding="unicode")) == set()
+    del cib.findall(".//rsc_order[@id='web.after.db']")[0].attrib["first-action"]
+    assert satisfied_by_standbys(ET.tostring(cib, encoding="unicode")) == {"web"}
 
 
 def test_advised_timeouts_apply_unless_the_user_chose_one_and_are_no_change_of_the_service() -> None:
