@@ -113,9 +113,8 @@ def test_an_address_and_a_service_follow_the_copy_that_leads(trixie: Cluster) ->
 
 
 def test_a_resource_gets_the_timeouts_that_its_agent_advises(trixie: Cluster) -> None:
-    parameters = ("device=tmpfs", "directory=/mnt", "fstype=tmpfs", "force_unmount=safe")
-    trixie.ok("resource.add", "files", "ocf:heartbeat:Filesystem", *parameters)
-    monitor = trixie.machine(0).said("""cibadmin --query --xpath "//op[@id='files.monitor']" """)
+    trixie.ok("resource.add", "slow", "ocf:heartbeat:Delay", "startdelay=0", "stopdelay=0", "mondelay=0")
+    monitor = trixie.machine(0).said("""cibadmin --query --xpath "//op[@id='slow.monitor']" """)
     assert 'timeout="40s"' in monitor
 
 

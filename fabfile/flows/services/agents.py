@@ -23,8 +23,10 @@ from ..session import Session
 # No line of meta-data starts with these.
 _MARK = "=== validation"
 _AGENT = "=== agent "
-# Exit codes of agents: not implemented, and not installed here, which requirements.py reports.
-_NO_PROBLEM = (0, 3, 5)
+# Exit codes of agents (OCF Resource Agent API).
+_VALID = 0
+_UNIMPLEMENTED = 3
+_NOT_INSTALLED = 5
 
 
 @dataclass(frozen=True)
@@ -74,20 +76,23 @@ def problems(session: Session, nodes: Sequence[Node], services: Sequence[Service
             continue  # no node has it: requirements.py reports that
         agent = agent_of(service.command)
         given = parameters(service.command)
-        accepted = any(check.code == 0 for check in checks)
+        codes = {check.code for check in checks}
+        harmless = {_VALID, _UNIMPLEMENTED}
+        if service.after or service.beside:
+            harmless.add(_NOT_INSTALLED)  # another service may mount the missing files
 
         texts = []
         for name, value in given.items():
             text = value_problem(agent, name, value, metadata.parameters)
             # Types in meta-data are imprecise: Filesystem's force_unmount is "boolean", and takes `safe`.
-            if text and accepted and name in metadata.parameters:
-                session.report.warn(f"{service.id}: {agent} accepts this, but its meta-data say: {text}")
+            if text and _UNIMPLEMENTED not in codes and name in metadata.parameters:
+                session.report.warn(f"{service.id}: according to the meta-data of {agent}, {text}")
             elif text:
                 texts.append(f"is invalid: {text}")
         for name, parameter in metadata.parameters.items():
             if parameter.required and not parameter.former and not given.get(name):
                 texts.append(f"lacks {name}=…, which {agent} requires: {parameter.about}")
-        if not texts and not any(check.code in _NO_PROBLEM for check in checks):
+        if not texts and codes.isdisjoint(harmless):
             texts = list(dict.fromkeys(f"is refused by the agent: {check.said}" for check in checks))
         yield from (Problem(service.id, "command", f"{named('command')} {text}") for text in texts)
 

@@ -26,6 +26,7 @@ def answer(code: int = 0, said: str = "") -> str:
     [
         ("ocf:heartbeat:redis prt=1 config=/a", answer(), "has no parameter 'prt'. Did you mean 'port'?"),
         ("ocf:heartbeat:redis port=x config=/a", answer(3), "port must be an integer, got 'x'"),
+        ("ocf:heartbeat:redis config=/a", answer(5, "no redis-cli"), "refused by the agent: no redis-cli"),
         ("ocf:heartbeat:redis config=", answer(), "lacks config=…"),
         ("ocf:heartbeat:redis config=/a", answer(1, "ERROR: no /a"), "refused by the agent: ERROR: no /a"),
         ("ocf:heartbeat:redis", answer(), "lacks config=…, which ocf:heartbeat:redis requires: The file"),
@@ -57,6 +58,11 @@ def test_the_agent_decides_on_a_value_that_its_meta_data_do_not_allow() -> None:
     assert add.add(cluster.session, service("db", "ocf:heartbeat:redis port=auto config=/a")).running
     [warning] = cluster.report.warnings
     assert "port must be an integer" in warning
+
+
+def test_files_may_be_missing_until_another_service_provides_them() -> None:
+    cluster = Cluster(agent=answer(5, "no /a")).with_services(service("disk"))
+    assert add.add(cluster.session, service("db", "ocf:heartbeat:redis config=/a", after="disk")).running
 
 
 def test_the_longest_advice_for_an_action_counts() -> None:
