@@ -31,7 +31,7 @@ from . import contact
 
 
 def adopt(
-    files: Store,
+    store: Store,
     report: Report,
     *,
     region: str = "",
@@ -48,37 +48,37 @@ def adopt(
     """
     if pem:
         check_pem(Pem(Path(whole(pem)), named("pem")), passphrase=options.passphrase if options else "")
-    if files.exists:
-        spec = _refreshed(files, region, cluster_id)
+    if store.exists:
+        spec = _updated_spec(store, region, cluster_id)
     else:
-        spec = _found(files.name, region, cluster_id)
+        spec = _tagged_spec(store.name, region, cluster_id)
         # Later launches must not reuse a client token of the lost state.
-        files.update_state(attempts=keys.number())
+        store.update_state(attempts=keys.number())
         # The path of a key on the launching machine means nothing here.
         spec = replace(spec, ec2=replace(spec.ec2, pem=""))
     ec2 = replace(spec.ec2, region=region or spec.ec2.region, pem=whole(pem) or spec.ec2.pem)
-    found = replace(spec, ec2=ec2)
+    adopted = replace(spec, ec2=ec2)
     changes.announce(Step(spec.name, f"save the specification of {spec.id}"))
-    files.save_spec(provider_for(found, files).pinned())
-    session = reading(files.name, report, options)
+    store.save_spec(provider_for(adopted, store).pinned())
+    session = reading(store.name, report, options)
     return [f"the specification of {spec.id}", *_recover(session)]
 
 
-def _refreshed(files: Store, region: str, cluster_id: str) -> ClusterSpec:
+def _updated_spec(store: Store, region: str, cluster_id: str) -> ClusterSpec:
     """The specification of a cluster that is known here, perhaps updated from another home."""
-    known = files.spec()
-    provider = provider_for(known, files)
+    known = store.spec()
+    provider = provider_for(known, store)
     if known.provider != "ec2" or cluster_id not in ("", known.id):
         raise UsageError(
-            f"{files.name!r} exists here as {known.id}: fab cluster.show {files.name}. To adopt a different"
+            f"{store.name!r} exists here as {known.id}: fab cluster.show {store.name}. To adopt a different"
             f" cluster of that name, set {HOME_VARIABLE} to another folder"
         )
-    tagged = _found(files.name, region or known.ec2.region, known.id)
-    keyed = files.state().keyed
+    tagged = _tagged_spec(store.name, region or known.ec2.region, known.id)
+    keyed = store.state().keyed
     if not any(node.foreign and node.id not in keyed for node in provider.nodes()):
         return known  # which may have options that the tags, written at the launch, lack
-    own = replace(tagged.ec2, pem=known.ec2.pem)
-    return replace(tagged, ec2=own, services=known.services, types=known.types)
+    ec2 = replace(tagged.ec2, pem=known.ec2.pem)
+    return replace(tagged, ec2=ec2, services=known.services, types=known.types)
 
 
 def lost(region: str = "") -> list[FoundCluster]:
@@ -87,18 +87,18 @@ def lost(region: str = "") -> list[FoundCluster]:
     for name in names():
         with suppress(StoreError):  # a damaged file is reported elsewhere
             known.add(Store(name).spec().id)
-    return [found for found in found_clusters(region) if found.id not in known]
+    return [cluster for cluster in found_clusters(region) if cluster.id not in known]
 
 
-def _found(name: str, region: str, cluster_id: str) -> ClusterSpec:
+def _tagged_spec(name: str, region: str, cluster_id: str) -> ClusterSpec:
     clusters = found_clusters(region)
-    matching = [found for found in clusters if found.name == name and cluster_id in ("", found.id)]
+    matching = [cluster for cluster in clusters if cluster.name == name and cluster_id in ("", cluster.id)]
     if not matching:
-        known = ", ".join(f"{found.name} ({found.id})" for found in clusters) or "none"
+        known = ", ".join(f"{cluster.name} ({cluster.id})" for cluster in clusters) or "none"
         text = f"no machines of a cluster {name!r} on EC2 in that region (clusters there: {known})"
         raise NotFound(Problem("", "name", text))
     if len(matching) > 1:
-        ids = ", ".join(found.id for found in matching)
+        ids = ", ".join(cluster.id for cluster in matching)
         text = f"{len(matching)} clusters are named {name!r}: choose one with {named('id')} ({ids})"
         raise UsageError(Problem("", "id", text))
     if matching[0].spec is None:
@@ -120,22 +120,25 @@ def _recover(session: Session) -> list[str]:
             return _fetch(session, machines)
     except ClusterError as error:
         name = session.spec.name
-        way = f"fab cluster.adopt {name} --pem=FILE, with a key that they accept"
-        end = f"Until then it can only be shown and terminated: fab down {name} cluster.destroy {name}"
-        partly = ClusterError(
+        remedy = f"fab cluster.adopt {name} --pem=FILE, with a key that they accept"
+        limits = f"Until then it can only be shown and terminated: fab down {name} cluster.destroy {name}"
+        incomplete = ClusterError(
             f"the specification of {session.spec.id} is recovered. To fetch the rest from its machines:"
-            f" {way}. {'Nothing else has changed' if complete else end}. The attempt failed: {error}"
+            f" {remedy}. {'Nothing else has changed' if complete else limits}. The attempt failed: {error}"
         )
-        partly.exit_code = NodeFailures.exit_code_partly
-        raise partly from error
+        incomplete.exit_code = NodeFailures.exit_code_partly
+        raise incomplete from error
 
 
 def with_device(session: Session, machines: Sequence[Node], address: str) -> ClusterSpec:
     """The specification with the quorum device of corosync.conf, which is then known to be active."""
     session.store.update_state(quorum_device=address)
-    own = master(machines)
-    place = OWN if own and own.address == address else session.spec.quorum_device or address
-    return replace(session.spec, quorum_device=place) if address else session.spec
+    if not address:
+        return session.spec
+    server = master(machines)
+    if server and server.address == address:
+        return replace(session.spec, quorum_device=OWN)
+    return replace(session.spec, quorum_device=session.spec.quorum_device or address)
 
 
 def _fetch(session: Session, machines: Sequence[Node]) -> list[str]:
@@ -146,23 +149,28 @@ def _fetch(session: Session, machines: Sequence[Node]) -> list[str]:
             session.spec.name, "fetch the keys, corosync.conf and the services from the nodes and save them"
         ),
     )
-    files = session.store
-    credentials.make_login_key(files)
-    line = (files.secret("ssh_key.pub") or b"").strip() + b"\n"
-    remote, authorize = session.remote, script("ec2/authorize.sh")
+
+    store = session.store
+    credentials.make_login_key(store)
+    line = (store.secret("ssh_key.pub") or b"").strip() + b"\n"
+    remote = session.remote
+    authorize = script("ec2/authorize.sh")
     remote.fan_out(machines, "install the new key", lambda node: remote.run(node, authorize, stdin=line))
+
     nodes = [node for node in machines if node.role == "node"]
     if not (conf := corosync.in_force(session, nodes)):
         raise ClusterError(f"no node of {session.spec.name!r} has a corosync.conf that can be read")
     xml = pacemaker.cib(session, nodes)
-    found, types = parse_services(xml, nodes), types_in(parse_capabilities(xml), session.spec)
-    files.save_text("corosync.conf", conf)
-    files.update_state(
+    services = parse_services(xml, nodes)
+    types = types_in(parse_capabilities(xml), session.spec)
+
+    store.save_text("corosync.conf", conf)
+    store.update_state(
         config_version=config_version(conf), certified=tuple(sorted(node.id for node in machines))
     )
     spec = with_device(session, machines, quorum_device(conf))
-    files.save_spec(replace(spec, types=types, services=tuple(found.values())))
+    store.save_spec(replace(spec, types=types, services=tuple(services.values())))
     # Saved last, since its presence means that everything was fetched.
     key = member.run(session, nodes, "od -An -v -tx1 /etc/corosync/authkey")
-    files.save_secret("authkey", bytes.fromhex("".join(key.split())))
-    return ["its keys and corosync.conf", *(f"the service {service}" for service in found)]
+    store.save_secret("authkey", bytes.fromhex("".join(key.split())))
+    return ["its keys and corosync.conf", *(f"the service {service}" for service in services)]

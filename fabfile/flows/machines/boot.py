@@ -73,33 +73,36 @@ def launch(session: Session, roles: Collection[Role] = ROLES) -> tuple[list[Node
     """
     session.remote.check()
     check(session, roles)
-    found, spec = session.machines(), session.spec
-    existing = [node for node in found if not node.gone]
+    listed = session.machines()
+    spec = session.spec
+    existing = [node for node in listed if not node.gone]
     require_access(session, existing)
     if steps := planned(session, existing, roles):
         changes.leave(spec.name, None)
     changes.begin(*steps)
 
-    # Why machines of a running cluster are gone: their replacements do not show it.
     if existing:
-        own = absent_master(spec, found)
-        for node in [*([own] if own else []), *absent(spec, found)]:
-            if node.gone and node.id:
-                session.report.note(f"{node.name} {described(node)}: launching a new one")
+        _report_lost(session, listed)
     stopped.settle(session, existing)
-    make = _user_data(session)
+    make_user_data = _user_data(session)
     before = {node.id for node in existing if node.running}
     # The replacements of machines that disappeared have other keys.
     credentials.keep_machines(session, {node.id for node in existing})
     with session.report.step("boot the machines"):
-        machines = list(session.provider.boot(make, session.report, roles))
+        machines = list(session.provider.boot(make_user_data, session.report, roles))
         session.clear_cache()
         elsewhere.refuse(session, machines)
     contact.require_living(session, machines)
-    done = "joined" if spec.provider == "adhoc" else "booted"
-    return machines, [
-        f"{done} {node.name}" for node in machines if node.id not in before and node.role in roles
-    ]
+    verb = "joined" if spec.provider == "adhoc" else "booted"
+    started = [node for node in machines if node.id not in before and node.role in roles]
+    return machines, [f"{verb} {node.name}" for node in started]
+
+
+def _report_lost(session: Session, machines: Sequence[Node]) -> None:
+    """Say why machines of a running cluster are gone: their replacements do not show it."""
+    for node in (absent_master(session.spec, machines), *absent(session.spec, machines)):
+        if node and node.gone and node.id:
+            session.report.note(f"{node.name} {described(node)}: launching a new one")
 
 
 def boot(
@@ -122,18 +125,23 @@ def boot(
 
 def planned(session: Session, existing: Sequence[Node], roles: Collection[Role] = ROLES) -> list[Step]:
     """The start and the setup of each machine of those roles that does not run, or was never set up."""
-    known, keyed = {(node.role, node.index): node for node in existing}, session.store.state().keyed
-    wanted: list[tuple[Role, int]] = [("master", MASTER_INDEX)] if session.spec.own_master else []
-    wanted = [*wanted, *(("node", index) for index in session.spec.indexes)]
-    steps = session.provider.launching([slot for slot in wanted if slot[0] in roles and slot not in known])
-    if session.spec.provider != "adhoc":  # the user's own hosts are not started by this tool
-        idle = [node for node in existing if node.role in roles and not node.running]
-        verbs = {"pending": "wait until it runs", "broken": "boot it again"}
-        steps += [
-            Step(node.name, f"{verbs.get(node.state, 'start')} ({node.id}, {node.state})") for node in idle
-        ]
-    fresh = [each for each in existing if each.running and each.role in roles and each.id not in keyed]
-    steps += [Step(node.name, "finish its setup, which was interrupted") for node in fresh]
+    slots: list[tuple[Role, int]] = [("master", MASTER_INDEX)] if session.spec.own_master else []
+    slots += [("node", index) for index in session.spec.indexes]
+    taken = {(node.role, node.index) for node in existing}
+    missing = [(role, index) for role, index in slots if role in roles and (role, index) not in taken]
+    steps = session.provider.launching(missing)
+
+    keyed = session.store.state().keyed
+    verbs = {"pending": "wait until it runs", "broken": "boot it again"}
+    for node in existing:
+        if node.role not in roles:
+            continue
+        if node.running and node.id not in keyed:
+            steps.append(Step(node.name, "finish its setup, which was interrupted"))
+        elif not node.running and session.spec.provider != "adhoc":  # users start their own hosts
+            verb = verbs.get(node.state, "start")
+            steps.append(Step(node.name, f"{verb} ({node.id}, {node.state})"))
+
     if steps:
         then = "set up the booted machines; the changes depend on their state"
         steps.append(Step(session.spec.name, then))

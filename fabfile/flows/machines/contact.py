@@ -34,7 +34,7 @@ def wait_running(session: Session, wanted: set[str], timeout: float) -> list[Nod
     def settled() -> bool:
         machines = session.clear_cache().machines()
         if unlisted := wanted - {node.id for node in machines}:
-            _give_way(session, unlisted, machines)
+            _refuse_displaced(session, unlisted, machines)
         seen.update((node.id, node) for node in machines if node.id in wanted)
         for node in seen.values():
             session.report.node(node.name, node.state)
@@ -43,18 +43,23 @@ def wait_running(session: Session, wanted: set[str], timeout: float) -> list[Nod
 
     wait_until(settled, timeout=timeout, poll=LOOK)
     require_living(session, list(seen.values()))
-    failures: dict[str, ClusterError] = {n.name: _death(session, n) for n in seen.values() if not n.running}
-    failures |= {
-        id: NodeError(id, "was launched, but its provider does not list it") for id in wanted - seen.keys()
-    }
+
+    failures: dict[str, ClusterError] = {}
+    for node in seen.values():
+        if not node.running:
+            failures[node.name] = _boot_error(session, node)
+    for machine_id in wanted - seen.keys():
+        failures[machine_id] = NodeError(machine_id, "was launched, but its provider does not list it")
     if failures:
         raise NodeFailures("boot", failures, [node.name for node in seen.values() if node.running])
     return sorted(seen.values(), key=lambda node: node.index)
 
 
-def _give_way(session: Session, ids: set[str], machines: Iterable[Node]) -> None:
+def _refuse_displaced(session: Session, ids: set[str], machines: Iterable[Node]) -> None:
     """Raise an error if older machines took the places of these, which are terminated and not listed."""
-    ended = ids & session.provider.displaced(session.report) if is_ec2(session.provider) else None
+    if not is_ec2(session.provider):
+        return
+    ended = ids & session.provider.displaced(session.report)
     if ended:
         elsewhere.refuse(session, machines)
         raise ClusterError(
@@ -65,7 +70,7 @@ def _give_way(session: Session, ids: set[str], machines: Iterable[Node]) -> None
 
 def require_living(session: Session, machines: Sequence[Node]) -> None:
     """Raise NodeFailures with each machine that died since it was launched, and why."""
-    died: dict[str, ClusterError] = {node.name: _death(session, node) for node in machines if node.gone}
+    died: dict[str, ClusterError] = {node.name: _boot_error(session, node) for node in machines if node.gone}
     if died:
         raise NodeFailures("boot", died, [node.name for node in machines if not node.gone])
 
@@ -75,7 +80,8 @@ def greet(session: Session, machines: list[Node], timeout: float) -> None:
 
     Machines that were set up before only get the addresses.
     """
-    known_hosts, keyed = session.store.known_hosts, session.store.state().keyed
+    known_hosts = session.store.known_hosts
+    keyed = session.store.state().keyed
     # On this host the address may have changed, by which known_hosts names a machine.  On EC2, where it
     # changes at each start, the machine's id is its name there.
     machines = [replace(node, known_as=node.id) if node.known_as else node for node in machines]
@@ -89,7 +95,8 @@ def greet(session: Session, machines: list[Node], timeout: float) -> None:
     bootstrap_key = (session.store.secret("bootstrap_key.pub") or b"").decode()
     for node in fresh:
         set_key(known_hosts, node.host_pattern, bootstrap_key)
-    lines, known = hosts.lines(session, machines).encode(), _listed(session)
+    lines = hosts.lines(session, machines).encode()
+    known = _machine_cache(session)
 
     def meet(node: Node) -> str:
         """Wait until the node responds and cloud-init has finished.  Returns the node's own host key."""
@@ -116,8 +123,10 @@ def learn_host_keys(session: Session, machines: Sequence[Node]) -> None:
 
     Raises NodeFailures with each machine whose key the provider does not show.
     """
-    provider, keyed = session.provider, session.store.state().keyed
-    known_hosts, running = session.store.known_hosts, [node for node in machines if node.running]
+    provider = session.provider
+    keyed = session.store.state().keyed
+    known_hosts = session.store.known_hosts
+    running = [node for node in machines if node.running]
     lost = [node for node in running if node.id in keyed and not knows(known_hosts, node.host_pattern)]
     if not lost or not isinstance(provider, Hypervisor):
         return
@@ -144,7 +153,8 @@ def learn_host_keys(session: Session, machines: Sequence[Node]) -> None:
 def save_shown_keys(session: Session, machines: Sequence[Node]) -> list[Node]:
     """Save the host keys that EC2 shows, or the user's known_hosts has; returns machines without any."""
     shown = session.remote.fan_out(machines, "host keys", on_ec2(session.provider).host_keys)
-    unknown, options = [], session.remote.access.options
+    unknown = []
+    options = session.remote.access.options
     for node in machines:
         keys = shown[node.name] or known_keys(node.ssh_host, node.ssh_port, options=options)
         if keys:
@@ -159,8 +169,8 @@ def save_shown_keys(session: Session, machines: Sequence[Node]) -> list[Node]:
 def reach(
     session: Session, node: Node, timeout: float, known: "Cached[dict[str, Node]] | None" = None
 ) -> None:
-    """Wait until a machine accepts our login.  Raises NodeError.  `known`: _listed(), for many threads."""
-    known = known or _listed(session)
+    """Wait until a machine accepts our login.  Raises NodeError.  `known`: a cache that threads share."""
+    known = known or _machine_cache(session)
     failure: list[NodeError] = []
     overdue = time.monotonic() + _BOOT
 
@@ -178,12 +188,12 @@ def reach(
             listed = known.get()
             if node.id not in listed:
                 try:
-                    _give_way(session, {node.id}, listed.values())
+                    _refuse_displaced(session, {node.id}, listed.values())
                 except ClusterError as lost:
                     raise NodeError(node.name, str(lost), lasting=True) from lost
-            now = listed.get(node.id, node)
-            if not now.running:
-                raise _death(session, now) from error
+            machine = listed.get(node.id, node)
+            if not machine.running:
+                raise _boot_error(session, machine) from error
         return not failure
 
     session.report.node(node.name, "waiting for SSH")
@@ -192,11 +202,11 @@ def reach(
         raise NodeError(node.name, problem, session.provider.explain(node))
 
 
-def _listed(session: Session) -> "Cached[dict[str, Node]]":
+def _machine_cache(session: Session) -> "Cached[dict[str, Node]]":
     return Cached(lambda: {node.id: node for node in session.clear_cache().machines()}, max_age=LOOK)
 
 
-def _death(session: Session, node: Node) -> NodeError:
+def _boot_error(session: Session, node: Node) -> NodeError:
     if node.gone:
         what = f"was {node.state} while it booted" + (f" ({node.reason})" if node.reason else "")
         return NodeError(

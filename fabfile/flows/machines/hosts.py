@@ -18,7 +18,8 @@ def join(session: Session, nodes: Sequence[Node]) -> list[Node]:
 
     Each host's state is recorded on the host before any host is changed, so that it can be restored.
     """
-    keyed, spec = session.store.state().keyed, session.spec
+    keyed = session.store.state().keyed
+    spec = session.spec
     fresh = [node for node in nodes if node.id not in keyed]
     if fresh and spec.puppet_master not in [node.ssh_host for node in nodes]:
         # A separate master is looked up before any host is changed: it may be unreachable.
@@ -47,19 +48,20 @@ def join(session: Session, nodes: Sequence[Node]) -> list[Node]:
 
 def write_names(session: Session, nodes: Sequence[Node], machines: Sequence[Node]) -> None:
     """Add the names of these machines to /etc/hosts on those nodes."""
-    known = lines(session, machines).encode()
+    entries = lines(session, machines).encode()
     session.remote.fan_out(
-        nodes, "write /etc/hosts", lambda node: session.remote.sudo(node, names_script(), stdin=known)
+        nodes, "write /etc/hosts", lambda node: session.remote.sudo(node, names_script(), stdin=entries)
     )
 
 
 def lines(session: Session, machines: Sequence[Node]) -> str:
     """Lines of /etc/hosts for all machines: a broken name server would cost 10 to 20 s per name."""
-    found = [f"{node.address} {node.certname(session.spec.name)} {node.name}" for node in machines]
+    entries = [f"{node.address} {node.certname(session.spec.name)} {node.name}" for node in machines]
     if master(machines) is None:
         address = session.provider.master_address()
-        found += [f"{address} {puppet_master.certname(session)}"] if address else []
-    return "\n".join(found) + "\n"
+        if address:
+            entries.append(f"{address} {puppet_master.certname(session)}")
+    return "\n".join(entries) + "\n"
 
 
 def set_up_agent(session: Session, remote: Remote, node: Node) -> None:
@@ -69,6 +71,6 @@ def set_up_agent(session: Session, remote: Remote, node: Node) -> None:
     server = puppet_master.certname(session)
     setup = agent_setup(session.spec, server=server, token=token, name=node.name, own=HOME)
     # Over standard input, since it holds the token.
-    done = remote.sudo(node, "exec sh -s", stdin=setup.encode(), check=False, timeout=SET_UP_TIMEOUT)
-    if not done.ok:
-        raise NodeError(node.name, f"({node.id}) its Puppet agent could not be set up", done.last_words)
+    result = remote.sudo(node, "exec sh -s", stdin=setup.encode(), check=False, timeout=SET_UP_TIMEOUT)
+    if not result.ok:
+        raise NodeError(node.name, f"({node.id}) its Puppet agent could not be set up", result.last_words)

@@ -37,10 +37,11 @@ def import_nodes(session: Session, ids: Sequence[str], *, user: str = "", pem: s
     ec2 = on_ec2(session.provider, ": only EC2 instances can be imported")
     indexes = _indexes(session, ids, user)
     remote = session.with_key(pem).remote
-    nodes = _checked(session, remote, indexes, user)
-    done = "set up the account, the host name and the Puppet agent, then tag it as the cluster's"
-    changes.begin(*(Step(node.name, f"{done} ({node.id})") for node in nodes))
-    spec, key = session.spec, credentials.make(session)["ssh_key.pub"].strip()
+    nodes = _check_instances(session, remote, indexes, user)
+    action = "set up the account, the host name and the Puppet agent, then tag it as the cluster's"
+    changes.begin(*(Step(node.name, f"{action} ({node.id})") for node in nodes))
+    spec = session.spec
+    key = credentials.make(session)["ssh_key.pub"].strip()
 
     def set_up(node: Node) -> None:
         """Do the setup of user-data, once the machine's earlier state is recorded for its release."""
@@ -59,33 +60,43 @@ def import_nodes(session: Session, ids: Sequence[str], *, user: str = "", pem: s
     return [replace(node, user=spec.user) for node in nodes]
 
 
-def _indexes(session: Session, ids: Sequence[str], user: str) -> dict[str, int]:
-    """The index of each instance: its present one, or the next free one.  Raises UsageError."""
-    invalid = [each for each in ids if not re.fullmatch(r"i-[0-9a-f]{8,17}", each)]
-    texts = [f"invalid instance id {each!r}, for example i-0123456789abcdef0" for each in invalid]
-    texts += [f"{each} is listed {ids.count(each)} times" for each in sorted(set(ids)) if ids.count(each) > 1]
+def _argument_problems(ids: Sequence[str], user: str) -> list[Problem]:
+    texts = []
+    for instance in ids:
+        if not re.fullmatch(r"i-[0-9a-f]{8,17}", instance):
+            texts.append(f"invalid instance id {instance!r}, for example i-0123456789abcdef0")
+    for instance in sorted(set(ids)):
+        if ids.count(instance) > 1:
+            texts.append(f"{instance} is listed {ids.count(instance)} times")
     if not ids:
         texts.append("no instance ids given: list them like 'i-0123456789abcdef0 i-0fedcba9876543210'")
+
     problems = [Problem("", "ids", text) for text in texts]
     if user and not is_login_user(user):
         text = f"{named('user')} must be the name of a Linux account, got {shown(user)}"
         problems.append(Problem("", "user", text))
-    if problems:
+    return problems
+
+
+def _indexes(session: Session, ids: Sequence[str], user: str) -> dict[str, int]:
+    """The index of each instance: its present one, or the next free one.  Raises UsageError."""
+    if problems := _argument_problems(ids, user):
         raise UsageError(problems)
-    have = {node.id: node.index for node in session.members()}
-    free = [index for index in session.spec.indexes if index not in have.values()]
-    new = [each for each in ids if each not in have]
+
+    present = {node.id: node.index for node in session.members()}
+    free = [index for index in session.spec.indexes if index not in present.values()]
+    new = [instance for instance in ids if instance not in present]
     if len(new) > len(free):
         text = (
             f"{session.spec.name!r} lacks {len(free)} of its {session.spec.size} nodes, so {len(new)}"
             " instances are too many"
         )
         raise UsageError(Problem("", "ids", text))
-    indexes = have | dict(zip(new, free, strict=False))
-    return {each: indexes[each] for each in ids}
+    indexes = present | dict(zip(new, free, strict=False))
+    return {instance: indexes[instance] for instance in ids}
 
 
-def _checked(session: Session, remote: Remote, indexes: Mapping[str, int], user: str) -> list[Node]:
+def _check_instances(session: Session, remote: Remote, indexes: Mapping[str, int], user: str) -> list[Node]:
     """The instances as nodes.  Raises UsageError with every obstacle."""
     ec2 = on_ec2(session.provider)
     problems = list(ec2.import_problems(indexes))
@@ -103,10 +114,11 @@ def _checked(session: Session, remote: Remote, indexes: Mapping[str, int], user:
 
     with session.report.step("check the instances"):
         known = [node for node in nodes if node not in unknown]
-        found = remote.fan_out(known, "check", lambda node: survey(remote, node, ""))
+        results = remote.fan_out(known, "check", lambda node: survey(remote, node, ""))
         surveys: dict[str, Survey] = {}
         for node in known:
-            surveyed, name = found[node.name], f"{node.id} ({node.ssh_host})"
+            surveyed = results[node.name]
+            name = f"{node.id} ({node.ssh_host})"
             if isinstance(surveyed, Problem):
                 other = f". Many images use another account: {named('user')}=debian, {named('user')}=ubuntu"
                 problems.append(Problem(name, "ids", surveyed.text + ("" if user else other)))
@@ -125,7 +137,7 @@ def _checked(session: Session, remote: Remote, indexes: Mapping[str, int], user:
         if surveys:
             running = [node for node in session.members() if node.running]
             others = session.remote.fan_out(running, "compare", lambda node: survey(session.remote, node, ""))
-            present = {name: each.survey for name, each in others.items() if isinstance(each, Surveyed)}
+            present = {name: result.survey for name, result in others.items() if isinstance(result, Surveyed)}
             if not present and not session.spec.ec2.ami:
                 launched = Survey(os="debian", release=RELEASES[session.spec.suite])
                 present = {"nodes to be launched": launched}
@@ -142,7 +154,8 @@ def release(session: Session, index: int, *, user: str = "", pem: str = "") -> N
     Raises UsageError for a node that was not imported, and if the cluster would lose its quorum.
     """
     ec2 = on_ec2(session.provider, ": only EC2 instances can be imported")
-    node, name = session.node(index), session.spec.name
+    node = session.node(index)
+    name = session.spec.name
     about = f"{node.name} ({node.id})"
     if not node.imported:
         raise UsageError(
@@ -158,14 +171,15 @@ def release(session: Session, index: int, *, user: str = "", pem: str = "") -> N
         raise UsageError(problem)
 
     # Whether it can be logged in to, and has a record of its earlier state.
-    remote, login = session.with_key(pem).remote, replace(node, user=user or node.user)
-    found = survey(remote, login, "")
-    if isinstance(found, Problem):
+    remote = session.with_key(pem).remote
+    login = replace(node, user=user or node.user)
+    surveyed = survey(remote, login, "")
+    if isinstance(surveyed, Problem):
         raise UsageError(
-            f"{about}: {found.text}. If a release was interrupted, log in as you did before the import:"
+            f"{about}: {surveyed.text}. If a release was interrupted, log in as you did before the import:"
             " --user=NAME --pem=FILE"
         )
-    if not found.survey.member and found.survey.corosync_active:
+    if not surveyed.survey.member and surveyed.survey.corosync_active:
         raise UsageError(
             f"{about} was imported by an earlier version of sirikata-cluster, which did not record its"
             " original state. It cannot be released, only terminated"
@@ -173,14 +187,15 @@ def release(session: Session, index: int, *, user: str = "", pem: str = "") -> N
 
     changes.begin(Step(node.name, "restore the state before its import, and remove its tags"))
     with session.report.step(f"release {node.name}"):
-        done = remote.sudo(login, release_script(), timeout=RELEASE_TIMEOUT)
-        for kept in parse_release(done.out):
-            session.report.warn(f"{about}: {kept}")
+        result = remote.sudo(login, release_script(), timeout=RELEASE_TIMEOUT)
+        for leftover in parse_release(result.out):
+            session.report.warn(f"{about}: {leftover}")
         try:
             host.find(session).sudo(forget_script([node.certname(name)]))
         except ClusterError as error:
             session.report.warn(f"the Puppet master may still have the certificate of {node.name}: {error}")
         ec2.release_node(node)
-    session.clear_cache().remote.forget(node)
+    session.clear_cache()
+    session.remote.forget(node)
     credentials.forget_machine(session, node)
     return node

@@ -13,12 +13,17 @@ from ..fencing import stopped
 from ..session import Session
 from . import contact
 
+_OFF = "cut the power"
+_ON = "restore the power"
+
 
 def off(session: Session, index: int) -> Node:
     """Cut the power of a node; warn if the cluster loses its quorum.  Returns its new state."""
-    before, cut = _running(session), _hypervisor(session).power_off
-    node = _switch(session, index, cut, "cut the power")
-    spec, running = session.spec, _running(session)
+    before = _running(session)
+    cut = _hypervisor(session).power_off
+    node = _switch(session, index, cut, _OFF)
+    spec = session.spec
+    running = _running(session)
     problem = lack(spec, running, before, device=True if spec.quorum_device else None)
     if running and problem:
         session.report.warn(
@@ -40,7 +45,7 @@ def on(session: Session, index: int) -> Node:
         stopped.settle(session, session.machines())
         restore(node)
 
-    return _switch(session, index, switch, "restore the power")
+    return _switch(session, index, switch, _ON)
 
 
 def reboot(session: Session, index: int) -> Node:
@@ -64,18 +69,25 @@ def _hypervisor(session: Session) -> Hypervisor:
     )
 
 
-def _switch(session: Session, index: int, act: Callable[[Node], None], deed: str) -> Node:
+def _switch(session: Session, index: int, act: Callable[[Node], None], action: str) -> Node:
     node = session.node(index)
-    done = deed == ("restore the power" if node.running else "cut the power")
-    # What a dry run leaves: one that is switched on cannot be looked at.
-    left = [replace(each, state="stopped") if each.id == node.id else each for each in session.machines()]
-    changes.leave(session.spec.name, left if deed == "cut the power" else None)
-    changes.begin(*([] if done else [Step(node.name, deed)]))
+    if action == _OFF:
+        off = replace(node, state="stopped")
+        changes.leave(
+            session.spec.name, [off if other.id == node.id else other for other in session.machines()]
+        )
+    else:
+        changes.leave(session.spec.name, None)  # a dry run cannot look at a machine that it has not booted
+    needless = _ON if node.running else _OFF
+    if action != needless:
+        changes.announce(Step(node.name, action))
+    changes.begin()
+
     session.remote.forget(node)
     act(node)
-    now = session.clear_cache().node(index)
+    switched = session.clear_cache().node(index)
     # A machine that was never contacted, or whose key is missing here, does not accept our login yet.
-    if now.running and now.id in session.store.state().keyed and not session.key_problem():
-        with session.report.step(f"wait for {now.name}"):
-            contact.reach(session, now, session.provider.boot_timeout)
-    return now
+    if switched.running and switched.id in session.store.state().keyed and not session.key_problem():
+        with session.report.step(f"wait for {switched.name}"):
+            contact.reach(session, switched, session.provider.boot_timeout)
+    return switched

@@ -14,8 +14,6 @@ from ..puppet import cleanup
 from ..session import Session
 from . import databases, kept
 
-_WAIT = "wait until it is terminated"
-
 
 def terminate(session: Session, *, delete_data: bool = False) -> list[Node]:
     """Terminate every machine of the cluster; the specification and the services' definitions stay.
@@ -23,18 +21,24 @@ def terminate(session: Session, *, delete_data: bool = False) -> list[Node]:
     Returns the terminated machines, by index, including those that were already terminating.
     """
     with charges.report_costs_on_error(session):
-        machines = [] if session.unused else [n for n in session.machines() if n.state != "terminated"]
+        listed = [] if session.unused else session.machines()
+        machines = [node for node in listed if node.state != "terminated"]
         keep = bool(machines) and not delete_data
         if keep:
             databases.require_kept(session)
             kept.require(session, machines)
+
         changes.leave(session.spec.name, ())
         stored = session.spec.databases if keep else ()
-        store = [Step(each.id, f"stop it, and complete its backups in {each.backup}") for each in stored]
-        changes.begin(*store, lambda: _steps(session, machines))
+        backups = [
+            Step(database.id, f"stop it, and complete its backups in {database.backup}")
+            for database in stored
+        ]
+        changes.begin(*backups, lambda: _steps(session, machines))
         if keep:
             databases.store(session, stored)
             kept.save(session, machines)
+
         cleanup.forget_nodes(session)
         removed: list[Node] = []
         if machines:
@@ -51,13 +55,19 @@ def terminate(session: Session, *, delete_data: bool = False) -> list[Node]:
 
 
 def _steps(session: Session, machines: list[Node]) -> list[Step]:
-    verb, name = "release" if session.spec.provider == "adhoc" else "terminate", session.spec.name
-    return [
-        *cleanup.nodes_steps(session),
-        *(Step(n.name, f"{_WAIT if n.gone else verb} ({n.id}, {n.state})") for n in machines),
-        *([] if session.unused else session.provider.leftovers()),
-        *([Step(name, "delete its machines' host keys")] if session.store.state().keyed else []),
-    ]
+    verb = "release" if session.spec.provider == "adhoc" else "terminate"
+    steps = cleanup.nodes_steps(session)
+    steps += [_step(node, verb) for node in machines]
+    if not session.unused:
+        steps += session.provider.leftovers()
+    if session.store.state().keyed:
+        steps.append(Step(session.spec.name, "delete its machines' host keys"))
+    return steps
+
+
+def _step(node: Node, verb: str) -> Step:
+    action = "wait until it is terminated" if node.gone else verb
+    return Step(node.name, f"{action} ({node.id}, {node.state})")
 
 
 def terminate_node(session: Session, index: int, *, force: bool = False, delete_data: bool = False) -> Node:
@@ -67,14 +77,15 @@ def terminate_node(session: Session, index: int, *, force: bool = False, delete_
     `force`, if the cluster would lose its quorum, without `delete_data`, if the other nodes lack a copy of a
     database; ClusterError if the services cannot move.
     """
-    name, machines = session.spec.name, [] if session.unused else session.machines()
+    name = session.spec.name
+    machines = [] if session.unused else session.machines()
     if session.spec.provider == "adhoc":
         raise UsageError(
             f"{name!r} consists of your own hosts, which this tool cannot boot again. To release the host for"
             f" good: fab cluster.nodes.remove {name} {index}; to replace it: fab cluster.nodes.replace {name}"
             f" {index} --host=[user@]host[:port]"
         )
-    idle = next((each for each in absent(session.spec, machines) if each.index == index), None)
+    idle = next((machine for machine in absent(session.spec, machines) if machine.index == index), None)
     node = idle or session.node(index)
     if node.state == "terminated":
         session.report.note(f"{node.name} {described(node)}: nothing to do")
@@ -89,8 +100,9 @@ def terminate_node(session: Session, index: int, *, force: bool = False, delete_
         kept.require(session, [node])
     if not force:
         settling.require_leave(session, node)
-    changes.leave(name, [each for each in machines if each.id != node.id])
-    changes.begin(Step(node.name, f"{_WAIT if node.gone else 'terminate'} ({node.id}, {node.state})"))
+
+    changes.leave(name, [machine for machine in machines if machine.id != node.id])
+    changes.begin(_step(node, "terminate"))
     if not delete_data:
         kept.save(session, [node])
     end_node(session, node)
