@@ -44,49 +44,66 @@ def drill(session: Session, index: int, *, force: bool = False) -> Drill:
     Raises UsageError if fencing is off, if quorum or, unless `force`, a service would be lost; ClusterError
     if the node was not fenced, or if the device powered off a different machine.
     """
-    node, limit = session.node(index), session.provider.boot_timeout
-    last = latest(quorum.require(session).fence_events, node.name)
-    found = status.status(session)
-    recent = last and (last.status == "pending" or last.within(limit, datetime.now(UTC)))
-    back = any(view.index == index and view.member == "online" for view in found.nodes)
-    if last and recent and not last.by_cluster and not back:
-        # An interrupted test has just fenced it; the test then starts again.
-        others = running_beside(session, node)
-        with session.report.step(f"wait for {node.name}, which was just fenced"):
-            wait_until(lambda: _online(session, others, node), timeout=limit)
-        found = status.status(session.clear_cache())
-    if problems := _problems(session, node, found, force=force):
+    node = session.node(index)
+    limit = session.provider.boot_timeout
+    cluster = _status_after_earlier_test(session, node)
+    if problems := _problems(session, node, cluster, force=force):
         raise UsageError(problems)
     others = running_beside(session, node)
     changes.begin(Step(node.name, "power-cycle it and wait until it is a member again"))
+
     device = setup.provided(session, others).device_of(node.name)
     seconds = max(_FENCE_TIMEOUT, 2 * device.timeout if device else 0)
-    reboot = script("fencing/reboot.sh", node=node.name, seconds=seconds)
     started = time.monotonic()
     with session.report.step(f"fence {node.name}"):
-        try:
-            member.run(session, others, reboot, seconds=seconds)
-        except NodeError as error:
-            if error.said:
-                check = f"To check the device: fab fencing.status {session.spec.name}"
-                raise ClusterError(f"{error.said}. {check}") from error
-            raise ClusterError(
-                f"{error}, while it was fencing {node.name}. If the power of {error.node} was cut instead,"
-                f" the fence device of {node.name} controls the wrong machine. {_correct(session)}"
-            ) from error
+        _fence(session, others, node, seconds)
     fenced = time.monotonic() - started
+
     session.remote.forget(node)
     with session.report.step(f"wait for {node.name}"):
         wait_until(lambda: not _online(session, others, node), timeout=_GONE_TIMEOUT)
         joined = wait_until(lambda: _online(session, others, node), timeout=limit)
-    done = Drill(node=node.name, fenced=fenced, back=time.monotonic() - started if joined else None)
+    result = Drill(node=node.name, fenced=fenced, back=time.monotonic() - started if joined else None)
     _require_cut(session, node, started)
-    return done
+    return result
+
+
+def _status_after_earlier_test(session: Session, node: Node) -> status.Status:
+    """The cluster's status, once a node that an interrupted test has just fenced is back."""
+    limit = session.provider.boot_timeout
+    event = latest(quorum.require(session).fence_events, node.name)
+    cluster = status.status(session)
+    if event is None or event.by_cluster:
+        return cluster
+    recent = event.status == "pending" or event.within(limit, datetime.now(UTC))
+    back = any(view.index == node.index and view.member == "online" for view in cluster.nodes)
+    if back or not recent:
+        return cluster
+
+    others = running_beside(session, node)
+    with session.report.step(f"wait for {node.name}, which was just fenced"):
+        wait_until(lambda: _online(session, others, node), timeout=limit)
+    return status.status(session.clear_cache())
+
+
+def _fence(session: Session, others: list[Node], node: Node, seconds: int) -> None:
+    """Let one of the other nodes fence a node.  Raises ClusterError with the next step."""
+    reboot = script("fencing/reboot.sh", node=node.name, seconds=seconds)
+    try:
+        member.run(session, others, reboot, seconds=seconds)
+    except NodeError as error:
+        if error.said:
+            check = f"To check the device: fab fencing.status {session.spec.name}"
+            raise ClusterError(f"{error.said}. {check}") from error
+        raise ClusterError(
+            f"{error}, while it was fencing {node.name}. If the power of {error.node} was cut instead,"
+            f" the fence device of {node.name} controls the wrong machine. {_remedy(session)}"
+        ) from error
 
 
 def running_beside(session: Session, node: Node) -> list[Node]:
     """The other running nodes, which can fence this node.  Raises ClusterError if there is none."""
-    others = [each for each in session.running() if each.index != node.index]
+    others = [other for other in session.running() if other.index != node.index]
     if not others:
         raise ClusterError(f"no other node of {session.spec.name!r} is running that could fence {node.name}")
     return others
@@ -99,18 +116,20 @@ def _require_cut(session: Session, node: Node, started: float) -> None:
     """
     try:
         # Looked up again, since its address may have changed.
-        now = next((each for each in session.clear_cache().running() if each.index == node.index), None)
-        age = int(session.remote.sudo(now, AGE_COMMAND).out) if now else 0
+        machine = next(
+            (other for other in session.clear_cache().running() if other.index == node.index), None
+        )
+        age = int(session.remote.sudo(machine, AGE_COMMAND).out) if machine else 0
     except (ClusterError, ValueError):
         return  # it is not back, or does not respond
     if age > time.monotonic() - started:
         raise ClusterError(
             f"the fence device of {node.name} powered off a different machine: {node.name} has been running"
-            f" for {age} s, since before this test. Its services may now run twice. {_correct(session)}"
+            f" for {age} s, since before this test. Its services may now run twice. {_remedy(session)}"
         )
 
 
-def _correct(session: Session) -> str:
+def _remedy(session: Session) -> str:
     """The next step if a device powers off the wrong machine."""
     name = session.spec.name
     if session.spec.provider == "adhoc":
@@ -118,11 +137,11 @@ def _correct(session: Session) -> str:
     return f"To set the device up again: fab up {name}"
 
 
-def _problems(session: Session, node: Node, found: status.Status, *, force: bool) -> list[str]:
+def _problems(session: Session, node: Node, cluster: status.Status, *, force: bool) -> list[str]:
     name = session.spec.name
-    if not found.fenced:
+    if not cluster.fenced:
         return [f"fencing is off in {name!r}. To see why: fab fencing.status {name}"]
-    online = [view.index for view in found.nodes if view.member == "online"]
+    online = [view.index for view in cluster.nodes if view.member == "online"]
     problems = []
     if node.index not in online:
         problems.append(f"{node.name} is not online. To check it: fab cluster.status {name}")
@@ -131,7 +150,7 @@ def _problems(session: Session, node: Node, found: status.Status, *, force: bool
         problems.append(
             f"without {node.name} the cluster would lose its quorum: {len(rest)} nodes would remain"
         )
-    running = {view.id for view in found.services if view.node == node.name}
+    running = {view.id for view in cluster.services if view.node == node.name}
     lost = [
         service.id
         for service in session.spec.services
@@ -148,7 +167,7 @@ def _problems(session: Session, node: Node, found: status.Status, *, force: bool
 def _online(session: Session, others: list[Node], node: Node) -> bool:
     """Whether the other nodes count the node as a member; nodes that cannot tell are queried again."""
     try:
-        found = pacemaker.look(session.clear_cache(), others).found
+        cluster = pacemaker.look(session.clear_cache(), others).found
     except ClusterError:
         return False
-    return found is not None and node.name in found.online
+    return cluster is not None and node.name in cluster.online

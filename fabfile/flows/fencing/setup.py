@@ -37,13 +37,13 @@ def reconcile_fencing(session: Session, nodes: Sequence[Node] = ()) -> list[str]
     without it, but a service may run twice after a failure.
     """
     nodes = nodes or session.running()
-    found = core.configured(pacemaker.cib(session, nodes))
+    configured = core.configured(pacemaker.cib(session, nodes))
     if not session.spec.fencing:
-        return _switch_off(session, nodes, found)
-    if found.others:
-        session.report.warn(_foreign(session, found))
+        return _switch_off(session, nodes, configured)
+    if configured.others:
+        session.report.warn(_foreign_problem(session, configured))
         return []
-    return _fence(session, nodes, found, provided(session, nodes))
+    return _enable(session, nodes, configured, provided(session, nodes))
 
 
 def retire(session: Session, members: Sequence[Node], joining: Sequence[Node]) -> None:
@@ -52,55 +52,56 @@ def retire(session: Session, members: Sequence[Node], joining: Sequence[Node]) -
     A replaced host has another device: the old host's device would confirm that the wrong machine is off.
     """
     names = [node.name for node in joining]
-    found = core.configured(pacemaker.cib(session, members))
+    configured = core.configured(pacemaker.cib(session, members))
     fencing = provided(session, members)
-    if ids := core.outdated(found, core.wanted(fencing, session.spec.node_names), names):
+    if ids := core.outdated(configured, core.wanted(fencing, session.spec.node_names), names):
 
         def remove(cib: ET.Element) -> None:
-            edit.erase(edit.section(cib, "constraints"), lambda each: each.get("rsc") in ids)
-            edit.erase(edit.section(cib, "resources"), lambda each: each.get("id") in ids)
+            edit.erase(edit.section(cib, "constraints"), lambda element: element.get("rsc") in ids)
+            edit.erase(edit.section(cib, "resources"), lambda element: element.get("id") in ids)
 
         configuration.change(session, remove, seconds=0)
     # As long as an agent may take, even that of a removed device.
-    patience = max((device.timeout for device in fencing.devices), default=0) + _ENDING
-    settled = script("fencing/settled.sh", nodes=names, patience=patience)
-    member.run(session, members, settled, seconds=patience)
+    seconds = max((device.timeout for device in fencing.devices), default=0) + _ENDING
+    settled = script("fencing/settled.sh", nodes=names, patience=seconds)
+    member.run(session, members, settled, seconds=seconds)
 
 
 def on(session: Session) -> None:
     """Enable fencing, and save that setting.  Raises ClusterError with the reasons if that is impossible."""
-    nodes, found = _own(session)
+    nodes, configured = _require_own_fencing(session)
     session = session.save_spec(replace(session.spec, fencing=True))
     fencing = provided(session, nodes)
     if fencing.problems:
         raise ClusterError("\n".join(fencing.problems))
     changes.begin(Step(session.spec.name, "enable fencing"))
-    _fence(session, nodes, found, fencing)
+    _enable(session, nodes, configured, fencing)
     if not core.configured(pacemaker.cib(session, nodes)).enabled:
         raise ClusterError(f"fencing could not be enabled for {session.spec.name!r}: see the warnings above")
 
 
 def off(session: Session) -> None:
     """Disable fencing until `on` is called, and save that setting."""
-    nodes, found = _own(session)
+    nodes, configured = _require_own_fencing(session)
     session = session.save_spec(replace(session.spec, fencing=False))
     changes.begin(Step(session.spec.name, "disable fencing"))
-    _switch_off(session, nodes, found)
+    _switch_off(session, nodes, configured)
 
 
-def _own(session: Session) -> tuple[list[Node], core.Configured]:
+def _require_own_fencing(session: Session) -> tuple[list[Node], core.Configured]:
     """The nodes that respond, and their fencing.  Raises an error without quorum, or if it is not ours."""
     online = quorum.require(session).online
     # A frozen machine runs, but does not respond.
     nodes = [node for node in session.running() if node.name in online]
-    found = core.configured(pacemaker.cib(session, nodes))
-    if found.others:
-        raise UsageError(_foreign(session, found))
-    return nodes, found
+    configured = core.configured(pacemaker.cib(session, nodes))
+    if configured.others:
+        raise UsageError(_foreign_problem(session, configured))
+    return nodes, configured
 
 
-def _foreign(session: Session, found: core.Configured) -> str:
-    name, names = session.spec.name, ", ".join(found.others)
+def _foreign_problem(session: Session, configured: core.Configured) -> str:
+    name = session.spec.name
+    names = ", ".join(configured.others)
     return (
         f"{name!r} has fence devices of another tool ({names}), which therefore manages fencing. To let this"
         f" tool manage it, remove those devices with 'crm_resource' or 'pcs', then: fab up {name}"
@@ -111,34 +112,37 @@ def suspend(session: Session, machines: Sequence[Node]) -> None:
     """Before hosts are released, remove the devices, so that no host is fenced when it leaves the cluster."""
     nodes = [node for node in members(machines) if node.running]
     with suppress(ClusterError):  # one that does not respond, or has no quorum, fences no node
-        found = core.configured(pacemaker.cib(session, nodes))
-        if found.devices or found.enabled:
+        configured = core.configured(pacemaker.cib(session, nodes))
+        if configured.devices or configured.enabled:
             _configure(session, Fencing(), UNFENCED)
 
 
-def _switch_off(session: Session, nodes: Sequence[Node], found: core.Configured) -> list[str]:
+def _switch_off(session: Session, nodes: Sequence[Node], configured: core.Configured) -> list[str]:
     """The devices stay configured, but unused."""
-    if found.enabled and not found.others:
+    if configured.enabled and not configured.others:
         _configure(session, provided(session, nodes), UNFENCED)
         return ["fencing is off"]
     session.report.warn(f"fencing is off, as requested. To enable it: fab fencing.on {session.spec.name}")
     return []
 
 
-def _fence(session: Session, nodes: Sequence[Node], found: core.Configured, fencing: Fencing) -> list[str]:
+def _enable(
+    session: Session, nodes: Sequence[Node], configured: core.Configured, fencing: Fencing
+) -> list[str]:
     """Enable fencing with these devices if they work; else warn.  Returns the changes."""
-    if problems := fencing.problems or _test(session, nodes, fencing):
-        session.report.warn(warning(found, problems))
+    problems = fencing.problems or _test_devices(session, nodes, fencing)
+    if problems:
+        session.report.warn(warning(configured, problems))
         return []
     names = session.spec.node_names
-    if found == core.wanted(fencing, names):
+    if configured == core.wanted(fencing, names):
         # Pacemaker would ignore a device that responds again for a minute.
         status = pacemaker.look(session, list(nodes)).found
         working = status.working if status else ()
-        if failed := [each.resource for each in fencing.devices if each.resource not in working]:
+        if failed := [device.resource for device in fencing.devices if device.resource not in working]:
             member.run(session, nodes, forget_script(failed))
         return []
-    if not found.enabled:
+    if not configured.enabled:
         # Errors of the devices show in Pacemaker before any power is cut.
         _configure(session, fencing, UNFENCED)
         seconds = max((device.answer_timeout for device in fencing.devices), default=0)
@@ -149,7 +153,7 @@ def _fence(session: Session, nodes: Sequence[Node], found: core.Configured, fenc
 
         session.remote.fan_out(nodes, "test the fence devices", wait)
     _configure(session, fencing, core.fenced_properties(fencing, len(names)))
-    return ["enabled fencing" if not found.enabled else "changed the fence devices"]
+    return ["enabled fencing" if not configured.enabled else "changed the fence devices"]
 
 
 def warning(configured: core.Configured, problems: Sequence[str]) -> str:
@@ -168,21 +172,22 @@ def _configure(session: Session, fencing: Fencing, properties: Mapping[str, str]
 
 def provided(session: Session, nodes: Sequence[Node]) -> Fencing:
     """The provider's fence devices, completed by the meta-data that their agents print on one node."""
-    found = offered(session)
-    agents = {device.agent for device in found.devices}
+    fencing = offered(session)
+    agents = {device.agent for device in fencing.devices}
     printed = parse_printed(member.run(session, nodes, metadata_script(agents))) if agents else {}
-    devices, problems = [], [*found.problems]
-    for device in found.devices:
+    devices = []
+    problems = [*fencing.problems]
+    for device in fencing.devices:
         xml = printed.get(device.agent, "")
         devices.append(completed(device, xml))
         problems += [str(replace(problem, field="")) for problem in metadata_problems(device, xml)]
-    return replace(found, devices=tuple(devices), problems=tuple(problems))
+    return replace(fencing, devices=tuple(devices), problems=tuple(problems))
 
 
 def offered(session: Session) -> Fencing:
     """The same, without the agents' meta-data."""
-    found = session.provider.fencing(_key(session))
-    return replace(found, arbitrated=bool(session.store.state().quorum_device))
+    fencing = session.provider.fencing(_key(session))
+    return replace(fencing, arbitrated=bool(session.store.state().quorum_device))
 
 
 def start_service(session: Session, machines: Sequence[Node]) -> None:
@@ -193,14 +198,14 @@ def start_service(session: Session, machines: Sequence[Node]) -> None:
 
 def _key(session: Session) -> str:
     """The cluster's secret for fencing, generated if it is missing."""
-    found = session.store.secret(_KEY)
-    if found is None:
-        found = keys.token()
-        session.store.save_secret(_KEY, found)
-    return found.decode()
+    key = session.store.secret(_KEY)
+    if key is None:
+        key = keys.token()
+        session.store.save_secret(_KEY, key)
+    return key.decode()
 
 
-def _test(session: Session, nodes: Sequence[Node], fencing: Fencing) -> list[str]:
+def _test_devices(session: Session, nodes: Sequence[Node], fencing: Fencing) -> list[str]:
     """Install the devices' secrets, and query the devices.  Returns the problems, with who found them."""
     start_service(session, nodes)
     # Root can execute those that are programs.
@@ -210,12 +215,13 @@ def _test(session: Session, nodes: Sequence[Node], fencing: Fencing) -> list[str
     }
     if files:
         place(session, nodes, files, "install the fencing secrets")
-    found: dict[str, list[str]] = {}
+    askers: dict[str, list[str]] = {}
     with session.report.step("test the fence devices"):
-        for name, said in ask(session, fencing, nodes):
-            if text := said.problem() if isinstance(said, Answer) else str(said):
-                found.setdefault(text, []).append(name)
-    return [asked_on(text, names) for text, names in found.items()]
+        for name, answer in ask(session, fencing, nodes):
+            text = answer.problem() if isinstance(answer, Answer) else str(answer)
+            if text:
+                askers.setdefault(text, []).append(name)
+    return [asked_on(text, names) for text, names in askers.items()]
 
 
 def asked_on(text: str, names: Sequence[str]) -> str:
@@ -230,16 +236,17 @@ def ask(
 
     `targets`: the nodes, by name, whose power state is queried; by default the querying nodes.
     """
-    members, query = [node.name for node in nodes], script("fencing/check.sh")
+    members = [node.name for node in nodes]
+    query = script("fencing/check.sh")
     seconds = sum(device.answer_timeout for device in fencing.devices) + _SLACK
 
     def check(node: Node) -> Sequence[Answer | ClusterError]:
         asked = questions(fencing, members, node.name, targets)
         try:
-            done = session.remote.sudo(node, query, stdin=check_input(asked), timeout=seconds)
-            return parse_answers(done.out, asked)
+            result = session.remote.sudo(node, query, stdin=check_input(asked), timeout=seconds)
+            return parse_answers(result.out, asked)
         except ClusterError as error:
             return [error]
 
-    found = session.remote.fan_out(nodes, "query the fence devices", check)
-    return [(name, answer) for name, answers in found.items() for answer in answers]
+    by_node = session.remote.fan_out(nodes, "query the fence devices", check)
+    return [(name, answer) for name, answers in by_node.items() for answer in answers]

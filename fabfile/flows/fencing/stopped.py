@@ -30,12 +30,13 @@ def confirm(session: Session, index: int) -> str:
     machines = session.members()
     # If a cloud does not report which machines run, the machines themselves are queried.
     asked = [replace(node, state="running") if node.state == "unknown" else node for node in machines]
-    found = pacemaker.look(session, asked)
-    if found.found is None:
-        raise ClusterError("\n".join(found.problems) or session.none_runs())
-    if name in found.found.online:
+    look = pacemaker.look(session, asked)
+    status = look.found
+    if status is None:
+        raise ClusterError("\n".join(look.problems) or session.none_runs())
+    if name in status.online:
         raise UsageError(f"{name} is online: only a node whose power is off can be confirmed")
-    if name not in found.found.unclean:
+    if name not in status.unclean:
         raise UsageError(
             f"the cluster is not waiting for {name} to be fenced: no confirmation is needed. To check it: fab"
             f" cluster.status {session.spec.name}"
@@ -63,18 +64,18 @@ def settle(session: Session, machines: Sequence[Node]) -> None:
     running = [node for node in nodes if node.running]
     if not running or len(running) == session.spec.size or not isinstance(session.provider, Hypervisor):
         return
-    known = {node.name: node.state for node in nodes}
+    states = {node.name: node.state for node in nodes}
     gone = ("stopped", "terminated", "broken")
-    off = {name for name in session.spec.node_names if known.get(name, "terminated") in gone}
+    off = {name for name in session.spec.node_names if states.get(name, "terminated") in gone}
 
     def settled() -> bool:
         """Whether the cluster is waiting to fence none of the nodes that are off."""
-        found = pacemaker.look(session.clear_cache(), running).found
-        if found is None or not found.fenced:
+        status = pacemaker.look(session.clear_cache(), running).found
+        if status is None or not status.fenced:
             return True
-        if found.quorate:
-            return off.isdisjoint((*found.online, *found.unclean))
-        for name in off.intersection(found.unclean):
+        if status.quorate:
+            return off.isdisjoint((*status.online, *status.unclean))
+        for name in off.intersection(status.unclean):
             member.run(session, running, script("fencing/confirm.sh", node=name))
         return True
 

@@ -1,13 +1,15 @@
 """The status of fencing: its devices, the nodes that they can fence, and the history."""
 
+from collections.abc import Sequence
 from dataclasses import dataclass
 from xml.etree import ElementTree as ET
 
 from ...core.errors import ClusterError
 from ...core.fencing.configuration import Configured, configured
 from ...core.fencing.device import OFF, ON, Answer, Fencing
-from ...core.pacemaker.status import HISTORY_COMMAND, FenceEvent, events, latest
+from ...core.pacemaker.status import HISTORY_COMMAND, ClusterStatus, FenceEvent, events, latest
 from ...core.spec.cluster import ClusterSpec
+from ...core.spec.node import Node
 from ..facts import pacemaker
 from ..pacemaker import member
 from ..session import Session
@@ -62,26 +64,14 @@ class FencingStatus:
 
 def overview(session: Session) -> FencingStatus:
     """The devices, as every online node finds them, and each node's fencing; changes nothing."""
-    nodes, spec = session.running(), session.spec
+    nodes = session.running()
+    spec = session.spec
     configuration = configured(pacemaker.cib(session, nodes))
     look = pacemaker.look(session, session.members())
-    found, fencing = look.found, setup.provided(session, nodes)
-    online = [node for node in nodes if found and node.name in found.online]
-
-    # What each node hears of the devices: the power of the nodes, and the problems of each device.
-    power: dict[str, str] = {}
-    heard: dict[str, dict[str, list[str]]] = {}
-    for asker, answer in setup.ask(session, fencing, online or nodes, spec.node_names):
-        if not isinstance(answer, Answer):
-            continue
-        if answer.target and answer.exit in (ON, OFF):
-            power[answer.target] = "on" if answer.exit == ON else "off"
-        elif not answer.target and (text := answer.problem()):
-            heard.setdefault(answer.device.id, {}).setdefault(text, []).append(asker)
-    broken = {
-        device: "; ".join(setup.asked_on(text, askers) for text, askers in texts.items())
-        for device, texts in heard.items()
-    }
+    status = look.found
+    fencing = setup.provided(session, nodes)
+    online = [node for node in nodes if status and node.name in status.online]
+    power, broken = _query_devices(session, fencing, online or nodes)
 
     def view(index: int, name: str) -> FencedNode:
         device = fencing.device_of(name)
@@ -90,41 +80,71 @@ def overview(session: Session) -> FencingStatus:
             index=index,
             device=device.id if device else "",
             power=power.get(name, "unknown"),
-            state="unknown" if found is None else "unclean" if name in found.unclean else "clean",
-            last=latest(found.fence_events if found else (), name),
+            state=_state(status, name),
+            last=latest(status.fence_events if status else (), name),
             problem=broken.get(device.id, "") if device else "no device can fence it",
         )
 
-    known = [(each.resource, each.id, each.agent) for each in fencing.devices]
-    known += [(each, each, "") for each in configuration.others]
-    watching = {each.id: " ".join(each.nodes) for each in found.resources} if found else {}
-    again = f"To set it up again: fab up {spec.name}"
+    places = {resource.id: " ".join(resource.nodes) for resource in status.resources} if status else {}
+    devices = []
+    for device in fencing.devices:
+        place = places.get(device.resource, "")
+        devices.append(
+            DeviceView(id=device.id, agent=device.agent, node=place, problem=broken.get(device.id, ""))
+        )
+    for foreign in configuration.others:
+        devices.append(DeviceView(id=foreign, agent="", node=places.get(foreign, ""), problem=""))
+
+    problems = [*fencing.problems, *look.problems, *_off(spec, configuration, fencing)]
+    remedy = f"To set it up again: fab up {spec.name}"
+    for device_id, text in broken.items():
+        problems.append(f"the fence device {device_id} does not work: {text}. {remedy}")
+
     return FencingStatus(
         name=spec.name,
         requested=spec.fencing,
         enabled=configuration.enabled and bool(configuration.devices or configuration.others),
-        devices=[
-            DeviceView(id=own, agent=agent, node=watching.get(resource, ""), problem=broken.get(own, ""))
-            for resource, own, agent in known
-        ],
+        devices=devices,
         nodes=[view(index, name) for index, name in zip(spec.indexes, spec.node_names, strict=True)],
-        problems=[
-            *fencing.problems,
-            *look.problems,
-            *_off(spec, configuration, fencing),
-            *(f"the fence device {device} does not work: {text}. {again}" for device, text in broken.items()),
-        ],
+        problems=problems,
     )
 
 
-def _off(spec: ClusterSpec, found: Configured, fencing: Fencing) -> list[str]:
+def _query_devices(
+    session: Session, fencing: Fencing, nodes: Sequence[Node]
+) -> tuple[dict[str, str], dict[str, str]]:
+    """The power of each node, by name, and the problems of each device, by id, as those nodes find them."""
+    power = {}
+    complaints: dict[str, dict[str, list[str]]] = {}
+    for asker, answer in setup.ask(session, fencing, nodes, session.spec.node_names):
+        if not isinstance(answer, Answer):
+            continue
+        if answer.target and answer.exit in (ON, OFF):
+            power[answer.target] = "on" if answer.exit == ON else "off"
+        elif not answer.target and answer.problem():
+            texts = complaints.setdefault(answer.device.id, {})
+            texts.setdefault(answer.problem(), []).append(asker)
+
+    problems = {}
+    for device, texts in complaints.items():
+        problems[device] = "; ".join(setup.asked_on(text, askers) for text, askers in texts.items())
+    return power, problems
+
+
+def _state(status: ClusterStatus | None, name: str) -> str:
+    if status is None:
+        return "unknown"
+    return "unclean" if name in status.unclean else "clean"
+
+
+def _off(spec: ClusterSpec, present: Configured, fencing: Fencing) -> list[str]:
     """The next step if fencing is off although it is possible."""
-    if found.others:
-        text = f"fencing is managed by devices of another tool ({', '.join(found.others)})"
+    if present.others:
+        text = f"fencing is managed by devices of another tool ({', '.join(present.others)})"
         return [f"{text}. To let this tool manage it, remove those devices, then: fab up {spec.name}"]
-    if found.enabled and not found.devices and spec.fencing and not fencing.problems:
+    if present.enabled and not present.devices and spec.fencing and not fencing.problems:
         return [f"the fence device is not configured in the cluster. To configure it: fab up {spec.name}"]
-    if found.enabled or fencing.problems:
+    if present.enabled or fencing.problems:
         return []
     if not spec.fencing:
         return [f"fencing is off. To enable it: fab fencing.on {spec.name}"]
