@@ -65,7 +65,8 @@ def render_conf(session: Session) -> str:
 def save(session: Session) -> str:
     """Store the corosync.conf of the present nodes.  Returns its text."""
     text = render_conf(session)
-    if text != (before := session.store.text(CONF)):
+    before = session.store.text(CONF)
+    if text != before:
         differing = config.differences(before, text) if before else []
         changes.announce(Step(CONF, f"save version {config.config_version(text)}", tuple(differing)))
     # The number is stored first: after a crash in between a number is skipped, but never used for two
@@ -83,15 +84,18 @@ def distribute(session: Session) -> Distribution:
     """
     host.require(session)
     chosen = commands.choose(session)
-    nodes, known = chosen.nodes, corosync.addresses(session, chosen.nodes)
+    nodes = chosen.nodes
+    addresses = corosync.addresses(session, chosen.nodes)
     changes.begin(
         lambda: transaction.steps(session, nodes, render_conf(session), in_force(session, nodes)),
         *(Step(node.name, agents.PLANNED) for node in nodes),
     )
+
     key.resume(session)
-    make_way(session, known)  # which raises the file's version number
+    make_way(session, addresses)  # which raises the file's version number
     text = save(session)
-    old, differences = in_force(session, nodes, repaired=True), ["a first corosync.conf"]
+    old = in_force(session, nodes, repaired=True)
+    differences = ["a first corosync.conf"]
     if old:
         differences = config.differences(old, text)
         if refused := config.refused(old, text):
@@ -103,6 +107,7 @@ def distribute(session: Session) -> Distribution:
                 f"takes effect only when corosync restarts: {', '.join(restart)}. To restart the nodes one by"
                 f" one: fab cluster.roll {session.spec.name} --restart"
             )
+
     transaction.run(session, nodes, text, old)
     agents.run(session, nodes)
     return Distribution(
@@ -136,9 +141,9 @@ def rotate_key(session: Session) -> Distribution | None:
         key.rekey(session, keys.authkey())
     credentials.renew_token(session)
     puppet_master.configure(session)
-    done = distribute(session)  # The agents' runs install the token.
+    distribution = distribute(session)  # The agents' runs install the token.
     rotated = ("~ the members' key", "~ the token for new nodes' certificates")
-    return replace(done, differences=[*rotated, *done.differences])
+    return replace(distribution, differences=[*rotated, *distribution.differences])
 
 
 def make_way(session: Session, known: Mapping[str, Mapping[str, str]]) -> list[str]:
@@ -149,11 +154,13 @@ def make_way(session: Session, known: Mapping[str, Mapping[str, str]]) -> list[s
     (check_things_have_not_changed() in its exec/totemconfig.c).
     """
     nodes = session.members()
-    moved = {n.name for n in nodes for has in known.values() if has.get(n.name, n.address) != n.address}
+    moved = set()
+    for addresses in known.values():
+        moved |= {node.name for node in nodes if addresses.get(node.name, node.address) != node.address}
     staying = [node for node in nodes if known.get(node.name) and node.name not in moved]
     if not moved or not staying:
         return []
-    if not any(found.quorate for found in corosync.known_statuses(session, staying).values()):
+    if not any(member.quorate for member in corosync.known_statuses(session, staying).values()):
         # Such a node has no quorum and runs no services; at its next start it reads the file with the new
         # addresses.
         form.stop(session, staying)
@@ -187,18 +194,18 @@ def status(session: Session) -> list[MemberView]:
     """Each node's view of corosync.  Raises NodeFailures, with these, if a node that should run does not."""
     chosen = commands.choose(session)
     views = {}
-    for name, found in corosync.member_statuses(session, chosen.nodes).items():
-        if isinstance(found, ClusterError):
-            views[name] = MemberView(name=name, version=None, quorate=False, members=[], problem=str(found))
+    for name, member in corosync.member_statuses(session, chosen.nodes).items():
+        if isinstance(member, ClusterError):
+            views[name] = MemberView(name=name, version=None, quorate=False, members=[], problem=str(member))
             continue
-        down = [link for link in found.links if not link.connected]
+        down = [link for link in member.links if not link.connected]
         problem = ", ".join(f"link {link.number} to node id {link.node_id} is down" for link in down)
         views[name] = MemberView(
             name=name,
-            version=found.version,
-            quorate=found.quorate,
-            members=list(found.members),
-            problem=problem if found.active else "corosync does not run",
+            version=member.version,
+            quorate=member.quorate,
+            members=list(member.members),
+            problem=problem if member.active else "corosync does not run",
         )
     if chosen.absent:
         raise NodeFailures("corosync.status", chosen.absent, views)

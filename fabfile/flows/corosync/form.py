@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Mapping, Sequence
 
+from ...core.corosync.status import MemberStatus
 from ...core.errors import ClusterError, NodeError
 from ...core.pacemaker import formation
 from ...core.pacemaker.status import STATUS_COMMAND, status_of
@@ -74,43 +75,45 @@ def version_problem(cluster: str, reports: Mapping[str, formation.NodeReport], i
 
 def wait_for_members(session: Session, nodes: Sequence[Node], *, seconds: int = FORM_TIMEOUT) -> None:
     """Wait for quorum, a coordinator and those nodes.  Raises NodeError with what is missing."""
-    names = [node.name for node in nodes]
-    lack = [""]
+    obstacles: list[str] = []
 
-    def formed() -> bool:
-        try:
-            found = status_of(session.remote.sudo(nodes[0], STATUS_COMMAND, check=False))
-        except ClusterError as error:
-            now, online = str(error), 0
-        else:
-            missing = [f"{name} is not online" for name in names if name not in found.online]
-            online = len(names) - len(missing)
-            if not found.quorate:
-                missing.insert(0, "no quorum" if found.coordinator else "no coordinator")
-            now = "\n".join(missing)
-        if now != lack[-1]:
-            session.report.node("members", f"{online} of {len(names)} online")
-        lack.append(now)
-        return not now
+    def is_formed() -> bool:
+        nonlocal obstacles
+        before = obstacles
+        online, obstacles = _progress(session, nodes)
+        if obstacles != before:
+            session.report.node("members", f"{online} of {len(nodes)} online")
+        return not obstacles
 
-    if wait_until(formed, timeout=seconds):
+    if wait_until(is_formed, timeout=seconds):
         return
-    views = []
-    for name, status in member_statuses(session, nodes).items():
-        if isinstance(status, ClusterError):
-            view = f"cannot be reached ({status})"
-        elif not status.active:
-            view = "does not run corosync"
-        else:
-            view = f"sees the node ids {', '.join(map(str, status.members)) or 'none'}"
-            view += "" if status.quorate else ", no quorum"
-        views.append(f"{name} {view}")
-    raise NodeError(
-        nodes[0].name,
-        f"the cluster did not form in {seconds} s",
-        f"{lack[-1]}\n{'; '.join(views)}\nRun the same command again. For details: fab corosync.status"
-        f" {session.spec.name}",
-    )
+    views = [f"{name} {_describe(status)}" for name, status in member_statuses(session, nodes).items()]
+    remedy = f"Run the same command again. For details: fab corosync.status {session.spec.name}"
+    details = "\n".join([*obstacles, "; ".join(views), remedy])
+    raise NodeError(nodes[0].name, f"the cluster did not form in {seconds} s", details)
+
+
+def _progress(session: Session, nodes: Sequence[Node]) -> tuple[int, list[str]]:
+    """How many of the nodes are online, and why their cluster is not formed yet."""
+    try:
+        status = status_of(session.remote.sudo(nodes[0], STATUS_COMMAND, check=False))
+    except ClusterError as error:
+        return 0, [str(error)]
+    obstacles = [f"{node.name} is not online" for node in nodes if node.name not in status.online]
+    online = len(nodes) - len(obstacles)
+    if not status.quorate:
+        obstacles.insert(0, "no quorum" if status.coordinator else "no coordinator")
+    return online, obstacles
+
+
+def _describe(status: MemberStatus | ClusterError) -> str:
+    if isinstance(status, ClusterError):
+        return f"cannot be reached ({status})"
+    if not status.active:
+        return "does not run corosync"
+    node_ids = ", ".join(map(str, status.members)) or "none"
+    quorum = "" if status.quorate else ", no quorum"
+    return f"sees the node ids {node_ids}{quorum}"
 
 
 def start(session: Session, nodes: Sequence[Node], *, seed: str = "") -> None:

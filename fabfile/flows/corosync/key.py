@@ -17,7 +17,7 @@ from . import form, transaction
 from .transaction import KEY
 
 # Seconds until the others notice that a node was switched off: their token timeout and more.
-_MISSED = 30.0
+_MISSED_TIMEOUT = 30.0
 
 
 def make(session: Session) -> str:
@@ -38,21 +38,21 @@ def rekey(session: Session, new: bytes) -> None:
     the cluster's own.  Raises ClusterError, also if a member cannot be given the key.
     """
     off = {node.node_id for node in session.members() if not node.running}
-    found: dict[str, MemberStatus] = {}
+    statuses: dict[str, MemberStatus] = {}
 
     def missed() -> bool:
-        nonlocal found
-        found = _running(session.clear_cache())
-        return not off & _seen(found.values())
+        nonlocal statuses
+        statuses = _running(session.clear_cache())
+        return not off & _member_ids(statuses.values())
 
     # A machine may have been cut a moment ago: the others must miss it first.
-    wait_until(missed, timeout=_MISSED)
-    nodes = [node for node in session.members() if node.name in found]
-    if members := [node for node in nodes if found[node.name].quorate]:
+    wait_until(missed, timeout=_MISSED_TIMEOUT)
+    nodes = [node for node in session.members() if node.name in statuses]
+    if members := [node for node in nodes if statuses[node.name].quorate]:
         # Those without quorum run no services, and get the key at their next start.
         form.stop(session, [node for node in nodes if node not in members])
         nodes = members
-    ids = _seen(found[node.name] for node in nodes)
+    ids = _member_ids(statuses[node.name] for node in nodes)
     if lacking := sorted(ids.difference(node.node_id for node in nodes)):
         names = ", ".join(node_name(node_id - 1) for node_id in lacking)
         raise ClusterError(
@@ -74,21 +74,21 @@ def resume(session: Session) -> list[str]:
     if new is None:
         return []
     puppet_master.configure(session)
-    found = _running(session)
-    if any(status.quorate for status in found.values()):
+    statuses = _running(session)
+    if any(status.quorate for status in statuses.values()):
         rekey(session, new)
     else:
-        form.stop(session, [node for node in session.members() if node.name in found])
+        form.stop(session, [node for node in session.members() if node.name in statuses])
         transaction.settle(session)
     return ["the members have a new key"]
 
 
 def _running(session: Session) -> dict[str, MemberStatus]:
     """The status of corosync on the nodes where it runs."""
-    found = known_statuses(session, [node for node in session.members() if node.running])
-    return {name: status for name, status in found.items() if status.active}
+    statuses = known_statuses(session, [node for node in session.members() if node.running])
+    return {name: status for name, status in statuses.items() if status.active}
 
 
-def _seen(statuses: Iterable[MemberStatus]) -> set[int]:
+def _member_ids(statuses: Iterable[MemberStatus]) -> set[int]:
     """The node ids of all members that any node sees."""
-    return {node_id for found in statuses for node_id in found.members}
+    return {node_id for status in statuses for node_id in status.members}

@@ -35,7 +35,9 @@ def change_problems(session: Session, wanted: str) -> list[Problem]:
     if session.unused:
         return []
     nodes = [node for node in session.members() if node.running]
-    return [_missing(node, wanted) for node, address in _ask(session, nodes, wanted) if not address]
+    return [
+        _missing(node, wanted) for node, address in _find_addresses(session, nodes, wanted) if not address
+    ]
 
 
 def reconcile_link(session: Session, known: Mapping[str, Mapping[str, str]]) -> list[str]:
@@ -81,7 +83,7 @@ def _learn_addresses(session: Session) -> None:
 
     new = [node for node in session.members() if node.running and not node.link]
     links = {}
-    for node, address in _ask(session, new, networks):
+    for node, address in _find_addresses(session, new, networks):
         if address:
             links[node.id] = address
         else:
@@ -91,17 +93,17 @@ def _learn_addresses(session: Session) -> None:
         session.store.update_state(links={**session.store.state().links, **links})
 
 
-def _ask(session: Session, nodes: Sequence[Node], place: str) -> list[tuple[Node, str]]:
+def _find_addresses(session: Session, nodes: Sequence[Node], networks: str) -> list[tuple[Node, str]]:
     """The address of each node in those networks; empty if it has none beside that of the first link."""
 
     def ask(node: Node) -> str:
         present = session.remote.run(node, _ADDRESSES).out.split()
-        return address_in(place, [each for each in present if each != node.address])
+        return address_in(networks, [address for address in present if address != node.address])
 
-    found = session.remote.fan_out(nodes, "look up addresses in the second network", ask)
-    return [(node, found[node.name]) for node in nodes]
+    addresses = session.remote.fan_out(nodes, "look up addresses in the second network", ask)
+    return [(node, addresses[node.name]) for node in nodes]
 
 
-def _missing(node: Node, place: str) -> Problem:
-    text = f"it has no address in {place}: assign one there, or choose another {named('link')}"
+def _missing(node: Node, networks: str) -> Problem:
+    text = f"it has no address in {networks}: assign one there, or choose another {named('link')}"
     return Problem(node.name, "link", text)

@@ -19,7 +19,8 @@ from . import form
 CONF = "corosync.conf"
 # The members' key, and during a change of the key its successor.  That is stored before any node gets it, and
 # until every member runs with it: after an interruption both are known, and the next command continues.
-KEY, SUCCESSOR = "authkey", "authkey.new"
+KEY = "authkey"
+SUCCESSOR = "authkey.new"
 
 
 def successor(session: Session) -> bytes | None:
@@ -47,16 +48,18 @@ def run(
     `old` is the text to restore on the master; None: the master's file is not changed.  `new_key`: the nodes'
     new key, which requires that all of them run corosync; None: each node keeps its key.
     """
-    version, begun = corosync.config_version(text), successor(session)
-    if begun not in (None, new_key):
+    version = corosync.config_version(text)
+    pending_key = successor(session)
+    if pending_key not in (None, new_key):
         raise ClusterError(
             f"a change of corosync's key was interrupted. To finish it: fab corosync.rotate-key"
             f" {session.spec.name}"
         )
-    txn, what = f"v{version}", CONF if new_key is None else "the key"
+    txn = f"v{version}"
+    subject = CONF if new_key is None else "the key"
     everywhere = partial(_everywhere, session)
     try:
-        with session.report.step(f"stage and check {what}"):
+        with session.report.step(f"stage and check {subject}"):
             staged = everywhere("stage", nodes, stage_script(txn), stdin=stage_input(text, new_key))
         active = _active(session, nodes, {name: parse_status(out) for name, out in staged.items()})
         if new_key is not None:
@@ -65,25 +68,26 @@ def run(
         # from now on.
         if old is not None:
             puppet_master.publish(session, CONF, text.encode())
-        with session.report.step(f"activate {what}"):
+        with session.report.step(f"activate {subject}"):
             everywhere("commit", nodes, replace_script("commit", txn))
             if active:
                 session.remote.sudo(active[0], reload_script())
             if new_key is not None:
                 # Nodes that start fetch the key from there.
                 puppet_master.publish(session, KEY, new_key)
-            if active and (idle := [node for node in nodes if node not in active]):
+            idle = [node for node in nodes if node not in active]
+            if active and idle:
                 # All members must know the joining nodes before these start.
                 verify = verify_script(version, [node.node_id for node in active])
                 everywhere("verify", active, verify)
                 form.start(session, idle)
         if active:
-            with session.report.step(f"verify {what} on every node"):
+            with session.report.step(f"verify {subject} on every node"):
                 ids = [node.node_id for node in nodes]
                 verify = verify_script(version, ids, rekeyed=new_key is not None)
                 everywhere("verify", nodes, verify)
     except BaseException:
-        rekeyed = begun is None and successor(session) is not None
+        rekeyed = pending_key is None and successor(session) is not None
         _undo(session, nodes, txn, old or "", rekeyed=rekeyed)
         raise
     everywhere("clean up", nodes, replace_script("finish"))
@@ -93,7 +97,7 @@ def run(
 def _active(session: Session, nodes: Sequence[Node], statuses: Mapping[str, MemberStatus]) -> list[Node]:
     """The nodes on which corosync runs.  Raises ClusterError if they have no quorum."""
     active = [node for node in nodes if node.name in statuses and statuses[node.name].active]
-    if active and not any(found.quorate for found in statuses.values()):
+    if active and not any(status.quorate for status in statuses.values()):
         raise ClusterError(
             f"{session.spec.name!r} has no quorum. Bring its nodes back: fab up {session.spec.name}"
         )
@@ -105,10 +109,13 @@ def steps(
 ) -> list[Step]:
     """The steps of run().  Raises ClusterError without a quorum."""
     _active(session, nodes, known_statuses(session, nodes))
-    done = f"activate version {corosync.config_version(text)} of corosync.conf{' again' * (old == text)}"
-    done += ", and a new key" if rekeyed else ""
+    action = f"activate version {corosync.config_version(text)} of corosync.conf"
+    if old == text:
+        action += " again"
+    if rekeyed:
+        action += ", and a new key"
     changes = tuple(corosync.differences(old, text)) if old else ()
-    return [Step(node.name, done, changes) for node in nodes]
+    return [Step(node.name, action, changes) for node in nodes]
 
 
 def _undo(session: Session, nodes: Sequence[Node], txn: str, old: str, *, rekeyed: bool) -> None:
@@ -116,8 +123,8 @@ def _undo(session: Session, nodes: Sequence[Node], txn: str, old: str, *, rekeye
     session.report.warn("the transaction failed: restoring the old files on every node")
 
     def reload() -> None:
-        found = known_statuses(session, nodes)
-        if active := [node for node in nodes if node.name in found and found[node.name].active]:
+        statuses = known_statuses(session, nodes)
+        if active := [node for node in nodes if node.name in statuses and statuses[node.name].active]:
             session.remote.sudo(active[0], reload_script())
 
     steps: list[Callable[[], object]] = []
@@ -188,5 +195,6 @@ def verify_script(version: int, members: Sequence[int], *, rekeyed: bool = False
     `rekeyed`: until they answer with the new key, too.  Polls every 0.2 s.  After `seconds` it prints the
     status all the same, says on standard error what is missing, and exits with 1.
     """
-    files, wanted = (_COMMON, *STATUS, "corosync/verify.sh"), sorted(members)
+    files = (_COMMON, *STATUS, "corosync/verify.sh")
+    wanted = sorted(members)
     return script(*files, version=version, wanted=wanted, rekeyed="yes" if rekeyed else "", seconds=seconds)

@@ -160,7 +160,7 @@ def test_a_node_that_was_just_switched_off_is_missed_first(
 def test_a_member_that_cannot_get_the_key_keeps_it_from_all(
     cluster: Watched, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(key, "_MISSED", 0.0)
+    monkeypatch.setattr(key, "_MISSED_TIMEOUT", 0.0)
     cluster.machines = [*nodes(2), node(2, state="stopped")]
     with pytest.raises(
         ClusterError, match="corosync runs on node2, but the new key cannot be installed there"
