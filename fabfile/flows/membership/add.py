@@ -67,16 +67,20 @@ def nodes(session: Session, count: int, hosts: Sequence[str] = (), *, force: boo
 
     While no node exists at all, none counts.
     """
-    spec, there = session.spec, {node.index for node in session.members()}
-    waiting = [node_name(index) for index in spec.indexes if there and index not in there]
-    hosts_there = {host.host for host in spec.hosts.values()}
-    joined = [text for text in hosts if parse_host(text, Host(host="any")).host in hosts_there]
+    spec = session.spec
+    existing = {node.index for node in session.members()}
+    waiting = [node_name(index) for index in spec.indexes if existing and index not in existing]
+    known_hosts = {host.host for host in spec.hosts.values()}
+    joined = [text for text in hosts if parse_host(text, Host(host="any")).host in known_hosts]
     counted = waiting[: max(count, 0)] or joined
     if not counted:
         return enlarge(session, count, hosts, force=force)
     session.report.note(f"{listed(counted)}: requested before, and counted")
-    count, hosts = count - len(counted), [text for text in hosts if text not in joined]
-    return enlarge(session, count, hosts, force=force) if count > 0 or hosts else session
+    count -= len(counted)
+    hosts = [text for text in hosts if text not in joined]
+    if count > 0 or hosts:
+        return enlarge(session, count, hosts, force=force)
+    return session
 
 
 def size_step(spec: ClusterSpec, size: int) -> Step:
@@ -132,8 +136,8 @@ def hosts_only(spec: ClusterSpec, field: str) -> Problem:
 
 def newcomers(nodes: Sequence[Node], known: Mapping[str, Mapping[str, str]]) -> list[Node]:
     """The nodes that a running member lacks among its addresses, `known`; none if no member runs."""
-    members = [has for has in known.values() if has]
-    return [node for node in nodes if not all(node.name in has for has in members)]
+    members = [addresses for addresses in known.values() if addresses]
+    return [node for node in nodes if not all(node.name in addresses for addresses in members)]
 
 
 def admit(session: Session, nodes: Sequence[Node], joining: Sequence[Node]) -> list[str]:

@@ -26,6 +26,8 @@ from ..puppet import host
 from ..session import Session
 from . import roll
 
+INSTALL_TIMEOUT = 900.0  # seconds without output while the package is installed
+
 
 def change(session: Session, place: str) -> core.DeviceView | None:
     """Set up or remove the quorum device: `own`, beside the Puppet master, `[user@]host[:port]`, or `off`.
@@ -44,19 +46,19 @@ def change(session: Session, place: str) -> core.DeviceView | None:
     changes.begin(Step(session.spec.name, f"set up a quorum device {core.described(wanted)}"))
     session = session.save_spec(wanted)
     if nodes:
-        _put(session, nodes)
+        _activate(session, nodes)
     return quorum_device(session, nodes)
 
 
 def reconcile_device(session: Session) -> list[str]:
     """Activate the specified quorum device, or warn why the cluster lacks it.  Returns the changes."""
     nodes = session.members()
-    found = quorum_device(session, nodes)
-    if found is None or (found.address and len(found.voting) == session.spec.size):
+    device = quorum_device(session, nodes)
+    if device is None or (device.address and len(device.voting) == session.spec.size):
         return []
     where = core.described(session.spec)
     try:
-        _put(session, nodes)
+        _activate(session, nodes)
     except ClusterError as error:
         session.report.warn(f"the quorum device {where} is not active: {error}")
         return []
@@ -82,19 +84,19 @@ def _remove(session: Session, running: Sequence[Node]) -> None:
     session.save_spec(without)
 
 
-def _put(session: Session, nodes: Sequence[Node]) -> None:
-    """Activate the device on all nodes.  If that fails, the cluster runs without the device."""
+def _prepare_members(session: Session, nodes: Sequence[Node]) -> None:
+    """Make sure that all nodes are members whose Corosync admits a device.  Raises ClusterError."""
     # Every node must be a member: each of them counts until the device votes.
-    found = known_statuses(session, [node for node in nodes if node.running])
-    there = {name: status for name, status in found.items() if status.quorate}
+    statuses = known_statuses(session, [node for node in nodes if node.running])
+    quorate = {name: status for name, status in statuses.items() if status.quorate}
     name = session.spec.name
-    if absent := [node for node in session.spec.node_names if node not in there]:
+    if absent := [node for node in session.spec.node_names if node not in quorate]:
         raise ClusterError(
             f"{listed(absent)} {'are' if len(absent) > 1 else 'is'} not online, and the quorum could be lost"
             f" during this change. Bring all nodes back first: fab up {name}"
         )
     # Corosync must restart if it was started with a rule that excludes a device.
-    if tied := [node for node, status in there.items() if status.tie_breaker]:
+    if tied := [node for node, status in quorate.items() if status.tie_breaker]:
         distribute.take_members(session, nodes)  # which allows it from then on
         if not roll.restart_outdated_corosync(session):
             raise ClusterError(
@@ -102,15 +104,21 @@ def _put(session: Session, nodes: Sequence[Node]) -> None:
                 " until the next start. To restart corosync on the nodes one by one: fab cluster.roll"
                 f" {name} --restart"
             )
+
+
+def _activate(session: Session, nodes: Sequence[Node]) -> None:
+    """Activate the device on all nodes.  If that fails, the cluster runs without the device."""
+    _prepare_members(session, nodes)
     run = session.remote.sudo
     try:
         with session.report.step("prepare the quorum device"):
-            address, given = serve(session)
-            prepare, seconds = core.prepare_script(session.spec, address), INSTALL_TIMEOUT
+            address, certificates = serve(session)
+            prepare = core.prepare_script(session.spec, address)
+            seconds = INSTALL_TIMEOUT
             session.remote.fan_out(
                 nodes,
                 "prepare corosync-qdevice",
-                lambda node: run(node, prepare, stdin=given, timeout=seconds),
+                lambda node: run(node, prepare, stdin=certificates, timeout=seconds),
             )
         distribute.take_members(session, nodes, device=address)
         with session.report.step("wait for the vote of the quorum device"):
@@ -123,25 +131,22 @@ def _put(session: Session, nodes: Sequence[Node]) -> None:
             with suppress(ClusterError):
                 _withdraw(session, nodes)
         raise
-    _align_fencing(session)
+    _update_fencing(session)
 
 
 def _withdraw(session: Session, nodes: Sequence[Node]) -> None:
     """Remove the device from the members."""
     session.store.update_state(quorum_device="")
-    _align_fencing(session)  # first: from the next step on, two nodes that lose each other both have quorum
+    _update_fencing(session)  # first: from the next step on, two nodes that lose each other both have quorum
     distribute.take_members(session, nodes)
     stop = core.stop_script()
     session.remote.fan_out(nodes, "stop corosync-qdevice", lambda node: session.remote.sudo(node, stop))
 
 
-def _align_fencing(session: Session) -> None:
+def _update_fencing(session: Session) -> None:
     """Configure the fencing of two nodes for a cluster with or without a device: see `Fencing.races`."""
     if session.spec.size == 2:
         fencing.reconcile_fencing(session)
-
-
-INSTALL_TIMEOUT = 900.0  # seconds without output while the package is installed
 
 
 def serve(session: Session) -> tuple[str, bytes]:

@@ -30,7 +30,8 @@ def clear(session: Session, release: str) -> Session:
     """
     if problems := _problems(session, release):
         raise UsageError(problems)
-    spec, wanted = session.spec, replace(session.spec, suite=release)
+    spec = session.spec
+    wanted = replace(session.spec, suite=release)
 
     def differs(node: Node) -> bool:
         """Whether a machine has another release, or does not report it."""
@@ -40,11 +41,11 @@ def clear(session: Session, release: str) -> Session:
             return True
 
     running = [node for node in session.machines() if node.running]
-    found = session.remote.fan_out(running, "check the Debian release", differs)
-    if not any(found.values()):
+    outdated = session.remote.fan_out(running, "check the Debian release", differs)
+    if not any(outdated.values()):
         return session.save_spec(wanted)
-    deed = f"replace the machine by one with Debian {RELEASES[release]}, {release}"
-    changes.begin(*(Step(name, deed) for name, old in found.items() if old))
+    action = f"replace the machine by one with Debian {RELEASES[release]}, {release}"
+    changes.begin(*(Step(name, action) for name, old in outdated.items() if old))
 
     # Prepare everything that new machines need, while the services run.
     provider = provider_for(wanted, session.store, session.remote.access.options)

@@ -28,44 +28,47 @@ def remove(session: Session, index: int) -> Session:
     is changed last: after an interruption the same command continues, and `up` gives the node a machine
     again.  Raises UsageError if the cluster or its services need the node, NotFound if there never was one.
     """
-    spec, name = session.spec, node_name(index)
+    spec = session.spec
+    name = node_name(index)
     if index in spec.removed:
         session.report.note(f"{name} was removed before")
         changes.begin()
-        _settle(session, name)
+        _adapt_to_size(session, name)
         return session
     if index not in spec.indexes:
         raise NotFound(f"no node {index} in {spec.name!r}: it has {spanned(spec.indexes)}")
     machines = session.machines()
-    node = next((each for each in machines if each.index == index and not each.gone), None)
+    node = next((machine for machine in machines if machine.index == index and not machine.gone), None)
     problems = removal_problems(spec, index)
     steps = [Step(spec.name, f"remove {name}, and never use its name again")]
     if node is not None:
         losses = (quorum.loss(session, node), databases.loss(session, node, for_good=True))
         problems += [Problem("", "", loss) for loss in losses if loss]
-        end = f"move its services away, then terminate its machine ({node.id}, {node.state})"
-        steps.insert(0, Step(name, end))
+        action = f"move its services away, then terminate its machine ({node.id}, {node.state})"
+        steps.insert(0, Step(name, action))
     if problems:
         raise UsageError(problems)
     if node is not None:
         settling.require_leave(session, node)
-    changes.leave(spec.name, [each for each in machines if each.name != name])
+
+    changes.leave(spec.name, [machine for machine in machines if machine.name != name])
     changes.begin(*steps)
     if node is not None:
         terminate.end_node(session, node)
         credentials.forget_machine(session, node)
-    running = [each for each in session.members() if each.running and each.name != name]
+
+    running = [machine for machine in session.members() if machine.running and machine.name != name]
     if running:
         with session.report.step(f"remove {name} from the members"):
             key.resume(session)
             distribute.take_members(session, running)
             member.run(session, running, forget_node_script(name))
     session = session.save_spec(without(spec, index))
-    _settle(session, name)
+    _adapt_to_size(session, name)
     return session
 
 
-def _settle(session: Session, name: str) -> None:
+def _adapt_to_size(session: Session, name: str) -> None:
     """Update the rest for the new size: Puppet, the names of the nodes, fencing, quorum."""
     if is_ec2(session.provider):
         session.provider.retag()

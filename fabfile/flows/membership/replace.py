@@ -17,10 +17,12 @@ def clear(session: Session, index: int, *, host: str = "", instance_type: str = 
     cluster, `[user@]host[:port]`; `instance_type`: of the new machine on EC2, and of all later ones.  Raises
     UsageError if the cluster would lose its quorum.
     """
-    spec, hosts, problems = session.spec, session.spec.provider == "adhoc", []
-    if host and not hosts:
+    spec = session.spec
+    is_adhoc = session.spec.provider == "adhoc"
+    problems = []
+    if host and not is_adhoc:
         problems.append(add.hosts_only(spec, "host"))
-    if hosts and not host:
+    if is_adhoc and not host:
         text = f"a cluster of your own hosts needs the new host: add {named('host')}=[user@]host[:port]"
         problems.append(Problem("", "host", text))
     if instance_type and spec.provider != "ec2":
@@ -28,12 +30,14 @@ def clear(session: Session, index: int, *, host: str = "", instance_type: str = 
         problems.append(Problem("", "instance_type", text))
     if problems:
         raise UsageError(problems)
+
     if instance_type:
         session = session.save_spec(replace(spec, ec2=replace(spec.ec2, instance_type=instance_type)))
     if not host:
         terminate.terminate_node(session, index)
         return session
-    node = next((each for each in session.members() if each.index == index), None)
+
+    node = next((member for member in session.members() if member.index == index), None)
     if node is not None and node.running:
         if problem := quorum.loss(session, node) or databases.loss(session, node):
             raise UsageError(problem)

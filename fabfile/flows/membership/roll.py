@@ -29,18 +29,19 @@ def roll(session: Session, work: Work, *, on: int | None = None, hear: Hear | No
     Each node is in standby meanwhile.  The work stops at the first node that fails or does not come back; the
     same command resumes there.  Raises ClusterError without quorum, or if the others would lose it.
     """
-    chosen, found = commands.choose(session, on), quorum.require(session)
+    chosen = commands.choose(session, on)
+    status = quorum.require(session)
     if chosen.absent:
         raise ClusterError("\n".join(map(str, chosen.absent.values())))
-    before = finished(found, work, time.time()) if on is None else set()
-    if before:
-        session.report.note(f"{listed(sorted(before))}: already done by the interrupted command")
-    nodes = order([node for node in chosen.nodes if node.name not in before], found, work)
+    completed = finished(status, work, time.time()) if on is None else set()
+    if completed:
+        session.report.note(f"{listed(sorted(completed))}: already done by the interrupted command")
+    nodes = order([node for node in chosen.nodes if node.name not in completed], status, work)
     for node in nodes[:1]:
         _require_quorum(session, node)
         settling.require_leave(session, node)
-    deed = f"move its services away, {work.title}, end its standby"
-    changes.begin(*(Step(node.name, deed) for node in nodes))
+    action = f"move its services away, {work.title}, end its standby"
+    changes.begin(*(Step(node.name, action) for node in nodes))
     if work.kind == "upgrade":
         try:
             with session.report.step("check for updates"):
@@ -50,10 +51,10 @@ def roll(session: Session, work: Work, *, on: int | None = None, hear: Hear | No
         except NodeFailures as failures:
             failures.exit_code = 1  # no other node has been changed either
             raise
-        nodes = [node for node in nodes if available[node.name] or begun(node, found, work)]
+        nodes = [node for node in nodes if available[node.name] or begun(node, status, work)]
     alone = "" if on is None else f" --on={on}"
     for node in nodes:
-        _do(session, node, work, hear, f"fab cluster.roll {session.spec.name} {work.option}{alone}")
+        _roll_node(session, node, work, hear, f"fab cluster.roll {session.spec.name} {work.option}{alone}")
     member.run(session, session.running(), mark_script([node.name for node in chosen.nodes], ""))
     return [node.name for node in nodes]
 
@@ -68,12 +69,16 @@ def restart_outdated_corosync(session: Session) -> list[str]:
     if text is None or len(members) % 2:
         return []
     running = [node for node in members if node.running]
-    found = known_statuses(session, running)
-    ties = {name: status.tie_breaker for name, status in found.items() if status.active}
-    old = [n for n in running if n.name in ties and outdated(text, tie_breaker=ties[n.name])]
+    statuses = known_statuses(session, running)
+    old = []
+    for node in running:
+        status = statuses.get(node.name)
+        if status and status.active and outdated(text, tie_breaker=status.tie_breaker):
+            old.append(node)
     if not old:
         return []
-    names, name = listed([node.name for node in old]), session.spec.name
+    names = listed([node.name for node in old])
+    name = session.spec.name
     try:
         _require_quorum(session, old[0])
         for node in old:
@@ -89,7 +94,7 @@ def restart_outdated_corosync(session: Session) -> list[str]:
     )
     work = Work("restart")
     for node in order(old, quorum.require(session), work):
-        _do(session, node, work, None, f"fab up {name}")
+        _roll_node(session, node, work, None, f"fab up {name}")
     member.run(session, session.running(), mark_script([node.name for node in old], ""))
     return [f"corosync restarted on {names}"]
 
@@ -99,46 +104,46 @@ def _require_quorum(session: Session, node: Node) -> None:
         raise ClusterError(problem)
 
 
-def _do(session: Session, node: Node, work: Work, hear: Hear | None, again: str) -> None:
+def _roll_node(session: Session, node: Node, work: Work, hear: Hear | None, again: str) -> None:
     """Do the work on one node, until it is back, out of standby; `again` is the command that resumes it."""
     _require_quorum(session, node)
     state = quorum.require(session).member(node.name)
     # A node that the user has put into standby stays there.
-    kept = state is not None and state.standby and not held_for(state.roll)
+    held_by_user = state is not None and state.standby and not held_for(state.roll)
     try:
         if state is None or not state.online:
             with session.report.step(f"bring {node.name} back"):
-                _return(session, node)
-        if not kept:
+                _rejoin(session, node)
+        if not held_by_user:
             standby.hold(session, node, roll=work.mark)
         with session.report.step(f"{node.name}: {work.title}"):
             if work.kind == "run":
-                done = commands.run(session, work.command, on=node.index, hear=hear)[node.name]
-                if not done.ok:
-                    raise ClusterError(f"{node.name}: the command {done.ending}")
+                result = commands.run(session, work.command, on=node.index, hear=hear)[node.name]
+                if not result.ok:
+                    raise ClusterError(f"{node.name}: the command {result.ending}")
             else:
                 settling.leave(session, node)
             if work.kind == "reboot":
                 updates.restart(session, node)
             if work.kind == "upgrade":
                 updates.take(session, node)
-            _return(session, node)
+            _rejoin(session, node)
     except ClusterError as error:
         free = f"fab cluster.nodes.standby {session.spec.name} {node.index} --off"
-        said = f"Stopped at {node.name}. To resume there: {again}; to end its standby: {free}"
-        raise ClusterError(f"{error}\n{said}") from error
+        remedy = f"Stopped at {node.name}. To resume there: {again}; to end its standby: {free}"
+        raise ClusterError(f"{error}\n{remedy}") from error
     mark = work.done(time.time())
-    if kept:
+    if held_by_user:
         member.run(session, session.running(), mark_script([node.name], mark))
     else:
         standby.free(session, node, mark=mark)
         databases.wait(session)
 
 
-def _return(session: Session, node: Node) -> None:
+def _rejoin(session: Session, node: Node) -> None:
     """Return a node that may have left the cluster."""
     form.start(session, [node])
-    others = [each for each in session.running() if each.name != node.name]
-    found = pacemaker.look(session, others).found if others else None
-    online = found.online if found else ()
-    form.wait_for_members(session, [*(each for each in others if each.name in online), node])
+    others = [other for other in session.running() if other.name != node.name]
+    status = pacemaker.look(session, others).found if others else None
+    online = status.online if status else ()
+    form.wait_for_members(session, [*(other for other in others if other.name in online), node])
