@@ -43,18 +43,20 @@ def run(
         result = session.remote.sudo(node, script, stdin=token, check=False, timeout=RUN_TIMEOUT)
         if not result.out.startswith("exit "):
             raise NodeError(node.name, "its Puppet agent could not be run", result.last_words)
-        done = runs.parse_run(node.name, result.out, result.err)
-        if done.outcome == "failed":
-            raise NodeError(node.name, *runs.explain(done, session.spec.name))
-        if left := done.left_out:
-            what = ", ".join(left[:_SHOWN]) + (", ..." if len(left) > _SHOWN else "")
+        agent_run = runs.parse_run(node.name, result.out, result.err)
+        if agent_run.outcome == "failed":
+            raise NodeError(node.name, *runs.explain(agent_run, session.spec.name))
+        if skipped := agent_run.left_out:
+            examples = ", ".join(skipped[:_SHOWN])
+            if len(skipped) > _SHOWN:
+                examples += ", ..."
             session.report.warn(
-                f"{node.name}: Puppet skipped {len(left)} of its resources, because of their schedule or"
-                f" noop: {what}"
+                f"{node.name}: Puppet skipped {len(skipped)} of its resources, because of their schedule or"
+                f" noop: {examples}"
             )
-        changed = f"{len(done.changed)} resources changed" if done.changed else "unchanged"
-        session.report.node(node.name, f"{changed} in {done.seconds:.1f} s")
-        return done
+        changed = f"{len(agent_run.changed)} resources changed" if agent_run.changed else "unchanged"
+        session.report.node(node.name, f"{changed} in {agent_run.seconds:.1f} s")
+        return agent_run
 
     try:
         with session.report.step("run the Puppet agents"):

@@ -15,7 +15,7 @@ def forget_nodes(session: Session) -> None:
         # First, so that a node that remains, for example after an interruption, gets a new certificate by the
         # next `up`.
         session.store.update_state(certified=())
-        _ask(session, "certificates of its nodes", forget_script(names))
+        _remove_or_warn(session, "certificates of its nodes", forget_script(names))
 
 
 def nodes_steps(session: Session) -> list[Step]:
@@ -33,13 +33,13 @@ def cluster_steps(session: Session) -> list[Step]:
 def forget_cluster(session: Session) -> None:
     """Remove the cluster's files from the master; if it does not respond, that is a warning."""
     if cluster_steps(session):
-        _ask(session, "the cluster's files", remove_script(session.spec))
+        _remove_or_warn(session, "the cluster's files", remove_script(session.spec))
 
 
-def _ask(session: Session, what: str, script: str) -> None:
+def _remove_or_warn(session: Session, subject: str, script: str) -> None:
     name = session.spec.puppet_master
     try:
-        with session.report.step(f"remove {what} from the Puppet master {name}"):
+        with session.report.step(f"remove {subject} from the Puppet master {name}"):
             host.find(session).sudo(script)
     except ClusterError as error:
-        session.report.warn(f"{name} may still have {what}: {error}")
+        session.report.warn(f"{name} may still have {subject}: {error}")

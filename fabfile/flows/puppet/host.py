@@ -37,10 +37,10 @@ class MasterHost:
         """Run a POSIX sh script there as root; `timeout` is in seconds without output.  Raises NodeError."""
         if self.remote:
             return self.remote.sudo(self.node, script, stdin=stdin, check=check, timeout=timeout)
-        done = host.run(host.as_root(["sh", "-c", script]), stdin=stdin, check=False)
-        if check and not done.ok:
-            raise NodeError(self.name, f"a command exited with {done.exit}", done.last_words)
-        return done
+        result = host.run(host.as_root(["sh", "-c", script]), stdin=stdin, check=False)
+        if check and not result.ok:
+            raise NodeError(self.name, f"a command exited with {result.exit}", result.last_words)
+        return result
 
     def look(self, script: str) -> Result:
         """Run a script that changes nothing, so that the cached answers of the nodes stay valid."""
@@ -83,8 +83,8 @@ def own(session: Session) -> MasterHost:
     machine = master(machines)
     if machine is not None and machine.running:
         return MasterHost(session.remote, machine)
-    found = absent_master(session.spec, machines)
-    why = f": it {described(found)}" if found and found.id else ""
+    absent = absent_master(session.spec, machines)
+    why = f": it {described(absent)}" if absent and absent.id else ""
     raise ClusterError(
         f"the Puppet master of {session.spec.name!r} is not running{why}. Boot it: fab up {session.spec.name}"
     )

@@ -44,9 +44,9 @@ def certname(session: Session) -> str:
     if known := session.store.state().master_certname:
         return known
     with session.report.step(f"check the Puppet master {session.spec.puppet_master}"):
-        found = _look(session, host.find(session)).settings["certname"]
-    session.store.update_state(master_certname=found)
-    return found
+        name = _look(session, host.find(session)).settings["certname"]
+    session.store.update_state(master_certname=name)
+    return name
 
 
 def configure(session: Session) -> MasterResult:
@@ -74,10 +74,12 @@ def prepare(session: Session) -> MasterResult:
         )
         lines = answer.out.splitlines()
         changed = tuple(line.removeprefix("changed ") for line in lines if line.startswith("changed "))
-        done = MasterResult(certname=certname, changed=changed, restarted="restarted" in lines)
-        session.report.node(machine.name, "unchanged" if done.unchanged else f"{len(changed)} files changed")
+        result = MasterResult(certname=certname, changed=changed, restarted="restarted" in lines)
+        session.report.node(
+            machine.name, "unchanged" if result.unchanged else f"{len(changed)} files changed"
+        )
     archives.supply(session, machine)
-    return done
+    return result
 
 
 def begin(session: Session, then: Sequence[Step] = ()) -> None:
@@ -108,7 +110,8 @@ def catalog(session: Session) -> str:
 
 def corosync_files(session: Session) -> dict[str, bytes]:
     """Corosync's files as the nodes are to have them, by path; none as long as there are none."""
-    conf, authkey = session.store.text("corosync.conf"), session.store.secret("authkey")
+    conf = session.store.text("corosync.conf")
+    authkey = session.store.secret("authkey")
     if conf is None or authkey is None:
         return {}
     return {"/etc/corosync/authkey": authkey, "/etc/corosync/corosync.conf": conf.encode()}
@@ -141,7 +144,8 @@ def publish(session: Session, file: str, content: bytes) -> None:
 
 def _secrets(session: Session) -> Secrets:
     """Raises ClusterError if the cluster has none yet."""
-    token, authkey = session.store.secret("token"), session.store.secret("authkey")
+    token = session.store.secret("token")
+    authkey = session.store.secret("authkey")
     if token is None or authkey is None:
         raise _not_booted(session)
     return Secrets(token.decode().strip(), authkey)
@@ -149,7 +153,8 @@ def _secrets(session: Session) -> Secrets:
 
 def _files(session: Session, layout: Layout, settings: list[File]) -> list[File]:
     """All files of the master, first the programs that sign requests and choose a node's environment."""
-    conf, served = session.store.text("corosync.conf"), data()
+    conf = session.store.text("corosync.conf")
+    served = data()
     autosign = served["master/autosign"].replace(b"#!/usr/bin/ruby", f"#!{layout.ruby}".encode(), 1)
     return [
         File(path=layout.tool("autosign"), content=autosign, mode=0o755),
@@ -180,10 +185,10 @@ def _shared_settings(server: shared.Look) -> list[File]:
 def _look(session: Session, machine: MasterHost, *, install: bool = True) -> shared.Look:
     """A server of the user's, installed if missing.  Raises UsageError with every conflicting setting."""
     look = shared.look_script(session.spec, install=install)
-    found = shared.parse_look(machine.sudo(look, timeout=TIMEOUT).out)
-    if problems := shared.problems(found, session.spec, machine.name):
+    server = shared.parse_look(machine.sudo(look, timeout=TIMEOUT).out)
+    if problems := shared.problems(server, session.spec, machine.name):
         raise UsageError(problems)
-    return found
+    return server
 
 
 def _not_booted(session: Session) -> ClusterError:

@@ -24,24 +24,29 @@ def provision(session: Session) -> list[str]:
 
 def configure(session: Session) -> list[str]:
     """Install the master's files, and wait for its server.  Returns the changes."""
-    done = puppet_master.configure(session)
-    return [] if done.unchanged else [f"configured the Puppet master ({len(done.changed)} files)"]
+    result = puppet_master.configure(session)
+    return [] if result.unchanged else [f"configured the Puppet master ({len(result.changed)} files)"]
 
 
 def apply(session: Session, machines: Sequence[Node]) -> list[str]:
     """Run agents with something to do, with certificates that the master accepts.  Returns the changes."""
-    nodes, own = [node for node in machines if node.role == "node"], master(machines)
+    nodes = [node for node in machines if node.role == "node"]
+    server = master(machines)
     certified = set(session.store.state().certified)
     # A master that has not signed any certificate yet has a new authority, so nodes that were signed before
     # start over.  Otherwise the nodes that were not signed yet start over, and the master removes older
     # certificates of their names.
-    new_master = own is not None and own.id not in certified
-    stale = [node for node in nodes if (node.id in certified) == new_master]
+    new_master = server is not None and server.id not in certified
+    if new_master:
+        stale = [node for node in nodes if node.id in certified]
+    else:
+        stale = [node for node in nodes if node.id not in certified]
     if stale and not new_master:
         names = [node.certname(session.spec.name) for node in stale]
         host.find(session).sudo(forget_script(names))
     reset = reset_certificates_script()
     session.remote.fan_out(stale, "reset certificates", lambda node: session.remote.sudo(node, reset))
+
     due = agents.due(session, nodes)
     runs = agents.run(session, due, new_master=new_master) if due else {}
     session.store.update_state(certified=tuple(sorted(node.id for node in machines)))
@@ -56,10 +61,10 @@ _FAIL_FAST = "/etc/systemd/system/pacemaker.service.d/fail-fast.conf"
 def all_fresh(session: Session, nodes: Sequence[Node]) -> bool:
     """Whether all nodes have the files of the present Puppet module, and none was ever a member."""
     wanted = digest(puppet_master.modules())
-    found = session.remote.fan_out(
+    digests = session.remote.fan_out(
         nodes, "check the image", lambda node: session.remote.sudo(node, prepared_script()).out.strip()
     )
-    return set(found.values()) == {wanted}
+    return set(digests.values()) == {wanted}
 
 
 def place(session: Session, nodes: Sequence[Node]) -> None:
