@@ -122,15 +122,15 @@ class Session:
             self.known.machines = changes.machines(self.spec.name, self.provider.nodes)
         existing = self.known.machines
         # EC2 lists an instance for an hour after its termination; removed nodes are ignored.
-        found = [node for node in existing if not (node.gone and node.index in self.spec.removed)]
+        machines = [node for node in existing if not (node.gone and node.index in self.spec.removed)]
         if self.spec.link:
             links = self.store.state().links
-            found = [replace(node, link=links.get(node.id, "")) for node in found]
+            machines = [replace(node, link=links.get(node.id, "")) for node in machines]
         # Earlier versions named EC2 machines by the address that each had at the time.
-        keyed = self.store.state().keyed if any(node.known_as for node in found) else {}
+        keyed = self.store.state().keyed if any(node.known_as for node in machines) else {}
         return [
             replace(node, known_as=keyed[node.id]) if node.known_as and node.id in keyed else node
-            for node in found
+            for node in machines
         ]
 
     @property
@@ -209,13 +209,16 @@ class Session:
 
     def size_problem(self, machines: Sequence[Node]) -> str:
         """The problem if nodes exist beyond the specified size, for example after spec.json was edited."""
-        name, size = self.spec.name, self.spec.size
+        name = self.spec.name
+        size = self.spec.size
         beyond = [node for node in members(machines) if node.index not in self.spec.indexes]
         if not beyond:
             return ""
+        names = ", ".join(node.name for node in beyond)
+        verb = "exists" if len(beyond) == 1 else "exist"
         return (
             f"the specification of {name!r} has {plural(size, 'node')}, but"
-            f" {', '.join(node.name for node in beyond)} exist{'s' * (len(beyond) == 1)}. Set its size to"
+            f" {names} {verb}. Set its size to"
             f" {beyond[-1].index + 1} or more, or replace all machines: fab down {name} up {name}"
         )
 
@@ -228,7 +231,8 @@ class Session:
         if path is None or self.provider.users_keys:
             return ""
         name = self.spec.name
-        private, public = self.store.secret(path.name), self.store.secret(f"{path.name}.pub")
+        private = self.store.secret(path.name)
+        public = self.store.secret(f"{path.name}.pub")
         try:
             if private is None:
                 why = "is missing"
@@ -250,8 +254,8 @@ class Session:
 
     def with_key(self, pem: str) -> "Session":
         """A session that tries that private key file before all other keys."""
-        found = access(self.spec, self.store, self.provider, pem, options=self.remote.access.options)
-        return replace(self, remote=Remote(found, self.provider.explain, self.report.note))
+        login = access(self.spec, self.store, self.provider, pem, options=self.remote.access.options)
+        return replace(self, remote=Remote(login, self.provider.explain, self.report.note))
 
     def save_spec(self, spec: ClusterSpec) -> "Session":
         """Save another specification; returns a session with it."""
@@ -281,9 +285,11 @@ def _unanswered(wanted: _Questions, cache: _Answers) -> _Questions:
     return missing
 
 
-def _read(node: str, question: Question[T], said: Result | ClusterError) -> T | ClusterError:
+def _read(node: str, question: Question[T], result: Result | ClusterError) -> T | ClusterError:
+    if isinstance(result, ClusterError):
+        return result
     try:
-        return said if isinstance(said, ClusterError) else question.answer(node, said)
+        return question.answer(node, result)
     except ClusterError as error:
         return error
 
@@ -297,8 +303,8 @@ def reading(name: str, report: Report, options: SshOptions | None = None) -> Ses
 def _open(spec: ClusterSpec, store: Store, report: Report, options: SshOptions | None) -> Session:
     options = options or SshOptions()
     provider = provider_for(spec, store, options)
-    found = access(spec, store, provider, options=options)
-    return Session(spec, store, provider, Remote(found, provider.explain, report.note), report)
+    login = access(spec, store, provider, options=options)
+    return Session(spec, store, provider, Remote(login, provider.explain, report.note), report)
 
 
 def exists(name: str) -> bool:
@@ -335,16 +341,16 @@ def destroyed(name: str, report: Report) -> bool:
 
 
 @contextmanager
-def locked(name: str, deed: str) -> Iterator[Store]:
+def locked(name: str, command: str) -> Iterator[Store]:
     """The files of a cluster, created or not, locked against changes by other processes."""
     store = Store(name)
-    with lock(name, deed):
+    with lock(name, command):
         yield store
 
 
 @contextmanager
 def changing(
-    name: str, report: Report, deed: str, options: SshOptions | None = None, *, ending: bool = False
+    name: str, report: Report, command: str, options: SshOptions | None = None, *, ending: bool = False
 ) -> Iterator[Session]:
     """Open a cluster to change it, locked against other processes.  Raises NotFound or StoreError.
 
@@ -353,7 +359,10 @@ def changing(
     """
     if not Store(name).exists:
         Store(name).spec()  # reports it, and leaves no lock behind
-    with locked(name, deed) as store:
+    with locked(name, command) as store:
         session = _open(store.spec(), store, report, options)
-        pinned = session.spec if ending else session.provider.pinned()
-        yield session if pinned == session.spec else session.save_spec(pinned)
+        if not ending:
+            pinned = session.provider.pinned()
+            if pinned != session.spec:
+                session = session.save_spec(pinned)
+        yield session

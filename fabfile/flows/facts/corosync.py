@@ -20,8 +20,8 @@ from ...core.spec.node import Node
 from ...core.templates import script
 from ..session import Session
 
-STATUS = Question(status_script(), lambda done: parse_status(done.out))
-ADDRESSES = Question(addresses_script(), lambda done: parse_addresses(done.out))
+STATUS = Question(status_script(), lambda result: parse_status(result.out))
+ADDRESSES = Question(addresses_script(), lambda result: parse_addresses(result.out))
 
 
 def questions(session: Session, node: Node) -> list[Question[Any]]:
@@ -49,8 +49,8 @@ def quorum_device(session: Session, nodes: Sequence[Node]) -> DeviceView | None:
     if not session.spec.quorum_device or session.spec.size % 2:
         return None
     address = session.store.state().quorum_device
-    found = known_statuses(session, nodes if address else [])
-    running = {name: status.device_votes for name, status in found.items() if status.active}
+    statuses = known_statuses(session, nodes if address else [])
+    running = {name: status.device_votes for name, status in statuses.items() if status.active}
     return DeviceView(
         host=session.spec.quorum_device,
         address=address,
@@ -80,10 +80,10 @@ def in_force(session: Session, nodes: Sequence[Node], *, repaired: bool = False)
     show = script("corosync/common.sh", "corosync/show-file.sh")
 
     def read(node: Node) -> str | None:
-        there, _, text = session.remote.sudo(node, show).out.partition("\n")
-        return text if there == "yes" else None
+        exists, _, text = session.remote.sudo(node, show).out.partition("\n")
+        return text if exists == "yes" else None
 
-    found, damage = compare(session.remote.fan_out(nodes, "read corosync.conf", read))
+    conf, damage = compare(session.remote.fan_out(nodes, "read corosync.conf", read))
     for name, problem in damage.items():
         session.report.warn(f"{name}: its corosync.conf {problem}" + ("; it is replaced" if repaired else ""))
-    return found
+    return conf

@@ -16,7 +16,7 @@ from ...effects import changes
 from ..session import Session
 
 STATUS = Question(STATUS_COMMAND, status_of, checked=False)
-CIB = Question(QUERY, lambda done: done.out)
+CIB = Question(QUERY, lambda result: result.out)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -66,9 +66,13 @@ def online(session: Session, nodes: Sequence[Node]) -> Collection[str]:
 
 def _best(answers: Mapping[str, ClusterStatus | ClusterError]) -> tuple[str, ClusterStatus | None]:
     """The name and status of the node that knows most: a quorate cluster's coordinator, if it answers."""
-    found = {name: each for name, each in answers.items() if isinstance(each, ClusterStatus)}
-    name = max(found, key=lambda each: (found[each].quorate, found[each].coordinator == each), default="")
-    return name, found.get(name)
+    statuses = {name: answer for name, answer in answers.items() if isinstance(answer, ClusterStatus)}
+
+    def rank(name: str) -> tuple[bool, bool]:
+        return statuses[name].quorate, statuses[name].coordinator == name
+
+    best = max(statuses, key=rank, default="")
+    return best, statuses.get(best)
 
 
 def member(session: Session, nodes: Sequence[Node]) -> Node:
