@@ -6,9 +6,8 @@
 #   pending  the file that says that the server must be restarted
 #   shared   not empty for a server of the user's, which may listen on any address
 printf '%s\n' "$sums" | sha256sum --check --quiet 2>/dev/null | sed 's/: FAILED.*//' || :
-printf '%s\n' "$owners" | while read -r mode owner group path; do
-  [ "$(stat -c '%a %U %G' "$path" 2>/dev/null)" = "$mode $owner $group" ] || printf '%s\n' "$path"
-done
+present=$(printf '%s\n' "$owners" | cut -d' ' -f4- | xargs -d '\n' stat -c '%a %U %G %n' 2>/dev/null || :)
+printf '%s\n' "$owners" | grep -Fxv -e "$present" | cut -d' ' -f4-
 find "$module" -type f | while read -r path; do case $sums in *"  $path"*) ;; *) printf '%s\n' "$path" ;; esac; done
 [ ! -e "$pending" ] || echo 'a restart of the server is due'
 if [ -n "$shared" ]; then
