@@ -26,6 +26,7 @@ from ..effects.store.store import Store
 T = TypeVar("T")
 
 _TIMEOUT = 20  # seconds for a node to answer
+_BATCH_TIMEOUT = 40
 
 # By the name of a machine.
 _Questions = dict[str, list[Question[Any]]]
@@ -110,9 +111,21 @@ class Session:
 
         def look(node: Node) -> list[Result]:
             scripts = [question.script for question in missing[node.name]]
-            return self.remote.look(node, scripts, timeout=_TIMEOUT)
+            return self.remote.look(node, scripts, timeout=_BATCH_TIMEOUT if self.batch else _TIMEOUT)
 
-        for name, results in self.remote.ask([machines[name] for name in missing], look).items():
+        def look_or_error(node: Node) -> list[Result] | ClusterError:
+            try:
+                return look(node)
+            except ClusterError as error:
+                return error
+
+        targets = [machines[name] for name in missing]
+        if self.batch:
+            # The machines get different questions, so a late answer is no sign of a frozen machine.
+            responses = self.remote.fan_out(targets, "check the machines", look_or_error)
+        else:
+            responses = self.remote.ask(targets, look)
+        for name, results in responses.items():
             for number, question in enumerate(missing[name]):
                 cache[name, question] = results if isinstance(results, ClusterError) else results[number]
 

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from fabfile.core.errors import ClusterError
+from fabfile.core.errors import ClusterError, NodeError
 from fabfile.core.look import Question
 from fabfile.core.preview import Step
 from fabfile.core.result import Result
@@ -117,3 +117,22 @@ def test_the_questions_of_all_phases_take_one_command_for_each_machine(phases: l
 def test_databases_start_before_the_services_that_may_need_them() -> None:
     ordered = up.phases(spec())
     assert ordered.index(up.databases.PHASE) < ordered.index(up.services.PHASE)
+
+
+def test_a_machine_that_is_slower_than_the_others_is_waited_for(phases: list[Phase[Any]]) -> None:
+    class Remote(FakeRemote):
+        def ask(self, nodes: Sequence[Node], question: Callable[[Node], Any]) -> dict[str, Any]:
+            return super().ask(nodes, question) | {"node1": NodeError("node1", "is late")}
+
+    def plan(spec: object, answers: dict[str, Any]) -> list[Step]:
+        return [Step(name, "reach it") for name, error in answers.items() if error]
+
+    question = Question("true", lambda result: None)
+    phases.append(
+        Phase(
+            gather=lambda session: session.ask(session.running(), question),
+            plan=plan,
+            apply=lambda session, steps: ["reached node1"],
+        )
+    )
+    assert up.bring_up(replace(opened(spec(), nodes(2)), remote=Remote())).changes == []

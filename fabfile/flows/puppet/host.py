@@ -3,7 +3,7 @@
 from dataclasses import dataclass, replace
 from typing import TypeVar
 
-from ...core.errors import ClusterError, NodeError
+from ...core.errors import ClusterError, CommandFailed
 from ...core.look import Question
 from ...core.result import Payload, Result
 from ...core.spec.absence import absent_master, described
@@ -39,7 +39,7 @@ class MasterHost:
             return self.remote.sudo(self.node, script, stdin=stdin, check=check, timeout=timeout)
         result = host.run(host.as_root(["sh", "-c", script]), stdin=stdin, check=False)
         if check and not result.ok:
-            raise NodeError(self.name, f"a command exited with {result.exit}", result.last_words)
+            raise CommandFailed(self.name, result.ending, result.last_words)
         return result
 
     def look(self, script: str) -> Result:
