@@ -10,8 +10,9 @@ from ...core.spec.types import spanned
 from ...effects import changes
 from ...effects.providers import is_ec2
 from ..corosync import distribute, key
+from ..facts import patroni
 from ..fencing import setup as fencing
-from ..machines import databases, hosts, terminate
+from ..machines import databases, etcd, hosts, terminate
 from ..nodes import credentials
 from ..pacemaker import member, quorum, settling
 from ..puppet import host, provision
@@ -69,7 +70,7 @@ def remove(session: Session, index: int) -> Session:
 
 
 def _adapt_to_size(session: Session, name: str) -> None:
-    """Update the rest for the new size: Puppet, the names of the nodes, fencing, quorum."""
+    """Update the rest for the new size: Puppet, the names of the nodes, fencing, etcd, quorum."""
     if is_ec2(session.provider):
         session.provider.retag()
     machines = session.machines()
@@ -85,4 +86,6 @@ def _adapt_to_size(session: Session, name: str) -> None:
     if any(not path.endswith("/nodes") for path in changed):  # only the server reads the list of its nodes
         provision.apply(session, machines)
     fencing.reconcile_fencing(session)
+    if patroni.running(session):
+        etcd.reconcile_etcd(session)
     votes.PHASE.run(session)
