@@ -66,7 +66,10 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
 
 
 def apply(session: Session, steps: Sequence[Step]) -> list[str]:
-    return provision.provision(session)
+    lost = gather(session).archives
+    changed = provision.provision(session)
+    changed += [f"sent the archive of Sirikata {version}" for version in lost]
+    return changed
 
 
 PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply)
