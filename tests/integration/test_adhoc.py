@@ -341,6 +341,7 @@ def test_a_host_becomes_a_cluster_and_is_then_as_it_was(own: Rig, home: Home) ->
     home.ok("adhoc.create", "alone", f"--file={define(own, at(own, 'db3'))}", f"--puppet-master={master}")
     try:
         assert "1 of 1 nodes online" in home.ok("up", "alone", timeout=1500).out
+        assert "nothing to do" in home.ok("--dry", "up", "alone").out
         tour_alone(OwnCluster(home, "alone", own, ("db3",)))
     finally:
         end = home.fab("cluster.nodes.terminate", "alone", timeout=1500)

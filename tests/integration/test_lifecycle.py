@@ -46,6 +46,18 @@ def test_up_again_changes_nothing_and_says_so(trixie: Cluster) -> None:
     done = trixie.ok("up")
     assert "no changes" in done.err
     assert state() == before
+    assert "nothing to do" in trixie.home.ok("--dry", "up", trixie.name).out
+
+
+def test_up_restores_a_service_that_another_tool_has_changed(trixie: Cluster) -> None:
+    parameter = "crm_resource --resource edited --{}-parameter command"
+    trixie.ok("service.add", "edited", "/usr/bin/sleep 100000")
+    try:
+        trixie.machine(0).said(parameter.format("set") + " --parameter-value '/usr/bin/sleep 5555'")
+        assert "restored the options of the service edited" in trixie.ok("up").err
+        assert trixie.machine(0).said(parameter.format("get")) == "/usr/bin/sleep 100000"
+    finally:
+        trixie.ok("service.remove", "edited")
 
 
 # The parts of the page on changing a cluster, in their order.

@@ -88,6 +88,12 @@ def test_a_second_version_reaches_every_node_and_restarts_one_at_a_time(
     assert served == fleet.machine(2).said("ls /opt/sirikata/versions | wc -l") == "2"
 
 
+def test_up_sends_archives_only_to_a_master_that_has_lost_them(fleet: Cluster) -> None:
+    fleet.machine("puppet").said(f"rm /etc/puppet/clusters/{fleet.name}/files/sirikata/*")
+    assert "send Sirikata" in fleet.ok("up").err
+    assert "nothing to do" in fleet.home.ok("--dry", "up", fleet.name).out
+
+
 def test_a_damaged_archive_leaves_the_old_version_in_place_on_every_node(
     fleet: Cluster, tmp_path: Path
 ) -> None:

@@ -82,6 +82,7 @@ def test_a_master_says_which_of_its_files_differ(tmp_path: Path) -> None:
     script = master.drift(spec(), files).script.replace(
         f"module={master.module_folder(spec(), master.Layout())}", f"module={module}"
     )
-    done = run_with({"stat": "echo 644 root root", "bash": "exit 0"}, script, tmp_path, "")
+    stat = 'shift 2; for path; do echo "644 root root $path"; done'
+    done = run_with({"stat": stat, "bash": "exit 0"}, script, tmp_path, "")
     assert os.path.commonpath(done.stdout.split()) == str(module)
     assert {Path(path).name for path in done.stdout.split()} == {"wrong", "missing", "stray"}
