@@ -136,6 +136,7 @@ def files(database: Database, node: Node, nodes: Sequence[str], secrets: Credent
         f"{units}/sirikata-patroni-monitor@.service": (text("patroni/monitor.service"), 0o644),
         "/usr/lib/ocf/resource.d/sirikata/patroni": (text("patroni/agent"), 0o755),
         "/usr/local/lib/sirikata-cluster/patroni/pg_rewind": (text("patroni/pg_rewind"), 0o755),
+        "/usr/local/lib/sirikata-cluster/patroni/patroni": (text("patroni/patroni"), 0o755),
         ALERT: (text("patroni/alert"), 0o755),
     }
 
