@@ -20,10 +20,22 @@ KNET = ("udp", 5405, 5412)
 PUPPET = ("tcp", 8140, 8140)
 # Where corosync-qdevice connects to the quorum device (corosync-qnetd(8)).
 QNETD = ("tcp", 5403, 5403)
+# Between the servers of databases on the usual ports.
+POSTGRESQL = ("tcp", 5432, 5439)
+PATRONI = ("tcp", 25432, 25439)
+ETCD = ("tcp", 12379, 12380)
 SSH = ("tcp", 22, 22)
 ANYWHERE = "0.0.0.0/0"
 
-_PURPOSES = {KNET: "corosync", PUPPET: "Puppet", QNETD: "quorum device", SSH: "SSH"}
+_PURPOSES = {
+    KNET: "corosync",
+    PUPPET: "Puppet",
+    QNETD: "quorum device",
+    POSTGRESQL: "PostgreSQL",
+    PATRONI: "Patroni",
+    ETCD: "etcd",
+    SSH: "SSH",
+}
 _EVERY = "-1"
 # EC2 API reference, CreateSecurityGroup, GroupName in a VPC.
 _GROUP_NAME = re.compile(r"(?!sg-)(?! )[A-Za-z0-9 ._:/()#,@\[\]+=&;{}!$*-]{1,255}(?<! )")
@@ -107,7 +119,7 @@ def permission(rule: Rule) -> "IpPermissionTypeDef":
 def wanted_rules(group: str, ssh_from: Iterable[str], opened: Iterable[str]) -> tuple[Rule, ...]:
     """The rules of a cluster: between members, SSH from networks, ports such as 6667/tcp from anywhere."""
     # No ICMP: knet probes the path's MTU by its own packets, and no router within a VPC reduces it.
-    own = [Rule(*KNET, group), Rule(*PUPPET, group), Rule(*QNETD, group)]
+    own = [Rule(*ports, group) for ports in (KNET, PUPPET, QNETD, POSTGRESQL, PATRONI, ETCD)]
     ssh = [Rule(*SSH, str(ipaddress.ip_network(text))) for text in ssh_from]
     return tuple(sorted({*own, *ssh, *(_opening(word) for word in opened)}))
 

@@ -70,6 +70,10 @@ def require_open_ports(session: Session, database: Database) -> None:
             name, port = target.split(":")
             traffic = f"TCP port {port} ({patroni.ports(database)[int(port)]})"
             lines.append(f"{listed(sources)} cannot reach {name} on {traffic}: open it in its {firewall}")
+    if lines and session.spec.provider == "ec2" and session.spec.ec2.group:
+        lines.append(
+            f"To open the usual ports of databases: fab ec2.security-create {session.spec.ec2.group}"
+        )
     if lines:
         raise ClusterError("\n".join(lines))
 

@@ -14,6 +14,8 @@ from fabfile.core.ec2.rules import (
     rules_of,
     wanted_rules,
 )
+from fabfile.core.postgresql import patroni
+from fabfile.core.spec.database import Database
 
 GROUP, OTHER = "sg-0123456789abcdef0", "sg-0fedcba9876543210"
 NETWORK = "172.31.16.0/20"
@@ -60,6 +62,9 @@ def test_a_group_of_ours_has_what_a_cluster_needs_and_no_more() -> None:
         Rule("udp", 5405, 5412, GROUP),
         Rule("tcp", 8140, 8140, GROUP),
         Rule("tcp", 5403, 5403, GROUP),
+        Rule("tcp", 5432, 5439, GROUP),
+        Rule("tcp", 12379, 12380, GROUP),
+        Rule("tcp", 25432, 25439, GROUP),
         Rule("tcp", 22, 22, "203.0.113.7/32"),
         Rule("tcp", 6667, 6667, "0.0.0.0/0"),
         Rule("udp", 7000, 7010, "0.0.0.0/0"),
@@ -139,3 +144,9 @@ def test_all_problems_of_a_group_are_reported_at_once() -> None:
         group_problems("my group", ["10.0.0.0/8", "2001:db8::1"], ["1-65535/udp"], "vpc-0123456789abcdef0")
         == []
     )
+
+
+def test_a_group_of_ours_admits_the_servers_of_a_database_to_each_other() -> None:
+    rules = wanted_rules(GROUP, [], [])
+    for port in patroni.ports(Database(id="db", address="auto", port=5433)):
+        assert any(rule.admits("tcp", port, GROUP) for rule in rules)
