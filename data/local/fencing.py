@@ -30,48 +30,38 @@ import sys
 import threading
 import time
 from collections import Counter
+from collections.abc import Callable
 from pathlib import Path
-from typing import NamedTuple
 
-from power import Failed, Log, Machines, Power, Refused
+from power import Failed, Log, Machines, Power, Refused, Request
 
 SWITCHES = ("off", "on", "reboot")
 WORD = re.compile(r"[A-Za-z0-9._-]{1,128}")
 LINE = 1024  # bytes of a request
 SPEAK = 5  # seconds that an agent may take to send its request, or to read the answer
-CONNECTIONS, ALL_CONNECTIONS = 8, 200  # at a time: from one machine, and from all
+CONNECTIONS = 8  # at a time, from one machine
+ALL_CONNECTIONS = 200
 ROOTS_PORTS = 1024  # only root connects from ports below this
 LOOK = 0.5  # seconds between two checks whether a machine runs
 IDLE = 1  # seconds without a machine after which the listener ends
 
-
-class Request(NamedTuple):
-    """The words of a request, as they were sent."""
-
-    cluster: str
-    asker: str
-    action: str
-    target: str
-    nonce: str
-    signature: str
-
-    def said(self):
-        return self.asker, self.action, self.target
+Source = tuple[str, bool]  # the address of a connection, and whether its port is root's
+FollowUp = Callable[[], None] | None  # what remains to be done after the answer
 
 
 class Listener:
     """Serves the agents of one cluster."""
 
-    def __init__(self, folder, cluster, cgroup):
+    def __init__(self, folder: Path, cluster: str, cgroup: str) -> None:
         self._cluster = cluster
         self._key = bytes.fromhex((folder / "key").read_text())
         self._log = Log(folder / "log")
         self._machines = Machines(folder, cluster, cgroup)
         self._power = Power(folder / "programs" / "machine", cluster, self._machines, self._log)
-        self._connections = Counter()
+        self._connections = Counter[Source]()
         self._lock = threading.Lock()
 
-    def serve(self, server, lock):
+    def serve(self, server: socket.socket, lock: str) -> int:
         """Returns the descriptor of the cluster's lock, locked, once no machine of the cluster runs."""
         server.settimeout(LOOK)
         seen = looked = time.monotonic()
@@ -86,7 +76,7 @@ class Listener:
             elif looked - seen > IDLE and (held := self._last(lock)) is not None:
                 return held
 
-    def _last(self, path):
+    def _last(self, path: str) -> int | None:
         """The cluster's lock, if nothing can start while this is held, and nothing runs; else None."""
         held = os.open(path, os.O_WRONLY | os.O_CREAT, 0o644)
         try:
@@ -99,7 +89,7 @@ class Listener:
         os.close(held)
         return None
 
-    def _accept(self, connection, peer):
+    def _accept(self, connection: socket.socket, peer: tuple[str, int]) -> None:
         address, port = peer
         asker = self._machines.at(address)
         # Root's are counted apart: whatever other accounts of a machine hold, its agent gets through.
@@ -115,20 +105,21 @@ class Listener:
             return
         threading.Thread(target=self._talk, args=(connection, source, asker), daemon=True).start()
 
-    def _close(self, connection, source):
+    def _close(self, connection: socket.socket, source: Source) -> None:
         connection.close()
         with self._lock:
             self._connections[source] -= 1
 
-    def _talk(self, connection, source, asker):
+    def _talk(self, connection: socket.socket, source: Source, asker: str) -> None:
         rest = None
         try:
             # Before the nonce: a request that is signed with the nonce proves that the asker still ran.
-            run, nonce = self._machines.run(asker), os.urandom(16).hex()
+            run = self._machines.run(asker)
+            nonce = os.urandom(16).hex()
             connection.settimeout(SPEAK)
             connection.sendall(f"sirikata-fencing {nonce}\n".encode())
 
-            def still_asks():
+            def still_asks() -> bool:
                 waits = not select.select([connection], [], [], 0)[0]
                 return waits and run is not None and self._machines.run(asker) == run
 
@@ -142,12 +133,15 @@ class Listener:
         if rest:
             rest()
 
-    def _answer(self, connection, asker, nonce, still_asks):
+    def _answer(
+        self, connection: socket.socket, asker: str, nonce: str, still_asks: Callable[[], bool]
+    ) -> tuple[bytes, FollowUp]:
         """Reads the request and carries it out.
 
         Returns the answer, and what is to be done after it, or None.
         """
-        request, rest = Request("-", asker, "-", "-", "-", "-"), None
+        request = Request("-", asker, "-", "-", "-", "-")
+        rest = None
         try:
             words = read_line(connection).decode("ascii", "replace").split(" ")
             if len(words) != len(request) or not all(WORD.fullmatch(word) for word in words):
@@ -156,17 +150,18 @@ class Listener:
             self._check(request, asker, nonce)
             result, text, rest = self._carry_out(request, still_asks)
         except (Refused, Failed) as error:
-            result, text = type(error).__name__.lower(), str(error)
+            result = type(error).__name__.lower()
+            text = str(error)
         if result in ("refused", "failed") or request.action in SWITCHES:
-            self._log.write(*request.said(), f"{result}: {text}" if text else result)
+            self._log.write(*request.summary(), f"{result}: {text}" if text else result)
         mark = signature(
-            self._key, "answer", self._cluster, nonce, request.nonce, *request.said(), result, text
+            self._key, "answer", self._cluster, nonce, request.nonce, *request.summary(), result, text
         )
         return f"{mark} {result} {text}\n".encode(), rest
 
-    def _check(self, request, asker, nonce):
+    def _check(self, request: Request, asker: str, nonce: str) -> None:
         """Raises Refused."""
-        expected = signature(self._key, "request", self._cluster, nonce, request.nonce, *request.said())
+        expected = signature(self._key, "request", self._cluster, nonce, request.nonce, *request.summary())
         if request.cluster != self._cluster:
             raise Refused(f"this host's listener is that of {self._cluster}, not of {request.cluster}")
         if request.asker != asker:
@@ -178,7 +173,7 @@ class Listener:
         if request.action in (*SWITCHES, "status") and request.target not in self._machines.names():
             raise Refused(f"no node {request.target} in {self._cluster}")
 
-    def _carry_out(self, request, still_asks):
+    def _carry_out(self, request: Request, still_asks: Callable[[], bool]) -> tuple[str, str, FollowUp]:
         """The result, a text, and what is to be done once they are sent.  Raises Refused or Failed."""
         if request.action == "monitor":
             return "done", "", None
@@ -190,13 +185,14 @@ class Listener:
         return state, "", rest
 
 
-def signature(key, *words):
+def signature(key: bytes, *words: str) -> str:
     return hmac.new(key, "\n".join(words).encode(), "sha256").hexdigest()
 
 
-def read_line(connection):
+def read_line(connection: socket.socket) -> bytes:
     """The only line that an agent sends, without its end; within SPEAK seconds.  Raises Refused."""
-    line, deadline = b"", time.monotonic() + SPEAK
+    line = b""
+    deadline = time.monotonic() + SPEAK
     while not line.endswith(b"\n"):
         connection.settimeout(max(deadline - time.monotonic(), 0.001))
         try:
@@ -209,7 +205,7 @@ def read_line(connection):
     return line[:-1]
 
 
-def main(folder, cluster, address, cgroup, lock):
+def main(folder: str, cluster: str, address: str, cgroup: str, lock: str) -> None:
     host, _, port = address.rpartition(":")
     listener = Listener(Path(folder), cluster, cgroup)
     with socket.create_server((host, int(port)), backlog=64) as server, open(f"{folder}/alive", "a") as alive:

@@ -7,6 +7,9 @@ import select
 import subprocess
 import threading
 import time
+from collections.abc import Callable
+from pathlib import Path
+from typing import NamedTuple
 
 MASTER = "puppet"  # is not a member, so no member may cut it
 TURN = 10  # seconds that a request waits for those before it
@@ -22,13 +25,28 @@ class Failed(Exception):
     """A request that could not be carried out: why, in a sentence."""
 
 
+class Request(NamedTuple):
+    """The words of a request, as they were sent."""
+
+    cluster: str
+    asker: str
+    action: str
+    target: str
+    nonce: str
+    signature: str
+
+    def summary(self) -> tuple[str, str, str]:
+        return self.asker, self.action, self.target
+
+
 class Log:
     """Who requested what, and what came of it: a line each, of bounded size."""
 
-    def __init__(self, path):
-        self._path, self._lock = path, threading.Lock()
+    def __init__(self, path: Path) -> None:
+        self._path = path
+        self._lock = threading.Lock()
 
-    def write(self, *fields):
+    def write(self, *fields: str) -> None:
         now = time.time()
         stamp = time.strftime("%Y-%m-%dT%H:%M:%S", time.gmtime(now)) + f".{int(now % 1 * 1000):03}Z"
         # A full disk must not keep a machine from being cut.
@@ -43,17 +61,18 @@ class Log:
 class Machines:
     """The machines of the cluster, as the kernel and their folders say."""
 
-    def __init__(self, folder, cluster, cgroup):
-        self._folder, self._cgroup = folder, cgroup
+    def __init__(self, folder: Path, cluster: str, cgroup: str) -> None:
+        self._folder = folder
+        self._cgroup = cgroup
         self._machines = folder.parent.parent / "clusters" / cluster
 
-    def names(self):
+    def names(self) -> list[str]:
         """Those that exist, and those that were removed: they have no power, which is as good as cut."""
         removed = (path.suffix[1:] for path in self._folder.glob("removed.*"))
         existing = (path.name for path in self._machines.glob("*") if path.is_dir())
         return sorted({*removed, *existing} - {MASTER})
 
-    def at(self, address):
+    def at(self, address: str) -> str | None:
         """The name of the machine with that address, or None."""
         for path in self._machines.glob("*/address"):
             with contextlib.suppress(OSError):  # it is just being removed
@@ -61,7 +80,7 @@ class Machines:
                     return path.parent.name
         return None
 
-    def run(self, name):
+    def run(self, name: str) -> int | None:
         """What tells this run of a machine from others: the inode of its cgroup.  None: it does not run."""
         directory = self._cgroup.replace("*", name)
         try:
@@ -69,10 +88,10 @@ class Machines:
         except OSError:
             return None
 
-    def any_runs(self):
+    def any_runs(self) -> bool:
         return any(_populated(path) for path in glob.glob(self._cgroup) if not self._ours(path))
 
-    def any_restarts(self):
+    def any_restarts(self) -> bool:
         """Whether systemd is between two runs of a machine that reboots: it has no processes then."""
         if not os.path.isdir("/run/systemd/system"):
             return False
@@ -83,12 +102,12 @@ class Machines:
         states = {unit[0]: unit[2] for unit in units if len(unit) > 2 and not self._ours(unit[0])}
         return listed.returncode != 0 or not {*states.values()} <= {"inactive", "failed"}
 
-    def _ours(self, path):
+    def _ours(self, path: str) -> bool:
         """Whether that is not a machine, but a program for them: its name begins with an underscore."""
         return os.path.basename(path).startswith(os.path.basename(self._cgroup).partition("*")[0] + "_")
 
 
-def _populated(directory):
+def _populated(directory: str) -> bool:
     try:
         with open(f"{directory}/cgroup.events") as file:
             return "populated 1\n" in file.readlines()
@@ -99,18 +118,21 @@ def _populated(directory):
 class Power:
     """Switches machines, by `machine`, one at a time."""
 
-    def __init__(self, program, cluster, machines, log):
-        self._program, self._cluster, self._machines, self._log = program, cluster, machines, log
+    def __init__(self, program: Path, cluster: str, machines: Machines, log: Log) -> None:
+        self._program = program
+        self._cluster = cluster
+        self._machines = machines
+        self._log = log
         self._turn = threading.Lock()
 
-    def status(self, target):
+    def status(self, target: str) -> str:
         """Returns `on` or `off`.  Raises Failed."""
         process = self._start("status", target)
         state = self._first_line(process)
         self._end(process)
         return state
 
-    def switch(self, request, still_asks):
+    def switch(self, request: Request, still_asks: Callable[[], bool]) -> tuple[str, Callable[[], None]]:
         """Carries out off, on or reboot.
 
         Returns the new state, once it is proven, and what waits for the rest: the boot, if it reboots.
@@ -126,16 +148,18 @@ class Power:
             self._turn.release()
         return state, lambda: self._rest(request, process)
 
-    def _start(self, action, target):
-        command = [self._program, "fence", self._cluster, target, action]
-        pipes = {"stdin": subprocess.DEVNULL, "stdout": subprocess.PIPE, "stderr": subprocess.PIPE}
+    def _start(self, action: str, target: str) -> subprocess.Popen[str]:
+        command = [str(self._program), "fence", self._cluster, target, action]
         try:
-            return subprocess.Popen(command, text=True, **pipes)
+            return subprocess.Popen(
+                command, text=True, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE
+            )
         except OSError as error:
             raise Failed(f"cannot run {self._program}: {error.strerror}") from error
 
-    def _first_line(self, process):
+    def _first_line(self, process: subprocess.Popen[str]) -> str:
         """The state that is proven, `on` or `off`.  Raises Failed."""
+        assert process.stdout
         readable, _, _ = select.select([process.stdout], [], [], CUT)
         state = process.stdout.readline().strip() if readable else ""
         if state in ("on", "off"):
@@ -143,11 +167,11 @@ class Power:
         process.kill()
         raise Failed(self._end(process) if readable else f"the power was not off after {CUT} s")
 
-    def _end(self, process):
+    def _end(self, process: subprocess.Popen[str]) -> str:
         _, errors = process.communicate()
         return " ".join(errors.split())[-500:] or f"machine exited with {process.returncode}"
 
-    def _rest(self, request, process):
+    def _rest(self, request: Request, process: subprocess.Popen[str]) -> None:
         errors = self._end(process)
         if process.returncode:
             self._log.write(request.asker, request.action, request.target, f"failed after that: {errors}")

@@ -53,6 +53,6 @@ def lifetime_files(spec: ClusterSpec) -> Mapping[str, str]:
     if not spec.ec2.ttl:
         return {}
     return {
-        "lifetime": text("cloud-init/lifetime"),
+        "lifetime": text("cloud-init/lifetime.py"),
         "keep-lifetime": script("cloud-init/keep-lifetime.sh"),
     }

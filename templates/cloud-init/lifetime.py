@@ -1,7 +1,7 @@
 #!/usr/bin/python3 -I
 """Powers this machine off, which ends it, once the time in its tag has come.  Started each minute.
 
-    lifetime [URL]      URL: the instance metadata service
+lifetime [URL]      URL: the instance metadata service
 """
 
 import subprocess
@@ -14,10 +14,10 @@ METADATA = sys.argv[1] if sys.argv[1:] else "http://169.254.169.254"
 TOKEN = "X-aws-ec2-metadata-token"
 
 
-def get(path, header, value, method="GET"):
+def get(path: str, header: str, value: str, method: str = "GET") -> str:
     request = urllib.request.Request(f"{METADATA}/latest/{path}", method=method, headers={header: value})
     with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=5) as reply:
-        return reply.read().decode()
+        return str(reply.read(), "utf-8")
 
 
 token = get("api/token", f"{TOKEN}-ttl-seconds", "60", "PUT")
