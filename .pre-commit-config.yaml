@@ -42,7 +42,7 @@ repos:
         name: what is written from the code is up to date
         entry: .venv/bin/python -m docs.reference --check
         language: system
-        files: ^(fabfile/.*\.py|docs/reference\.(py|md)|docs/services\.md|data/sirikata/presets\.yaml|data/puppet/.*/files/service)$
+        files: ^(fabfile/.*\.py|docs/reference\.(py|md)|docs/services\.md|data/sirikata/presets\.yaml|data/puppet/.*/files/agents/service)$
         pass_filenames: false
       - id: text
         name: no binary files

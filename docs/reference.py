@@ -15,7 +15,7 @@ from fabfile.core.spec.cluster import CLUSTER_OPTIONS
 from fabfile.core.spec.service_options import OPTIONS, markdown
 
 DOCS = Path(__file__).resolve().parent
-AGENT = DOCS.parent / "data/puppet/modules/sirikata_cluster/files/service"
+AGENT = DOCS.parent / "data/puppet/modules/sirikata_cluster/files/agents/service"
 KEYWORDS = DOCS.parent / "fabfile/library/options.py"
 BEGIN, END = "<!-- options: written by `python -m docs.reference` -->\n", "<!-- end of options -->\n"
 

@@ -21,7 +21,6 @@ from .account import Account
 from .addresses import PRIVATE, mac_of
 from .api import Ec2
 from .consoles import Consoles
-from .layer import layer
 from .life import Life
 from .metadata import Metadata
 from .namespace import METADATA_ADDRESS, ip, listen
@@ -333,8 +332,7 @@ class Hypervisor:
         if self._stocked:
             given["SIRIKATA_LOCAL_IMAGE"] = str(stock.image(suite))
         else:
-            image = Path(machine("image", suite).splitlines()[-1])
-            given["SIRIKATA_LOCAL_LAYER"] += f":{layer(suite, image)}"
+            machine("image", suite)
         self._consoles.begin(instance.id)
         machine("boot", self.cluster, instance.id, instance.private_ip, suite, environment=given)
         self._api.consoles[instance.id] = partial(self._consoles.text, instance.id)

@@ -8,13 +8,10 @@ import pytest
 from fabfile.core.corosync.config import render
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.node import Node, node_name
-from tests.paths import DATA
 
 from ..machines import shared
 from ..sirikata import pack
 from .lab import Cluster, Home, Machine, eventually, machine
-
-MODULE = DATA / "puppet/modules/sirikata_cluster/files"
 
 
 @pytest.fixture(scope="module")
@@ -57,15 +54,14 @@ def node(request: pytest.FixtureRequest, real_machines: None) -> Iterator[Machin
             within=60,
             what=f"{suite} is up",
         )
-        _give_agent(found, suite, prefix)
+        _write_corosync_conf(found, suite, prefix)
         yield found
     finally:
         machine("purge", cluster)
 
 
-def _give_agent(found: Machine, suite: str, prefix: str) -> None:
-    """What Puppet puts on a node for the agent: the agent, its tools, corosync.conf and the working
-    directory."""
+def _write_corosync_conf(found: Machine, suite: str, prefix: str) -> None:
+    """The agent is part of the image's layer, and reads this file."""
     spec = ClusterSpec(name="agent", uid="0000", size=3, suite=suite)
     nodes = [
         Node(
@@ -74,18 +70,4 @@ def _give_agent(found: Machine, suite: str, prefix: str) -> None:
         for n in range(3)
     ]
     conf = render(spec, nodes, config_version=1)
-    files = {
-        "/usr/lib/ocf/resource.d/sirikata/service": MODULE / "service",
-        "/usr/lib/sirikata-cluster/service-ended": MODULE / "service-ended",
-        **{
-            f"/usr/lib/sirikata-cluster/{path.name}": path
-            for path in (MODULE / "tools").iterdir()
-            if path.is_file()
-        },
-    }
-    for path, source in files.items():
-        done = found.sudo(f"install -D -m 0755 /dev/stdin {path}", stdin=source.read_bytes())
-        assert done.exit == 0, done
-    found.said("mkdir -p -m 0755 /etc/sirikata-cluster && mkdir -p -m 1777 /var/lib/sirikata-cluster/work")
-    found.said("echo /var/lib/sirikata-cluster/work >/etc/sirikata-cluster/workdir")
     assert found.sudo("cat >/etc/corosync/corosync.conf", stdin=conf.encode()).exit == 0

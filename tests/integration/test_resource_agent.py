@@ -525,6 +525,20 @@ def test_a_log_that_root_made_in_a_folder_for_all_goes_to_the_user(
     assert node.sudo(f"cat {place}/log").out == "before\nafter\n"
 
 
+def test_the_user_sirikata_writes_to_its_folders_but_replaces_no_log_of_root(
+    node: Node, service: Callable[..., Service]
+) -> None:
+    files = "/var/lib/sirikata/mine /var/log/sirikata/mine"
+    log = "/var/log/sirikata/shared.log"
+    command = f"/bin/sh -c 'touch {files} && exec sleep 1000'"
+    writer = service(command, user="sirikata", log=log, ready=f"/bin/ls {files}")
+    writer.must("start")
+    writer.must("stop")
+
+    service(log=log).must("start")
+    assert "not permitted" in node.sudo(f"runuser -u sirikata -- rm -f {log}").err
+
+
 def test_root_writes_no_log_through_somebody_elses_link(
     node: Node, service: Callable[..., Service], place: str
 ) -> None:

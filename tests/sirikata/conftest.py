@@ -16,10 +16,10 @@ from typing import Any
 
 import pytest
 
+from tests.node import launch
 from tests.paths import ROOT
 
 BIN = ROOT / "tests" / "sirikata" / "bin"
-TOOLS = ROOT / "data" / "puppet" / "modules" / "sirikata_cluster" / "files" / "tools"
 
 # `cibadmin` and `crm_attribute` over a file of options, {name: value}.
 PACEMAKER = """#!{python}
@@ -169,10 +169,8 @@ def processes(tmp_path: Path) -> Iterator[Processes]:
 
 def start_servermap(processes: Processes, pacemaker: Pacemaker, roots_ports: int = 65536) -> int:
     """Start a server map that takes posts from ports below `roots_ports`.  Returns its port."""
-    number, program = processes.port(), processes.folder / "servermap"
-    text = (TOOLS / "servermap").read_text()
-    program.write_text(text.replace("ROOTS_PORTS = 1024", f"ROOTS_PORTS = {roots_ports}"))
-    environment = {**pacemaker.environment, "PYTHONPATH": str(TOOLS)}
-    processes.start(sys.executable, program, f"--port={number}", env=environment)
+    number = processes.port()
+    program = launch.command("sirikata.servermap", {"sirikata.servermap.ROOTS_PORTS": roots_ports})
+    processes.start(*program, f"--port={number}", env=pacemaker.environment)
     soon(lambda: listens(number), what="the server map listens")
     return number

@@ -3,12 +3,13 @@
 import getpass
 import os
 import subprocess
-import sys
 from pathlib import Path
 
 import pytest
 
-from .conftest import TOOLS, Pacemaker, Processes, soon
+from tests.node.launch import command
+
+from .conftest import Pacemaker, Processes, soon
 
 NOBODY = 65534
 HOSTS = (
@@ -16,16 +17,18 @@ HOSTS = (
 )
 
 
+def files_in(folder: Path) -> dict[str, object]:
+    """Constants with which the programs write names and maps into that folder."""
+    return {"sirikata.places.HOSTS": str(folder / "hosts"), "sirikata.places.FOLDER": str(folder / "maps")}
+
+
 def spread(pacemaker: Pacemaker, tmp_path: Path) -> tuple[str, dict[str, str]]:
     """Run `names` with a file of hosts of its own; that file, and the maps."""
     hosts, maps = tmp_path / "hosts", tmp_path / "maps"
     if not hosts.exists():
         hosts.write_text(HOSTS)
-    script = (
-        f"import sys; sys.dont_write_bytecode = True; sys.path.insert(0, {str(TOOLS)!r}); import places;"
-        f" places.HOSTS = {str(hosts)!r}; places.FOLDER = {str(maps)!r}; places.write(places.Places.read())"
-    )
-    subprocess.run([sys.executable, "-c", script], env=pacemaker.environment, check=True, timeout=60)
+    names = command("sirikata.names", files_in(tmp_path))
+    subprocess.run([*names, "cluster-name=demo"], env=pacemaker.environment, check=True, timeout=60)
     return hosts.read_text(), {
         file.name: file.read_text() for file in maps.iterdir() if not file.name.startswith(".")
     }
@@ -62,17 +65,13 @@ def test_a_file_that_is_right_is_not_written(pacemaker: Pacemaker, tmp_path: Pat
 def test_every_change_is_noticed_and_an_outage_is_survived(
     pacemaker: Pacemaker, processes: Processes, tmp_path: Path
 ) -> None:
-    hosts, script = tmp_path / "hosts", (TOOLS / "names").read_text()
+    hosts = tmp_path / "hosts"
     hosts.write_text(HOSTS)
-    script = script.replace("/var/lib/pacemaker/cib/cib.xml", str(pacemaker.folder / "options")).replace(
-        "= 5", "= 0.1"
-    )
-    (tmp_path / "names.py").write_text(
-        f"import sys; sys.path.insert(0, {str(TOOLS)!r})\n"
-        + f"import places\nplaces.HOSTS = {str(hosts)!r}; places.FOLDER = {str(tmp_path / 'maps')!r}\n"
-        + script
-    )
-    processes.start(sys.executable, tmp_path / "names.py", env=pacemaker.environment)
+    constants = files_in(tmp_path) | {
+        "sirikata.names.CONFIGURATION": str(pacemaker.folder / "options"),
+        "sirikata.names.RETRY_INTERVAL": 0.1,
+    }
+    processes.start(*command("sirikata.names", constants), env=pacemaker.environment)
     for n in (1, 2, 3):
         pacemaker.set_down(n == 2)
         pacemaker.write(**{"sirikata-place-pinto": f"198.18.3.{n}"})
@@ -101,22 +100,16 @@ def test_server_maps_have_a_line_for_each_number(pacemaker: Pacemaker, tmp_path:
 @pytest.fixture
 def run(pacemaker: Pacemaker, tmp_path: Path) -> "list[str]":
     """The start of a command line of `run` that keeps within a folder of the test's."""
-    script = f"""
-import sys
-sys.dont_write_bytecode = True
-sys.path.insert(0, {str(TOOLS)!r})
-import places
-places.HOSTS, places.FOLDER = {str(tmp_path / "hosts")!r}, {str(tmp_path / "maps")!r}
-text = open({str(TOOLS / "run")!r}).read().replace("LONGEST = 10", "LONGEST = 1")
-text = text.replace("/var/", {str(tmp_path)!r} + "/var/").replace('"/run/', '"' + {str(tmp_path)!r} + "/run/")
-exec(compile(text, "run", "exec"))
-"""
+    constants = files_in(tmp_path) | {
+        "sticky.HOME": f"{tmp_path}/var/lib/sirikata",
+        "sticky.LOGS": f"{tmp_path}/var/log/sirikata",
+        "sirikata.run.RUNTIME": f"{tmp_path}/run/sirikata",
+        "sirikata.run.WAIT_TIMEOUT": 1,
+    }
     (tmp_path / "hosts").write_text(HOSTS)
     pacemaker.write()
     return [
-        sys.executable,
-        "-c",
-        script,
+        *command("sirikata.run", constants),
         "--as=pinto",
         "--at=node0:198.18.3.10",
         f"--user={getpass.getuser()}",
@@ -168,6 +161,8 @@ def test_root_follows_no_link_of_a_program(
     os.chown(link.parent, NOBODY, NOBODY)
     secret.write_text("secret\n")
     link.symlink_to(secret)
+    if link.suffix == ".1":
+        link.with_suffix("").write_text("the last run\n")
     os.lchown(link, NOBODY, NOBODY)
     done = call(run, pacemaker, "--user=nobody", "--", "/bin/echo", "started")
     assert (done.returncode, done.stdout) == (1, "")

@@ -1,18 +1,17 @@
 """The HTTP server map: what it answers, whom it believes, and that it forgets nothing."""
 
 import http.client
-import importlib.machinery
-import importlib.util
 import json
 import subprocess
-import sys
 from contextlib import closing
 from pathlib import Path
-from types import ModuleType
 
 import pytest
 
-from .conftest import TOOLS, Pacemaker, Processes, ask, soon, start_servermap
+from sirikata_node import corosync
+from sirikata_node.sirikata import servermap
+
+from .conftest import Pacemaker, Processes, ask, soon, start_servermap
 
 FIRST = json.dumps({"server": 1, "internal": "198.18.3.11:6666", "external": "world.example.edu:6667"})
 
@@ -133,23 +132,10 @@ def test_a_connection_may_be_used_again(port: int) -> None:
             assert connection.sock is first
 
 
-def module(name: str) -> ModuleType:
-    """One of the programs as a module."""
-    sys.path.insert(0, str(TOOLS))
-    sys.dont_write_bytecode = True
-    loader = importlib.machinery.SourceFileLoader(f"tool_{name}", str(TOOLS / name))
-    spec = importlib.util.spec_from_loader(loader.name, loader)
-    assert spec is not None
-    found = importlib.util.module_from_spec(spec)
-    loader.exec_module(found)
-    return found
-
-
 def test_only_members_may_post(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    servermap = module("servermap")
     conf = tmp_path / "corosync.conf"
     conf.write_text("nodelist {\n  node {\n    name: node0\n    ring0_addr: 198.18.3.10\n  }\n}\n")
-    monkeypatch.setattr(servermap, "CONFIGURATION", str(conf))
+    monkeypatch.setattr(corosync, "CONFIGURATION", str(conf))
     assert servermap.is_member("198.18.3.10")
     assert servermap.is_member("::ffff:198.18.3.10")
     assert servermap.is_member("127.0.0.1")

@@ -23,7 +23,7 @@ from tests.paths import ROOT
 
 from .conftest import Fab
 
-AGENT = ROOT / "data/puppet/modules/sirikata_cluster/files/service"
+AGENT = ROOT / "data/puppet/modules/sirikata_cluster/files/agents/service"
 
 
 @dataclass(frozen=True)

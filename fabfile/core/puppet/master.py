@@ -16,9 +16,10 @@ from ..spec.cluster import ClusterSpec
 from ..spec.node import MASTER_NAME, certname, node_name
 from ..spec.types import DEFAULT
 from ..templates import render, script
-from .files import MARK, File, Layout, Secrets, checksums, mount
+from .files import MARK, File, Layout, Secrets, checksums, digest, mount
 
 MODULE = "sirikata_cluster"
+_PYTHON = f"modules/{MODULE}/files/python"
 # The beginning of scripts on a master: a lock; Puppet's server in the PATH; `find_home`, which needs
 # `cluster` and `id`.
 LOCKED = ("puppet/environment.sh", "puppet/master-lock.sh")
@@ -67,11 +68,21 @@ def cluster_files(
         private["files/corosync.conf"] = corosync_conf.encode()
     for name, content in private.items():  # which only root and the server may read
         files.append(File(path=f"{here}/{name}", content=content, mode=0o640, group="puppet"))
+    # Before the modules: manifests/python.pp serves no package of which only a part has arrived.
+    files.append(File(path=f"{environment}/{_PYTHON}.sha256", content=_python_digest(data).encode()))
     for path in sorted(data):
         if path.startswith(("environment/", f"modules/{MODULE}/")):
             below = path.removeprefix("environment/")
             files.append(File(path=f"{environment}/{below}", content=data[path]))
     return files
+
+
+def _python_digest(data: Mapping[str, bytes]) -> str:
+    sources = {}
+    for path, content in data.items():
+        if path.startswith(f"{_PYTHON}/") and path.endswith(".py"):
+            sources[path.removeprefix(f"{_PYTHON}/")] = content
+    return digest(sources)
 
 
 def fails_fast(spec: ClusterSpec) -> bool:

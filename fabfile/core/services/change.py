@@ -16,7 +16,7 @@ from ..spec.service import Service
 # The `target-role` of a stopped resource.
 ROLE = "target-role"
 _NAMING = ("rsc", "with-rsc", "first", "then")
-# The prefix of attributes by which services publish their addresses (tools/places.py on the nodes).
+# The prefix of attributes by which services publish their addresses (sirikata_node.sirikata.places).
 _PLACES, _PLACE = "sirikata.places", "sirikata-place-"
 
 

@@ -141,7 +141,7 @@ class Place:
         return replace(self, known=(*(service for service in self.known if service.id not in new), *services))
 
     def name(self, service_id: str) -> str:
-        """The host name by which all nodes reach the service, as in tools/places.py on the nodes."""
+        """The host name by which all nodes reach the service, as in sirikata_node.sirikata.places."""
         return f"{service_id}.service.{self.cluster}"
 
 

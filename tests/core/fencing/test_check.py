@@ -1,7 +1,6 @@
 """Fence devices that are asked before they count."""
 
 import subprocess
-import sys
 from collections import Counter
 
 import pytest
@@ -19,7 +18,7 @@ from fabfile.core.fencing.device import (
 )
 from fabfile.core.fencing.metadata import metadata_problems
 from fabfile.core.templates import script
-from tests.paths import DATA
+from tests.node.launch import command
 
 from .test_configuration import ONE_EACH, ONE_FOR_ALL, THREE
 
@@ -96,8 +95,7 @@ def test_pacemaker_is_asked_for_the_devices_that_a_node_may_use() -> None:
 
 @pytest.mark.parametrize("agent", ["fence_sirikata_local", "fence_sirikata_ec2"])
 def test_the_agents_of_this_tool_describe_themselves_and_take_what_they_are_given(agent: str) -> None:
-    program = DATA / "puppet/modules/sirikata_cluster/files/fencing" / agent
-    words = [sys.executable, str(program), "-o", "metadata"]
+    words = [*command(agent.replace("fence_sirikata_", "fencing.")), "-o", "metadata"]
     printed = subprocess.run(words, capture_output=True, text=True, check=True).stdout
     given = {"cluster": "demo-3f2a"}
     given |= {"address": "198.18.0.1:5470"} if "local" in agent else {"region": "eu-west-1"}

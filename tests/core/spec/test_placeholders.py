@@ -8,7 +8,7 @@ from fabfile.core.services.capacity import wish_problems
 from fabfile.core.spec.node import Node
 from fabfile.core.spec.placeholders import NAMES, fill, used, values
 from fabfile.core.spec.service import Service
-from tests.core.pacemaker.agent import agent
+from sirikata_node.service.parameters import PLACEHOLDER
 
 NODE = Node(index=1, name="node1", address="10.0.0.2", ssh_host="", state="running", id="x")
 VALUES = values(Service(id="web", command="/bin/true"), NODE, "demo")
@@ -59,7 +59,7 @@ pieces = st.sampled_from([*NAMES, "$", "${", "}", "_", "a", "9", " ", "-", "'", 
 @settings(max_examples=60, deadline=None)
 @given(text=st.lists(pieces, min_size=1, max_size=20).map("".join))
 def test_the_resource_agent_fills_in_the_same(text: str) -> None:
-    assert agent().PLACE.sub(lambda found: VALUES[found[0]], text) == fill(text, VALUES)
+    assert PLACEHOLDER.sub(lambda found: VALUES[found[0]], text) == fill(text, VALUES)
 
 
 @pytest.mark.parametrize("log", ["/var/log/NODE-web.log", "/var/log/FQDN/ADDRESS.log", "WORKDIR/web.log"])

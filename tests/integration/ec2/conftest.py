@@ -19,3 +19,9 @@ def lab(ec2_lab: Laboratory) -> Laboratory:
 @pytest.fixture(autouse=True)
 def home_of_its_own(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("SIRIKATA_CLUSTER_HOME", str(tmp_path))
+
+
+@pytest.fixture(autouse=True)
+def no_metadata_of_this_host(monkeypatch: pytest.MonkeyPatch) -> None:
+    """Programs of the nodes reach only a metadata service that the test gives them."""
+    monkeypatch.setattr("sirikata_node.ec2.metadata.URL", "")

@@ -2,12 +2,9 @@
 
 import json
 import socket
-import sys
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from dataclasses import dataclass, field, replace
-from importlib.machinery import SourceFileLoader
-from importlib.util import module_from_spec, spec_from_loader
 from pathlib import Path
 from typing import Any
 from xml.etree import ElementTree
@@ -17,34 +14,18 @@ import pytest
 
 from fabfile import flows
 from fabfile.core.errors import UsageError
+from sirikata_node.ec2 import address_agent
+from sirikata_node.ec2.client import ApiError, Client
+from sirikata_node.ec2.metadata import Metadata
 from tests.ec2lab.addresses import mac_of
 from tests.ec2lab.iam import PROFILE
 from tests.ec2lab.laboratory import Laboratory
 from tests.ec2lab.life import Timing
-from tests.paths import DATA
 
 from .tools import MASTERLESS, Cluster, launch_other, metadata_of
 
-FOLDER = DATA / "puppet/modules/sirikata_cluster/files/ec2"
 OK, ERROR, FORBIDDEN, NOT_HERE, CONFIGURATION, NOT_RUNNING = 0, 1, 4, 5, 6, 7
 OUTSIDE = "10.255.255.1"
-
-
-def _loaded() -> Any:
-    sys.dont_write_bytecode, before = True, sys.dont_write_bytecode
-    sys.path.insert(0, str(FOLDER))
-    loader = SourceFileLoader("ec2_address", str(FOLDER / "ec2-address"))
-    spec = spec_from_loader(loader.name, loader)
-    assert spec
-    module = module_from_spec(spec)
-    loader.exec_module(module)
-    sys.path.remove(str(FOLDER))
-    sys.dont_write_bytecode = before
-    return module
-
-
-agent = _loaded()
-agent.METADATA = ""  # no test asks the metadata service of the machine that it runs on
 
 
 @dataclass
@@ -111,15 +92,17 @@ def _members(lab: Laboratory, tmp_path: Path, monkeypatch: Any, capsys: Any, **e
 
     def run(member: Member, words: tuple[str, ...], ip: str) -> tuple[int, str, str]:
         with monkeypatch.context() as patch:
-            patch.setattr(agent, "METADATA", member.metadata)
-            patch.setattr(agent, "_ip", member.ip)
-            patch.setattr(agent, "STATE", str(member.state))
-            patch.setattr(agent, "COROSYNC", str(corosync))
-            patch.setattr(agent, "LOOK", 0.01)
+            patch.setattr("sirikata_node.ec2.metadata.URL", member.metadata)
+            patch.setattr("sirikata_node.ec2.interface._ip", member.ip)
+            patch.setattr("sirikata_node.ec2.addresses.STATE_FOLDER", str(member.state))
+            patch.setattr("sirikata_node.corosync.CONFIGURATION", str(corosync))
+            patch.setattr("sirikata_node.ec2.interface.POLL_INTERVAL", 0.01)
             for name, value in {"ip": ip, "endpoint": lab.url, "CRM_meta_timeout": "3000"}.items():
                 patch.setenv(f"OCF_RESKEY_{name}", value)
-            patch.setattr("sys.argv", ["ec2-address", *words])
-            code = agent.main()
+            earlier_calls = len(lab.calls)
+            code = address_agent.main(list(words))
+        outcomes = {call.outcome for call in lab.calls[earlier_calls:]}
+        assert not outcomes & {"InvalidAction", "UnknownParameter", "MissingParameter"}
         return (code, *capsys.readouterr())
 
     with ExitStack() as stack:
@@ -285,13 +268,30 @@ def test_a_profile_without_the_right_is_named_with_the_next_step(pair: Pair, mis
         ]
     known = pair.lab.iam.profiles[PROFILE]
     pair.lab.iam.profiles[PROFILE] = replace(known, policy=policy)
-    said = pair.first.says("look", ip)
-    assert said == (
-        f"{ip} no the nodes' instance profile web-nodes does not allow {missing}. To allow it: fab"
-        " ec2.profile-create web\n"
-    )
-    if "Assign" in missing:
-        assert pair.first.does("start", ip) == FORBIDDEN
+    reason = f"the nodes' instance profile web-nodes does not allow {missing}."
+    reason += " To allow it: fab ec2.profile-create web\n"
+    if "Assign" in missing:  # which has no dry run
+        assert pair.first.run(pair.first, ("start",), ip) == (FORBIDDEN, "", f"ocf-exit-reason:{reason}")
+    else:
+        assert pair.first.says("look", ip) == f"{ip} no {reason}"
+
+
+@pytest.mark.parametrize(
+    ("action", "parameters", "code"),
+    [
+        ("AssignPrivateIpAddresses", {"NetworkInterfaceId": "eni-1", "DryRun": "true"}, "UnknownParameter"),
+        ("UnassignPrivateIpAddresses", {"NetworkInterfaceId": "eni-1", "DryRun": "true"}, "UnknownParameter"),
+        ("DescribeInstances", {"Filter.1.Values.1": "x"}, "UnknownParameter"),
+        ("StopInstances", {}, "MissingParameter"),
+        ("StopInstance", {}, "InvalidAction"),
+    ],
+)
+def test_the_laboratory_refuses_requests_that_ec2_does_not_define(
+    pair: Pair, action: str, parameters: dict[str, str], code: str
+) -> None:
+    client = Client(metadata=Metadata(pair.first.metadata), endpoint=pair.lab.url)
+    with pytest.raises(ApiError, match=code):
+        client.call(action, parameters)
 
 
 def test_without_an_instance_profile_the_next_step_is_to_create_one(pair: Pair) -> None:

@@ -3,44 +3,28 @@
 import io
 import json
 import os
+import socket
 import subprocess
-import sys
 from collections.abc import Callable, Iterator
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime, timedelta
-from importlib.machinery import SourceFileLoader
-from importlib.util import module_from_spec, spec_from_loader
 from pathlib import Path
-from typing import Any
 from xml.etree import ElementTree
 
 import pytest
 
 from fabfile.core.fencing.metadata import metadata_problems
 from fabfile.effects.providers.ec2.api import forget_sessions
+from sirikata_node.fencing import ec2 as agent
 from tests.ec2lab.iam import PROFILE
 from tests.ec2lab.laboratory import Laboratory
 from tests.ec2lab.life import Timing
+from tests.node.launch import command
 from tests.paths import ROOT
 
-from .tools import MASTERLESS, Cluster, duplicate, launch_other
+from .tools import MASTERLESS, Cluster, credentials_of, duplicate, launch_other
 
-AGENT = ROOT / "data/puppet/modules/sirikata_cluster/files/fencing/fence_sirikata_ec2"
 ON, FAILED, OFF = 0, 1, 2
-
-
-def _loaded() -> Any:
-    loader = SourceFileLoader("fence_sirikata_ec2", str(AGENT))
-    spec = spec_from_loader(loader.name, loader)
-    assert spec
-    module = module_from_spec(spec)
-    sys.dont_write_bytecode, before = True, sys.dont_write_bytecode
-    loader.exec_module(module)
-    sys.dont_write_bytecode = before
-    return module
-
-
-agent = _loaded()
 
 
 @dataclass
@@ -86,17 +70,16 @@ def member(
 
     def run(options: dict[str, str]) -> Said:
         with monkeypatch.context() as patch:
-            patch.setattr("boto3.DEFAULT_SESSION", None)
-            for name, value in lab.iam.profiles[PROFILE].environment.items():
-                patch.setenv(name, value)
+            patch.setattr("sirikata_node.ec2.metadata.URL", metadata)
+            patch.setattr("sirikata_node.ec2.client.FIRST_PAUSE", 0.001)
             text = "".join(f"{name}={value}\n" for name, value in options.items())
-            patch.setattr("sys.argv", [str(AGENT)])
             patch.setattr("sys.stdin", io.StringIO(text))
-            code = agent.main()
+            code = agent.main([])
         return Said(code, *capsys.readouterr())
 
     lab.forget_calls()
-    yield Member(cluster, tmp_path / "memory" / "fencing.json", run)
+    with credentials_of(lab, PROFILE) as metadata:
+        yield Member(cluster, tmp_path / "memory" / "fencing.json", run)
     forget_sessions()
 
 
@@ -196,13 +179,14 @@ def test_calls_are_made_again_when_they_are_throttled_or_their_replies_are_lost(
     assert member.state() == "stopped"
 
 
-def test_an_api_that_does_not_respond_is_a_failure(member: Member, monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("AWS_MAX_ATTEMPTS", "1")
+def test_an_api_that_does_not_respond_is_a_failure(member: Member) -> None:
     member.lab.fail("InternalError", "StopInstances", times=20)
     said = member.does("off")
     assert said.code == FAILED
     assert "EC2 refused StopInstances (InternalError" in said.err
-    said = member.does("status", endpoint="http://127.0.0.1:9")
+    with socket.socket() as closed:
+        closed.bind(("127.0.0.1", 0))
+        said = member.does("status", endpoint=f"http://127.0.0.1:{closed.getsockname()[1]}")
     assert said.code == FAILED
     assert "EC2 did not respond" in said.err
     assert member.state() == "running"
@@ -224,6 +208,17 @@ def test_without_permission_it_fails_and_says_which_policy_is_needed(member: Mem
     member.lab.iam.add(PROFILE, policy)
     assert member.does("monitor").code == 0
     assert member.state() == "running"
+
+
+def test_without_an_instance_profile_it_fails_and_says_how_to_get_one(
+    member: Member, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr("sirikata_node.fencing.ec2_power.PROFILE_DELAY", 0.1)
+    member.lab.iam.profiles.clear()
+    for action in ("monitor", "off"):
+        said = member.does(action)
+        assert said.code == FAILED
+        assert "--instance-profile=PROFILE" in said.err
 
 
 def test_the_policy_of_a_cluster_does_not_reach_another_one(member: Member) -> None:
@@ -328,7 +323,7 @@ def test_a_node_whose_terminated_instance_has_no_tags_is_on_where_another_took_i
 @pytest.fixture
 def disrupted(member: Member, monkeypatch: pytest.MonkeyPatch) -> str:
     """The zone of node 0 is disrupted; the member has seen all nodes, and runs elsewhere."""
-    monkeypatch.setattr(agent, "MOST_ATTEMPTS", 1)
+    monkeypatch.setattr(agent, "MAX_ATTEMPTS", 1)
     member.does("status")
     zone = member.lab.instances()[0].zone
     assert member.lab.instances()[1].zone != zone
@@ -467,19 +462,18 @@ def test_what_is_given_wrongly_is_a_failure(member: Member) -> None:
     assert member.does("validate-all").code == 0
 
 
-def test_its_metadata_is_what_the_device_needs_and_costs_nothing(lab: Laboratory) -> None:
-    command = [sys.executable, "-I", "-X", "importtime", str(AGENT)]
+def test_its_metadata_is_what_the_device_needs(lab: Laboratory) -> None:
+    program = command("fencing.ec2", {"ec2.metadata.URL": ""})
     done = subprocess.run(
-        [*command, "-o", "metadata"], stdin=subprocess.DEVNULL, capture_output=True, text=True, check=True
+        [*program, "-o", "metadata"], stdin=subprocess.DEVNULL, capture_output=True, text=True, check=True
     )
-    same = subprocess.run(command, input="action=metadata\n", capture_output=True, text=True, check=True)
+    same = subprocess.run(program, input="action=metadata\n", capture_output=True, text=True, check=True)
     assert same.stdout == done.stdout
-    assert "boto" not in done.stderr
     spec = replace(MASTERLESS, ec2=replace(MASTERLESS.ec2, instance_profile=PROFILE))
     (device,) = Cluster(lab, spec).provider.fencing("").devices
     assert metadata_problems(device, done.stdout) == []
     root = ElementTree.fromstring(done.stdout)
-    assert (root.tag, root.get("name")) == ("resource-agent", AGENT.name)
+    assert (root.tag, root.get("name")) == ("resource-agent", "fence_sirikata_ec2")
     actions = {each.get("name"): each for each in root.iterfind("actions/action")}
     assert {"on", "off", "reboot", "status", "monitor", "list", "metadata", "validate-all"} == set(actions)
     assert actions["on"].get("automatic") is None

@@ -2,7 +2,6 @@
 
 import os
 import subprocess
-import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
@@ -12,11 +11,10 @@ import pytest
 
 from fabfile.effects.waiting import wait_until
 from tests.ec2lab.laboratory import Laboratory
-from tests.paths import DATA
+from tests.node.launch import command
 
 from .tools import MASTERLESS, Cluster, metadata_of
 
-PROGRAM = DATA / "puppet/modules/sirikata_cluster/files/ec2/interruption"
 # What Pacemaker's program is called here: it notes how it was called, and fails the first time.
 CRM_ATTRIBUTE = '#!/bin/sh\necho "$*" >>"$0.calls"\n[ "$(wc -l <"$0.calls")" -gt 1 ]\n'
 
@@ -38,7 +36,7 @@ class Instance:
         with (
             metadata_of(self.lab, self.seen.address) as url,
             subprocess.Popen(
-                [sys.executable, str(PROGRAM), url],
+                [*command("ec2.interruption"), url],
                 stdout=subprocess.PIPE,
                 text=True,
                 env=os.environ | {"PATH": path},
@@ -59,8 +57,7 @@ def test_with_notice_the_node_goes_into_standby_until_its_next_boot(lab: Laborat
     lab.notice(instance.seen.id)
     with instance.runs() as process:
         assert wait_until(lambda: len(instance.calls()) == 2, timeout=20), "it succeeded, the second time"
-        assert process.poll() is None
-        process.kill()
+        assert process.wait(20) == 0
         assert process.stdout
         said = process.stdout.read()
     assert "about to reclaim this instance (terminate at 20" in said

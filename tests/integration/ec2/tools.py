@@ -171,7 +171,28 @@ def metadata_of(lab: Laboratory, address: str) -> Iterator[str]:
     def from_it(environ: dict[str, Any], start: Any) -> Any:
         return metadata({**environ, "REMOTE_ADDR": address}, start)
 
-    server = make_server("127.0.0.1", 0, from_it, threaded=True, request_handler=Quiet)
+    yield from _serve(from_it)
+
+
+@contextmanager
+def credentials_of(lab: Laboratory, profile: str) -> Iterator[str]:
+    """The URL of a metadata service that has only a profile's credentials, and outlives every instance."""
+
+    def answer(environ: dict[str, Any], start: Any) -> list[bytes]:
+        folder = "/latest/meta-data/iam/security-credentials/"
+        pages = {"/latest/api/token": "token"}
+        if profile in lab.iam.profiles:
+            pages[folder] = profile
+            pages[folder + profile] = lab.iam.profiles[profile].metadata()["security-credentials"][profile]
+        page = pages.get(environ["PATH_INFO"], "")
+        start("200 OK" if page else "404 Not Found", [])
+        return [page.encode()]
+
+    yield from _serve(answer)
+
+
+def _serve(application: Any) -> Iterator[str]:
+    server = make_server("127.0.0.1", 0, application, threaded=True, request_handler=Quiet)
     serving = threading.Thread(target=server.serve_forever, args=(0.05,), daemon=True)
     serving.start()
     try:

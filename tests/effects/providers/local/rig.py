@@ -13,11 +13,12 @@ from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
+from tests.node import launch
 from tests.paths import DATA
 
 CLUSTER = "demo-3f2a"
 KEY = "00112233445566778899aabbccddeeff"
-AGENT = DATA / "puppet/modules/sirikata_cluster/files/fencing/fence_sirikata_local"
+AGENT = launch.command("fencing.local")
 # The agent says that this machine asks, from 127.0.0.1.
 HERE = os.uname().nodename
 
@@ -138,7 +139,7 @@ class Rig:
         }
         lines = "".join(f"{name}={value}\n" for name, value in given.items())
         done = subprocess.run(
-            [str(AGENT)],
+            AGENT,
             input=lines,
             capture_output=True,
             text=True,

@@ -22,7 +22,7 @@
 # @param workdirs
 #   The folders for data of services, by the node's name, if not the default.
 # @param ec2_packages
-#   The packages that the fence agent of nodes on EC2 needs.
+#   Additional packages for nodes on EC2.
 # @param fence_packages
 #   The packages of fence agents, each with those that it needs where one package has all agents.
 # @param fail_fast

@@ -1,4 +1,4 @@
-# @summary Programs of this tool on a node, the folders for data of services, and the user of Sirikata's programs.
+# @summary Shell programs of this tool on a node, the folders for data of services, and the user of Sirikata's programs.
 #
 # @api private
 class sirikata_cluster::programs {
@@ -10,42 +10,24 @@ class sirikata_cluster::programs {
     ensure => directory,
   }
 
-  $everywhere = ['corosync-files', 'membership', 'names', 'places.py', 'run', 'service.py', 'servermap', 'words.py']
-  $on_ec2 = $provider ? {
-    'ec2'   => ['ec2/cloud.py', 'ec2/ec2-address', 'ec2/interruption'],
-    default => [],
-  }
-  $sources = ['install-daemon', 'service-ended'] + $everywhere.map |$name| { "tools/${name}" } + $on_ec2
-  $sources.each |String $source| {
+  ['install-daemon', 'service-ended', 'tools/membership'].each |String $source| {
     $name = $source.split('/')[-1]
-    $mode = $name ? {
-      /\.py$/ => '0644',
-      default => '0755',
-    }
     file { "${folder}/${name}":
-      mode    => $mode,
+      mode    => '0755',
       content => file("sirikata_cluster/${source}"),
     }
   }
 
   file { "${agents}/service":
     mode    => '0755',
-    content => file('sirikata_cluster/service'),
-    require => File["${folder}/service.py", "${folder}/words.py", "${folder}/service-ended"],
+    content => file('sirikata_cluster/agents/service'),
+    require => File["${folder}/service-ended"],
   }
 
   if $provider == 'ec2' {
-    # A link, so that it finds cloud.py beside itself.
     file { "${agents}/ec2-address":
       ensure => link,
       target => "${folder}/ec2-address",
-    }
-  }
-
-  if $provider in ['ec2', 'local'] {
-    file { "/usr/sbin/fence_sirikata_${provider}":
-      mode    => '0755',
-      content => file("sirikata_cluster/fencing/fence_sirikata_${provider}"),
     }
   }
 
@@ -88,8 +70,10 @@ class sirikata_cluster::programs {
     command => 'useradd --system --gid sirikata --home-dir /var/lib/sirikata --shell /usr/sbin/nologin sirikata',
     unless  => 'getent passwd sirikata',
   }
-  # Root creates folders and logs for services in these: were they the user's, it could put links there that lead elsewhere.
+  # Services of that user may write here.  Sticky, so that they cannot replace root's files by links: sirikata_node/sticky.py
   -> file { ['/var/lib/sirikata', '/var/log/sirikata']:
     ensure => directory,
+    group  => 'sirikata',
+    mode   => '1775',
   }
 }

@@ -10,12 +10,30 @@ class sirikata_cluster::python {
   $releases = "${folder}/python"
 
   # Programs that need a path of their own, with their modules.  `launch` runs any module.
-  $launchers = {
-    "${folder}/launch" => undef,
+  $everywhere = {
+    "${folder}/launch"         => undef,
+    "${folder}/corosync-files" => 'corosync_files',
+    "${folder}/names"          => 'sirikata.names',
+    "${folder}/run"            => 'sirikata.run',
+    "${folder}/servermap"      => 'sirikata.servermap',
   }
+  $by_provider = {
+    'local' => { '/usr/sbin/fence_sirikata_local' => 'fencing.local' },
+    'ec2'   => {
+      '/usr/sbin/fence_sirikata_ec2' => 'fencing.ec2',
+      "${folder}/ec2-address"        => 'ec2.address_agent',
+      "${folder}/interruption"       => 'ec2.interruption',
+    },
+  }
+  $launchers = $everywhere + $by_provider.get($sirikata_cluster::provider, {})
 
   $sources = sirikata_cluster::python_sources(find_file('sirikata_cluster/python'))
   $digest = $sources.map |$path, $text| { "${text.sha256}  ${path}\n" }.join.sha256
+  # The master gets this file first, then the modules one by one.  `puppet apply` has none.
+  unless file('sirikata_cluster/python.sha256', '/dev/null') in ['', $digest] {
+    fail('the Puppet master has only a part of an update. To complete it: fab up NAME')
+  }
+
   $release = "${releases}/${digest[0, 16]}"
   $packages = $sources.keys.map |$path| { "${release}/${path.regsubst('/[^/]+$', '')}" }.unique
 
@@ -46,9 +64,13 @@ class sirikata_cluster::python {
     }
   }
 
-  # The previous release stays, for programs that are still loading it.
+  # The previous release stays, for programs that are still loading it.  Without one, so do the single modules that nodes of
+  # earlier versions have.
+  $others = "ls -dt ${releases}/* | grep -vx ${release}"
+  $single_modules = 'cloud.py places.py service.py words.py __pycache__'
   exec { 'sirikata_cluster: remove older programs':
-    command     => "touch ${release} && ls -dt ${releases}/* | grep -vx ${release} | tail -n +2 | xargs rm -rf",
+    command     => "touch ${release} && if ${others}; then ${others} | tail -n +2 | xargs rm -rf ${single_modules}; fi",
+    cwd         => $folder,
     provider    => shell,
     refreshonly => true,
   }

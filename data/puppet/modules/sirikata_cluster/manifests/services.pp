@@ -18,17 +18,17 @@ class sirikata_cluster::services {
     require => Service['corosync'],
   }
 
-  # The unit of each, and the programs whose change starts it again.
+  # The unit of each, and the program whose change restarts it.
   $everywhere = {
-    'tools/sirikata-names'      => ['places.py', 'names', 'run', 'servermap'],
-    'tools/sirikata-membership' => ['membership'],
+    'tools/sirikata-names'      => 'names',
+    'tools/sirikata-membership' => 'membership',
   }
   $services = $sirikata_cluster::provider ? {
-    'ec2'   => $everywhere + { 'ec2/sirikata-interruption' => ['cloud.py', 'ec2-address', 'interruption'] },
+    'ec2'   => $everywhere + { 'ec2/sirikata-interruption' => 'interruption' },
     default => $everywhere,
   }
 
-  $services.each |String $unit, Array[String] $programs| {
+  $services.each |String $unit, String $program| {
     $name = $unit.split('/')[-1]
     file { "/etc/systemd/system/${name}.service":
       content => file("sirikata_cluster/${unit}.service"),
@@ -40,7 +40,7 @@ class sirikata_cluster::services {
     ~> service { $name:
       ensure    => running,
       enable    => true,
-      subscribe => $programs.map |$program| { File["/usr/lib/sirikata-cluster/${program}"] },
+      subscribe => File["/usr/lib/sirikata-cluster/${program}"],
     }
   }
 }

@@ -21,8 +21,10 @@ def remove(path: str) -> None:
     """Remove a file or a link, if it exists."""
     try:
         os.unlink(path)
-    except (FileNotFoundError, NotADirectoryError):
-        return
+    except OSError:
+        # A read-only file system also refuses to remove a file that it does not have.
+        if os.path.lexists(path):
+            raise
 
 
 def replace(path: str, content: bytes, mode: int = 0o644) -> bool:
@@ -30,8 +32,7 @@ def replace(path: str, content: bytes, mode: int = 0o644) -> bool:
     if os.path.exists(path) and read_bytes(path) == content:
         return False
 
-    folder, name = os.path.split(path)
-    temporary = os.path.join(folder, f".{name}.{os.urandom(4).hex()}")
+    temporary = os.path.join(os.path.dirname(path), f".new-{os.urandom(4).hex()}")
     descriptor = os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode)
     try:
         with open(descriptor, "wb") as file:

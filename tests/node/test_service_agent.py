@@ -11,16 +11,17 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from .agent import TOOLS
+from .launch import FOLDER
 
 SUCCESS, GENERIC, NOT_RUNNING = 0, 1, 7
 
 # The agent, for any user.
 START = f"""import os, sys
-sys.path.append({str(TOOLS)!r})
+sys.path.append({str(FOLDER)!r})
 os.geteuid = lambda: 0
-import service
-sys.exit(service.main())"""
+from sirikata_node.service import agent, systemd
+systemd.TRANSIENT_UNITS = "/nowhere"
+sys.exit(agent.main(sys.argv[1:]))"""
 # Each call takes a line of the file `fates`: lost (the connection breaks), empty (it breaks, unseen), done
 # (it breaks behind the request); an empty line or none: it works.  `state` is the unit's state, `calls` what
 # was called.

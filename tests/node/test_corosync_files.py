@@ -2,11 +2,8 @@
 
 import datetime
 import ssl
-import sys
 from collections.abc import Iterator, Mapping
 from http.server import BaseHTTPRequestHandler, HTTPServer
-from importlib.machinery import SourceFileLoader
-from importlib.util import module_from_spec, spec_from_loader
 from pathlib import Path
 from threading import Thread
 from typing import Any
@@ -16,9 +13,7 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from .values import DATA
-
-PROGRAM = DATA / "modules/sirikata_cluster/files/tools/corosync-files"
+from sirikata_node import corosync_files as program
 
 
 def conf(version: int) -> bytes:
@@ -26,16 +21,6 @@ def conf(version: int) -> bytes:
 
 
 KEYS = {1: b"\1" * 256, 2: b"\2" * 256}
-
-
-@pytest.fixture
-def program(monkeypatch: pytest.MonkeyPatch) -> Any:
-    """The program as a module."""
-    monkeypatch.setattr(sys, "dont_write_bytecode", True)
-    loader = SourceFileLoader("corosync_files", str(PROGRAM))
-    module = module_from_spec(spec_from_loader(loader.name, loader))  # type: ignore[arg-type]
-    loader.exec_module(module)
-    return module
 
 
 @pytest.mark.parametrize(
@@ -49,12 +34,12 @@ def program(monkeypatch: pytest.MonkeyPatch) -> Any:
     ],
 )
 def test_what_has_changed_is_put_in_place(
-    program: Any, tmp_path: Path, here: tuple[int, int], master: tuple[int, int], changed: list[str]
+    tmp_path: Path, here: tuple[int, int], master: tuple[int, int], changed: list[str]
 ) -> None:
     (tmp_path / "authkey").write_bytes(KEYS[here[0]])
     (tmp_path / "corosync.conf").write_bytes(conf(here[1]) if here[1] else b"stray")
     answers = {"authkey": KEYS[master[0]], "corosync.conf": conf(master[1])}
-    assert program.update(answers, tmp_path) == changed
+    assert program.update(answers, str(tmp_path)) == changed
     assert (tmp_path / "authkey").read_bytes() == KEYS[master[0]]
     assert sorted(path.name for path in tmp_path.iterdir()) == ["authkey", "corosync.conf"]
     if "authkey" in changed:
@@ -62,10 +47,8 @@ def test_what_has_changed_is_put_in_place(
 
 
 @pytest.mark.parametrize("answers", [{}, {"authkey": b"short", "corosync.conf": b""}])
-def test_a_master_without_the_files_changes_nothing(
-    program: Any, tmp_path: Path, answers: Mapping[str, bytes]
-) -> None:
-    assert program.update(answers, tmp_path) == []
+def test_a_master_without_the_files_changes_nothing(tmp_path: Path, answers: Mapping[str, bytes]) -> None:
+    assert program.update(answers, str(tmp_path)) == []
     assert list(tmp_path.iterdir()) == []
 
 
@@ -126,7 +109,7 @@ def master(tmp_path: Path) -> Iterator[int]:
 
 
 def test_the_master_is_asked_as_the_agent_would_ask_it(
-    program: Any, tmp_path: Path, master: int, monkeypatch: pytest.MonkeyPatch
+    tmp_path: Path, master: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     block = (
         f"{program.MARK} the next empty line.\ncertname = localhost\nserver = localhost\n\nserver = other\n"
@@ -134,18 +117,20 @@ def test_the_master_is_asked_as_the_agent_would_ask_it(
     (tmp_path / "puppet.conf").write_text(f"[main]\n{block}")
     monkeypatch.setattr(program, "AGENTS", {"/nowhere": "", str(tmp_path): str(tmp_path)})
     monkeypatch.setattr(program, "PORT", master)
-    assert program.fetch(program.agent(), ("authkey", "corosync.conf")) == {"authkey": KEYS[2]}
+    assert program.fetch(program.agent_settings(), ("authkey", "corosync.conf")) == {"authkey": KEYS[2]}
 
 
-def test_a_master_that_does_not_respond_is_not_waited_for(program: Any, tmp_path: Path) -> None:
+def test_a_master_that_does_not_respond_is_not_waited_for(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
     certify(tmp_path, "localhost")
-    program.PORT = 1
+    monkeypatch.setattr(program, "PORT", 1)
     with pytest.raises(OSError, match="refused"):
         program.fetch({"server": "localhost", "certname": "localhost", "ssldir": str(tmp_path)}, ("authkey",))
 
 
-def test_a_node_without_a_certificate_asks_nobody(program: Any, tmp_path: Path) -> None:
+def test_a_node_without_a_certificate_asks_nobody(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     (tmp_path / "puppet.conf").write_text(f"{program.MARK}\ncertname = node0.demo\nserver = pm\n")
-    program.AGENTS = {str(tmp_path): str(tmp_path / "ssl")}
-    assert program.agent() is None
-    assert program.main() == 0
+    monkeypatch.setattr(program, "AGENTS", {str(tmp_path): str(tmp_path / "ssl")})
+    assert program.agent_settings() is None
+    assert program.main([]) == 0

@@ -1,0 +1,151 @@
+"""The operations of the resource agent: start, monitor, stop and validate-all."""
+
+import os
+import syslog
+import time
+
+from .. import files, ocf
+from ..commands import run
+from . import logs, processes, startup
+from .parameters import Service, megabytes, parameter
+from .probes import Probe
+from .state import State, verdict
+from .systemd import Deadline, Unit
+from .validation import validate
+
+# One failed health probe does not restart a service.
+HEALTH_ATTEMPTS = 3
+HEALTH_PAUSE = 1
+
+
+def start(service: Service) -> None:
+    validate(service)
+    start_timeout = int(parameter("start_timeout"))
+    deadline = Deadline(ocf.timeout(start_timeout + 10), at_most=start_timeout)
+    unit = Unit(service.unit, deadline)
+    output = logs.Output(service)
+    os.makedirs(service.state_folder, exist_ok=True)
+
+    try:
+        _launch_unless_running(service, unit, deadline)
+        state = startup.wait_until_ready(service, unit, deadline)
+    except startup.NotStarted as error:
+        _abandon_start(service, unit, deadline, output, f"{service.program} {error}")
+        raise ocf.Failed("") from error
+
+    files.remove(service.environment_file)  # systemd has read it
+    # Until a stop removes this file, the end of the service is a failure, which service-ended reports.
+    node = parameter("CRM_meta_on_node")
+    if node:
+        files.replace(service.running_file, os.fsencode(f"{node} {service.name} {state.main_pid}\n"))
+
+
+def _launch_unless_running(service: Service, unit: Unit, deadline: Deadline) -> None:
+    if unit.may_exist():
+        state = unit.state()
+        if state.name == "active" and not processes.is_stale(service.pidfile, state):
+            return
+        if state.name != "inactive" and not unit.stop(kill_after=deadline.remaining()):
+            raise ocf.Failed(f"processes are left from an earlier start of {unit.name}")
+
+    _remove_files(service)
+    startup.launch(service, unit, deadline)
+
+
+def _abandon_start(
+    service: Service, unit: Unit, deadline: Deadline, output: logs.Output, reason: str
+) -> None:
+    """Report the reason, then stop the unit, which may take the rest of the time."""
+    # A busy machine's journal is slow, and without it there is no reason.
+    last_lines = output.last_lines(timeout=2 + deadline.remaining() / 4)
+    _report(f"{reason}: {last_lines}" if last_lines else reason)
+
+    if unit.stop(kill_after=deadline.margin / 2):
+        _remove_files(service)
+    else:
+        _log_error(f"{unit.name}: processes are left after the failed start")
+
+
+def monitor(service: Service) -> None:
+    deadline = Deadline(ocf.timeout(20))
+    unit = Unit(service.unit, deadline)
+    state = unit.state()
+    if state.name == "failed":
+        unit.reset_failed()
+
+    stale_pidfile = service.pidfile if processes.is_stale(service.pidfile, state) else ""
+    code, reason = verdict(state, stale_pidfile)
+    if code != ocf.SUCCESS:
+        raise ocf.Failed(reason, code)
+
+    logs.shorten(service)
+    _check_memory(state)
+    _check_health(service, deadline)
+
+
+def _check_memory(state: State) -> None:
+    limit = parameter("memory")
+    if not limit or processes.kernel_limits_memory(state):
+        return
+    used = processes.used_megabytes(state)
+    if used > megabytes(limit):
+        raise ocf.Failed(f"the service uses {used}M of memory, more than its limit of {limit}")
+
+
+def _check_health(service: Service, deadline: Deadline) -> None:
+    probe = Probe(service, "health")
+    if not probe.words:
+        return
+    for attempt in range(1, HEALTH_ATTEMPTS + 1):
+        failure = probe.attempt(deadline.remaining())
+        if not failure:
+            return
+        if attempt == HEALTH_ATTEMPTS or deadline.remaining() <= HEALTH_PAUSE:
+            raise ocf.Failed(f"the service is not healthy: {failure}")
+        time.sleep(HEALTH_PAUSE)
+
+
+def stop(service: Service) -> None:
+    deadline = Deadline(ocf.timeout(40))
+    unit = Unit(service.unit, deadline)
+    files.remove(service.running_file)
+    if not unit.stop(kill_after=deadline.remaining()):
+        raise ocf.Failed(f"processes of {unit.name} do not end, not even by SIGKILL")
+    _remove_files(service)
+
+
+def _remove_files(service: Service) -> None:
+    for path in (service.environment_file, service.running_file, service.pidfile):
+        files.remove(path)
+    if os.path.isdir(service.pid_folder):
+        run("rmdir", "--", service.pid_folder)
+
+
+def _report(reason: str) -> None:
+    ocf.print_exit_reason(reason)
+    _log_error(reason)
+
+
+def _log_error(text: str) -> None:
+    syslog.openlog(f"service({os.environ['OCF_RESOURCE_INSTANCE']})", syslog.LOG_PID, syslog.LOG_DAEMON)
+    syslog.syslog(syslog.LOG_ERR, f"ERROR: {text}")
+
+
+OPERATIONS = {"start": start, "monitor": monitor, "stop": stop, "validate-all": validate}
+
+
+def main(arguments: list[str]) -> int:
+    os.environ["LC_ALL"] = "C.UTF-8"  # for the messages of other programs
+    operation = OPERATIONS[arguments[0]]
+    try:
+        if os.geteuid() != 0:
+            raise ocf.Failed("only root can run this agent", ocf.ERR_PERM)
+        operation(Service(os.environ["OCF_RESOURCE_INSTANCE"]))
+    except ocf.Failed as error:
+        if str(error):
+            _report(str(error))
+        return error.code
+    except OSError as error:
+        _report(str(error))
+        return ocf.ERR_GENERIC
+    return ocf.SUCCESS

@@ -1,0 +1,149 @@
+"""A service as the parameters of its resource describe it on this node."""
+
+import os
+import pwd
+import re
+from functools import cached_property
+
+from .. import corosync, ocf
+from ..commands import run
+from ..files import read_text
+from . import words
+
+DEFAULTS = {"user": "root", "stop_signal": "TERM", "stop_timeout": "20", "start_timeout": "60"}
+# As in fabfile/core/spec/placeholders.py.
+PLACEHOLDER = re.compile(r"(?<![A-Za-z0-9_$])(?<!\$\{)(PIDFILE|FQDN|NODE|ADDRESS|WORKDIR)(?![A-Za-z0-9_])")
+
+
+class Invalid(ocf.Failed):
+    """A parameter is wrong on every node."""
+
+    def __init__(self, reason: str) -> None:
+        super().__init__(reason, ocf.ERR_CONFIGURED)
+
+
+def parameter(name: str) -> str:
+    """A parameter, or its default."""
+    return ocf.parameter(name) or DEFAULTS.get(name, "")
+
+
+class Service:
+    """The parameters with their placeholders replaced, and the names that follow from the resource's.
+
+    Wrong parameters raise Invalid only when they are used: a stop must succeed in spite of them.
+    """
+
+    def __init__(self, name: str) -> None:
+        self.name = name
+        escaped_name = _escape(name)
+        self.unit = f"sirikata-service-{escaped_name}.service"
+
+        self.state_folder = os.environ.get("HA_RSCTMP") or "/run/resource-agents"
+        # systemd takes the name of an environment file for a pattern.
+        prefix = f"{self.state_folder}/{self.unit}".replace("\\", "+")
+        self.environment_file = f"{prefix}.env"
+        self.running_file = f"{prefix}.runs"
+
+        self.user = parameter("user")
+        self.stop_signal = "SIG" + parameter("stop_signal").removeprefix("SIG")
+        self.pidfile = ""  # PIDFILE has no value in paths
+        self.cwd = self._path("cwd")
+        self.log = self._path("log")
+        self.pidfile = self._path("pidfile")
+        self.pid_folder = ""  # only if the agent chooses the PID file
+        if not self.pidfile and "PIDFILE" in PLACEHOLDER.findall(parameter("command")):
+            self.pid_folder = f"/run/sirikata/{escaped_name}"
+            self.pidfile = f"{self.pid_folder}/pid"
+
+    @cached_property
+    def command(self) -> list[str]:
+        return self.command_line("command")
+
+    @property
+    def program(self) -> str:
+        return self.command[0] if self.command else ""
+
+    @cached_property
+    def account(self) -> pwd.struct_passwd | None:
+        """The account of its user, which is a name or a number; None if this node has none."""
+        try:
+            return pwd.getpwuid(int(self.user)) if self.user.isdecimal() else pwd.getpwnam(self.user)
+        except KeyError:
+            return None
+
+    @property
+    def unprivileged_account(self) -> pwd.struct_passwd | None:
+        """The account, unless it is root's."""
+        return None if self.user == "root" else self.account
+
+    def command_line(self, name: str) -> list[str]:
+        """The words of a parameter, which is split as sh(1) does."""
+        return [self._fill(name, word) for word in _split(name)]
+
+    def variables(self) -> dict[str, str]:
+        """Its environment variables; only their values have placeholders."""
+        variables = {}
+        for number, word in enumerate(_split("env"), 1):
+            name, equals, value = word.partition("=")
+            if not (equals and name.isascii() and name.isidentifier()):
+                raise Invalid(f"env: word {number} is not NAME=VALUE")
+            variables[name] = self._fill("env", value)
+        return variables
+
+    def _path(self, name: str) -> str:
+        try:
+            return self._fill(name, parameter(name))
+        except Invalid as error:
+            # This is no absolute path: a start reports it, and a stop does not need it.
+            return str(error).removeprefix(f"{name}: ")
+
+    def _fill(self, name: str, text: str) -> str:
+        def value_of(match: re.Match[str]) -> str:
+            value = self.pidfile if match[0] == "PIDFILE" else self._node_values[match[0]]
+            if not value:
+                raise Invalid(f"{name}: the value of {match[0]} is not known on this node")
+            return value
+
+        return PLACEHOLDER.sub(value_of, text)
+
+    @cached_property
+    def _node_values(self) -> dict[str, str]:
+        node = parameter("CRM_meta_on_node") or run("crm_node", "--name").out.strip() or os.uname().nodename
+        cluster = corosync.cluster_name()
+        return {
+            "NODE": node,
+            "FQDN": f"{node}.{cluster}" if cluster else run("hostname", "--fqdn").out.strip(),
+            "ADDRESS": parameter("address").partition("/")[0] or corosync.address_of(node),
+            "WORKDIR": read_text("/etc/sirikata-cluster/workdir").strip(),
+        }
+
+
+def cpu_quota(cpu: str) -> str:
+    """A limit of processor time as systemd takes it: 1.5 cores are 150%.  Raises Invalid."""
+    match = re.fullmatch(r"([0-9]+(?:[.][0-9]+)?)(%?)", cpu)
+    if not match or not float(match[1]):
+        raise Invalid(f"cpu: not a number of cores or per cent: {cpu}")
+    percent = float(match[1]) if match[2] else float(match[1]) * 100
+    return f"{percent:.0f}%"
+
+
+def megabytes(memory: str) -> float:
+    """A limit of memory, such as 1.5G, in MiB.  Raises Invalid."""
+    match = re.fullmatch(r"([1-9][0-9]*[.]?[0-9]*)([MGT])", memory)
+    if not match:
+        raise Invalid(f"memory: not a number of M, G or T: {memory}")
+    return float(match[1]) * {"M": 1, "G": 1024, "T": 1024 * 1024}[match[2]]
+
+
+def _split(name: str) -> list[str]:
+    try:
+        return words.split(parameter(name), ansi=True)
+    except ValueError as error:
+        raise Invalid(f"{name}: {error}") from error
+
+
+def _escape(name: str) -> str:
+    """A resource's name as part of a unit's: distinct resources have distinct units."""
+    if re.search(r"[^A-Za-z0-9:_.-]", name):
+        return run("systemd-escape", "--", name).out.strip()
+    return name

@@ -1,0 +1,112 @@
+"""Readiness and health probes: a command, tcp:HOST:PORT or http://HOST:PORT/PATH."""
+
+import os
+import pwd
+import re
+
+from ..commands import TIMED_OUT, Result, one_line, run
+from .parameters import Invalid, Service
+
+CONNECT_TIMEOUT = 5
+_TCP = r"tcp:(?:(?P<host>.+):)?(?P<port>[0-9]{1,5})"
+_HTTP = r"http://(?P<host>\[.+\]|[^/:]+)(?::(?P<port>[0-9]{1,5}))?(?P<path>/.*)?"
+# Connects to a host and a port and, given a path, asks for it.  bash can do so by itself, and timeout(1) ends
+# it even while it looks up a name.  The request is sent by another process, at once: a server that responds
+# before it has read all of it would end this one.  The rest of the response is read, so that the server does
+# not log a broken connection.
+_CONNECT = r"""
+exec 3<>"/dev/tcp/$1/$2" || exit
+[ "$3" ] || exit 0
+case $1 in *:*) set -- "[$1]" "$2" "$3" ;; esac
+printf -v request "%s\r\n" "GET $3 HTTP/1.0" "Host: $1:$2" "User-Agent: sirikata-cluster" "Connection: close"
+cat <<<"$request"$'\r' >&3
+IFS= read -r line <&3
+timeout 1 head -c 100000 <&3 >/dev/null
+line=${line%$'\r'}
+case $line in HTTP/[0-9]*\ [23][0-9][0-9]*) exit 0 ;; esac
+printf "%s\n" "the response is ${line:-empty}" >&2
+exit 1"""
+
+
+def endpoint(name: str, words: list[str]) -> tuple[str, str, str] | None:
+    """The host, the port and the path (empty for TCP) of a probe; None for a command.  Raises Invalid."""
+    if not words or not words[0].startswith(("tcp:", "http://")):
+        return None
+
+    is_http = words[0].startswith("http://")
+    match = re.fullmatch(_HTTP if is_http else _TCP, words[0])
+    port = int(match["port"] or 80) if match else 0
+    if not match or len(words) > 1 or not 0 < port < 65536:
+        raise Invalid(f"{name}: neither tcp:PORT, tcp:HOST:PORT nor http://HOST:PORT/PATH: {words[0]}")
+
+    host = (match["host"] or "127.0.0.1").strip("[]")
+    if is_http:
+        return host, str(port), match["path"] or "/"
+    return host, str(port), ""
+
+
+class Probe:
+    """The probe in the parameter `name`; it has no `words` if that is not set.  Raises Invalid."""
+
+    def __init__(self, service: Service, name: str) -> None:
+        self.name = name
+        self.words = service.command_line(name)
+        self._endpoint = endpoint(name, self.words)
+        self._service = service
+
+    @property
+    def program(self) -> str:
+        return "bash" if self._endpoint else self.words[0]
+
+    def attempt(self, timeout: float) -> str:
+        """Try it once.  Returns why it failed; empty if it succeeded."""
+        # However little time is left, it has a second, or its own reason would be lost.
+        timeout = max(timeout, 1)
+        if self._endpoint:
+            return self._connect(self._endpoint, min(timeout, CONNECT_TIMEOUT))
+        return self._run_command(timeout)
+
+    def _connect(self, target: tuple[str, str, str], timeout: float) -> str:
+        result = _run_limited(["bash", "-c", _CONNECT, "probe", *target], timeout)
+        if result.ok:
+            return ""
+        if result.code == TIMED_OUT:
+            return f"{self.words[0]}: no response within {timeout:.2f} s"
+        last_line = result.err.rpartition(" | ")[2]
+        reason = re.sub("^.*/dev/tcp/[^ ]*: |^probe: ", "", last_line)
+        return f"{self.words[0]}: {reason}"
+
+    def _run_command(self, timeout: float) -> str:
+        """Run it as the service would."""
+        service = self._service
+        account = service.account
+        if not account:
+            return f"no such user on this node: {service.user}"
+
+        environment = dict(os.environ, HOME=account.pw_dir, USER=account.pw_name, LOGNAME=account.pw_name)
+        for name in ("LC_ALL", "LC_CTYPE", "LANGUAGE"):  # the agent's own
+            environment.pop(name, None)
+        environment |= service.variables()
+
+        result = _run_limited(self.words, timeout, service.unprivileged_account, service.cwd, environment)
+        if result.ok:
+            return ""
+        if result.code == TIMED_OUT:
+            return f"{self.words[0]} timed out: {result.err}".rstrip(": ")
+        return f"exit status {result.code} {result.err}".rstrip(": ")
+
+
+def _run_limited(
+    command: list[str],
+    timeout: float,
+    account: pwd.struct_passwd | None = None,
+    cwd: str = "",
+    env: dict[str, str] | None = None,
+) -> Result:
+    """Run a command under timeout(1), which also ends its children.  Its errors are joined in one line."""
+    command = ["/usr/bin/timeout", "--kill-after=1", f"{timeout:.2f}", *command]
+    # Not a pipe, which a process that the probe leaves behind would keep open.
+    with open(os.memfd_create("probe"), "w+b") as errors:
+        result = run(*command, account=account, cwd=cwd or "/", env=env, errors_to=errors.fileno())
+        errors.seek(0)
+        return Result(result.code, err=one_line(errors.read().decode(errors="ignore")))

@@ -1,0 +1,149 @@
+"""Starting the unit of a service, and waiting until the service works."""
+
+import os
+import re
+import time
+
+from .. import files, ocf
+from ..commands import one_line, run
+from . import logs, processes
+from .parameters import Service, cpu_quota, parameter
+from .probes import Probe
+from .state import State
+from .systemd import POLL_INTERVAL, Deadline, Unit
+
+SETTLE_TIME = 0.3  # for which a service without a probe must stay up
+
+
+class NotStarted(Exception):
+    """The service did not come up; its output may say why."""
+
+
+def unit_properties(service: Service) -> dict[str, str]:
+    """The settings of its unit, apart from those for its log (systemd.service(5), systemd.exec(5))."""
+    properties = {
+        # Pacemaker ends first when the machine shuts down, so that it can stop or move the service.
+        "Before": "pacemaker.service pacemaker_remote.service",
+        "Type": "exec",
+        "User": service.user,
+        "KillMode": "control-group",
+        "KillSignal": service.stop_signal,
+        "TimeoutStopSec": parameter("stop_timeout"),
+        "TimeoutStartSec": "infinity",
+        "ExecStopPost": f"-+/usr/lib/sirikata-cluster/service-ended {service.running_file}",
+    }
+    if service.pidfile:
+        properties["Type"] = "forking"
+        properties["GuessMainPID"] = "no"
+    if parameter("memory"):
+        properties["MemoryMax"] = parameter("memory")
+        properties["MemorySwapMax"] = "0"
+    if parameter("cpu"):
+        properties["CPUQuota"] = cpu_quota(parameter("cpu"))
+    if service.cwd:
+        properties["WorkingDirectory"] = service.cwd
+
+    variables = service.variables()
+    if variables:
+        # In a file: any user may read the properties of a unit and the command lines of processes.
+        properties["EnvironmentFile"] = f"-{service.environment_file}"
+    # With the role of an EC2 instance, a service could terminate the nodes.  Root can do that anyway; a
+    # service that needs the role has boto3's own variable.
+    if service.user != "root" and "false" not in variables.get("AWS_EC2_METADATA_DISABLED", ""):
+        properties["IPAddressDeny"] = "169.254.169.254 fd00:ec2::254"
+    return properties
+
+
+def launch(service: Service, unit: Unit, deadline: Deadline) -> None:
+    """Have systemd start the unit.  Raises NotStarted."""
+    _create_pid_folder(service)
+    _write_environment(service)
+
+    command = service.command
+    properties = unit_properties(service)
+    account = logs.opener(service)
+    if account:
+        logs.hand_over(service.log, account)
+        command = ["/bin/sh", "-c", 'exec "$@" >>"$0" 2>&1', service.log, *command]
+    elif service.log:
+        logs.protect(service.log)
+        properties["StandardOutput"] = f"append:{service.log}"
+        properties["StandardError"] = "inherit"
+
+    request = ["systemd-run", "--quiet", "--no-ask-password", f"--unit={unit.name}"]
+    request.append(f"--description=Cluster service {service.name}")
+    request += [f"--property={name}={value}" for name, value in properties.items()]
+    request += ["--", command[0]]
+    request += [word.replace("$", "$$") for word in command[1:]]  # systemd expands variables in arguments
+    _request_start(request, unit, deadline)
+
+
+def _create_pid_folder(service: Service) -> None:
+    if not service.pid_folder:
+        return
+    os.makedirs(os.path.dirname(service.pid_folder), exist_ok=True)
+    if not run("install", "-d", "-o", service.user, "--", service.pid_folder).ok:
+        raise ocf.Failed(f"cannot create {service.pid_folder}")
+
+
+def _write_environment(service: Service) -> None:
+    text = ""
+    for name, value in service.variables().items():
+        escaped = re.sub(r'["$`\\]', r"\\\g<0>", value)
+        text += f'{name}="{escaped}"\n'
+    if text:
+        files.replace(service.environment_file, os.fsencode(text), 0o600)
+
+
+def _request_start(request: list[str], unit: Unit, deadline: Deadline) -> None:
+    """Run systemd-run(1).  Returns when the unit has started, whether or not the answer arrived."""
+    while True:
+        requested_at = time.monotonic()
+        result = run(*request, timeout=max(deadline.remaining(), 0.1))
+        if result.ok:
+            return
+
+        state = unit.state()
+        while state.name == "activating" and deadline.remaining():
+            time.sleep(POLL_INTERVAL)
+            state = unit.state()
+        if state.name == "active":
+            return
+
+        if state.has_ended:
+            # Only a request that a re-execution of systemd has interrupted is worth repeating.
+            if not unit.reloaded_since(requested_at - 1):
+                reason = state.ending if state.name == "failed" else one_line(result.err)
+                raise NotStarted(f"did not start: {reason}")
+            unit.reset_failed()
+        if not deadline.remaining():
+            raise NotStarted("did not go to the background in time")
+        time.sleep(POLL_INTERVAL)
+
+
+def wait_until_ready(service: Service, unit: Unit, deadline: Deadline) -> State:
+    """Wait until its PID file names its main process and its probe succeeds.  Raises NotStarted."""
+    probe = Probe(service, "ready" if parameter("ready") else "health")
+    if not probe.words:
+        time.sleep(SETTLE_TIME)
+
+    failure = ""
+    while True:
+        state = unit.state()
+        if state.name != "active":
+            raise NotStarted(f"did not stay up: {state.ending}")
+
+        remaining = deadline.remaining()
+        if processes.is_stale(service.pidfile, state):
+            obstacle = f"no process of the service in {service.pidfile}"
+        else:
+            # When the time is over, the last failure says more than a probe that is cut short.
+            if probe.words and (remaining or not failure):
+                failure = probe.attempt(remaining)
+            if not failure:
+                return state
+            obstacle = f"not ready: {failure}"
+
+        if not remaining:
+            raise NotStarted(f"did not become ready in {deadline.seconds:.0f} s ({obstacle})")
+        time.sleep(POLL_INTERVAL)

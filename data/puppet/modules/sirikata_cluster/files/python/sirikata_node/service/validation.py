@@ -1,0 +1,80 @@
+"""Checks before a start: the parameters, then what the service needs of this node."""
+
+import os
+import re
+import signal
+
+from .. import ocf
+from ..commands import run
+from . import logs
+from .parameters import Invalid, Service, cpu_quota, megabytes, parameter
+from .probes import Probe
+
+
+class Missing(ocf.Failed):
+    """This node lacks something, which another node may have."""
+
+    def __init__(self, reason: str) -> None:
+        super().__init__(reason, ocf.ERR_INSTALLED)
+
+
+def validate(service: Service) -> None:
+    """Raises Invalid or Missing."""
+    probes = [Probe(service, "ready"), Probe(service, "health")]
+    service.variables()
+    _check_paths(service)
+    _check_limits(service)
+    _check_node(service)
+
+    for probe in probes:
+        if probe.words and not run("sh", "-c", 'command -v "$0"', probe.program).ok:
+            raise Missing(f"{probe.name}: no such program on this node: {probe.program}")
+
+
+def _check_paths(service: Service) -> None:
+    program = service.program
+    if not program:
+        raise Invalid("command: is empty")
+    # systemd expands variables in the first argument of a program, but not in the path that it executes.
+    if "$" in program:
+        raise Invalid(f"command: the path of the program contains a dollar sign: {program}")
+    if not os.path.isabs(program):
+        raise Invalid(f"command: not the absolute path of a program: {program}")
+
+    for name, path in {"cwd": service.cwd, "pidfile": service.pidfile, "log": service.log}.items():
+        if path and not os.path.isabs(path):
+            raise Invalid(f"{name}: not an absolute path: {path}")
+
+
+def _check_limits(service: Service) -> None:
+    if not _is_signal(service.stop_signal):
+        raise Invalid(f"stop_signal: no such signal: {parameter('stop_signal')}")
+    for name in ("start_timeout", "stop_timeout"):
+        seconds = parameter(name)
+        if not (seconds.isascii() and seconds.isdecimal() and int(seconds) > 0):
+            raise Invalid(f"{name}: not a number of seconds: {seconds}")
+    if parameter("cpu"):
+        cpu_quota(parameter("cpu"))
+    if parameter("memory"):
+        megabytes(parameter("memory"))
+
+
+def _is_signal(name: str) -> bool:
+    if name in signal.Signals.__members__:
+        return True
+    return bool(re.fullmatch(r"SIGRT(MIN\+|MAX-)([1-9]|[12][0-9]|30)", name))
+
+
+def _check_node(service: Service) -> None:
+    if not (os.path.isfile(service.program) and os.access(service.program, os.X_OK)):
+        raise Missing(f"command: no such program on this node: {service.program}")
+    if not service.account:
+        raise Missing(f"user: no such user on this node: {service.user}")
+    if service.cwd and not os.path.isdir(service.cwd):
+        raise Missing(f"cwd: no such directory on this node: {service.cwd}")
+
+    log = service.log
+    if log and not os.path.isdir(os.path.dirname(log)):
+        raise Missing(f"log: no such directory on this node: {os.path.dirname(log)}/")
+    if os.path.islink(log) and os.lstat(log).st_uid != 0 and not logs.opener(service):
+        raise Missing(f"log: root would write to where this link leads, which root did not make: {log}")

@@ -1,0 +1,1 @@
+"""Programs by which the services of a Sirikata world find each other."""
