@@ -12,7 +12,7 @@ from xml.etree import ElementTree
 from moto.ec2.models import ec2_backends
 from moto.moto_server.werkzeug_app import DomainDispatcherApplication, create_backend_app
 
-from . import pricelist, rules
+from . import model, pricelist, rules
 from .account import ACCOUNT, Account
 from .addresses import Addresses
 from .faults import ERRORS, Faults
@@ -137,6 +137,8 @@ class Ec2:
             code = "AuthFailure" if call.service == "ec2" else "UnrecognizedClientException"
             code = "InvalidClientTokenId" if call.service == "sts" else code
             raise Refused(code, ERRORS["AuthFailure"][0], 401 if call.service == "ec2" else 403)
+        if call.service == "ec2":
+            model.check_request(call)
         self.iam.check(call)
         for name in sorted(self.unknown & call.form.keys()):
             raise Refused("UnknownParameter", f"The parameter {name} is not recognized")
