@@ -1,4 +1,4 @@
-"""A hundred services beside as many resources that do nothing, `ocf:heartbeat:Dummy`; and many members."""
+"""A hundred services beside as many `systemd:` units and `Dummy` resources; and many members."""
 
 import time
 from collections.abc import Callable, Iterator
@@ -13,9 +13,19 @@ from ..measured import Row
 COUNT = 100
 IDLE = 20  # seconds for which what idle resources cost is counted
 PRIMITIVE = (
-    '<primitive id="dummy{n}" class="ocf" provider="heartbeat" type="Dummy"><operations>'
-    '<op id="dummy{n}-monitor" name="monitor" interval="10s" timeout="20s"/></operations></primitive>'
+    '<primitive id="peer-{name}{n}" {agent}><operations>'
+    '<op id="peer-{name}{n}-monitor" name="monitor" interval="10s" timeout="100s"/></operations></primitive>'
 )
+# The units run the same command as the services; Dummy runs nothing.
+PEERS = {
+    "systemd units": 'class="systemd" type="peer{n}"',
+    "ocf:heartbeat:Dummy": 'class="ocf" provider="heartbeat" type="Dummy"',
+}
+WRITE_UNITS = rf"""
+for n in $(seq 0 {COUNT - 1}); do
+  printf '[Service]\nType=exec\nExecStart=/usr/bin/sleep 100000\n' >/run/systemd/system/peer$n.service
+done
+systemctl daemon-reload"""
 
 
 @pytest.fixture(scope="module")
@@ -63,9 +73,13 @@ def test_services(many: Cluster, table: list[Row], tmp_path: Path) -> None:
     table.append((f"{COUNT} services removed", timed(lambda: many.ok("service.remove-all")), ""))
 
 
-def test_resources_that_do_nothing(many: Cluster, table: list[Row]) -> None:
+@pytest.mark.parametrize("peer", PEERS)
+def test_plain_resources(many: Cluster, table: list[Row], peer: str) -> None:
+    for index in range(3):
+        many.machine(index).said(WRITE_UNITS)
     node = many.machine(0)
-    xml = "<resources>" + "".join(PRIMITIVE.format(n=n) for n in range(COUNT)) + "</resources>"
+    primitives = [PRIMITIVE.format(n=n, name=peer[:3], agent=PEERS[peer].format(n=n)) for n in range(COUNT)]
+    xml = f"<resources>{''.join(primitives)}</resources>"
 
     def add() -> None:
         done = node.sudo("cibadmin --modify --allow-create --scope resources --xml-pipe", stdin=xml.encode())
@@ -74,13 +88,14 @@ def test_resources_that_do_nothing(many: Cluster, table: list[Row]) -> None:
 
     def remove() -> None:
         node.said("crm_attribute --type rsc_defaults --name target-role --update Stopped")
-        eventually(lambda: started(many, "Dummy") == 0, within=300, what="all are stopped")
-        node.said("cibadmin --delete-all --force --xpath \"//resources/primitive[@type='Dummy']\"")
+        eventually(lambda: started(many, "peer") == 0, within=300, what="all are stopped")
+        node.said("cibadmin --delete-all --force --xpath \"//resources/primitive[starts-with(@id, 'peer')]\"")
         node.said("crm_attribute --type rsc_defaults --name target-role --delete")
 
-    table.append((f"{COUNT} ocf:heartbeat:Dummy added", timed(add), "a peer that does nothing"))
-    table.append((f"processor time a second for {COUNT} idle Dummy", idle(many), "of all nodes"))
-    table.append((f"{COUNT} ocf:heartbeat:Dummy removed", timed(remove), ""))
+    table.append((f"{COUNT} {peer} added", timed(add), "by cibadmin"))
+    assert started(many, "peer") == COUNT
+    table.append((f"processor time a second for {COUNT} idle {peer}", idle(many), "of all nodes"))
+    table.append((f"{COUNT} {peer} removed", timed(remove), ""))
 
 
 @pytest.mark.parametrize("size", [8, 16])
