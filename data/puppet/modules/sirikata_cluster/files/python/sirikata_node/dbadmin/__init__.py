@@ -1,0 +1,1 @@
+"""The administration of databases: backups, restores, trials of settings, and memory settings."""
