@@ -35,7 +35,7 @@ if TYPE_CHECKING:
     from ..core.pacemaker.metadata import Metadata
     from ..core.pacemaker.status import FenceEvent
     from ..core.pacemaker.views import ServiceView
-    from ..core.postgresql.repository import Repository
+    from ..core.postgresql.repository import BackupCheck, Repository
     from ..core.postgresql.status import DatabaseView
     from ..core.puppet.runs import AgentRun
     from ..core.result import Result
@@ -628,12 +628,15 @@ class Cluster:
 
     # PostgreSQL: a server with a copy on every node
 
-    def add_database(self, database: Database) -> "tuple[DatabaseView, dict[str, str]]":
+    def add_database(
+        self, database: Database, *, unset: Sequence[str] = ()
+    ) -> "tuple[DatabaseView, dict[str, str]]":
         """Run a PostgreSQL server with a copy on every node, and an address that follows the primary.
 
-        Returns it, and the passwords that were made, by role.  An existing one gets the additional options.
+        Returns it, and the passwords that were made, by role.  An existing one gets the given options, and
+        loses those in `unset`: names of settings and files, client networks, or `port`.
         """
-        return self._do("postgresql.add", flows.postgresql.add.add, database)
+        return self._do("postgresql.add", flows.postgresql.add.add, database, unset=unset)
 
     def database(self, database_id: str) -> "DatabaseView":
         """The primary of a database, the state of each copy, and what a loss would cost now."""
@@ -647,12 +650,25 @@ class Cluster:
         """Make the copy of that node the primary, although others, which may have more writes, are lost."""
         return self._do("postgresql.promote", flows.postgresql.switch.force, database_id, index)
 
-    def back_up_database(self, database_id: str, to: str = "") -> "Repository":
+    def back_up_database(self, database_id: str, to: str = "", *, full: bool = False) -> "Repository":
         """Back up a database now, and from now on continuously.  Returns what there is.
 
         `to`: the place from now on: a folder that all nodes have, or s3://BUCKET/FOLDER.
+        `full`: copy every file, not only the changes since the last backup.
         """
-        return self._do("postgresql.backup", flows.postgresql.backups.backup, database_id, to)
+        return self._do("postgresql.backup", flows.postgresql.backups.backup, database_id, to, full=full)
+
+    def check_database_backup(self, database_id: str, moment: "datetime | None" = None) -> "BackupCheck":
+        """Restore a moment, or the last one, into a scratch folder and verify it.  Raises ClusterError."""
+        return self._do("postgresql.check-backup", flows.postgresql.backups.check, database_id, moment)
+
+    def restart_database(self, database_id: str) -> "DatabaseView":
+        """Restart the servers of a database one at a time, to apply the settings that need it."""
+        return self._do("postgresql.restart", flows.postgresql.restart.restart, database_id)
+
+    def rotate_replication_password(self, database_id: str) -> None:
+        """Replace the password with which the standbys of a database log in to its primary."""
+        self._do("postgresql.rotate-password", flows.postgresql.password.rotate, database_id)
 
     def restore_database(
         self, database: str | Database, moment: "datetime | None" = None, *, delete_data: bool = False
@@ -663,7 +679,7 @@ class Cluster:
         `delete_data`: even if it does not run, so that its latest writes cannot be stored.
         """
         wanted = Database(id=database, address="auto") if isinstance(database, str) else database
-        restore = flows.postgresql.backups.restore
+        restore = flows.postgresql.restore.restore
         return self._do("postgresql.restore", restore, wanted, moment, delete_data=delete_data)
 
     def remove_database(self, database_id: str, *, delete_data: bool = False) -> None:

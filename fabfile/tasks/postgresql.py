@@ -26,8 +26,9 @@ _ID = {"id": "the database's id"}
         "setting": "NAME=VALUE of PostgreSQL's configuration; may be repeated",
         "conf": "a folder of files *.conf with more of its configuration",
         "locale": f"how a new database sorts text: en_US.UTF-8 (default {LOCALE})",
+        "unset": "remove a setting, a file of --conf or a client network, by its name; may be repeated",
     },
-    iterable=["database", "role", "client", "setting"],
+    iterable=["database", "role", "client", "setting", "unset"],
 )
 def add(
     c: Any,
@@ -38,17 +39,22 @@ def add(
     client: list[str],
     setting: list[str],
     address: str = "auto",
-    port: str = str(PORT),
+    port: str = "",
     conf: str = "",
     locale: str = "",
+    unset: list[str] | None = None,
 ) -> None:
     """Run PostgreSQL with a synchronous copy on every node.
 
     If the primary is lost, a standby takes over within seconds, with its address and every
-    acknowledged write.  For an existing database, more options are added.
+    acknowledged write.  For an existing database, the given options are changed.
     """
     typed, cluster = options.parse.Typed(), cluster_named(c, name)
-    number, settings = typed.number(port, "port", instead=PORT), []
+    number = typed.number(port or str(PORT), "port", instead=PORT)
+    removed = list(unset or ())
+    if port:
+        removed.append("port")  # so that the default replaces another port, too
+    settings = []
     for word in setting:
         key, equals, value = word.partition("=")
         settings.append((key.strip(), value.strip()))
@@ -70,7 +76,7 @@ def add(
         locale=locale,
     )
     typed.refuse(cluster.spec)
-    show.postgresql.added(*cluster.add_database(wanted))
+    show.postgresql.added(*cluster.add_database(wanted, unset=removed))
 
 
 @task(help=_ID)
@@ -98,16 +104,43 @@ def switch(c: Any, name: str, id: str, index: str = "") -> None:
     help={
         **_ID,
         "to": "where, from now on: a folder that all nodes have, or s3://BUCKET/FOLDER (default: as before)",
+        "full": "copy every file, not only the changes since the last backup",
     },
 )
-def backup(c: Any, name: str, id: str, to: str = "", json: bool = False) -> None:
+def backup(c: Any, name: str, id: str, to: str = "", json: bool = False, full: bool = False) -> None:
     """Back up a database now, each night, and its log within a minute.
 
     Each moment since the first backup can be restored.  If a folder is on a local cluster's
     host, all its machines get it; elsewhere, mount it on all nodes.  For S3, set
     AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; nodes on EC2 use their instance profile.
     """
-    show.postgresql.backups(cluster_named(c, name).back_up_database(id, to), as_json=json)
+    show.postgresql.backups(cluster_named(c, name).back_up_database(id, to, full=full), as_json=json)
+
+
+@task(changes=True, help={**_ID, "time": "the moment to restore (default: the last one in the backups)"})
+def check_backup(c: Any, name: str, id: str, time: str = "", json: bool = False) -> None:
+    """Restore the backups into a scratch folder, and verify them.
+
+    A standby does the work, and needs room for a second copy.  The database is not touched.
+    """
+    typed = options.parse.Typed()
+    cluster = cluster_named(c, name)
+    moment = _moment(typed, time)
+    typed.refuse(cluster.spec)
+    show.postgresql.checked(cluster.check_database_backup(id, moment), as_json=json)
+
+
+def _moment(typed: "options.parse.Typed", time: str) -> datetime | None:
+    """The value of --time, which is in this host's time zone unless it names another."""
+    if not time:
+        return None
+    now = datetime.now().astimezone()
+    with suppress(ValueError, OverflowError):
+        moment = datetime.fromisoformat(time).astimezone()
+        if moment <= now:
+            return moment
+    typed.problem("time", f"must be a moment in the past such as '{now:%Y-%m-%d %H:%M}', got {shown(time)}")
+    return None
 
 
 @task(
@@ -136,18 +169,25 @@ def restore(
     What it has now stays in the backups, so that this can be undone by another restore.
     """
     typed, cluster = options.parse.Typed(), cluster_named(c, name)
-    # In this host's time zone, unless it names another.
-    now, moment = datetime.now().astimezone(), None
-    with suppress(ValueError):
-        moment = datetime.fromisoformat(time).astimezone() if time else None
-    if time and (moment is None or moment > now):
-        example = now.strftime("%Y-%m-%d %H:%M")
-        typed.problem("time", f"must be a moment in the past such as '{example}', got {shown(time)}")
+    moment = _moment(typed, time)
     wanted = Database(
         id=id, address=address, port=typed.number(port, "port", instead=PORT), backup=source.rstrip("/")
     )
     typed.refuse(cluster.spec)
     show.postgresql.added(*cluster.restore_database(wanted, moment, delete_data=delete_data))
+
+
+@task(changes=True, help=_ID)
+def restart(c: Any, name: str, id: str) -> None:
+    """Restart the servers, to apply settings that need it."""
+    show.postgresql.status(cluster_named(c, name).restart_database(id))
+
+
+@task(changes=True, help=_ID)
+def rotate_password(c: Any, name: str, id: str) -> None:
+    """Replace the replication password on all nodes."""
+    cluster_named(c, name).rotate_replication_password(id)
+    line(f"{id} has a new replication password")
 
 
 @task(changes=True, help={**_ID, "index": "the node whose copy becomes the primary, from 0"})

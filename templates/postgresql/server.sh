@@ -5,5 +5,3 @@ own() { (cd / && runuser -u postgres -- "$@"); }
 control() { own "/usr/lib/postgresql/$version/bin/pg_ctl" -D "$data" "$@"; }
 sql() { own psql -X -v ON_ERROR_STOP=1 -q "$@" "port=$port dbname=postgres"; }
 backrest() { own pgbackrest --config="$etc/pgbackrest.conf" --stanza="$id" "$@"; }
-# Runs pgBackRest; if it fails, so does the script, with the first of its many lines.
-must_backrest() { said=$(backrest "$@" 2>&1) || fail "pgBackRest: $(printf '%s\n' "$said" | sed -n 's/.*ERROR: //p' | head -n 1)"; }

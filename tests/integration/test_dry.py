@@ -69,7 +69,8 @@ REFUSED = {
     "fencing.confirm",
 }
 REFUSED |= {"ec2.puppet-master-boot", "quorum.device"}
-REFUSED |= {"postgresql.backup", "postgresql.restore"}
+REFUSED |= {"postgresql.backup", "postgresql.check-backup", "postgresql.restore"}
+REFUSED |= {"postgresql.restart", "postgresql.rotate-password"}
 REFUSED |= {"postgresql.promote", "postgresql.remove", "postgresql.status", "postgresql.switch"}
 REFUSED |= {
     "service.open",

@@ -31,24 +31,39 @@ _WORDS = {"database": "databases", "role": "roles", "client": "clients", "settin
 def read(name: str, text: str) -> list[Database]:
     """The databases that a file describes.  Raises UsageError with every problem, each with its line."""
     document = load(text)
-    top = document.value if isinstance(document.value, dict) else {}
-    inner = top.get("services")
-    entries, start = (inner, ("services",)) if isinstance(inner, dict) else (top, ())
-    databases, found = [], list[Problem]()
-    for id, value in entries.items():
-        if isinstance(value, dict) and DATABASE in value:
-            document.lines[id,] = document.line((*start, id))
-            for key in value[DATABASE] if isinstance(value[DATABASE], dict) else ():
-                document.lines[id, key] = document.line((*start, id, DATABASE, key))
-            databases.append(_database(id, value, found))
+    found: list[Problem] = []
+    databases = [_database(id, entry, found) for id, entry in _entries(document).items()]
     found += problems(databases, ())
     for database in databases:
         found += settings.problems(database)
     if found:
-        # Other problems of the document are those of its services.
-        only = Document(document.value, document.lines)
-        raise UsageError(located(name, only, found, _WORDS))
+        raise UsageError(with_lines(name, text, found))
     return databases
+
+
+def with_lines(name: str, text: str, found: Sequence[Problem]) -> list[Problem]:
+    """Problems of the databases of a file, each with its line."""
+    document = load(text)
+    start = ("services",) if _is_compose(document) else ()
+    lines = {}
+    for path, line in document.lines.items():
+        if path[: len(start)] == start:
+            keys = path[len(start) :]
+            # Problems name neither the key `postgresql` nor the case of a setting.
+            lines[*keys[:1], *keys[2:3], *(str(key).lower() for key in keys[3:])] = line
+    lines |= {(id,): document.line((*start, id)) for id in _entries(document)}
+    return located(name, Document(document.value, lines), found, _WORDS)
+
+
+def _is_compose(document: Document) -> bool:
+    return isinstance(document.value, dict) and isinstance(document.value.get("services"), dict)
+
+
+def _entries(document: Document) -> dict[str, dict[str, Any]]:
+    top = document.value["services"] if _is_compose(document) else document.value
+    if not isinstance(top, dict):
+        return {}
+    return {id: entry for id, entry in top.items() if isinstance(entry, dict) and DATABASE in entry}
 
 
 def _database(id: str, entry: dict[str, Any], found: list[Problem]) -> Database:

@@ -6,13 +6,13 @@ import io
 import tarfile
 from base64 import b64encode
 from collections.abc import Mapping, Sequence
+from ipaddress import ip_network
 
 from ..files import transfer
-from ..files.transfer import checksum_line
 from ..spec.database import Database
 from ..spec.node import Node
-from ..templates import render, text
-from . import repository, settings
+from ..templates import render
+from . import settings
 
 # Text and mode of each file, by its path.
 Files = Mapping[str, tuple[str, int]]
@@ -20,43 +20,20 @@ Files = Mapping[str, tuple[str, int]]
 REPLICATOR = "replicator"
 
 
-def files(
-    database: Database,
-    nodes: Sequence[Node],
-    password: str,
-    key: tuple[str, str] | None = None,
-) -> Files:
-    """The files on each of the nodes.
-
-    `password` is that of the replication, `key` the access key of S3 for backups, with its secret.
-    """
+def files(database: Database, nodes: Sequence[Node], subnets: Sequence[str], password: str) -> Files:
+    """The settings and access rules on each of the nodes.  `password` is that of the replication."""
     folder = f"/etc/postgresql/{database.version}/{database.id}"
-    programs, units = "/usr/local/lib/sirikata-cluster", "/etc/systemd/system"
-    parameters = settings.parameters(database)
-    quoted = {name: value.replace("\\", "\\\\").replace("'", "''") for name, value in parameters.items()}
-    configuration = {
-        "cluster-includes.conf": settings.includes(database),
-        "cluster-settings.conf": "".join(f"{name} = '{value}'\n" for name, value in quoted.items()),
-    }
     access = render(
         "postgresql/pg_hba.conf.j2",
-        addresses=[f"{each.address}/{128 if ':' in each.address else 32}" for each in nodes],
-        clients=database.clients,
+        addresses=[f"{node.address}/{128 if ':' in node.address else 32}" for node in nodes],
+        clients=[*subnets, *(str(ip_network(client)) for client in database.clients)],
     )
-    found = {
-        **{f"{folder}/conf.d/{name}": (content, 0o644) for name, content in configuration.items()},
+    return {
+        f"{folder}/conf.d/cluster-includes.conf": (settings.includes(database), 0o644),
+        f"{folder}/conf.d/cluster-settings.conf": (settings.configuration(database), 0o644),
         f"{folder}/pg_hba.conf": (access, 0o640),
         f"{folder}/replication.pgpass": (f"*:*:*:{REPLICATOR}:{password}\n", 0o600),
     }
-    if database.backup:
-        found |= {
-            f"{folder}/pgbackrest.conf": (repository.configuration(database, key), 0o600),
-            f"{programs}/pgbackrest-archive": (text("postgresql/archive"), 0o755),
-            f"{programs}/postgresql-backup": (text("postgresql/backup"), 0o755),
-            f"{units}/sirikata-postgresql-backup@.service": (text("postgresql/backup.service"), 0o644),
-            f"{units}/sirikata-postgresql-backup@.timer": (text("postgresql/backup.timer"), 0o644),
-        }
-    return found
 
 
 def packed(files: Files) -> bytes:
@@ -66,13 +43,6 @@ def packed(files: Files) -> bytes:
         for path, (content, mode) in files.items():
             transfer.add(tar, path.removeprefix("/"), content.encode(), mode=mode)
     return written.getvalue()
-
-
-def digest(files: Files) -> str:
-    """The checksum of their checksums, as templates/postgresql/look.sh prints it."""
-    sums = {path: hashlib.sha256(content.encode()).hexdigest() for path, (content, _) in files.items()}
-    lines = "".join(checksum_line(path, found) for path, found in sums.items())
-    return hashlib.sha256(lines.encode()).hexdigest()
 
 
 _ROUNDS = 4096  # PostgreSQL's default, scram_iterations

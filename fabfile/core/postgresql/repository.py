@@ -5,13 +5,18 @@ pgBackRest makes them: pgbackrest.org/configuration.html, pgbackrest.org/command
 
 import json
 from dataclasses import dataclass
-from datetime import UTC, datetime, timedelta
+from datetime import UTC, datetime
+from typing import Any
 
 from ..errors import ClusterError
 from ..look import Question
 from ..result import Result
 from ..spec.database import Database
-from ..templates import render
+from ..templates import render, text
+from .settings import ARCHIVER
+
+# pgBackRest's status of a repository that it cannot read.
+_UNREADABLE = 99
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -23,7 +28,7 @@ class Backup:
     full      whether it has everything, not only what changed since the previous one
     size      bytes of the database
     stored    bytes that it added to the repository
-    timeline  the history that it belongs to, and its `end` there: see timelines.py
+    timeline  the history that it belongs to, and its `start` and `end` in the WAL: see timelines.py
     """
 
     label: str
@@ -33,6 +38,7 @@ class Backup:
     stored: int
     timeline: int
     end: int
+    start: int = 0
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -41,15 +47,53 @@ class Repository:
 
     system   the identifier of that database
     version  the major version of PostgreSQL
+    owner    the id of the cluster that writes to it; empty if no backup names one
+    locale   the option of that database
     """
 
     system: str = ""
     version: int = 0
     backups: tuple[Backup, ...] = ()
+    owner: str = ""
+    locale: str = ""
 
 
-def configuration(database: Database, key: tuple[str, str] | None) -> str:
-    """pgBackRest's configuration.  `key`: the access key of S3 and its secret; None: that of the instance."""
+@dataclass(frozen=True, kw_only=True)
+class BackupCheck:
+    """A restore into a scratch folder that has succeeded.
+
+    node       where it ran
+    label      the backup that it started from
+    time       the last commit that it replayed, or else the end of that backup, in ISO 8601
+    databases  the databases whose tables and indexes were verified, and their `size` in bytes
+    """
+
+    node: str
+    label: str
+    time: str
+    databases: tuple[str, ...]
+    size: int
+
+
+def files(database: Database, key: tuple[str, str] | None, owner: str) -> dict[str, tuple[str, int]]:
+    """The text and mode of each file that a node needs for backups, by its path."""
+    if not database.backup:
+        return {}
+    folder = f"/etc/postgresql/{database.version}/{database.id}"
+    unit = "/etc/systemd/system/sirikata-postgresql-backup@"
+    return {
+        f"{folder}/pgbackrest.conf": (configuration(database, key, owner), 0o600),
+        ARCHIVER: (text("postgresql/archive"), 0o755),
+        f"{unit}.service": (text("postgresql/backup.service"), 0o644),
+        f"{unit}.timer": (text("postgresql/backup.timer"), 0o644),
+    }
+
+
+def configuration(database: Database, key: tuple[str, str] | None, owner: str) -> str:
+    """pgBackRest's configuration.
+
+    `key`: the access key of S3 and its secret; None: that of the instance.  `owner`: the cluster's id.
+    """
     place, _, query = database.backup.partition("?")
     options = dict(each.split("=", 1) for each in query.split("&") if each)
     bucket, slash, folder = place.removeprefix("s3://").partition("/")
@@ -63,6 +107,8 @@ def configuration(database: Database, key: tuple[str, str] | None) -> str:
         region=options.get("region", "us-east-1"),
         endpoint=options.get("endpoint", ""),
         key=key,
+        owner=owner,
+        locale=database.locale,
     )
 
 
@@ -72,30 +118,43 @@ def question(script: str) -> Question[Repository]:
 
 
 def _repository(done: Result) -> Repository:
-    epoch = datetime(1970, 1, 1, tzinfo=UTC)
     try:
-        [found] = json.loads(done.out)
-        if not found["db"]:
-            return Repository()
-        return Repository(
-            system=str(found["db"][-1]["system-id"]),
-            version=int(found["db"][-1]["version"]),
-            backups=tuple(
-                Backup(
-                    label=each["label"],
-                    time=(epoch + timedelta(seconds=each["timestamp"]["stop"])).isoformat(sep=" "),
-                    full=each["type"] == "full",
-                    size=each["info"]["size"],
-                    stored=each["info"]["repository"]["delta"],
-                    timeline=int(each["archive"]["stop"][:8], 16),
-                    end=position(each["lsn"]["stop"]),
-                )
-                for each in found["backup"]
-                if not each["error"]
-            ),
-        )
+        [stanza] = json.loads(done.out)
+        return parse(stanza)
     except (KeyError, ValueError) as error:
         raise ClusterError(f"the list of backups cannot be read: {done.out.strip()!r}") from error
+
+
+def parse(stanza: Any) -> Repository:
+    """The repository that `pgbackrest info` describes.  Raises ClusterError if pgBackRest cannot read it."""
+    for place in stanza.get("repo", ()):
+        if place["status"]["code"] == _UNREADABLE:
+            raise ClusterError(place["status"]["message"].partition("\n")[0])
+    if not stanza["db"]:
+        return Repository()
+    annotations: dict[str, str] = {}
+    for backup in stanza["backup"]:
+        annotations |= backup.get("annotation", {})
+    return Repository(
+        system=str(stanza["db"][-1]["system-id"]),
+        version=int(stanza["db"][-1]["version"]),
+        backups=tuple(_backup(backup) for backup in stanza["backup"] if not backup["error"]),
+        owner=annotations.get("cluster", ""),
+        locale=annotations.get("locale", ""),
+    )
+
+
+def _backup(backup: Any) -> Backup:
+    return Backup(
+        label=backup["label"],
+        time=datetime.fromtimestamp(backup["timestamp"]["stop"], UTC).isoformat(sep=" "),
+        full=backup["type"] == "full",
+        size=backup["info"]["size"],
+        stored=backup["info"]["repository"]["delta"],
+        timeline=int(backup["archive"]["stop"][:8], 16),
+        start=position(backup["lsn"]["start"]),
+        end=position(backup["lsn"]["stop"]),
+    )
 
 
 def position(written: str) -> int:

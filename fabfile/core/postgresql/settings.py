@@ -4,6 +4,7 @@ Whether PostgreSQL accepts a name and its value is decided on the nodes, by Post
 Syntax: "Parameter Interaction via the Configuration File" in PostgreSQL's manual.
 """
 
+import posixpath
 import re
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -44,14 +45,6 @@ _MANAGED = {
     "unix_socket_directories",
 }  # fmt: skip
 _ARCHIVING = ("archive_command", "archive_library", "archive_mode")
-# Patroni replaces smaller values by its defaults: "Patroni configuration" in its manual.
-MINIMUM = {
-    "max_connections": 25,
-    "max_locks_per_transaction": 32,
-    "max_replication_slots": 4,
-    "max_worker_processes": 2,
-    "wal_keep_size": 16,  # MB
-}
 
 
 @dataclass(frozen=True)
@@ -78,12 +71,14 @@ def given(database: Database) -> dict[str, Setting]:
 
 
 def includes(database: Database) -> str:
-    """The lines of the user's files that include files of the nodes.  Patroni cannot pass these on."""
+    """The lines of the user's files that include files of the nodes, with absolute paths."""
     lines = []
     for _, line in _lines(database):
         match = _LINE.fullmatch(line)
         if match and match["name"].lower() in _INCLUDES:
-            lines.append(f"{line}\n")
+            folder = f"/etc/postgresql/{database.version}/{database.id}/conf.d"
+            path = posixpath.normpath(posixpath.join(folder, match["plain"] or match["quoted"]))
+            lines.append(f"{match['name']} '{path}'\n")
     return "".join(lines)
 
 
@@ -99,6 +94,9 @@ def parameters(database: Database) -> dict[str, str]:
         "archive_mode": "on",
         "archive_command": "/bin/true",
     }
+    if database.version >= 17:
+        # ALTER SYSTEM changes one server only, and bypasses every check.
+        values["allow_alter_system"] = "off"
     if database.backup:
         values["archive_command"] = f"{ARCHIVER} {database.id} %p"
         values["archive_timeout"] = "60"
@@ -106,6 +104,21 @@ def parameters(database: Database) -> dict[str, str]:
         if not _refusal(database, setting) and setting.name not in ("listen_addresses", "port"):
             values[setting.name] = setting.value
     return values
+
+
+def configuration(database: Database) -> str:
+    """The parameters(), in the format of postgresql.conf."""
+    lines = []
+    for name, value in parameters(database).items():
+        quoted = value.replace("\\", "\\\\").replace("'", "''").replace("\n", "\\n")
+        lines.append(f"{name} = '{quoted}'\n")
+    return "".join(lines)
+
+
+def for_replay(database: Database) -> dict[str, str]:
+    """The settings that a temporary server needs to replay the WAL, and to keep what it has recorded."""
+    names = ("max_locks_per_transaction", "shared_preload_libraries", "track_commit_timestamp", "wal_level")
+    return {name: value for name, value in parameters(database).items() if name in names}
 
 
 def problems(database: Database) -> Iterator[Problem]:

@@ -1,36 +1,51 @@
 """The state of a database: what each node says of its copy, and what a loss would cost."""
 
 import json
-from collections.abc import Iterable, Mapping, Sequence
+import re
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
 from ..errors import ClusterError
 from ..look import Question
+from ..printable import plural
 from ..report import listed
 from ..result import Result
-from ..spec.database import Database, confirming, majority
+from ..spec.database import Database, majority
+from ..spec.node import Node
 from ..templates import Script, script, text
-from .files import Files, digest
 from .repository import Backup
+from .settings import DURABLE
+
+# A disk counts as nearly full below this part of its size.
+_LOW_SPACE = 0.1
+_MOST_ETCD_MEMBERS = 5
+_FATAL = re.compile(r"(?:FATAL|PANIC): +(.*)")
+# The last line of a traceback, or an error, of Patroni and of the programs that it runs.
+_ERROR = re.compile(r"(?:\w+Error|ERROR|error): (\S.*)")
+# What clients are told while a server starts or stops, which never is the cause.
+_CONSEQUENCES = ("the database system is", "terminating ")
 
 
 @dataclass(frozen=True, kw_only=True)
 class Sight:
     """What a node says of its copy.
 
-    packages  whether PostgreSQL and its resource agent are installed
-    files     the checksum of the database's files
-    copy      no, unfinished or complete
-    follows   whether the service runs that keeps it able to follow the primary
-    server    what the server says, if it runs: templates/postgresql/query.sql
+    copy    no, unfinished or complete
+    server  what the server says, if it runs: templates/postgresql/query.sql
+    free    bytes on the file system of the data, and its `capacity`; None: not known
+    etcd    whether a member of etcd runs there
+    login   why the node's replication password is not accepted; empty: it is, or the server does not run
+    error   the last error in the log of a server that neither leads nor streams
     """
 
-    packages: bool
-    files: str
     copy: str
-    follows: bool
     server: Mapping[str, Any] = field(default_factory=dict)
+    free: int | None = None
+    capacity: int = 0
+    etcd: bool = False
+    login: str = ""
+    error: str = ""
 
     @property
     def primary(self) -> bool:
@@ -39,17 +54,24 @@ class Sight:
 
 @dataclass(frozen=True, kw_only=True)
 class CopyView:
-    """The copy on a node.
+    """The copy on a node.  A number is None if it is not known.
 
-    state   primary, streaming, catchup, stopped, copying, none or unknown
-    behind  the bytes of the primary's log that are not stored there yet; `seconds`: the age of the oldest.
-            None: not known
+    state        primary, streaming, catchup, not connected, stopped, copying, none or unknown
+    behind       the bytes of the primary's WAL that are not stored there yet; `seconds`: the oldest one's age
+    replay       the bytes of the primary's WAL that queries there do not see yet
+    synchronous  whether commits wait for it
+    free         bytes on its disk
+    error        the last error of a copy that is not current
     """
 
     node: str
     state: str
     behind: int | None = None
     seconds: float | None = None
+    replay: int | None = None
+    synchronous: bool = False
+    free: int | None = None
+    error: str = ""
 
     @property
     def current(self) -> bool:
@@ -61,12 +83,15 @@ class CopyView:
 class DatabaseView:
     """A database.
 
-    state    running, read-only (too few standbys confirm its writes), or stopped
-    size     bytes of its data; None: not known
-    risk     what the loss of machines would cost now
-    restart  settings that apply after a restart
-    backup   where its backups are, `backups`: those, oldest first; None: not known
-    behind   since when its log cannot be stored there, in ISO 8601
+    state       running, read-only (too few standbys confirm its writes), or stopped
+    size        bytes of its data; None: not known
+    risk        what the loss of machines would cost now
+    restart     settings that apply after a restart
+    backup      where its backups are, `backups`: those, oldest first; None: not known
+    behind      since when its WAL cannot be archived there, in ISO 8601
+    backup_age  seconds since the last backup
+    restorable  since when the archived WAL has no gap, in ISO 8601; empty: it has one, or was not checked
+    warnings    what needs attention
     """
 
     id: str
@@ -82,11 +107,14 @@ class DatabaseView:
     backup: str = ""
     backups: tuple[Backup, ...] | None = None
     behind: str = ""
+    backup_age: int | None = None
+    restorable: str = ""
+    warnings: tuple[str, ...] = ()
 
     @property
     def complete(self) -> bool:
         """Whether it runs and every copy is current."""
-        return self.state == "running" and all(each.current for each in self.copies)
+        return self.state == "running" and all(copy.current for copy in self.copies)
 
 
 def script_about(database: Database, *files: str, **values: str | int | Iterable[str]) -> Script:
@@ -95,80 +123,166 @@ def script_about(database: Database, *files: str, **values: str | int | Iterable
     return script(*files, id=database.id, version=database.version, **values)
 
 
-def question(database: Database, files: Files) -> Question[Sight]:
-    """The state of a copy.  `files` are those that its node should have."""
-    names, query = ("postgresql/server.sh", "postgresql/look.sh"), text("postgresql/query.sql")
-    return Question(script_about(database, *names, paths=files.keys(), query=query), _sight)
+def question(database: Database, node: Node) -> Question[Sight]:
+    """The state of the copy on a node."""
+    files = ("postgresql/server.sh", "postgresql/look.sh")
+    query = text("postgresql/query.sql")
+    return Question(script_about(database, *files, address=node.address, query=query), _sight)
 
 
 def _sight(done: Result) -> Sight:
-    values = dict(line.split("=", 1) for line in done.out.splitlines() if "=" in line)
+    pairs = [line.split("=", 1) for line in done.out.splitlines() if "=" in line]
+    values = dict(pairs)
     try:
+        disk = [int(number) for number in values["disk"].split()]
         return Sight(
-            packages="packages" in values,
-            files=values["files"],
             copy=values["copy"],
-            follows=values["follows"] == "active",
             server=json.loads(values["server"] or "{}"),
+            free=disk[0] if disk else None,
+            capacity=disk[1] if disk else 0,
+            etcd=values["etcd"] == "active",
+            login=last_error([values.get("login", "")]),
+            error=last_error([value for key, value in pairs if key == "log"]),
         )
     except (KeyError, ValueError) as error:
         raise ClusterError(f"the state of PostgreSQL cannot be read: {done.out.strip()!r}") from error
 
 
-def missing(sight: Sight, files: Files) -> list[str]:
-    """What a node lacks to hold a copy."""
-    lacks = [] if sight.packages else ["install PostgreSQL"]
-    lacks += [] if sight.files == digest(files) else ["write its configuration"]
-    return lacks + ([] if sight.follows else ["start its copy"])
+def last_error(log: Sequence[str]) -> str:
+    """PostgreSQL's last fatal error since it last started to stream, or else Patroni's last error."""
+    fatal = ""
+    other = ""
+    for line in log:
+        if "started streaming WAL" in line or "ready to accept connections" in line:
+            other = ""
+            fatal = ""
+        elif match := _FATAL.search(line):
+            if not match[1].startswith(_CONSEQUENCES):
+                fatal = match[1]
+        elif match := _ERROR.search(line):
+            other = match[1]
+    return fatal or other
 
 
 def view(
-    database: Database, nodes: Sequence[str], sights: Mapping[str, Sight | ClusterError]
+    cluster: str, database: Database, nodes: Sequence[str], answers: Mapping[str, Sight | ClusterError]
 ) -> DatabaseView:
-    """The database as those nodes see it; some may be silent."""
-    known = {name: each for name, each in sights.items() if isinstance(each, Sight)}
-    primary = next((name for name, each in known.items() if each.primary), "")
-    server = known[primary].server if primary else {}
-    connected = {each["node"]: each for each in server.get("copies", ())}
-    copies = tuple(_copy(name, known.get(name), connected.get(name)) for name in nodes)
-    current = [each.node for each in copies if each.current]
-    enough = len(current) > confirming(len(nodes))
+    """The database as the nodes of that cluster see it; some may be silent."""
+    sights = {name: answer for name, answer in answers.items() if isinstance(answer, Sight)}
+    primaries = [name for name, sight in sights.items() if sight.primary]
+    # A primary that was cut off has no standbys, and is about to step down.
+    primary = max(primaries, key=lambda name: len(sights[name].server["copies"]), default="")
+    server = sights[primary].server if primary else {}
+    standbys = {standby["node"]: standby for standby in server.get("copies", ())}
+    copies = tuple(_copy(name, answers.get(name), standbys.get(name, {})) for name in nodes)
+
+    if not primary:
+        state = "stopped"
+        risk = "there is no primary, so nothing can be read or written at the address"
+    elif sum(copy.synchronous for copy in copies) < _confirmations(server["standby_names"]):
+        state = "read-only"
+        current = [copy.node for copy in copies if copy.current]
+        risk = f"writes wait: only {listed(current)} {'is' if len(current) == 1 else 'are'} current"
+    else:
+        state = "running"
+        risk = f"{_availability(server, copies, sights)}; {_durability(server, sights)}"
+
+    restart = {name for sight in sights.values() for name in sight.server.get("restart", ())}
     return DatabaseView(
         id=database.id,
-        state=("running" if enough else "read-only") if primary else "stopped",
+        state=state,
         primary=primary,
         address=database.address,
         port=database.port,
         databases=database.databases,
         copies=copies,
         size=server.get("size"),
-        risk=_risk(len(nodes), current, primary),
-        restart=tuple(server.get("restart", ())),
+        risk=risk,
+        restart=tuple(sorted(restart)),
         backup=database.backup,
-        behind=server.get("unstored") or "" if database.backup else "",
+        behind=(server.get("unstored") or "") if database.backup else "",
+        warnings=tuple(_warnings(f"{cluster} {database.id}", server, sights)),
     )
 
 
-def _copy(name: str, sight: Sight | None, connected: Mapping[str, Any] | None) -> CopyView:
-    if sight is not None and sight.primary:
-        return CopyView(node=name, state="primary", behind=0, seconds=0.0)
-    if connected is not None:
-        found = {"behind": connected["behind"], "seconds": connected["seconds"]}
-        return CopyView(node=name, state=connected["state"], **found)
-    if sight is None:
-        return CopyView(node=name, state="unknown")
-    states = {"complete": "stopped" if not sight.server else "not connected", "unfinished": "copying"}
-    return CopyView(node=name, state=states.get(sight.copy, "none"))
+def _copy(name: str, answer: Sight | ClusterError | None, standby: Mapping[str, Any]) -> CopyView:
+    """`standby` is the primary's row about it in pg_stat_replication, if there is one."""
+    free = answer.free if isinstance(answer, Sight) else None
+    if standby:
+        return CopyView(
+            node=name,
+            state=standby["state"],
+            behind=standby["behind"],
+            seconds=standby["seconds"],
+            replay=standby["replay"],
+            synchronous=standby["sync_state"] in ("sync", "quorum"),
+            free=free,
+        )
+    if not isinstance(answer, Sight):
+        error = str(answer).removeprefix(f"{name}: ") if answer else "its machine does not run"
+        return CopyView(node=name, state="unknown", error=error)
+    if answer.primary:
+        return CopyView(node=name, state="primary", behind=0, seconds=0.0, replay=0, free=free)
+    states = {"complete": "not connected" if answer.server else "stopped", "unfinished": "copying"}
+    return CopyView(node=name, state=states.get(answer.copy, "none"), free=free, error=answer.error)
 
 
-def _risk(size: int, current: Sequence[str], primary: str) -> str:
-    """What a loss now would cost, as a sentence."""
-    spare = len(current) - majority(size)
-    if not primary:
-        return "there is no primary, so nothing can be read or written at the address"
-    if spare < 0:
-        return f"writes wait: only {listed(current)} {'is' if len(current) == 1 else 'are'} current"
-    if spare == 0:
-        return "the loss of another machine stops writes until a copy is back; nothing acknowledged is lost"
-    machines = "machine" if spare == 1 else "machines"
-    return f"the loss of {spare} {machines} interrupts writes for seconds; nothing acknowledged is lost"
+def _confirmations(standby_names: str) -> int:
+    """The number of standbys that a commit waits for, by the value of synchronous_standby_names."""
+    if match := re.match(r"(?:ANY|FIRST)? *(\d+) *\(", standby_names, re.IGNORECASE):
+        return int(match[1])
+    return 1 if standby_names else 0
+
+
+def _under_patroni(primary: Mapping[str, Any]) -> bool:
+    return not primary["standby_names"].startswith("ANY")
+
+
+def _availability(primary: Mapping[str, Any], copies: Sequence[CopyView], sights: Mapping[str, Sight]) -> str:
+    if any(sight.login for sight in sights.values()):
+        return "the next failover or switchover can stop writes"
+    spare = sum(copy.current for copy in copies) - majority(len(copies))
+    if _under_patroni(primary):
+        # Patroni promotes only a synchronous standby, and needs a majority of etcd.
+        candidates = sum(copy.synchronous for copy in copies)
+        members = sum(sight.etcd for sight in sights.values())
+        spare = min(spare, candidates, members - majority(min(len(copies), _MOST_ETCD_MEMBERS)))
+    if spare <= 0:
+        return "the loss of another machine stops writes until a copy is back"
+    return f"the loss of {plural(spare, 'machine')} interrupts writes for seconds"
+
+
+def _durability(primary: Mapping[str, Any], sights: Mapping[str, Sight]) -> str:
+    causes = []
+    if not primary["standby_names"]:
+        causes.append("commits wait for no standby")
+    if not _under_patroni(primary):
+        causes.append("Patroni does not manage it yet")
+    for node, sight in sights.items():
+        for name, (value, source) in sight.server.get("settings", {}).items():
+            if value not in DURABLE[name]:
+                causes.append(f"{name} is {value} on {node} ({source})")
+    causes += [f"{who} commits asynchronously" for who in primary["asynchronous"]]
+    if causes:
+        return f"acknowledged writes can be lost: {', '.join(causes)}"
+    return "nothing acknowledged is lost"
+
+
+def _warnings(arguments: str, primary: Mapping[str, Any], sights: Mapping[str, Sight]) -> Iterator[str]:
+    """`arguments` name the database in a command."""
+    for node, sight in sights.items():
+        if sight.free is not None and sight.free < sight.capacity * _LOW_SPACE:
+            used = 1 - sight.free / sight.capacity
+            yield f"the disk of {node} is {used:.0%} full. PostgreSQL stops when it cannot write"
+        for line in sight.server.get("invalid", ()):
+            yield f"{node} would not start again: {line}"
+    if refused := [node for node, sight in sights.items() if sight.login]:
+        yield (
+            f"the replication login fails on {listed(refused)}: {sights[refused[0]].login}. To set a new"
+            f" password everywhere: fab postgresql.rotate-password {arguments}"
+        )
+    for name in primary.get("ascii", ()):
+        yield (
+            f"the database {name} has the encoding SQL_ASCII, so it treats each byte as a character. See"
+            ' "Convert SQL_ASCII to UTF8" in docs/postgresql-import.md'
+        )

@@ -2,16 +2,16 @@
 
 import json
 from collections.abc import Mapping, Sequence
-from datetime import datetime
 from typing import TypeVar
 
-from ...core.errors import ClusterError, UsageError
-from ...core.postgresql import files, repository, status, timelines
-from ...core.postgresql.repository import Backup, Repository
+from ...core.errors import ClusterError
+from ...core.postgresql import files, repository, status
+from ...core.postgresql.repository import Repository
 from ...core.postgresql.status import DatabaseView, Sight
 from ...core.spec.database import Database
 from ...core.spec.node import Node
 from ..session import Session
+from . import subnets
 
 T = TypeVar("T")
 
@@ -38,7 +38,10 @@ def files_on(session: Session, database: Database) -> files.Files:
     """The files that a node should have."""
     password = passwords(session, database).get(files.REPLICATOR, "")
     key = json.loads(session.store.secret(key_of(database)) or b"null")
-    return files.files(database, session.members(), password, key and tuple(key))
+    return {
+        **files.files(database, session.members(), subnets.known(session), password),
+        **repository.files(database, key and tuple(key), session.spec.id),
+    }
 
 
 def run(
@@ -66,7 +69,7 @@ def run(
 def look(session: Session, database: Database, nodes: Sequence[Node]) -> dict[str, Sight | ClusterError]:
     """What each running node says of its copy, or why it says nothing."""
     running = [node for node in nodes if node.running]
-    return session.ask(running, status.question(database, files_on(session, database)))
+    return session.ask(running, lambda node: status.question(database, node))
 
 
 def backups(session: Session, database: Database, nodes: Sequence[Node]) -> dict[str, Repository]:
@@ -75,34 +78,6 @@ def backups(session: Session, database: Database, nodes: Sequence[Node]) -> dict
         status.script_about(database, "postgresql/server.sh", "postgresql/backups.sh")
     )
     return answered(session.ask(nodes, question))
-
-
-def origin(
-    session: Session, database: Database, node: Node, moment: datetime | None
-) -> Mapping[str, str | int]:
-    """What templates/postgresql/restore.sh needs to return to a moment; None: the last one.
-
-    Raises UsageError if no backup leads there.
-    """
-    found = backups(session, database, [node])[node.name]
-    if found.version not in (0, database.version):
-        raise UsageError(
-            f"the backups in {database.backup} are of PostgreSQL {found.version}, and the nodes have"
-            f" {database.version}, which cannot read them"
-        )
-    start: Backup | None = None
-    if found.backups:
-        question = timelines.question(
-            status.script_about(database, "postgresql/server.sh", "postgresql/timelines.sh")
-        )
-        timeline = timelines.at(answered(session.ask([node], question))[node.name], moment)
-        start = timelines.start(found.backups, timeline, moment)
-    if start is None:
-        first = f"the first one is of {found.backups[0].time}" if found.backups else "there is none"
-        when = f" from before {moment.isoformat(sep=' ')}" if moment else ""
-        raise UsageError(f"{database.backup} has no backup of {database.id}{when}: {first}")
-    until = moment.isoformat() if moment else ""
-    return {"label": start.label, "timeline": timeline.number, "until": until}
 
 
 def answered(answers: Mapping[str, T | ClusterError]) -> dict[str, T]:
@@ -116,4 +91,6 @@ def answered(answers: Mapping[str, T | ClusterError]) -> dict[str, T]:
 def view(session: Session, database: Database) -> DatabaseView:
     """The state of a database."""
     nodes = session.members()
-    return status.view(database, [node.name for node in nodes], look(session, database, nodes))
+    return status.view(
+        session.spec.name, database, [node.name for node in nodes], look(session, database, nodes)
+    )

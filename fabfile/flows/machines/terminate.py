@@ -12,7 +12,7 @@ from ..nodes import charges
 from ..pacemaker import quorum, settling
 from ..puppet import cleanup
 from ..session import Session
-from . import databases, kept
+from . import backups, databases, kept
 
 
 def terminate(session: Session, *, delete_data: bool = False) -> list[Node]:
@@ -25,7 +25,7 @@ def terminate(session: Session, *, delete_data: bool = False) -> list[Node]:
         machines = [node for node in listed if node.state != "terminated"]
         keep = bool(machines) and not delete_data
         if keep:
-            databases.require_kept(session)
+            backups.require_kept(session)
             kept.require(session, machines)
 
         changes.leave(session.spec.name, ())
@@ -36,7 +36,7 @@ def terminate(session: Session, *, delete_data: bool = False) -> list[Node]:
         ]
         changes.begin(*backups, lambda: _steps(session, machines))
         if keep:
-            databases.store(session, stored)
+            backups.store(session, stored)
             kept.save(session, machines)
 
         cleanup.forget_nodes(session)

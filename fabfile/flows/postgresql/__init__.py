@@ -10,8 +10,11 @@ if TYPE_CHECKING:
     from . import backups as backups
     from . import copies as copies
     from . import maintenance as maintenance
+    from . import password as password
     from . import phase as phase
     from . import remove as remove
+    from . import restart as restart
+    from . import restore as restore
     from . import switch as switch
     from . import views as views
 

@@ -4,7 +4,8 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 
-from ...core.postgresql import file
+from ...core.errors import UsageError
+from ...core.postgresql import file, options
 from ...core.postgresql.status import DatabaseView
 from ...core.services.difference import Plan
 from ...effects import changes
@@ -26,21 +27,28 @@ def apply_file(
 ) -> Plan:
     """Run the databases of a file, and then exactly its services.
 
-    No database is removed.  `added` receives each new one with its passwords; otherwise like
+    No database is removed.  `added` receives each new or changed one with its new passwords; otherwise like
     services.apply.apply_file().
     """
-    databases = file.read(path, files.read_text(path))
+    text = files.read_text(path)
+    databases = file.read(path, text)
     if databases:
         # Problems of the services are reported before anything changes.
         new = [database for database in databases if database.id not in session.spec.database_ids]
         planned = replace(session.spec, databases=(*session.spec.databases, *new))
         apply.apply_file(replace(session, spec=planned), path, keep_others=keep_others, compare=True)
     for database in databases:
-        known = session.spec.database_ids
-        with suppress(changes.Ended):  # a dry run continues with the next one
-            found, passwords = add(session, database)
-            if database.id not in known:
-                added(found, passwords)
+        known = next((each for each in session.spec.databases if each.id == database.id), None)
+        unset = options.absent(known, database) if known else set()
+        try:
+            with suppress(changes.Ended):  # a dry run continues with the next one
+                view, passwords = add(session, database, unset=unset)
+                if known not in session.store.spec().databases:
+                    added(view, passwords)
+        except UsageError as error:
+            if any(problem.subject != database.id for problem in error.problems):
+                raise
+            raise UsageError(file.with_lines(path, text, error.problems)) from error
         session = replace(session, spec=session.store.spec())
     return apply.apply_file(session, path, keep_others=keep_others, show=show)
 

@@ -1,7 +1,6 @@
 """Start a database: one node gets its data, Patroni adopts that, and the other nodes clone it."""
 
 import json
-from datetime import datetime
 from functools import partial
 
 from ...core.errors import ClusterError, Problem, UsageError
@@ -14,13 +13,13 @@ from ...core.spec.node import Node
 from ...effects import keys
 from ...effects.store import log
 from ...effects.waiting import wait_until
-from ..facts import pacemaker, patroni
+from ..facts import backups, pacemaker, patroni
 from ..facts import postgresql as facts
 from ..machines import etcd
 from ..pacemaker import configuration, primaries
 from ..services import addresses
 from ..session import Session
-from . import servers
+from . import recovery, servers
 
 # Seconds for an election and for the standbys.  Those of a large database take longer, unattended.
 _TIMEOUT = 120
@@ -32,19 +31,19 @@ def require_converted(session: Session, database: Database) -> None:
         raise UsageError(f"{database.id} was created by an earlier version, and is not converted to Patroni")
 
 
-def ensure(session: Session, database: Database, *, moment: datetime | None = None) -> list[str]:
+def ensure(session: Session, database: Database) -> list[str]:
     """Run a server of a database on every node that answers, and wait for them.  Returns the changes.
 
-    If no node has data, it is restored from its backups, to that `moment` or the last one; without backups,
-    it is created empty.  May be interrupted and repeated.
+    If no node has data, it is restored from its backups; without backups, it is created empty.
+    May be interrupted and repeated.
     """
-    changed = start(session, database, moment)
+    changed = start(session, database)
     if changed:
         wait(session, database)
     return changed
 
 
-def start(session: Session, database: Database, moment: datetime | None = None) -> list[str]:
+def start(session: Session, database: Database) -> list[str]:
     """Like ensure(), without waiting."""
     require_converted(session, database)
     nodes = session.running()
@@ -54,8 +53,10 @@ def start(session: Session, database: Database, moment: datetime | None = None) 
     changed += etcd.reconcile_etcd(session)
     changed += servers.configure(session, database)
 
+    recovery.discard_replaced(session, database)
     if not exists(session, database):
-        _fill(session, database, nodes[0], moment)
+        _fill(session, database)
+    backups.forget_pending(session, database)
     if patroni.election(session, database).config != patroni.config(session, database):
         patroni.configure(session, database)
         changed.append(f"configured the Patroni of {database.id}")
@@ -72,21 +73,23 @@ def exists(session: Session, database: Database) -> bool:
     return has_data or resources.present(pacemaker.cib(session, session.running()), database.id)
 
 
-def _fill(session: Session, database: Database, node: Node, moment: datetime | None) -> None:
+def _fill(session: Session, database: Database) -> None:
     """Give a node the first data directory."""
-    if silent := patroni.silent(session):
+    pending = backups.pending(session, database)
+    silent = patroni.silent(session)
+    if silent and not (pending and pending.replaces):
         raise ClusterError(
             f"{listed(silent)} may have data of {database.id}, and must answer first: fab up"
             f" {session.spec.name}"
         )
-    with session.report.step(f"{'restore' if database.backup else 'create'} {database.id} on {node.name}"):
-        facts.run(
-            session, database, node, "stop.sh", "create.sh", values={"locale": database.locale or LOCALE}
-        )
-        if database.backup:
-            origin = facts.origin(session, database, node, moment)
-            facts.run(session, database, node, "restore.sh", values=origin)
-        adopt(session, database, node)
+    if recovery.is_possible(session, database):
+        node = recovery.fill(session, database)
+    else:
+        node = session.running()[0]
+        values = {"locale": database.locale or LOCALE}
+        with session.report.step(f"create {database.id} on {node.name}"):
+            facts.run(session, database, node, "stop.sh", "create.sh", values=values)
+    adopt(session, database, node)
 
 
 def adopt(session: Session, database: Database, node: Node) -> None:

@@ -14,7 +14,7 @@ from ...core.spec.node import Node
 from ..facts import pacemaker, patroni
 from ..phase import Phase
 from ..session import Session
-from . import copies, servers
+from . import copies, recovery, servers
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -66,7 +66,7 @@ def gather(session: Session) -> Facts:
     for database in session.spec.databases:
         if patroni.is_unconverted(session, database):
             unconverted.append(database.id)
-        elif database.backup or copies.exists(session, database):
+        elif recovery.is_possible(session, database) or copies.exists(session, database):
             databases[database.id] = _gather_database(session, database)
         else:
             lost.append(database.id)

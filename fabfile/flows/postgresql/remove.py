@@ -7,7 +7,7 @@ from ...core.preview import Step
 from ...core.report import listed
 from ...core.spec.relations import needed_by
 from ...effects import changes
-from ..facts import patroni
+from ..facts import backups, patroni
 from ..facts import postgresql as facts
 from ..machines import etcd
 from ..pacemaker import configuration, quorum, settling
@@ -49,6 +49,7 @@ def remove(session: Session, database_id: str, *, delete_data: bool = False) -> 
         patroni.request(session, patroni.etcd_member(session), "forget", database=database_id)
     session = session.save_spec(replace(session.spec, databases=rest))
     addresses.release(session, [database])
+    backups.forget_pending(session, database)
     session.store.forget_secret(facts.secret(database))
     session.store.forget_secret(facts.key_of(database))
     session.store.forget_secret(patroni.server_secret(database))

@@ -13,7 +13,7 @@ from ...core.spec.node import Node
 from ...core.templates import script
 from ...effects.providers import is_local
 from ..facts import patroni as facts
-from ..facts import postgresql
+from ..facts import postgresql, subnets
 from ..pacemaker import configuration
 from ..puppet import programs
 from ..session import Session
@@ -107,6 +107,12 @@ def install(session: Session, database: Database, nodes: Sequence[Node]) -> list
     return changed + [f"installed PostgreSQL on {node.name}" for node in lacking]
 
 
+def share_backups(session: Session, database: Database) -> None:
+    """Give local machines the folder of this host that holds the backups."""
+    if database.backup.startswith("/") and is_local(session.provider):
+        session.provider.share(database.backup)
+
+
 def outdated(session: Session, database: Database) -> dict[str, list[str]]:
     """The nodes that must be configured, with the paths of the files that differ."""
     servers = facts.servers(session, database)
@@ -124,8 +130,8 @@ def configure(session: Session, database: Database) -> list[str]:
 
     A new port stops the database, since its servers find each other by their port.
     """
-    if database.backup.startswith("/") and is_local(session.provider):
-        session.provider.share(database.backup)
+    share_backups(session, database)
+    subnets.save(session)
     servers = facts.servers(session, database).values()
     names = outdated(session, database)
     nodes = [node for node in session.running() if node.name in names]

@@ -1,12 +1,22 @@
 """The state of databases."""
 
 from dataclasses import replace
+from datetime import UTC, datetime
 
-from ...core.errors import ClusterError, NotFound
+from ...core.errors import ClusterError, NotFound, UsageError
+from ...core.postgresql import timelines
+from ...core.postgresql.backup_status import with_backups
+from ...core.postgresql.repository import Repository
 from ...core.postgresql.status import DatabaseView
+from ...core.report import listed
 from ...core.spec.database import Database
+from ...core.spec.node import Node
+from ..facts import backups, patroni
 from ..facts import postgresql as facts
 from ..session import Session
+from . import copies
+
+_LISTING_TIMEOUT = 15  # seconds
 
 
 def find(session: Session, database_id: str) -> Database:
@@ -21,15 +31,67 @@ def find(session: Session, database_id: str) -> Database:
     )
 
 
+def primary(session: Session, database: Database) -> Node:
+    """The node of the primary.  Raises ClusterError if there is none."""
+    name = facts.view(session, database).primary
+    for node in session.members():
+        if node.name == name:
+            return node
+    raise ClusterError(
+        f"{database.id} has no primary: fab postgresql.status {session.spec.name} {database.id}"
+    )
+
+
+def require_backups(session: Session, database: Database) -> None:
+    """Raise UsageError if a database has no place for backups."""
+    if not database.backup:
+        command = f"fab postgresql.backup {session.spec.name} {database.id} --to=FOLDER"
+        raise UsageError(f"{database.id} has no backups. To begin: {command}")
+
+
 def status(session: Session, database_id: str) -> DatabaseView:
     """The state of a database, of each copy, and its backups."""
     database = find(session, database_id)
-    found = facts.view(session, database)
-    nodes = [node for node in session.members() if node.name == found.primary]
-    if not (database.backup and nodes):
-        return found
+    view = _with_election(session, database)
+    answering = [copy.node for copy in view.copies if copy.state != "unknown"]
+    if not (database.backup and answering):
+        return view
+
+    nodes = {node.name: node for node in session.members()}
     try:
-        return replace(found, backups=facts.backups(session, database, nodes)[found.primary].backups)
+        content, restorable = _backups(session, database, nodes[view.primary or answering[0]])
     except ClusterError as error:
-        session.report.warn(f"the backups in {database.backup} cannot be read: {error}")
-        return found
+        warning = f"the backups in {database.backup} cannot be read: {error}"
+        return replace(view, warnings=(*view.warnings, warning))
+    return with_backups(session.spec, view, content, restorable, datetime.now(UTC))
+
+
+def _with_election(session: Session, database: Database) -> DatabaseView:
+    """The state of the servers, with what keeps Patroni from electing a primary now or after a loss."""
+    view = facts.view(session, database)
+    try:
+        if database not in patroni.running(session):
+            return view
+    except ClusterError as error:
+        return replace(view, warnings=(*view.warnings, f"the cluster does not answer: {error}"))
+    if not view.primary:
+        return replace(view, risk=f"{view.risk}: {copies.why_no_primary(session, database)}")
+
+    states = patroni.etcd_states(session)
+    if failing := [name for name, state in states.items() if state.data and not state.healthy]:
+        warning = (
+            f"etcd fails on {listed(failing)}, so the loss of a machine can stop writes. To repair it: fab up"
+            f" {session.spec.name}"
+        )
+        return replace(view, warnings=(*view.warnings, warning))
+    return view
+
+
+def _backups(session: Session, database: Database, node: Node) -> tuple[Repository, str | None]:
+    """The backups, and since when their WAL has no gap; None: that was not checked."""
+    try:
+        content = backups.inventory(session, database, node, _LISTING_TIMEOUT)
+    except ClusterError:
+        # Listing the WAL can take too long, and a node of an earlier version lacks the program for it.
+        return facts.backups(session, database, [node])[node.name], None
+    return content.repository, timelines.restorable_since(content)

@@ -8,14 +8,15 @@ from ...core.pacemaker.addresses import bracketed
 from .output import document, line, present, table
 
 if TYPE_CHECKING:
-    from ...core.postgresql.repository import Repository
-    from ...core.postgresql.status import DatabaseView
+    from ...core.postgresql.repository import BackupCheck, Repository
+    from ...core.postgresql.status import CopyView, DatabaseView
 
 
 def added(found: "DatabaseView", passwords: Mapping[str, str]) -> None:
     """A database, and how to connect with the passwords that were made now."""
     copies = f"{sum(each.current for each in found.copies)} of {len(found.copies)} copies"
     line(f"{found.id} is {found.state} on {found.primary}, with {copies} current")
+    _warnings(found)
     place, first = f"{bracketed(found.address)}:{found.port}", next(iter(found.databases), "postgres")
     if not passwords:
         line(f"To connect: postgresql://ROLE@{place}/{first}")
@@ -34,19 +35,42 @@ def status(found: "DatabaseView", *, as_json: bool = False) -> None:
         return
     size = "" if found.size is None else f", {_bytes(found.size)}"
     line(f"{found.id} is {found.state} at {bracketed(found.address)}:{found.port}{size}")
-    rows = []
-    for each in found.copies:
-        known = each.behind is not None and each.state != "primary"
-        behind = f"{_bytes(each.behind or 0)}, {each.seconds or 0:.1f} s" if known else "-"
-        rows.append((each.node, each.state, behind))
-    present(table(("node", "copy", "behind"), rows), found.risk)
-    if found.restart:
-        line(f"after a restart of the servers these settings apply: {', '.join(found.restart)}")
+    rows = [_row(copy) for copy in found.copies]
+    present(table(("node", "copy", "behind", "replay lag", "free"), rows), found.risk)
+    for copy in found.copies:
+        if copy.error:
+            line(f"last error of {copy.node}: {copy.error}")
     if found.behind:
-        line(f"since {found.behind} its log cannot be stored in {found.backup}: journalctl -t postgres")
+        line(f"since {_local(found.behind)} its WAL cannot be archived in {found.backup}: see service.logs")
     elif found.backups:
-        first, last = _local(found.backups[0].time), _local(found.backups[-1].time)
-        line(f"backups in {found.backup}: the last one at {last}; each moment since {first} can be restored")
+        last = f"the last one at {_local(found.backups[-1].time)}, {(found.backup_age or 0) / 3600:.1f} h ago"
+        since = f"; each moment since {_local(found.restorable)} can be restored" if found.restorable else ""
+        line(f"backups in {found.backup}: {last}{since}")
+    _warnings(found)
+
+
+def _row(copy: "CopyView") -> tuple[str, ...]:
+    free = "-" if copy.free is None else _bytes(copy.free)
+    if copy.behind is None or copy.state == "primary":
+        return (copy.node, copy.state, "-", "-", free)
+    behind = f"{_bytes(copy.behind)}, {copy.seconds or 0:.1f} s"
+    return (copy.node, copy.state, behind, _bytes(copy.replay or 0), free)
+
+
+def _warnings(database: "DatabaseView") -> None:
+    if database.restart:
+        line(f"after a restart (postgresql.restart) these settings apply: {', '.join(database.restart)}")
+    for warning in database.warnings:
+        line(f"warning: {warning}")
+
+
+def checked(check: "BackupCheck", *, as_json: bool = False) -> None:
+    """The result of a backup check."""
+    if as_json:
+        document(check)
+        return
+    line(f"restored the state of {_local(check.time)} on {check.node}, {_bytes(check.size)}")
+    line(f"no corruption in the tables and B-tree indexes of: {', '.join(check.databases)}")
 
 
 def backups(found: "Repository", *, as_json: bool = False) -> None:

@@ -45,3 +45,9 @@ def test_a_service_may_depend_on_a_database() -> None:
     text = "db:\n  postgresql: {}\napp:\n  command: /bin/sleep 99\n  after: db\n"
     [app] = services.read("f", text, range(3), file.read("f", text))
     assert app.after == ("db",)
+
+
+def test_a_setting_has_its_own_line() -> None:
+    text = "services:\n  db:\n    postgresql:\n      settings:\n        TimeZone: UTC\n        Fsync: OFF\n"
+    with pytest.raises(UsageError, match="f:6: db: settings fsync=OFF"):
+        file.read("f", text)

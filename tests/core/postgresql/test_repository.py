@@ -12,7 +12,9 @@ from fabfile.core.spec.database import Database
 
 def lines(backup: str, key: tuple[str, str] | None = None) -> set[str]:
     database = Database(id="db", address="198.18.0.100", version=17, backup=backup)
-    return {line for line in configuration(database, key).splitlines() if line.startswith("repo1-")}
+    return {
+        line for line in configuration(database, key, "demo-0000").splitlines() if line.startswith("repo1-")
+    }
 
 
 def test_a_folder_has_a_folder_for_each_database() -> None:
@@ -35,7 +37,7 @@ def test_only_complete_backups_count() -> None:
         "type": "full",
         "info": {"size": 31026093, "repository": {"delta": 3701830}},
         "archive": {"stop": "000000030000000000000007"},
-        "lsn": {"stop": "1/7000120"},
+        "lsn": {"start": "1/7000028", "stop": "1/7000120"},
         "error": False,
     }
     said = [{"db": [{"system-id": 77, "version": "17"}], "backup": [backup, {**backup, "error": True}]}]

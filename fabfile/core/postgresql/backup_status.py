@@ -1,0 +1,35 @@
+"""What the status of a database says about its backups."""
+
+from dataclasses import replace
+from datetime import datetime
+
+from ..spec.cluster import ClusterSpec
+from .repository import Repository
+from .status import DatabaseView
+
+# A backup is made each night, and may take hours.
+_OVERDUE = 36 * 3600  # seconds
+
+
+def with_backups(
+    spec: ClusterSpec, view: DatabaseView, content: Repository, restorable: str | None, now: datetime
+) -> DatabaseView:
+    """The status with its backups.  `restorable`: see timelines.restorable_since(); None: not checked."""
+    command = f"fab postgresql.backup {spec.name} {view.id}"
+    if not content.backups:
+        warning = f"{view.backup} has no backup. To make one: {command}"
+        return replace(view, backups=(), warnings=(*view.warnings, warning))
+
+    warnings = list(view.warnings)
+    age = max(0, int((now - datetime.fromisoformat(content.backups[-1].time)).total_seconds()))
+    if content.owner not in ("", spec.id):
+        warnings.append(
+            f"the cluster {content.owner} writes to {view.backup}, too: {command} --to=OTHER_PLACE"
+        )
+    if age > _OVERDUE:
+        warnings.append(f"the last backup is {age // 3600} hours old. To make one, or see why not: {command}")
+    if restorable == "":
+        warnings.append(f"WAL is missing in {view.backup}, so the latest writes need a new backup: {command}")
+    return replace(
+        view, backups=content.backups, backup_age=age, restorable=restorable or "", warnings=tuple(warnings)
+    )
