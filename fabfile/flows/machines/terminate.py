@@ -30,11 +30,11 @@ def terminate(session: Session, *, delete_data: bool = False) -> list[Node]:
 
         changes.leave(session.spec.name, ())
         stored = session.spec.databases if keep else ()
-        backups = [
+        storing = [
             Step(database.id, f"stop it, and complete its backups in {database.backup}")
             for database in stored
         ]
-        changes.begin(*backups, lambda: _steps(session, machines))
+        changes.begin(*storing, lambda: _steps(session, machines))
         if keep:
             backups.store(session, stored)
             kept.save(session, machines)
