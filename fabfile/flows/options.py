@@ -37,6 +37,8 @@ def plan(spec: ClusterSpec, request: Request) -> list[Step]:
             steps.append(Step(spec.name, f"add a second link {described(value)}"))
         elif option.key == "link":
             steps.append(Step(spec.name, "remove the second link"))
+        elif option.key == "ec2.instance_profile":
+            steps.append(Step(spec.name, f"save the instance profile {value}"))
         else:
             steps.append(Step(spec.name, f"save the option {option.name}: {as_text(value)}"))
     return steps

@@ -52,7 +52,7 @@ def lines(steps: list[Step]) -> list[str]:
         (
             {"provider": "ec2"},
             {"ec2.instance_profile": "web"},
-            ["demo: save the option instance_profile: web"],
+            ["demo: save the instance profile web"],
         ),
     ],
 )
