@@ -68,7 +68,7 @@ def test_a_name_that_leads_out_of_the_folder_is_refused() -> None:
             "service a: is defined 2 times.*; service a: command must start with.*; service a: no node 9",
         ),
         ('{"format": 99}', "newer"),
-        ('{"format": 1, "name": "demo"}', "uid"),
+        ('{"format": 1, "name": "demo", "size": 3}', "uid"),
         ('{"format": 1, "name": "demo", "uid": "3f2a", "size": "many"}', "size"),
         ('{"format": 1, "name": "demo", "uid": "3f2a", "size": 99}', "1 to 32"),
         ('{"format": 1, "name": "demo", "uid": "3f2a", "size": 3, "sise": 3}', "sise"),
