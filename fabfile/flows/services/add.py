@@ -39,7 +39,7 @@ def add(session: Session, service: Service) -> ServiceView:
         # for it.
         seconds = settling.seconds_for([service] * len(nodes))
         status = configuration.until(session, running=[service.id], seconds=seconds)
-        return running.seen(session, status, service.id)
+        return running.require_running(session, status, service.id)
     if service.id in present:
         name = session.spec.name
         text = (
@@ -67,7 +67,7 @@ def add(session: Session, service: Service) -> ServiceView:
         if running.refused(session, [service.id]):
             before.save_spec(before.spec)
         raise
-    return running.seen(session, status, service.id)
+    return running.require_running(session, status, service.id)
 
 
 def check(session: Session, *wanted: Service, keep_others: bool = True) -> list[Service]:

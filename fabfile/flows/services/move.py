@@ -55,7 +55,7 @@ def move(session: Session, service_id: str, index: int) -> ServiceView:
             if not error.said:  # the connection broke
                 raise
             raise ClusterError(_failure_on(session, service, node.name) or error.said) from error
-    return running.seen(session, parse_status(output.partition("\n")[2]), service_id)
+    return running.require_running(session, parse_status(output.partition("\n")[2]), service_id)
 
 
 def _failure_on(session: Session, service: Service, node: str) -> str:

@@ -71,7 +71,7 @@ def apply(session: Session, steps: Sequence[Step]) -> list[str]:
     status = running.put(session, differences.touched, keep_stopped=halted)
     for service in differences.touched:
         if service.id not in halted:
-            running.seen(session, status, service.id)
+            running.require_running(session, status, service.id)
     if updated:
         addresses.release(session, [service.before for service in differences.changed])
 

@@ -122,10 +122,10 @@ def run(session: Session, action: str, service_id: str, script: str, seconds: in
             output = member.run(session, session.running(), script, seconds=seconds)
         except NodeError as error:
             raise _not_running(session, service_id, error.said or str(error)) from error
-        return seen(session, parse_status(output.partition("\n")[2]), service_id)
+        return require_running(session, parse_status(output.partition("\n")[2]), service_id)
 
 
-def seen(session: Session, status: ClusterStatus, service_id: str) -> ServiceView:
+def require_running(session: Session, status: ClusterStatus, service_id: str) -> ServiceView:
     """A service in that status.  Raises ClusterError with the reasons if it does not run."""
     look = pacemaker.Look(found=status, problems=())
     for view in pacemaker.service_views(session, session.members(), look):
