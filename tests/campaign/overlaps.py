@@ -6,6 +6,8 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 
+from fabfile.core.postgresql.patroni import ALERT
+
 from ..integration.database import Running
 from ..integration.lab import BUSY
 from .servers import Server
@@ -69,6 +71,19 @@ def _refuse_standbys(round: Round, server: Server) -> bool:
     return server.filter(f"ip saddr {{ {peers} }} tcp dport 5432 reject with tcp reset")
 
 
+def _alert_late(round: Round, _: Server) -> bool:
+    """Deliver, only now, the alerts of fencings that preceded the last boot of each node."""
+    alive = [server for server in round.servers if not server.is_frozen()]
+    script = ""
+    for fenced in alive:
+        boot = fenced.machine.sudo("stat --format=%Y /run/systemd/system")
+        if boot.exit == 0:
+            event = f"CRM_alert_node={fenced.name} CRM_alert_timestamp_epoch={int(boot.out) - 1}"
+            script += f"CRM_alert_kind=fencing CRM_alert_rc=0 {event} runuser -u hacluster {ALERT}\n"
+    delivered = [server.machine.sudo(script).exit == 0 for server in alive]
+    return any(delivered)
+
+
 FAULTS: dict[str, Callable[[Round, Server], bool]] = {
     "power cut": lambda _, server: server.victim.set("cgroup.kill", 1),
     "cable pulled": lambda _, server: server.victim.link("down"),
@@ -76,7 +91,7 @@ FAULTS: dict[str, Callable[[Round, Server], bool]] = {
     "PostgreSQL killed": lambda _, server: server.signal("KILL", "postgres"),
     "Patroni killed": lambda _, server: server.signal("KILL", "patroni"),
     "Patroni frozen": lambda _, server: server.signal("STOP", "patroni"),
-    "etcd killed": lambda _, server: server.signal("KILL", "etcd"),
+    "late fencing alerts everywhere and": _alert_late,
     "etcd frozen everywhere and": _freeze_etcd,
     "etcd's ports blocked": lambda _, server: _block(server, "etcd"),
     "Patroni's port blocked": lambda _, server: _block(server, "patroni"),

@@ -41,6 +41,10 @@ class Server:
     def is_primary(self) -> bool:
         return self.query("select pg_is_in_recovery()") == ["f"]
 
+    def is_frozen(self) -> bool:
+        state = self.victim.group / "cgroup.freeze"
+        return state.exists() and state.read_text().strip() == "1"
+
     def processes(self, program: str) -> list[int]:
         """The ids on the host of a program's processes, also if an interpreter runs it."""
         ids = []
