@@ -76,6 +76,7 @@ ROWS: dict[str, str] = {
     "postgresql.add": "postgresql.add {name} db",
     "postgresql.backup": "postgresql.backup {name} db --to=/srv/backups",
     "postgresql.check-backup": "postgresql.check-backup {name} db",
+    "postgresql.convert": "postgresql.convert {name} db",
     "postgresql.promote": "postgresql.promote {name} db 1",
     "postgresql.remove": "postgresql.remove {name} db --delete-data",
     "postgresql.restart": "postgresql.restart {name} db",

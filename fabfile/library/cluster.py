@@ -646,6 +646,10 @@ class Cluster:
         """Make the node of that index the primary of a database, or the standby that is most current."""
         return self._do("postgresql.switch", flows.postgresql.switch.switch, database_id, index)
 
+    def convert_database(self, database_id: str) -> "DatabaseView":
+        """Let Patroni run a database of an earlier version, with its data, address, passwords and backups."""
+        return self._do("postgresql.convert", flows.postgresql.conversion.convert_database, database_id)
+
     def promote_copy(self, database_id: str, index: int) -> "DatabaseView":
         """Make the copy of that node the primary, although others, which may have more writes, are lost."""
         return self._do("postgresql.promote", flows.postgresql.switch.force, database_id, index)

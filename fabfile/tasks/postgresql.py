@@ -99,6 +99,15 @@ def switch(c: Any, name: str, id: str, index: str = "") -> None:
     show.postgresql.status(cluster.switch_database(id, node))
 
 
+@task(changes=True, help=_ID)
+def convert(c: Any, name: str, id: str) -> None:
+    """Convert a database of an earlier version to Patroni.
+
+    Its data, address, passwords, settings and backups stay.  Writes wait for some seconds.
+    """
+    show.postgresql.status(cluster_named(c, name).convert_database(id))
+
+
 @task(
     changes=True,
     help={

@@ -3,7 +3,7 @@
 import xml.etree.ElementTree as ET
 
 from ..pacemaker import edit
-from ..pacemaker.addresses import Agent
+from ..pacemaker.addresses import Agent, resource_id
 from ..pacemaker.constraints import copies_id
 from ..services import change
 from ..spec.agents import written
@@ -24,6 +24,11 @@ def present(cib: str, database_id: str) -> bool:
     """Whether a configuration has the database of that id, and it is supposed to run."""
     primitives = edit.primitives(ET.fromstring(cib), [database_id])
     return configured(cib, database_id) and all(edit.meta(x, change.ROLE) != "Stopped" for x in primitives)
+
+
+def has_address(cib: str, database: Database) -> bool:
+    """Whether a configuration has the address that a database is supposed to have."""
+    return bool(list(edit.primitives(ET.fromstring(cib), [resource_id(database.address)])))
 
 
 def unconverted(cib: str, database_id: str) -> bool:

@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 from ...core.errors import ClusterError
-from ...core.postgresql import etcd, patroni, resources
+from ...core.postgresql import etcd, handover, patroni, resources
 from ...core.postgresql.files import REPLICATOR, Files
 from ...core.spec.database import Database
 from ...core.spec.node import Node
@@ -44,9 +44,16 @@ def election(session: Session, database: Database) -> patroni.Election:
 
 def is_unconverted(session: Session, database: Database) -> bool:
     """Whether a database is set up for the resource agent of an earlier version, running or not."""
+    if is_handing_over(session, database):
+        return True
     flagged = any(server.unconverted for server in servers(session, database).values())
     cib = pacemaker.cib(session, session.running())
     return resources.unconverted(cib, database.id) if resources.configured(cib, database.id) else flagged
+
+
+def is_handing_over(session: Session, database: Database) -> bool:
+    """Whether the conversion of a database was interrupted while nothing would replace a lost primary."""
+    return handover.recorded(pacemaker.cib(session, session.running()), database.id) is not None
 
 
 def running(session: Session) -> list[Database]:

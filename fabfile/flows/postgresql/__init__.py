@@ -8,6 +8,7 @@ if TYPE_CHECKING:
     from . import add as add
     from . import apply as apply
     from . import backups as backups
+    from . import conversion as conversion
     from . import copies as copies
     from . import maintenance as maintenance
     from . import password as password

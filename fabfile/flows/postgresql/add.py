@@ -25,7 +25,7 @@ from ..facts import postgresql as facts
 from ..pacemaker import quorum, settling
 from ..services import addresses
 from ..session import Session
-from . import copies, recovery, servers, trial
+from . import conversion, copies, recovery, servers, trial
 
 _VERSION = Question(
     "sed -n 's/^VERSION_CODENAME=//p' /etc/os-release", lambda done: VERSIONS.get(done.out.strip(), 0)
@@ -131,7 +131,7 @@ def _steps(known: Database | None, database: Database, size: int) -> list[Step]:
 
 def _prepare(session: Session, known: Database | None, database: Database, nodes: list[Node]) -> None:
     """Do what fails most often while the specification is still unchanged."""
-    copies.require_converted(session, database)
+    conversion.convert_first(session, database)
     servers.require_room(session, database)
     if not changes.active():
         servers.install(session, database, nodes)

@@ -19,7 +19,7 @@ from ..machines.backups import back_up
 from ..pacemaker import quorum, settling
 from ..puppet import programs
 from ..session import Session
-from . import copies, servers, views
+from . import conversion, copies, servers, views
 
 
 def backup(session: Session, database_id: str, to: str = "", *, full: bool = False) -> Repository:
@@ -32,7 +32,7 @@ def backup(session: Session, database_id: str, to: str = "", *, full: bool = Fal
     _require_valid(known, database)
     key = copies.s3_key(session, database, anew=database != known)
     settling.require_free(session, quorum.require(session), [database_id])
-    copies.require_converted(session, known)
+    conversion.convert_first(session, known)
     primary = views.primary(session, known)
 
     # The place is saved only if it works: archiving into a bad one would leave a gap in the WAL.

@@ -19,16 +19,10 @@ from ..machines import etcd
 from ..pacemaker import configuration, primaries
 from ..services import addresses
 from ..session import Session
-from . import recovery, servers
+from . import conversion, recovery, servers
 
 # Seconds for an election and for the standbys.  Those of a large database take longer, unattended.
 _TIMEOUT = 120
-
-
-def require_converted(session: Session, database: Database) -> None:
-    """Raise UsageError if Patroni does not run the database yet."""
-    if patroni.is_unconverted(session, database):
-        raise UsageError(f"{database.id} was created by an earlier version, and is not converted to Patroni")
 
 
 def ensure(session: Session, database: Database) -> list[str]:
@@ -45,10 +39,10 @@ def ensure(session: Session, database: Database) -> list[str]:
 
 def start(session: Session, database: Database) -> list[str]:
     """Like ensure(), without waiting."""
-    require_converted(session, database)
+    changed = conversion.convert(session, database)
     nodes = session.running()
     servers.require_room(session, database)
-    changed = servers.install(session, database, nodes)
+    changed += servers.install(session, database, nodes)
     servers.require_open_ports(session, database)
     changed += etcd.reconcile_etcd(session)
     changed += servers.configure(session, database)

@@ -9,7 +9,7 @@ from ...effects.store import log
 from ..facts import postgresql as facts
 from ..pacemaker import quorum, settling
 from ..session import Session
-from . import copies, views
+from . import conversion, copies, views
 
 
 def rotate(session: Session, database_id: str) -> None:
@@ -19,7 +19,7 @@ def rotate(session: Session, database_id: str) -> None:
     """
     database = views.find(session, database_id)
     settling.require_free(session, quorum.require(session), [database_id])
-    copies.require_converted(session, database)
+    conversion.convert_first(session, database)
     primary = views.primary(session, database)
     changes.begin(Step(database_id, "replace its replication password on all nodes"))
 

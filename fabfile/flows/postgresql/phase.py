@@ -24,6 +24,7 @@ class DatabaseFacts:
     started      whether Pacemaker is supposed to run it
     configured   whether etcd has the dynamic configuration that it should have
     led          whether it has a primary, or is paused
+    converted    whether its conversion to Patroni is complete on all nodes, if it needed one
     uninstalled  the nodes that lack packages
     outdated     the files that differ, by node
     """
@@ -31,6 +32,7 @@ class DatabaseFacts:
     started: bool = True
     configured: bool = True
     led: bool = True
+    converted: bool = True
     uninstalled: Sequence[str] = ()
     outdated: Mapping[str, Sequence[str]] = field(default_factory=dict)
 
@@ -64,7 +66,7 @@ def gather(session: Session) -> Facts:
     unconverted = []
     lost = []
     for database in session.spec.databases:
-        if patroni.is_unconverted(session, database):
+        if _is_left_unconverted(session, database):
             unconverted.append(database.id)
         elif recovery.is_possible(session, database) or copies.exists(session, database):
             databases[database.id] = _gather_database(session, database)
@@ -82,10 +84,21 @@ def gather(session: Session) -> Facts:
     )
 
 
+def _is_left_unconverted(session: Session, database: Database) -> bool:
+    """Whether a database is unconverted, and needs no repair for which it would have to be converted."""
+    if not patroni.is_unconverted(session, database) or patroni.is_handing_over(session, database):
+        return False
+    cib = pacemaker.cib(session, session.running())
+    on_all_nodes = all(server.unconverted for server in patroni.servers(session, database).values())
+    return on_all_nodes and resources.present(cib, database.id) and resources.has_address(cib, database)
+
+
 def _gather_database(session: Session, database: Database) -> DatabaseFacts:
     election = patroni.election(session, database)
     config = patroni.config(session, database)
+    left_behind = any(server.unconverted for server in patroni.servers(session, database).values())
     return DatabaseFacts(
+        converted=not (left_behind or patroni.is_unconverted(session, database)),
         started=resources.present(pacemaker.cib(session, session.running()), database.id),
         configured=election.config == config,
         led=bool(election.leader or config["pause"]),
@@ -99,6 +112,8 @@ def _gather_database(session: Session, database: Database) -> DatabaseFacts:
 def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
     steps = _plan_etcd(spec, facts) if facts.databases else []
     for database_id, database in facts.databases.items():
+        if not database.converted:
+            steps.append(Step(database_id, "convert it to Patroni"))
         for node in database.uninstalled:
             steps.append(Step(node, f"install the packages of {database_id}"))
         for node, paths in database.outdated.items():
@@ -127,7 +142,10 @@ def _plan_etcd(spec: ClusterSpec, facts: Facts) -> list[Step]:
 def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
     lines = []
     for database_id in facts.unconverted:
-        lines.append(f"{database_id} was created by an earlier version, and is not converted to Patroni")
+        lines.append(
+            f"{database_id} is not converted to Patroni, and can lose acknowledged writes if two faults"
+            f" overlap. To convert it: fab postgresql.convert {spec.name} {database_id}"
+        )
     for database_id in facts.lost:
         lines.append(
             f"the machines of {spec.name} have no data of the database {database_id}. To create it anew,"

@@ -8,7 +8,7 @@ from ..facts import patroni
 from ..facts import postgresql as facts
 from ..pacemaker import quorum, settling
 from ..session import Session
-from . import copies, views
+from . import conversion, copies, views
 
 # A standby's value must never be below the primary's: "Hot Standby" in PostgreSQL's manual.
 _LIMITS = {
@@ -23,7 +23,7 @@ def restart(session: Session, database_id: str) -> DatabaseView:
     """Restart one server after the other.  Raises UsageError unless all are current and would start again."""
     database = views.find(session, database_id)
     settling.require_free(session, quorum.require(session), [database_id])
-    copies.require_converted(session, database)
+    conversion.convert_first(session, database)
     view = facts.view(session, database)
     sights = facts.answered(facts.look(session, database, session.members()))
     if not view.complete or any(sight.login or sight.server["invalid"] for sight in sights.values()):

@@ -17,7 +17,7 @@ from ..facts.backups import PendingRestore
 from ..machines.backups import back_up, require_clean, restore_beside, stop
 from ..pacemaker import quorum, settling
 from ..session import Session
-from . import add, copies, servers, views
+from . import add, conversion, copies, servers, views
 
 
 def restore(
@@ -43,7 +43,7 @@ def restore(
         raise ClusterError(
             f"{listed(silent)} must answer for a restore. To repair: fab up {session.spec.name}"
         )
-    copies.require_converted(session, database)
+    conversion.convert_first(session, database)
 
     when = moment.isoformat(sep=" ") if moment else "the last moment in its backups"
     if copies.exists(session, database) and database.backup and not (pending and pending.replaces):

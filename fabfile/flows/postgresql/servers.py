@@ -86,6 +86,8 @@ def _new_ports(session: Session, database: Database) -> dict[str, set[int]]:
         new_ports[name] = set()
         if server.port != database.port:
             new_ports[name] |= {database.port, patroni.api_port(database)}
+        elif server.unconverted:
+            new_ports[name].add(patroni.api_port(database))
         if name in states and not (states[name].files or states[name].data):
             new_ports[name] |= set(etcd.PORTS)
     return new_ports
@@ -118,7 +120,9 @@ def outdated(session: Session, database: Database) -> dict[str, list[str]]:
     servers = facts.servers(session, database)
     differences = {}
     for node in session.running():
-        if server := servers.get(node.name):
+        server = servers.get(node.name)
+        # With these files, Patroni would start from data that may have diverged.
+        if server and not server.unconverted:
             paths = answers.outdated(server.files, facts.files(session, database, node))
             if paths or server.pending:
                 differences[node.name] = paths
@@ -137,14 +141,20 @@ def configure(session: Session, database: Database) -> list[str]:
     nodes = [node for node in session.running() if node.name in names]
     if not nodes:
         return []
+    with session.report.step(f"configure the servers of {database.id}"):
+        if any(server.port not in (0, database.port) for server in servers):
+            configuration.change(session, partial(change.halt, ids=[database.id]), stopped=[database.id])
+        write_files(session, database, nodes)
+    return [f"configured {database.id} on {node.name}" for node in nodes]
+
+
+def write_files(session: Session, database: Database, nodes: Sequence[Node]) -> None:
+    """Write the files of a database on those nodes, and reload the servers that Patroni runs there."""
+    servers = facts.servers(session, database).values()
     archives = {node.name: packed(facts.files(session, database, node)) for node in nodes}
     values = {"tablespaces": "\n".join({folder for server in servers for folder in server.tablespaces})}
 
     def write(node: Node) -> None:
         postgresql.run(session, database, node, "set-up.sh", stdin=archives[node.name], values=values)
 
-    with session.report.step(f"configure the servers of {database.id}"):
-        if any(server.port not in (0, database.port) for server in servers):
-            configuration.change(session, partial(change.halt, ids=[database.id]), stopped=[database.id])
-        session.remote.fan_out(nodes, "configure PostgreSQL", write)
-    return [f"configured {database.id} on {node.name}" for node in nodes]
+    session.remote.fan_out(nodes, "configure PostgreSQL", write)

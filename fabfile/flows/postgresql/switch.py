@@ -11,7 +11,7 @@ from ..facts import patroni
 from ..facts import postgresql as facts
 from ..pacemaker import primaries, quorum, settling
 from ..session import Session
-from . import copies, views
+from . import conversion, copies, views
 
 
 def switch(session: Session, database_id: str, index: int | None = None) -> DatabaseView:
@@ -33,6 +33,7 @@ def switch(session: Session, database_id: str, index: int | None = None) -> Data
             f"only a streaming standby can become the primary of {database_id}: fab postgresql.status"
             f" {session.spec.name} {database_id}"
         )
+    conversion.convert_first(session, database)
     changes.begin(Step(database_id, f"make {wanted} its primary instead of {found.primary}"))
     primaries.switch_over(session, database, found.primary, wanted)
     return copies.wait(session, database)
@@ -66,6 +67,10 @@ def force(session: Session, database_id: str, index: int) -> DatabaseView:
         )
 
     changes.begin(Step(database_id, f"make {node} its primary, without what only lost copies have"))
+    if patroni.is_unconverted(session, database):
+        conversion.convert(session, database, primary=node)
+        copies.start(session, database)
+        return copies.wait(session, database)
     copies.start(session, database)
     patroni.request(session, node, "appoint", database=database_id, leader=node)
     return copies.wait(session, database)
@@ -73,6 +78,6 @@ def force(session: Session, database_id: str, index: int) -> DatabaseView:
 
 def _look(session: Session, database_id: str) -> tuple[Database, DatabaseView]:
     database = views.find(session, database_id)
-    settling.require_free(session, quorum.require(session), [database_id])
-    copies.require_converted(session, database)
+    if not patroni.is_handing_over(session, database):
+        settling.require_free(session, quorum.require(session), [database_id])
     return database, facts.view(session, database)
