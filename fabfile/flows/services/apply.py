@@ -9,6 +9,7 @@ from ...core.services import file as service_file
 from ...core.services.change import foreign, halted, id_problems
 from ...core.services.difference import Plan, differing, plan
 from ...core.spec.capabilities import holders
+from ...core.spec.database import Database
 from ...core.spec.service import Service, shell_problems
 from ...effects import changes
 from ...effects.files import text as files
@@ -37,7 +38,7 @@ def apply_file(
     kept = session.spec.services if keep_others else ()
     capable_nodes = holders(session.spec)
     text = files.read_text(path)
-    others = (*kept, *session.spec.databases)
+    others: list[Service | Database] = [*kept, *session.spec.databases]
     wanted = service_file.read(path, text, session.spec.indexes, others, capable_nodes, session.spec.services)
     return apply(session, wanted, keep_others=keep_others, compare=compare, show=show)
 
