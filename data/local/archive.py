@@ -92,10 +92,12 @@ class Handler(BaseHTTPRequestHandler):
             self.connection.sendfile(file)
 
     def _refuse(self, status: HTTPStatus, reason: str) -> None:
-        """apt shows the reason in the status line to the user, and never the body."""
-        self.send_response(status, reason.encode("ascii", "replace").decode())
-        self.send_header("Content-Length", "0")
+        """apt shows only the status line.  But without a body it also claims that the archive is unsigned."""
+        body = reason.encode("ascii", "replace")
+        self.send_response(status, body.decode())
+        self.send_header("Content-Length", str(len(body)))
         self.end_headers()
+        self.wfile.write(body)
 
     def log_message(self, format: str, *args: Any) -> None:
         """A log would grow without bound, and machines get the reason of each failure."""
