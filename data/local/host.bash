@@ -14,15 +14,20 @@ find             findutils              finds the machines of a cluster
 ssh              openssh-client         opens a shell on a machine
 python3          python3                fences machines and serves their packages
 '
+host_outbound_commands='
+slirp4netns      slirp4netns            connects machines to other systems
+nft              nftables               keeps machines from link-local addresses
+'
 
 # problem KIND WHAT WHY: prints a line of `machine check`.
 problem() { printf '%s\t%s\t%s\n' "$1" "$2" "$3"; }
 
+# host_packages [outbound]
 host_packages() {
   local command package why
   while read -r command package why; do
     if [[ -n $command ]] && ! command -v "$command" >/dev/null; then problem package "$package" "$command $why"; fi
-  done <<<"$host_commands"
+  done <<<"$host_commands${1:+$host_outbound_commands}"
   if [[ ! -e /usr/share/keyrings/debian-archive-keyring.gpg ]]; then
     problem package debian-archive-keyring "verifies that the packages of the image are Debian's"
   fi
@@ -56,6 +61,14 @@ host_network() {
   unshare --net sh -c 'ip link add v type veth peer name w' 2>/dev/null || problem kernel veth "cannot create a pair of virtual links: load their module with 'modprobe veth'"
   # Named namespaces are bind mounts in /run/netns, so in a mount namespace nothing is left behind.
   unshare --mount --net sh -c 'mount -t tmpfs none /run && ip netns add n' 2>/dev/null || problem kernel netns "cannot create a named network namespace"
+}
+
+# host_outbound: tried in a namespace that ends with the command.
+host_outbound() {
+  [[ -c /dev/net/tun ]] || problem kernel tun "outbound access needs /dev/net/tun: load its module with 'modprobe tun'"
+  if command -v nft >/dev/null && ! outbound_rules | unshare --net nft -f - 2>/dev/null; then
+    problem kernel nftables "outbound access needs NAT: load its modules with 'modprobe -a nft_masq nft_reject_ipv4'"
+  fi
 }
 
 # host_overlay DIR: tried on the file system of the machines' disks, and on that of the images, which get a layer.
@@ -114,7 +127,8 @@ verb_check() {
   local suite=${1:-trixie}
   valid_suite "$suite"
   host_privileges || return 0 # packages would not help
-  host_packages
+  host_packages "${2-}"
+  if [[ -n ${2-} ]]; then host_outbound; fi
   host_space "$suite"
   if command -v ip >/dev/null; then host_network; fi
   host_overlay "$STATE"
@@ -125,7 +139,7 @@ verb_check() {
 # verb_prepare: prints what apt-get prints.
 verb_prepare() {
   local packages
-  mapfile -t packages < <(host_packages | cut -f 2 | sort -u)
+  mapfile -t packages < <(host_packages "${1-}" | cut -f 2 | sort -u)
   if [[ ${#packages[@]} -eq 0 ]]; then return 0; fi
   export DEBIAN_FRONTEND=noninteractive
   {

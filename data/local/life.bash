@@ -124,6 +124,7 @@ machine_start() {
   retry mount -t overlay -o "lowerdir=$lower,upperdir=$dir/upper,workdir=$dir/work" sirikata "$root"
   archive_configure "$cluster" "$machine"
   cable_plug "$cluster" "$machine" "$(machine_address "$cluster" "$machine")"
+  outbound_configure "$cluster" "$machine"
   mapfile -t shared < <(shared_binds "$cluster")
   process_start "$cluster" "$machine" "$dir/console" systemd-nspawn --register=no --keep-unit --settings=no --directory="$root" \
     --machine="$(machine_host "$cluster" "$machine")" --hostname="$machine" --network-namespace-path="/run/netns/sirikata-$cluster.$machine" \
@@ -149,6 +150,7 @@ machine_bring_up() {
   rm -f "$(machine_dir "$1" "$2")/off"
   fencing_start_if_gone "$1"
   archive_start_if_gone "$1"
+  outbound_start_if_gone "$1"
   if leader=$(process_leader "$1" "$2"); then
     printf 'running\t%s\n' "$leader"
     return
@@ -234,6 +236,12 @@ verb_list() {
   done
 }
 
+verb_access() {
+  local archive=off
+  if archive_complete "$1"; then archive=on; fi
+  printf '%s\t%s\n' "$archive" "$(outbound_state "$1")"
+}
+
 verb_clusters() {
   local number cluster
   while read -r number cluster; do
@@ -295,6 +303,7 @@ verb_purge() {
   relay_end "$cluster"
   daemon_end "$cluster" fencing
   daemon_end "$cluster" archive
+  outbound_end "$cluster"
   if number=$(network_number "$cluster"); then
     network_down "$cluster" "$number"
     rm -f "$(shared_file "$cluster")"

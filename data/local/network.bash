@@ -2,7 +2,7 @@
 # The network of a cluster: a switch in a network namespace of its own, and a cable from it to this host.
 # In the host's namespace, its firewall would filter the traffic between machines (Docker enables that for every bridge of
 # the host, and drops it); a new namespace has no firewall.
-# Machines have no default route, so clusters cannot reach each other.  Sourced by `machine`.
+# This host routes for no machine, so clusters cannot reach each other.  Sourced by `machine`.
 # A second network of a cluster has nothing but its machines in it, so that its addresses are the same in every cluster.
 # RFC 5737 keeps them for documentation: no network that a machine could have to reach has them.
 readonly SECOND_PREFIX=198.51.100
@@ -72,7 +72,7 @@ network_up() {
 network_down() {
   local cluster=$1 number=$2
   # The link is deleted by name first: with its namespace it would disappear, too, but later.
-  if [[ -e /sys/class/net/skb$number ]]; then ip link del "skb$number"; fi
+  if ip link show dev "skb$number" >/dev/null 2>&1; then ip link del "skb$number"; fi
   namespace_del "$(network_switch "$cluster")"
 }
 

@@ -8,21 +8,21 @@ from ..effects import changes
 from ..effects.providers.local import provider as local
 
 
-def prepare(report: Report) -> str:
+def prepare(report: Report, *, outbound: bool = False) -> str:
     """Install the packages that this host lacks to run machines.  Returns which those were, in a sentence.
 
     Raises Preflight if it lacks anything else, before anything is installed.
     """
     with report.step("prepare this host"):
-        missing, others = local.lacking()
+        missing, others = local.lacking(outbound=outbound)
         if others and not changes.active():
             raise Preflight(others)
         to_do = [*others, *(f"install the package {name}" for name in missing)]
         changes.begin(*(Step("this host", text) for text in to_do))
         if not missing:
             return "no packages were missing"
-        local.rows("prepare", on_line=lambda line: report.node("host", line))
-        if found := local.problems():  # some can be tried only with those packages
+        local.install_packages(report, outbound=outbound)
+        if found := local.problems(outbound=outbound):  # some can be tried only with those packages
             raise Preflight(found)
         return f"installed {', '.join(missing)}"
 

@@ -14,6 +14,7 @@ from ..core.spec.request import Request
 from ..effects.providers import on_ec2
 from . import ec2
 from .corosync import link
+from .machines import access
 from .membership import add
 from .phase import Phase
 from .session import Session
@@ -49,6 +50,7 @@ def _check(session: Session, target: ClusterSpec, *, force: bool, shrink: bool) 
     problems: list[str] = []
     problems += add.size_problems(session.spec, target.size, shrink=shrink, force=force)
     problems += link.change_problems(session, target.link)
+    problems += access.change_problems(session, target)
     profile = target.ec2.instance_profile
     if profile != session.spec.ec2.instance_profile:
         problems += on_ec2(session.provider).profile_problems(profile)

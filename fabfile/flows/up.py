@@ -10,7 +10,7 @@ from ..core.spec.cluster import ClusterSpec
 from ..effects import changes
 from ..effects.waiting import wait_until
 from .fencing import phase as fencing
-from .machines import names
+from .machines import access, names
 from .machines import phase as machines
 from .membership import phase as membership
 from .membership import release, votes
@@ -40,6 +40,7 @@ def phases(spec: ClusterSpec, timeout: float | None = None) -> list[Phase[Any]]:
     needs_puppet = spec.sirikata_url or spec.types or spec.databases
     return [
         machines.phase(timeout),
+        access.PHASE,
         membership.phase(early=[] if needs_puppet else resources),
         names.PHASE,
         puppet.PHASE,

@@ -4,9 +4,12 @@ from .. import flows
 from ..core.report import Report, Silent
 
 
-def prepare(report: Report | None = None) -> str:
-    """Install the packages that this host needs to run machines.  Returns a message."""
-    return flows.local.prepare(report or Silent())
+def prepare(report: Report | None = None, *, outbound: bool = False) -> str:
+    """Install the packages that this host needs to run machines.  Returns a message.
+
+    `outbound`: also those for clusters with outbound access.
+    """
+    return flows.local.prepare(report or Silent(), outbound=outbound)
 
 
 def image(suite: str, report: Report | None = None) -> str:

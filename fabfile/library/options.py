@@ -12,3 +12,4 @@ class Options(TypedDict, total=False):
     sirikata_url: str
     sirikata_sha256: str
     link: str
+    outbound: bool

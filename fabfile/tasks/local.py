@@ -9,10 +9,10 @@ from .show.output import line, present, table
 from .show.progress import reporter
 
 
-@task(changes=True)
-def prepare(c: Any) -> None:
+@task(changes=True, help={"outbound": "also install the packages for clusters with outbound access"})
+def prepare(c: Any, outbound: bool = False) -> None:
     """Install the packages that local machines need."""
-    line(library.local.prepare(reporter()))
+    line(library.local.prepare(reporter(), outbound=outbound))
 
 
 @task(changes=True, help={"suite": "trixie (default) or bookworm"})

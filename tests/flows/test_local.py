@@ -59,6 +59,17 @@ def test_databases_are_purged_only_on_request(host: Host) -> None:
     assert host.removed == ["demo-3f2a"]
 
 
+def test_the_packages_of_outbound_access_are_named_with_their_command(
+    host: Host, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(provider.host, "root_problems", list)
+    monkeypatch.setattr(provider, "_unsupported", list)
+    host.printed["check"] = "package\tslirp4netns\twhy\n"
+    assert provider.problems(outbound=True) == [
+        "packages are not installed: slirp4netns. To install them: fab local.prepare --outbound"
+    ]
+
+
 def unprivileged(home: Path, *words: str) -> "subprocess.CompletedProcess[str]":
     """Run `fab` as root of an ordinary container, which may not administer the system."""
     return subprocess.run(

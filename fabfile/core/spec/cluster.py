@@ -146,6 +146,12 @@ class Specification:
         valid=links.is_valid,
         expected=links.EXPECTED,
     )
+    outbound: bool = option(
+        False,
+        "let local nodes connect to other systems through this host, with NAT and DNS",
+        provider="local",
+        in_place=True,
+    )
     ec2: Ec2Options = field(default_factory=Ec2Options)
     adhoc: AdhocOptions = field(default_factory=AdhocOptions)
     types: tuple[str, ...] = ()

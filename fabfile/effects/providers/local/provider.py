@@ -17,6 +17,7 @@ from ....core.preview import Step
 from ....core.printable import plural
 from ....core.report import Report
 from ....core.result import Result
+from ....core.spec.access import Access
 from ....core.spec.cluster import THIS_MACHINE, ClusterSpec
 from ....core.spec.node import MASTER_INDEX, MASTER_NAME, Node, Role, State, machine_name, node_name
 from ....core.templates import ROOT
@@ -43,7 +44,7 @@ _INSTEAD = (
     " up NAME --provider=ec2, or fab adhoc.create NAME --host=HOST"
 )
 # The script's verbs that change nothing.
-_LOOKS = ("changes", "check", "clusters", "databases", "exec", "list")
+_LOOKS = ("access", "changes", "check", "clusters", "databases", "exec", "list")
 # With 24 members on 2 processors a cluster forms, and stays when those are busy; with 32 it did not form.
 _NODES_A_PROCESSOR = 12
 # Bytes of a node while Puppet runs on it, and of a Puppet master beside the host's own.
@@ -61,7 +62,7 @@ class LocalProvider(Provider):
         self._network = ""  # as the last list of machines shows it: 198.18.2
 
     def preflight(self, roles: Collection[Role] = ROLES) -> list[str]:
-        found = problems(self.spec.suite)
+        found = problems(self.spec.suite, outbound=self.spec.outbound)
         changes.announce(*(Step("this host", text) for text in found))
         return [] if changes.active() else found  # a dry run works on any system
 
@@ -83,7 +84,8 @@ class LocalProvider(Provider):
         machines = [_node(self.spec, name, f"{prefix}.{number}", "pending") for name, number in hosts.items()]
         planned = [node for node in machines if node.name not in running and node.role in roles]
         texts = {role: user_data(role).encode() for role in {node.role for node in planned}}
-        _machine("archive", self.spec.id)
+        self.serve_archive()
+        self.reconcile_outbound()
         if not self.spec.own_master and self.spec.puppet_master != THIS_MACHINE:
             _machine("relay", self.spec.id, str(PUPPET_PORT), self.spec.puppet_master)
 
@@ -162,6 +164,19 @@ class LocalProvider(Provider):
     def second_network(self, *, wanted: bool) -> str:
         return _machine("second", self.spec.id, "on" if wanted else "off").out.strip()
 
+    def access(self) -> Access:
+        """What the machines can reach now."""
+        archive, outbound = rows("access", self.spec.id)[0]
+        return Access(archive == "on", outbound)
+
+    def serve_archive(self) -> None:
+        """Start the cluster's package server, and point apt on its machines to it.  Works offline."""
+        _machine("archive", self.spec.id)
+
+    def reconcile_outbound(self) -> None:
+        """Turn outbound access on or off, as specified, also for running machines."""
+        _machine("outbound", self.spec.id, "on" if self.spec.outbound else "off")
+
     def share(self, folder: str) -> None:
         """Give all machines of the cluster a folder of this host, at the same path, also after a restart."""
         _machine("share", self.spec.id, folder)
@@ -197,27 +212,35 @@ def room_problems(size: int) -> list[Problem]:
     return [Problem("", "size", text)] if size > most else []
 
 
-def problems(suite: str = "trixie") -> list[str]:
+def problems(suite: str = "trixie", *, outbound: bool = False) -> list[str]:
     """Why this host cannot run machines now, each with the next step.  Changes nothing."""
-    packages, others = lacking(suite)
+    packages, others = lacking(suite, outbound=outbound)
     if packages:
-        others.append(
-            f"packages are not installed: {', '.join(packages)}. To install them: fab local.prepare"
-        )
+        command = "fab local.prepare --outbound" if outbound else "fab local.prepare"
+        others.append(f"packages are not installed: {', '.join(packages)}. To install them: {command}")
     return others
 
 
-def lacking(suite: str = "trixie") -> tuple[list[str], list[str]]:
+def lacking(suite: str = "trixie", *, outbound: bool = False) -> tuple[list[str], list[str]]:
     """The packages that this host lacks; and what else keeps it from running machines, a sentence each."""
     if found := _unsupported() or list(map(str, host.root_problems())):
         return [], found
     packages, others = [], []
-    for kind, what, why in rows("check", suite):
+    for kind, what, why in rows("check", suite, *_features(outbound)):
         if kind == "package":
             packages.append(what)
         else:
             others.append(f"{why}. {_INSTEAD}" if what == "CAP_SYS_ADMIN" else f"{what}: {why}")
     return list(dict.fromkeys(packages)), others
+
+
+def install_packages(report: Report, *, outbound: bool) -> None:
+    """Install the packages that `lacking` names."""
+    _machine("prepare", *_features(outbound), on_line=lambda line: report.node("host", line))
+
+
+def _features(outbound: bool) -> list[str]:
+    return ["outbound"] if outbound else []
 
 
 def _unsupported() -> list[str]:
@@ -265,9 +288,9 @@ def _node(spec: ClusterSpec, name: str, address: str, state: State) -> Node:
     )
 
 
-def rows(*arguments: str, on_line: Callable[[str], None] | None = None) -> list[list[str]]:
+def rows(*arguments: str) -> list[list[str]]:
     """The lines that data/local/machine prints with these arguments, each as its fields."""
-    return [line.split("\t") for line in _machine(*arguments, on_line=on_line).out.splitlines()]
+    return [line.split("\t") for line in _machine(*arguments).out.splitlines()]
 
 
 def _machine(

@@ -1,0 +1,26 @@
+"""What `up` plans for the package server and the outbound access of a local cluster."""
+
+import pytest
+
+from fabfile.core.preview import Step
+from fabfile.core.spec.access import Access
+from fabfile.core.spec.cluster import ClusterSpec
+from fabfile.flows.machines.access import plan
+
+
+@pytest.mark.parametrize(
+    ("outbound", "access", "steps"),
+    [
+        (True, None, []),
+        (False, Access(True, "off"), []),
+        (True, Access(True, "on"), []),
+        (False, Access(False, "off"), ["serve Debian's archive to its machines"]),
+        (True, Access(True, "off"), ["turn outbound access on"]),
+        (True, Access(True, "broken"), ["turn outbound access on"]),
+        (False, Access(True, "on"), ["turn outbound access off"]),
+        (False, Access(True, "broken"), ["turn outbound access off"]),
+    ],
+)
+def test_each_difference_is_a_step(outbound: bool, access: Access | None, steps: list[str]) -> None:
+    spec = ClusterSpec(name="demo", uid="3f2a", size=1, outbound=outbound)
+    assert plan(spec, access) == [Step("demo", text) for text in steps]
