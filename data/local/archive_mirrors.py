@@ -21,6 +21,8 @@ _PROBE_TIMEOUT = 6
 # Seconds for which the result of a probe holds, and the list of the host's mirrors.
 _PROBE_LIFETIME = 3
 _URLS_LIFETIME = 60
+# A failure holds longer, so that the retries of one apt command do not each wait for a probe.
+_FAILURE_LIFETIME = 10
 _TIMED_OUT = 124  # timeout(1)
 
 
@@ -72,7 +74,8 @@ class Mirrors:
         with ThreadPoolExecutor() as pool:
             problems = pool.map(_probe, self._urls.values())
         self._problems = dict(zip(self._urls, problems, strict=True))
-        self._problems_expire = time.monotonic() + _PROBE_LIFETIME
+        lifetime = _FAILURE_LIFETIME if any(self._problems.values()) else _PROBE_LIFETIME
+        self._problems_expire = time.monotonic() + lifetime
 
 
 def _host_urls() -> dict[str, str]:

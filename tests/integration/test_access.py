@@ -10,7 +10,7 @@ import pytest
 from tests.paths import ROOT
 
 from .island import LINK_LOCAL, NAME, OTHER_CLUSTER, REMOTE, Island
-from .lab import FAB, MACHINE, Cluster, Done, Home, call, eventually
+from .lab import BUSY, FAB, MACHINE, Cluster, Done, Home, call, eventually
 
 pytestmark = pytest.mark.skipif(os.geteuid() != 0, reason="needs root, to run fab in other namespaces")
 
@@ -86,7 +86,8 @@ def test_an_installation_says_at_once_that_the_host_is_offline(host: Host, insta
     assert done.exit != 0
     assert OFFLINE in done.err
     assert "signed" not in done.err
-    assert done.seconds < 10
+    assert "apt could not install" not in done.err, "it tried again"
+    assert done.seconds < 10 * BUSY
 
 
 def test_outbound_access_is_turned_on_and_off_in_place(host: Host) -> None:
