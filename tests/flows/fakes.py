@@ -12,7 +12,7 @@ from fabfile.core.pacemaker.status import STATUS_COMMAND
 from fabfile.core.preview import Step
 from fabfile.core.report import Silent
 from fabfile.core.result import Result
-from fabfile.core.spec.access import Access
+from fabfile.core.spec.access import NetworkAccess
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.node import Node, machine_name
 from fabfile.effects.ssh.options import Access
@@ -83,8 +83,8 @@ class FakeProvider:
     def fencing(self, key: str) -> Fencing:
         return Fencing(problems=("their power cannot be cut",))
 
-    def access(self) -> Access:
-        return Access(archive=True, outbound="off")
+    def access(self) -> NetworkAccess:
+        return NetworkAccess(archive=True, outbound="off")
 
     def prepare_fencing(self, key: str) -> None: ...
 

@@ -4,7 +4,7 @@ from dataclasses import dataclass
 
 
 @dataclass(frozen=True)
-class Access:
+class NetworkAccess:
     """The state on this host.
 
     archive   whether the package server runs in its present version, and every running machine uses it

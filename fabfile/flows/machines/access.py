@@ -3,7 +3,7 @@
 from collections.abc import Sequence
 
 from ...core.preview import Step
-from ...core.spec.access import Access
+from ...core.spec.access import NetworkAccess
 from ...core.spec.cluster import ClusterSpec
 from ...effects.providers import is_local, provider_for
 from ..phase import Phase
@@ -21,14 +21,14 @@ def change_problems(session: Session, target: ClusterSpec) -> list[str]:
     return [str(problem) for problem in provider_for(target, session.store).preflight()]
 
 
-def gather(session: Session) -> Access | None:
+def gather(session: Session) -> NetworkAccess | None:
     """None if the cluster has no machines on this host.  New machines get their access when they boot."""
     if is_local(session.provider) and session.machines():
         return session.provider.access()
     return None
 
 
-def plan(spec: ClusterSpec, access: Access | None) -> list[Step]:
+def plan(spec: ClusterSpec, access: NetworkAccess | None) -> list[Step]:
     """The steps from that access to the specified one."""
     if access is None:
         return []

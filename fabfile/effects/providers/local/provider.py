@@ -17,7 +17,7 @@ from ....core.preview import Step
 from ....core.printable import plural
 from ....core.report import Report
 from ....core.result import Result
-from ....core.spec.access import Access
+from ....core.spec.access import NetworkAccess
 from ....core.spec.cluster import THIS_MACHINE, ClusterSpec
 from ....core.spec.node import MASTER_INDEX, MASTER_NAME, Node, Role, State, machine_name, node_name
 from ....core.templates import ROOT
@@ -164,10 +164,10 @@ class LocalProvider(Provider):
     def second_network(self, *, wanted: bool) -> str:
         return _machine("second", self.spec.id, "on" if wanted else "off").out.strip()
 
-    def access(self) -> Access:
+    def access(self) -> NetworkAccess:
         """What the machines can reach now."""
         archive, outbound = rows("access", self.spec.id)[0]
-        return Access(archive == "on", outbound)
+        return NetworkAccess(archive == "on", outbound)
 
     def serve_archive(self) -> None:
         """Start the cluster's package server, and point apt on its machines to it.  Works offline."""
