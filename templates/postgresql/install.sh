@@ -16,7 +16,7 @@ done
 if has etcd-server; then
   [ "$#" = 0 ] || must /usr/local/lib/sirikata-cluster/install-packages "$@"
 elif [ -e /etc/systemd/system/etcd.service ]; then
-  fail "this host has an etcd.service of its own, which Debian's package etcd-server would restart. Install that package yourself first"
+  fail "this host has an etcd.service of its own, which Debian's package etcd-server would change. Install that package yourself first"
 else
   must /usr/lib/sirikata-cluster/install-daemon etcd.service etcd-server "$@"
 fi

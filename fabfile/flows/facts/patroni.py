@@ -2,7 +2,6 @@
 
 import json
 from collections.abc import Sequence
-from pathlib import Path
 from typing import Any
 
 from ...core.errors import ClusterError
@@ -16,6 +15,7 @@ from ..session import Session
 from . import pacemaker, postgresql
 
 _AUTHORITY = "postgresql-ca.pem"
+# By this, clients verify the servers.
 _PUBLIC = "postgresql-ca.crt"
 _TIMEOUT = 900  # seconds; each request has a shorter limit on the node
 
@@ -120,11 +120,6 @@ def files(session: Session, database: Database, node: Node) -> Files:
         **postgresql.files_on(session, database),
         **patroni.files(database, node, names, secrets, held=held),
     }
-
-
-def authority_path(session: Session) -> Path:
-    """The certificate by which clients verify the servers of the cluster's databases."""
-    return session.store.secret_path(_PUBLIC)
 
 
 def server_secret(database: Database) -> str:

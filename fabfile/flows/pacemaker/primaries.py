@@ -2,6 +2,7 @@
 
 from ...core.errors import ClusterError
 from ...core.pacemaker.addresses import resource_id
+from ...core.postgresql import resources
 from ...core.postgresql.patroni import SYNCHRONOUS
 from ...core.spec.database import Database
 from ...core.spec.node import Node
@@ -31,7 +32,8 @@ def vacate(session: Session, node: Node) -> None:
     """Switch over the databases whose primary is on a node, if they have a standby that can take over."""
     for database in patroni.running(session):
         election = patroni.election(session, database)
-        successors = [name for name in election.candidates if name != node.name]
+        held = resources.held_nodes(pacemaker.cib(session, session.running()))
+        successors = [name for name in election.candidates if name not in (node.name, *held)]
         if election.leader == node.name and successors:
             switch_over(session, database, node.name, successors[0])
 

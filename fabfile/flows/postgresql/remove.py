@@ -21,7 +21,8 @@ def remove(session: Session, database_id: str, *, delete_data: bool = False) -> 
 
     Raises UsageError without `delete_data`.  May be interrupted and repeated.
     """
-    database, nodes = views.find(session, database_id), [each for each in session.members() if each.running]
+    database = views.find(session, database_id)
+    nodes = [node for node in session.members() if node.running]
     if users := list(needed_by(database_id, session.spec.services)):
         raise UsageError(f"{database_id} is needed by {listed(users)}: change or remove these services first")
     if nodes and not delete_data:
@@ -42,6 +43,12 @@ def remove(session: Session, database_id: str, *, delete_data: bool = False) -> 
                 "delete the data",
                 lambda node: facts.run(session, database, node, "stop.sh", "delete.sh"),
             )
+    if off := [node.name for node in session.members() if not (node.running or node.gone)]:
+        session.report.warn(
+            f"the files of {database_id} stay on {listed(off)}, which must run for their deletion. To get rid"
+            f" of them: fab cluster.nodes.replace {session.spec.name} INDEX"
+        )
+
     rest = tuple(each for each in session.spec.databases if each != database)
     if nodes and all(patroni.is_unconverted(session, other) for other in rest):
         etcd.remove_etcd(session)
