@@ -1,0 +1,109 @@
+"""A database while nodes come and go, on Debian 12, whose Patroni, etcd and Pacemaker differ.
+
+The tests change one cluster, in their order.
+"""
+
+from collections.abc import Callable, Iterator
+
+import pytest
+
+from . import test_postgresql as failures
+from .database import Running, url_in
+from .lab import Cluster, Home
+from .test_postgresql import patronictl, roles, sql, started, writing
+
+
+@pytest.fixture(scope="module")
+def db(home: Home) -> Iterator[Running]:
+    home.ok("up", "members", "--suite=bookworm", "--profile=cloud", timeout=1800)
+    cluster = Cluster(home, "members")
+    try:
+        yield Running(cluster, url_in(cluster.ok("postgresql.add", "db").out))
+    finally:
+        cluster.ok("down", "--delete-data")
+        cluster.ok("cluster.destroy")
+
+
+def etcd_nodes(db: Running) -> list[str]:
+    names = [node["name"] for node in db.cluster.status()["nodes"]]
+    return [
+        name for name in names if db.cluster.machine(name).sudo("systemctl is-active sirikata-etcd").exit == 0
+    ]
+
+
+@pytest.mark.parametrize(
+    "scenario",
+    [
+        failures.test_a_standby_takes_over_from_a_primary_without_power,
+        failures.test_a_former_primary_confirms_nothing_until_it_is_rewound,
+    ],
+)
+def test_it_fails_over_as_on_debian_13(db: Running, scenario: Callable[[Running], None]) -> None:
+    scenario(db)
+
+
+def test_writes_continue_while_it_grows_to_six_nodes(db: Running) -> None:
+    servers = roles(db)
+    for server in servers:
+        server.machine.said("install -d -o postgres /srv/space")
+    primary = servers[0]
+    sql(
+        primary,
+        "create tablespace space location '/srv/space'; create table far tablespace space as select 7;",
+    )
+    before = started(primary)
+    with writing(db) as writer:
+        db.cluster.ok("up", "--size=6", "--force", timeout=1800)
+    assert started(primary) == before
+    assert writer.silence() < 20
+    assert [sql(server, "table far") for server in roles(db)] == ["7"] * 6
+    assert etcd_nodes(db) == ["node0", "node1", "node2", "node3", "node4"]
+
+
+def test_an_asynchronous_standby_can_become_the_primary(db: Running) -> None:
+    with writing(db):
+        db.cluster.ok("postgresql.switch", "db", "--index=5")
+    assert db.primary == "node5"
+    assert "synchronous_node_count: 2" in patronictl(roles(db)[0], "show-config")
+
+
+def test_writes_continue_while_it_shrinks_to_three_nodes(db: Running) -> None:
+    with writing(db):
+        db.cluster.ok("cluster.nodes.remove", "1")
+        assert etcd_nodes(db) == ["node0", "node2", "node3", "node4", "node5"]
+        db.cluster.ok("up", "--size=3", "--yes")
+    assert etcd_nodes(db) == ["node0", "node2", "node3"]
+
+
+def test_it_restarts_while_a_machine_is_terminated(db: Running) -> None:
+    with writing(db) as writer:
+        db.cluster.ok("cluster.nodes.terminate", "--index=3")
+        db.cluster.machine(0).said(f"patronictl -c {failures.ETC}/patroni restart --force db")
+        writer.query("insert into counter values (1) on conflict do nothing", patience=60)
+        assert "node3 joined etcd" in db.cluster.ok("up").err
+
+
+def test_the_last_server_is_promoted_only_on_request(db: Running) -> None:
+    db.cluster.ok("postgresql.switch", "db", "--index=2")
+    with writing(db):
+        failures.cut(db, "node2", "node3")
+        for index in (2, 3):
+            db.cluster.ok("cluster.nodes.terminate", f"--index={index}", "--force", "--delete-data")
+        failed = db.cluster.fab("up", timeout=1800)
+        assert (failed.exit, "postgresql.promote" in failed.err) == (1, True), failed
+        assert not db.primary
+        db.cluster.ok("postgresql.promote", "db", "0")
+
+
+def test_etcd_is_removed_with_the_last_database_and_a_hosts_own_stays(db: Running) -> None:
+    host = db.cluster.machine(0)
+    assert host.sudo("systemctl is-active etcd patroni || systemctl is-enabled etcd").exit != 0
+    own = host.said("systemctl start etcd && systemctl show --property=MainPID etcd")
+    db.cluster.ok("postgresql.add", "two", "--port=5433")
+    db.cluster.ok("postgresql.remove", "two", "--delete-data")
+    assert len(etcd_nodes(db)) == 3
+    db.cluster.ok("postgresql.remove", "db", "--delete-data")
+    assert etcd_nodes(db) == []
+    assert db.cluster.traces() == []
+    assert host.said("systemctl show --property=MainPID etcd") == own
+    assert host.said("find /var/lib/sirikata-etcd /srv/space/* 2>/dev/null; true") == ""
