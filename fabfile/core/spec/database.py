@@ -61,16 +61,8 @@ class Database:
 
 
 def majority(size: int) -> int:
-    """The number of copies of which one always has everything that was acknowledged."""
+    """The smallest majority of that many nodes."""
     return size // 2 + 1
-
-
-def confirming(size: int) -> int:
-    """The number of standbys that must have a write before it is acknowledged.
-
-    With the primary they are so many that every majority has one of them.
-    """
-    return size - majority(size)
 
 
 def problems(databases: Sequence[Database], services: Collection[str]) -> Iterator[Problem]:

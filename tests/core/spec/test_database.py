@@ -1,11 +1,9 @@
 """The specification of a database: what is refused, and how many copies must have a write."""
 
-import itertools
-
 import pytest
 
 from fabfile.core.spec.cluster import validate
-from fabfile.core.spec.database import Database, confirming, majority, problems
+from fabfile.core.spec.database import Database, problems
 from tests.builders import service, spec
 
 DB = Database(id="db", address="198.18.0.100", databases=("db",))
@@ -36,9 +34,3 @@ def test_ids_and_ports_are_unique() -> None:
     assert ["is the id of a service" in problem for problem in found] == [True]
     other = Database(id="other", address="198.18.0.101")
     assert any("belongs to other" in problem for problem in problems([DB, other], ()))
-
-
-@pytest.mark.parametrize("size", range(3, 9))
-def test_every_majority_has_a_copy_of_each_acknowledged_write(size: int) -> None:
-    written = set(range(1 + confirming(size)))  # the primary and those that confirm
-    assert all(written & {*group} for group in itertools.combinations(range(size), majority(size)))
