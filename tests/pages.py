@@ -13,8 +13,8 @@ PAGES = [README, ROOT / "CONTRIBUTING.md", ROOT / "CHANGELOG.md", *sorted(DOCS.g
 
 _BLOCK = re.compile(r"^```(\w*)\n(.*?)^```$", re.MULTILINE | re.DOTALL)
 _HEADING_OR_BLOCK = re.compile(rf"^#+ ([^\n]+)$|{_BLOCK.pattern}", re.MULTILINE | re.DOTALL)
-# A command ends with its line, unless a backslash continues it.
-_COMMAND = re.compile(r"^[ ]*([^#\s](?:\\\n|.)*)\n", re.MULTILINE)
+# A command ends with its line, unless a backslash or a here-document (<<'END') continues it.
+_COMMAND = re.compile(r"^ *([^#\s](?:\\\n|<<'END'(?s:.*?)\nEND$|.)*)\n", re.MULTILINE)
 
 
 @dataclass(frozen=True)

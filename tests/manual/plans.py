@@ -1,0 +1,149 @@
+"""For each page with examples: what it expects its reader to have, and which examples cannot run here."""
+
+import os
+import sys
+from collections.abc import Mapping
+from dataclasses import dataclass, field, replace
+from typing import Literal
+
+from tests.integration.lab import MACHINE
+from tests.pages import DOCS, Example, examples
+from tests.paths import ROOT
+
+
+@dataclass(frozen=True)
+class Plan:
+    """How the examples of a page run.  Keys of `before` and `skipped` are a heading or a part of an example.
+
+    needs    `demo`: the README's cluster; `ec2`: the laboratory; `hosts`: stock machines db1 to db4
+    values   words that a reader replaces, each with the value here
+    before   a command that brings about what the text before the first such example describes
+    skipped  the reason why such examples do not run
+    undo     a command after which the next page can use `demo`; without one, the cluster is removed
+    """
+
+    page: str
+    needs: Literal["demo", "ec2", "hosts", "nothing"] = "demo"
+    values: Mapping[str, str] = field(default_factory=dict)
+    before: Mapping[str, str] = field(default_factory=dict)
+    skipped: Mapping[str, str] = field(default_factory=dict)
+    undo: str = ""
+
+    def examples(self) -> list[Example]:
+        """All examples, as they stand on the page."""
+        return examples((DOCS / f"{self.page}.md").read_text())
+
+    def steps(self) -> list[Example]:
+        """Everything that the reader types, in order."""
+        steps = []
+        pending = dict(self.before)
+        for example in self.examples():
+            if any(matches(key, example) for key in self.skipped):
+                continue
+            for key in list(pending):
+                if matches(key, example):
+                    steps.append(Example(example.heading, "sh", pending.pop(key)))
+
+            text = example.text
+            for word, value in self.values.items():
+                text = text.replace(word, value)
+            steps.append(replace(example, text=text))
+        return steps
+
+
+def matches(key: str, example: Example) -> bool:
+    return key == example.heading or key in example.text
+
+
+# The network of the stock machines.  Two runs of the tests may share a host.
+HOSTS = f"manual-{os.getpid()}"
+
+_CLONE_PYTHON = f"PYTHONPATH={ROOT} {sys.executable}"
+_REMOVE_SERVICES = "fab service.remove-all demo"
+_REMOVE_DATABASE = "fab postgresql.remove demo db --delete-data"
+_BUILD_STAND_IN = f"""{_CLONE_PYTHON} -c '
+from pathlib import Path
+from tests.sirikata.pack import lay_out
+lay_out(Path("BUILD"))'"""
+_BUILD_PROGRAM = r"""mkdir build &&
+printf '#!/bin/sh\ncd /srv/app && exec python3 -m http.server 8080\n' >build/serve && chmod +x build/serve"""
+_TERMINATE_NODE1 = """python -c '
+import boto3
+from sirikata_cluster import Cluster
+ids = [node.id for node in Cluster("web").nodes() if node.name == "node1"]
+boto3.client("ec2").terminate_instances(InstanceIds=ids)'"""
+
+EC2_ACCOUNT = Plan(
+    "ec2-account",
+    needs="nothing",
+    values={".venv/bin/python": _CLONE_PYTHON, "my_key_pair": "lab-key"},
+    skipped={"pip install": "it would change the environment in which the tests run"},
+)
+
+# In the order of the tests: a page without `undo` is the last one on its cluster.
+PLANS = (
+    Plan("fencing", undo="fab cluster.status demo --wait=300"),
+    Plan("local-network", undo="true"),
+    Plan("cli", undo="true"),
+    Plan(
+        "services",
+        values={"read -rs PASSWORD": "read -rs PASSWORD <<<secret"},
+        skipped={
+            "device=/dev/vdb": "local nodes have no shared disk",
+            "systemd:nfs-server": "it needs that disk, and containers cannot run the kernel's NFS server",
+        },
+        undo=_REMOVE_SERVICES,
+    ),
+    Plan(
+        "library",
+        before={"fab deploy": _BUILD_PROGRAM},
+        undo="sirikata-cluster service.remove-all demo",
+    ),
+    Plan("sirikata", before={"BUILD": _BUILD_STAND_IN}, undo=_REMOVE_SERVICES),
+    Plan("nodes", undo=f"{_REMOVE_SERVICES} cluster.nodes.set-type demo 1 default"),
+    Plan("corosync", skipped={"witness.example.edu": "it names a foreign host"}),
+    Plan("postgresql-settings", undo=f"{_REMOVE_SERVICES} && {_REMOVE_DATABASE}"),
+    Plan("postgresql-import", undo=_REMOVE_DATABASE),
+    Plan("postgresql", undo="true"),
+    Plan("backups"),
+    Plan("tour", needs="nothing"),
+    Plan("scaling", needs="nothing"),
+    Plan(
+        "upgrades",
+        needs="nothing",
+        before={"Restart and update nodes": "fab up demo --suite=bookworm"},
+        skipped={"git pull": "it would change the clone under test"},
+    ),
+    Plan("migrating", needs="ec2", values={"ahoy.stanford.edu": "own"}),
+    EC2_ACCOUNT,
+    Plan(
+        "ec2",
+        needs="ec2",
+        values={"my_key_pair": "lab-key"},
+        before={
+            "Terminated instances": _TERMINATE_NODE1,
+            "Lost files": 'rm -r "$SIRIKATA_CLUSTER_HOME/clusters/web"',
+        },
+        skipped={
+            "ami: ami-": "it names an image of the reader's account",
+            "Import instances": "it names instances of the reader's account",
+        },
+    ),
+    Plan(
+        "own-hosts",
+        needs="hosts",
+        before={"Replace a host": f"{MACHINE} remove {HOSTS} db3"},
+        skipped={
+            "example.edu": "it names foreign hosts and fence devices",
+            "Test the devices": "it needs those fence devices",
+            "Diskless SBD (not tested)": "containers have no hardware watchdog",
+        },
+    ),
+)
+
+# Pages of which no example runs here, each with the reason.
+SKIPPED_PAGES = {
+    "README": "its commands set up the clone and run the tests; .ci/run runs the second one as it stands",
+    "CONTRIBUTING": "its commands set up the clone and run the tests, and its code belongs into the sources",
+    "architecture": "its code is an excerpt of the sources",
+}

@@ -1,0 +1,40 @@
+"""Every example of the documentation either runs (tests/integration/test_pages.py) or has a reason not to."""
+
+import re
+
+import pytest
+
+from tests.pages import PAGES, examples
+
+from .plans import PLANS, SKIPPED_PAGES, Plan, matches
+
+_FOREIGN = re.compile(
+    r"\w\.(example|edu|com|org|net|io)\b|s3://|--outbound"
+    # An address that is neither a network, nor of this host or its machines.
+    r"|(?<![\d.])(?!127\.|198\.18\.|0\.0\.0\.0)\d+(\.\d+){3}(?!/?\d)"
+)
+each_plan = pytest.mark.parametrize("plan", PLANS, ids=lambda plan: plan.page)
+
+
+def test_every_page_with_examples_runs_or_is_listed_with_its_reason() -> None:
+    with_examples = {page.stem for page in PAGES if examples(page.read_text())}
+    planned = {plan.page for plan in PLANS}
+    assert with_examples - set(SKIPPED_PAGES) == planned, "update tests/manual/plans.py"
+
+
+@each_plan
+def test_every_example_can_run_or_is_listed_with_its_reason(plan: Plan) -> None:
+    assert plan.steps()
+    for step in plan.steps():
+        assert step.language in ("sh", "python") or step.file_name, f"no file name in line 1:\n{step.text}"
+
+
+@each_plan
+def test_no_example_that_runs_can_reach_a_foreign_host(plan: Plan) -> None:
+    assert [step.text for step in plan.steps() if _FOREIGN.search(step.text)] == []
+
+
+@each_plan
+def test_a_plan_names_only_examples_that_exist(plan: Plan) -> None:
+    for key in [*plan.values, *plan.before, *plan.skipped]:
+        assert any(matches(key, example) for example in plan.examples()), key
