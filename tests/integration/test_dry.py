@@ -70,7 +70,7 @@ REFUSED = {
 }
 REFUSED |= {"ec2.puppet-master-boot", "quorum.device"}
 REFUSED |= {"postgresql.backup", "postgresql.check-backup", "postgresql.restore"}
-REFUSED |= {"postgresql.restart", "postgresql.rotate-password"}
+REFUSED |= {"postgresql.convert", "postgresql.restart", "postgresql.rotate-password"}
 REFUSED |= {"postgresql.promote", "postgresql.remove", "postgresql.status", "postgresql.switch"}
 REFUSED |= {
     "service.open",
