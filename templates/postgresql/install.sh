@@ -9,6 +9,8 @@ if ! has "postgresql-$version"; then
   install -d /etc/postgresql-common/createcluster.d
   echo 'create_main_cluster = false' >/etc/postgresql-common/createcluster.d/sirikata-cluster.conf
 fi
+# Its user gets the same id as on earlier nodes, which own the backups; the user etcd would take that id.
+has postgresql-common || must /usr/local/lib/sirikata-cluster/install-packages postgresql-common
 set --
 for package in locales procps "postgresql-$version" python3-etcd patroni ${backup:+pgbackrest}; do
   has "$package" || set -- "$@" "$package"
