@@ -58,11 +58,11 @@ def test_harmful_settings_are_refused_with_their_lines_and_not_saved(db: Running
     assert all(place in done.err for place in ("t.conf:1:", "t.conf:2:", "synchronous_commit=OFF")), done
 
     (tmp_path / "t.conf").write_text("jit = off\nshared_preload_libraries = absent\n")
-    done = db.cluster.fab("postgresql.add", "db", f"--conf={tmp_path}", "--setting=wrok_mem=8MB")
+    done = db.cluster.fab("postgresql.add", "db", f"--conf={tmp_path}", "--setting=worker_mem=8MB")
     assert done.exit == 2, done
-    assert all(place in done.err for place in ("t.conf:2:", "wrok_mem=8MB")), done
+    assert all(place in done.err for place in ("t.conf:2:", "worker_mem=8MB")), done
 
-    done = apply(db, tmp_path, "db:\n  postgresql:\n    settings: {shared_bufers: 256MB}\n")
+    done = apply(db, tmp_path, "db:\n  postgresql:\n    settings: {shared_buffer: 256MB}\n")
     assert (done.exit, "db.yaml:3:" in done.err) == (2, True), done
     assert spec.read_text() == before
 

@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from ipaddress import ip_network
 
 from ..files import transfer
-from ..spec.database import Database
+from ..spec.database import LOCALE, Database
 from ..spec.node import Node
 from ..templates import render
 from . import settings
@@ -45,6 +45,7 @@ def packed(files: Files) -> bytes:
     return written.getvalue()
 
 
+_SQL_ASCII = 0  # in pg_database.encoding
 _ROUNDS = 4096  # PostgreSQL's default, scram_iterations
 # What pg_rewind needs on the primary: its manual page, "Notes".
 _REWIND = (
@@ -87,7 +88,11 @@ def statements(database: Database, verifiers: Mapping[str, str]) -> str:
             ]
     for name in database.databases:
         found = f"select from pg_database where datname = '{name}'"
-        lines.append(_unless(found, f'create database "{name}" owner "{name}"'))
+        # The templates of a server that an earlier version created are SQL_ASCII.
+        utf8 = f" template template0 encoding UTF8 locale '{database.locale or LOCALE}'"
+        create = f'create database "{name}" owner "{name}"'
+        lines.append(_unless(f"{found} or datname = 'template1' and encoding <> {_SQL_ASCII}", create + utf8))
+        lines.append(_unless(found, create))
     return "\n".join([*lines, ""])
 
 

@@ -9,7 +9,7 @@ from sirikata_node.dbadmin.server import Server
 def test_every_bad_setting_is_named_with_its_reason(server: Server) -> None:
     good = {"timezone": "UTC", "wal_level": "logical", "app.greeting": "it's \\ me", "work_mem": "64 MB"}
     bad = {
-        "wrok_mem": ("8MB", 'unrecognized configuration parameter "wrok_mem"'),
+        "worker_mem": ("8MB", 'unrecognized configuration parameter "worker_mem"'),
         "shared_buffers": ("1 horse", "Valid units"),
         "block_size": ("4096", "cannot be changed"),
         "max_connections": ("20", "at least 25"),
