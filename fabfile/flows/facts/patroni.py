@@ -2,9 +2,11 @@
 
 import json
 from collections.abc import Sequence
-from typing import Any
+from dataclasses import replace
+from typing import Any, TypeVar
 
-from ...core.errors import ClusterError
+from ...core.errors import ClusterError, NodeError
+from ...core.look import Question
 from ...core.postgresql import etcd, handover, patroni, resources
 from ...core.postgresql.files import REPLICATOR, Files
 from ...core.spec.database import Database
@@ -14,6 +16,8 @@ from ...effects import certificates
 from ..session import Session
 from . import pacemaker, postgresql
 
+T = TypeVar("T")
+
 _AUTHORITY = "postgresql-ca.pem"
 # By this, clients verify the servers.
 _PUBLIC = "postgresql-ca.crt"
@@ -22,13 +26,26 @@ _TIMEOUT = 900  # seconds; each request has a shorter limit on the node
 
 def etcd_states(session: Session) -> dict[str, etcd.State]:
     """The state of etcd on the nodes that answer."""
-    return session.answers(session.running(), etcd.question())
+    return _await_answers(session, etcd.question())
 
 
 def servers(session: Session, database: Database) -> dict[str, patroni.Server]:
     """What the nodes that answer have of a database."""
-    answers = session.ask(session.running(), patroni.question(database), etcd.question(), pacemaker.CIB)
-    return {name: answer for name, answer in answers.items() if not isinstance(answer, ClusterError)}
+    return _await_answers(session, patroni.question(database))
+
+
+def _await_answers(session: Session, question: Question[T]) -> dict[str, T]:
+    """The answers of all nodes that are not frozen.
+
+    A node without etcd or a server answers at once, which must not make the others count as late.
+    So Pacemaker's status tells which nodes respond, and these are asked as a batch, which waits for each.
+    """
+    nodes = session.running()
+    if session.batch:
+        return session.answers(nodes, question)
+    statuses = session.ask(nodes, pacemaker.STATUS, pacemaker.CIB)
+    responsive = [node for node in nodes if not isinstance(statuses[node.name], NodeError)]
+    return replace(session, batch=[lambda *_: ()]).answers(responsive, question)
 
 
 def silent(session: Session) -> list[str]:
