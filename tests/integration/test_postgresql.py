@@ -286,9 +286,10 @@ def test_a_standby_keeps_its_data_over_a_configuration_error(db: Running) -> Non
     node = roles(db)[1].machine
     node.said(f"cd {DATA} && install -o postgres /dev/null witness")
     node.said(
-        f"cd {ETC} && echo 'wrok_mem = 1' >conf.d/wrong.conf && systemctl kill -s KILL sirikata-patroni@db"
+        f"cd {ETC} && echo 'no_such_setting = 1' >conf.d/wrong.conf && systemctl kill -s KILL"
+        " sirikata-patroni@db"
     )
-    failures = "journalctl -u sirikata-patroni@db | grep wrok_mem | wc -l"
+    failures = "journalctl -u sirikata-patroni@db | grep no_such_setting | wc -l"
     before = int(node.said(failures))
     try:
         eventually(lambda: int(node.said(failures)) > before + 5, within=30, what="it fails again and again")
