@@ -1,9 +1,9 @@
-"""Switchovers: the primary of a database moves to another node, and its address follows."""
+"""The primary of a database: switchovers, whether its address has followed, and why there is none."""
 
 from ...core.errors import ClusterError
 from ...core.pacemaker.addresses import resource_id
 from ...core.postgresql import resources
-from ...core.postgresql.patroni import SYNCHRONOUS
+from ...core.postgresql.patroni import NOBODY, SYNCHRONOUS
 from ...core.spec.database import Database
 from ...core.spec.node import Node
 from ...effects.waiting import wait_until
@@ -53,3 +53,23 @@ def is_settled(session: Session, database: Database) -> bool:
     if database not in patroni.running(session):
         return True
     return len(patroni.election(session, database).candidates) >= min(len(current), 1 + SYNCHRONOUS)
+
+
+def why_no_primary(session: Session, database: Database) -> str:
+    """What keeps Patroni from electing a primary, and the way out."""
+    name = session.spec.name
+    election = patroni.election(session, database)
+    promote = f"fab postgresql.promote {name} {database.id} INDEX"
+    if not election.config:
+        return f"etcd has no majority. To repair it: fab up {name}"
+    if election.config.get("pause"):
+        return f"Patroni is paused for maintenance, which this shows: fab cluster.status {name}"
+    if election.candidates == (NOBODY,):
+        return (
+            f"most of etcd was lost, so it is not known which server has all writes. To choose one: {promote}"
+        )
+    return (
+        f"only {' or '.join(election.candidates)} can be promoted without losing acknowledged writes. To"
+        f" bring nodes back: fab up {name}; their log is in: journalctl -u sirikata-patroni@{database.id}. If"
+        f" their data is lost for good, choose another server: {promote}"
+    )

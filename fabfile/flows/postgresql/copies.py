@@ -5,7 +5,6 @@ from functools import partial
 
 from ...core.errors import ClusterError, Problem, UsageError
 from ...core.postgresql import files, resources
-from ...core.postgresql.patroni import NOBODY
 from ...core.postgresql.status import DatabaseView
 from ...core.report import listed
 from ...core.spec.database import LOCALE, Database
@@ -140,27 +139,7 @@ def wait(session: Session, database: Database) -> DatabaseView:
 
     view = facts.view(session, database)
     if not view.primary:
-        raise ClusterError(f"{database.id} has no primary: {why_no_primary(session, database)}")
+        raise ClusterError(f"{database.id} has no primary: {primaries.why_no_primary(session, database)}")
     if behind := [copy.node for copy in view.copies if not copy.current]:
         session.report.note(f"{listed(behind)}: the copy of {database.id} is not current yet")
     return view
-
-
-def why_no_primary(session: Session, database: Database) -> str:
-    """What keeps Patroni from electing a primary, and the way out."""
-    name = session.spec.name
-    election = patroni.election(session, database)
-    promote = f"fab postgresql.promote {name} {database.id} INDEX"
-    if not election.config:
-        return f"etcd has no majority. To repair it: fab up {name}"
-    if election.config.get("pause"):
-        return f"Patroni is paused for maintenance, which this shows: fab cluster.status {name}"
-    if election.candidates == (NOBODY,):
-        return (
-            f"most of etcd was lost, so it is not known which server has all writes. To choose one: {promote}"
-        )
-    return (
-        f"only {' or '.join(election.candidates)} can be promoted without losing acknowledged writes. To"
-        f" bring nodes back: fab up {name}; their log is in: journalctl -u sirikata-patroni@{database.id}. If"
-        f" their data is lost for good, choose another server: {promote}"
-    )

@@ -13,8 +13,8 @@ from ...core.spec.database import Database
 from ...core.spec.node import Node
 from ..facts import backups, patroni
 from ..facts import postgresql as facts
+from ..pacemaker import primaries
 from ..session import Session
-from . import copies
 
 _LISTING_TIMEOUT = 15  # seconds
 
@@ -75,7 +75,7 @@ def _with_election(session: Session, database: Database) -> DatabaseView:
     except ClusterError as error:
         return replace(view, warnings=(*view.warnings, f"the cluster does not answer: {error}"))
     if not view.primary:
-        return replace(view, risk=f"{view.risk}: {copies.why_no_primary(session, database)}")
+        return replace(view, risk=f"{view.risk}: {primaries.why_no_primary(session, database)}")
 
     states = patroni.etcd_states(session)
     if failing := [name for name, state in states.items() if state.data and not state.healthy]:
