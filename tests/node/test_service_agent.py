@@ -148,7 +148,12 @@ def test_a_start_that_loses_only_its_answer_is_not_repeated(node: Node) -> None:
     assert (done.returncode, node.calls.count("run")) == (SUCCESS, 1), done.stderr
 
 
-def test_a_start_that_systemd_refuses_fails_at_once(node: Node) -> None:
-    done = node.agent("start", "inactive", [*LOOK, "refused"], loaded=1)
-    assert (done.returncode, node.calls.count("run")) == (GENERIC, 1)
+def test_a_start_during_a_slow_re_execution_of_systemd_is_repeated(node: Node) -> None:
+    done = node.agent("start", "inactive", [*LOOK, "lost"], loaded=1)
+    assert (done.returncode, node.calls.count("run")) == (SUCCESS, 2), done.stderr
+
+
+def test_a_start_that_systemd_refuses_twice_fails(node: Node) -> None:
+    done = node.agent("start", "inactive", [*LOOK, "refused", *LOOK, "", "refused"], loaded=1)
+    assert (done.returncode, node.calls.count("run")) == (GENERIC, 2)
     assert "/bin/sleep did not start: Invalid argument" in done.stderr

@@ -97,6 +97,7 @@ def _write_environment(service: Service) -> None:
 
 def _request_start(request: list[str], unit: Unit, deadline: Deadline) -> None:
     """Run systemd-run(1).  Returns when the unit has started, whether or not the answer arrived."""
+    is_first_request = True
     while True:
         requested_at = time.monotonic()
         result = run(*request, timeout=max(deadline.remaining(), 0.1))
@@ -111,13 +112,16 @@ def _request_start(request: list[str], unit: Unit, deadline: Deadline) -> None:
             return
 
         if state.has_ended:
-            # Only a request that a re-execution of systemd has interrupted is worth repeating.
-            if not unit.reloaded_since(requested_at - 1):
+            # Only a request that a re-execution of systemd has interrupted is worth repeating.  The first
+            # may have met one that began long before; later ones follow an answer of systemd.
+            may_be_lost = is_first_request and state.name == "inactive"
+            if not may_be_lost and not unit.reloaded_since(requested_at - 1):
                 reason = state.ending if state.name == "failed" else one_line(result.err)
                 raise NotStarted(f"did not start: {reason}")
             unit.reset_failed()
         if not deadline.remaining():
             raise NotStarted("did not go to the background in time")
+        is_first_request = False
         time.sleep(POLL_INTERVAL)
 
 
