@@ -113,10 +113,13 @@ def test_status_notices_a_changed_replication_password_and_a_task_repairs_it(db:
 def test_status_shows_replay_lag_a_full_disk_and_why_a_server_is_down(db: Running) -> None:
     node = standby(db)
     index = int(node.name.removeprefix("node"))
-    sql(node, "select pg_wal_replay_pause()")
-    Writer(db.url).query("create table unseen as select generate_series(1, 1000)", patience=30)
-    lag = db.status()["copies"][index]["replay"]
-    sql(node, "select pg_wal_replay_resume()")
+    replayer = sql(node, "select pid from pg_stat_activity where backend_type = 'startup'")
+    node.said(f"kill -STOP {replayer}")
+    try:
+        Writer(db.url).query("create table unseen as select generate_series(1, 1000)", patience=30)
+        lag = db.status()["copies"][index]["replay"]
+    finally:
+        node.said(f"kill -CONT {replayer}")
     assert lag > 10_000
 
     node.said(f"echo 'work_mem = 64 MB' >{ETC}/conf.d/typo.conf")
