@@ -114,7 +114,7 @@ def anchors(page: Path) -> set[str]:
 _VARYING = {
     r"node\d": "node#",
     r"198\.18\.\d+\.": "198.18.#.",
-    r"198\.19\.\d+\.\d+": "PUBLIC-ADDRESS",
+    r"(198\.19\.\d+|203\.0\.113)\.\d+": "PUBLIC-ADDRESS",
     r"\d+\.\d s": "#.# s",
     r"\b[\d.]+ ([KMG]i)?B\b": "SIZE",
     r"\b(i|sg|vpc)-[0-9a-f]+": r"\1-#",
