@@ -31,7 +31,14 @@ from tests.paths import ROOT
 TASKS = set(ns.task_names)
 GROUPS = {name.partition(".")[0] for name in TASKS if "." in name}
 # Words with a dot that begin like a task.
-FILES = {"corosync.conf", "sirikata.tar.bz2", "puppet.example.edu"}
+FILES = {
+    "local.py",
+    "postgresql.conf",
+    "postgresql.conf.unconverted",
+    "corosync.conf",
+    "sirikata.tar.bz2",
+    "puppet.example.edu",
+}
 
 
 @cache
@@ -67,7 +74,7 @@ def command_problem(command: str) -> str:
     """
     words = shlex.split(re.sub(r"\[[^][ ]*@\]|[][]|…", "", command), comments=True)
     assert words[0] == "fab", command
-    words = list(takewhile(lambda word: word not in ("|", ">"), words[1:]))
+    words = list(takewhile(lambda word: not word.startswith(("|", ">", "<")), words[1:]))
     if words[0] == "--dry":  # Fabric's own
         words = words[1:]
     join_parameters(words)
