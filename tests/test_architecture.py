@@ -109,8 +109,10 @@ def test_core_is_pure() -> None:
             if isinstance(node, ast.Call) and isinstance(node.func, ast.Name):
                 assert node.func.id not in {"open", "print", "input"}, f"{name(path)}:{node.lineno} does I/O"
             if isinstance(node, ast.Attribute):
-                clocks = {"now", "today", "utcnow", "fromtimestamp"}
+                clocks = {"now", "today", "utcnow"}
                 assert node.attr not in clocks, f"{name(path)}:{node.lineno} reads a clock"
+            if isinstance(node, ast.Call) and getattr(node.func, "attr", "") == "fromtimestamp":
+                assert len(node.args) == 2, f"{name(path)}:{node.lineno} uses this host's time zone"
 
 
 # Each effect's modules or calls, and the one place that may use them.

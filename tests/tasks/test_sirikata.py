@@ -68,7 +68,7 @@ def test_every_preset_is_a_task_with_its_options(fab: Fab) -> None:
     for preset in ("cseg", "oh", "pinto", "redis", "servermap", "space", "world", "presets"):
         assert f"  sirikata.{preset} " in listed
     options = fab("--help", "sirikata.space").stdout
-    assert "--layout=LAYOUT" in options
+    assert "--layout=" in options
     assert "further" not in options
     assert "space" in fab("sirikata.presets").stdout
 

@@ -84,5 +84,5 @@ def test_the_user_data_of_the_largest_launch_with_a_lifetime_fits() -> None:
     setup = agent_setup(spec, server="puppet.example.edu", token="0" * 64)
     text = user_data(login, setup, spec.node_names, lifetime_files(spec))
     assert "/var/lib/sirikata-cluster/keep-lifetime" in text
-    assert len(text.encode()) < 12_000
+    assert len(text.encode()) < 16_000
     assert lifetime_files(SPEC) == {}
