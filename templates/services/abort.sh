@@ -10,8 +10,8 @@ abort() {
     id=$({ tr '\0' '\n' <"$file"; } 2>/dev/null | sed -n 's/^OCF_RESOURCE_INSTANCE=//p' | head -n 1)
     ours "$id" || continue
     case $({ tr '\0' ' ' <"/proc/$process/cmdline"; } 2>/dev/null) in
-      # The agent, and that of earlier versions, which was a shell script.
-      *'service.main()) start '* | *'/sirikata/service start '*)
+      # The agent, and those of earlier versions.
+      *'/launch service.agent start '* | *'service.main()) start '* | *'/sirikata/service start '*)
         starting=yes
         systemctl stop --no-block "sirikata-service-$id" 2>/dev/null || :
         ;;
