@@ -2,7 +2,8 @@
 
 import pytest
 
-from .conftest import MODULE
+from tests.paths import MODULE
+
 from .lab import Machine
 
 UNIT = "/run/systemd/system/fail-fast-test.service"

@@ -11,7 +11,6 @@ import pytest
 
 from tests.paths import DATA
 
-from .conftest import MODULE
 from .lab import SUDO, Done, Machine, call, eventually, machine
 
 KEY = "00112233445566778899aabbccddeeff"
@@ -33,15 +32,13 @@ class Pair:
             done = machine("boot", self.cluster, node.name, address, "trixie", stdin=b"#cloud-config\n")
             assert done.exit == 0, done
 
-    def give_agent(self) -> None:
+    def give_key(self) -> None:
         for node in self.nodes:
             node.said("mkdir -p /etc/sirikata-cluster")
-            for path, content in (
-                ("/usr/sbin/fence_sirikata_local", (MODULE / "fencing/fence_sirikata_local").read_bytes()),
-                ("/etc/sirikata-cluster/fencing.key", KEY.encode()),
-            ):
-                done = node.sudo(f"install -m 0700 /dev/stdin {path}", stdin=content)
-                assert done.exit == 0, done
+            done = node.sudo(
+                "install -m 0600 /dev/stdin /etc/sirikata-cluster/fencing.key", stdin=KEY.encode()
+            )
+            assert done.exit == 0, done
 
     def fence(self, asker: int, action: str, target: str, *more: str) -> Done:
         """What the agent on one of them says."""
@@ -84,7 +81,7 @@ def bare(real_machines: None, tmp_path_factory: pytest.TempPathFactory) -> Itera
         done = call([*SUDO, str(checkout / "machine"), "listen", cluster], stdin=KEY.encode())
         assert done.exit == 0, done
         shutil.rmtree(checkout)
-        pair.give_agent()
+        pair.give_key()
         yield pair
     finally:
         machine("purge", cluster)
