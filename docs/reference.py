@@ -12,7 +12,7 @@ from xml.sax.saxutils import escape
 
 from fabfile import ns
 from fabfile.core.spec.cluster import CLUSTER_OPTIONS
-from fabfile.core.spec.service_options import OPTIONS, markdown
+from fabfile.core.spec.service_options import FIELDS, markdown
 
 DOCS = Path(__file__).resolve().parent
 AGENT = DOCS.parent / "data/puppet/modules/sirikata_cluster/files/agents/service"
@@ -42,17 +42,22 @@ class Options(TypedDict, total=False):
 GROUPS = {
     "": "Up and down",
     "adhoc": "Your own hosts",
+    "classes": "Puppet classes",
     "cluster": "Clusters and their nodes",
     "corosync": "Corosync",
     "ec2": "EC2",
     "fencing": "Fencing",
+    "files": "Kept files",
     "local": "Local machines",
+    "packages": "Packages",
     "postgresql": "PostgreSQL",
     "puppet": "Puppet",
     "quorum": "Quorum",
     "resource": "Resource agents",
+    "secrets": "Secrets",
     "service": "Services",
     "sirikata": "Sirikata",
+    "users": "System users",
 }
 
 
@@ -88,7 +93,7 @@ def agent(text: str) -> str:
     old, _, after = rest.partition("</parameters>\n")
     known = {found["name"]: found.group("unique", "long") for found in _PARAMETER.finditer(old)}
     new = ""
-    for option in (option for option in OPTIONS.values() if option.option.parameter):
+    for option in (option for option in FIELDS.values() if option.option.parameter):
         short = escape(option.option.help[0].upper() + option.option.help[1:])
         unique, long = known.get(option.name, ("0", f"{short}.\n"))
         kind = "integer" if option.type is int else "string"

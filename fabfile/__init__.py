@@ -26,8 +26,10 @@ from .tasks import (
     postgresql,
     puppet,
     resources,
+    secrets,
     services,
     sirikata,
+    software,
     task,
     up,
 )
@@ -66,7 +68,9 @@ ns.add_collection(Collection.from_module(postgresql))
 ns.add_collection(Collection.from_module(puppet))
 ns.add_collection(Collection.from_module(resources, name="resource"))
 ns.add_collection(Collection.from_module(services, name="service"))
-ns.add_collection(sirikata.collection())
+ns.add_collection(Collection.from_module(secrets))
+for collection in (sirikata.collection(), *software.collections()):
+    ns.add_collection(collection)
 
 
 def _module(name: str, content: dict[str, object]) -> ModuleType:

@@ -19,6 +19,9 @@ ROWS: dict[str, str] = {
     "adhoc.fence": "adhoc.fence {name} --file=/dev/null",
     "adhoc.forget": "adhoc.forget {name} 0",
     "adhoc.replace": "adhoc.replace {name} 0 192.0.2.8",
+    "classes.add": "classes.add {name} motd",
+    "classes.list": "classes.list {name}",
+    "classes.remove": "classes.add {name} motd classes.remove {name} motd",
     "cluster.adopt": "cluster.adopt other",
     "cluster.create": "cluster.create other 2 own key --region=us-east-1",
     "cluster.destroy": "cluster.nodes.terminate {name} cluster.destroy {name}",
@@ -68,11 +71,16 @@ ROWS: dict[str, str] = {
     "fencing.on": "fencing.off {name} fencing.on {name}",
     "fencing.status": "fencing.status {name}",
     "fencing.test": "fencing.test {name} 1",
+    "files.list": "files.list {name}",
+    "files.remove": "cluster.nodes.put {name} README.md /etc/dry --keep files.remove {name} /etc/dry",
     "local.create": "local.create other 2",
     "local.image": "local.image",
     "local.list": "local.list",
     "local.prepare": "local.prepare",
     "local.purge": "local.purge {id}",
+    "packages.add": "packages.add {name} hello",
+    "packages.list": "packages.list {name}",
+    "packages.remove": "packages.add {name} hello packages.remove {name} hello",
     "postgresql.add": "postgresql.add {name} db",
     "postgresql.backup": "postgresql.backup {name} db --to=/srv/backups",
     "postgresql.check-backup": "postgresql.check-backup {name} db",
@@ -85,22 +93,30 @@ ROWS: dict[str, str] = {
     "postgresql.status": "postgresql.status {name} db",
     "postgresql.switch": "postgresql.switch {name} db",
     "puppet.agents.restart": "puppet.agents.restart {name}",
+    "puppet.code": "puppet.code {name} {folder}/puppet",
     "puppet.master.config": "puppet.master.config {name}",
     "puppet.update": "puppet.update {name}",
     "quorum.device": "quorum.device {name}",
+    "secrets.list": "secrets.list {name}",
+    "secrets.remove": "secrets.set {name} HOME secrets.remove {name} HOME",
+    "secrets.set": "secrets.set {name} HOME",
     "service.add": _SERVICE,
     "service.apply": "service.apply {name} {services}",
     "service.cleanup": f"{_SERVICE} service.cleanup {{name}} web",
+    "service.deploy": f"{_SERVICE} service.deploy {{name}} web {{build}}",
     "service.export": "service.export {name}",
     "service.list": "service.list {name}",
     "service.logs": f"{_SERVICE} service.logs {{name}} web",
+    "service.migrate": f"{_SERVICE} --source={{build}} --migrate=true service.migrate {{name}} web",
     "service.move": f"{_SERVICE} service.move {{name}} web 1",
     "resource.add": "resource.add {name} dummy ocf:pacemaker:Dummy&fake=1",
     "resource.agents": "resource.agents {name}",
     "service.open": f"{_SERVICE} service.open {{name}} web --print",
+    "service.releases": f"{_SERVICE} --source={{build}} service.releases {{name}} web",
     "service.remove": f"{_SERVICE} service.remove {{name}} web",
     "service.remove-all": f"{_SERVICE} service.remove-all {{name}}",
     "service.restart": f"{_SERVICE} service.restart {{name}} web",
+    "service.rollback": f"{_SERVICE} --source={{build}} service.rollback {{name}} web --to=1",
     "service.status": "service.status {name} web",
     "sirikata.cdn": "sirikata.cdn {name}",
     "sirikata.cseg": "sirikata.cseg {name}",
@@ -115,6 +131,9 @@ ROWS: dict[str, str] = {
     "sirikata.sync": "sirikata.sync {name} http://192.0.2.9/sirikata.tar.bz2",
     "sirikata.world": "sirikata.world {name}",
     "up": "up {name}",
+    "users.add": "users.add {name} app",
+    "users.list": "users.list {name}",
+    "users.remove": "users.add {name} app users.remove {name} app",
 }
 
 
@@ -139,6 +158,8 @@ def prepare(folder: Path) -> None:
     (folder / "services.yaml").write_text("web: { command: /bin/sleep 1d }\n")
     for name in ("bin", "lib", "share"):
         (folder / "build" / name).mkdir(parents=True)
+    (folder / "puppet/data").mkdir(parents=True)
+    (folder / "puppet/data/common.yaml").write_text("{}\n")
     program = folder / "build" / "bin" / "space"
     program.write_text("#!/bin/sh\n")
     program.chmod(0o755)

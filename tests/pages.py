@@ -116,13 +116,15 @@ _VARYING = {
     r"198\.18\.\d+\.": "198.18.#.",
     r"(198\.19\.\d+|203\.0\.113)\.\d+": "PUBLIC-ADDRESS",
     r"\d+\.\d s": "#.# s",
-    r"\b[\d.]+ ([KMG]i)?B\b": "SIZE",
+    r"\b[\d.]+ ([KMG]i|k)?B\b": "SIZE",
+    r"\b[0-9a-f]{12}\b": "RELEASE",
+    r"/\S+/guestbook\b": "FOLDER",
     r"\b(i|sg|vpc)-[0-9a-f]+": r"\1-#",
     r"\b(web|demo)-[0-9a-f]{4}\b": r"\1-#",
     r"\d{4}-\d\d-\d\dT\d\d:\d\dZ, in \d+ h \d+ min": "TIME",
     r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d": "TIME",
     r"corosync\.conf \d+": "corosync.conf #",
-    r"(postgresql://\w+):\w+@": r"\1:PASSWORD@",
+    r"(postgresql://\w+):[\w-]+@": r"\1:PASSWORD@",
     r"\bsirikata-cluster ": "fab ",
 }
 

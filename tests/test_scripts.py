@@ -17,8 +17,9 @@ from fabfile.core.files import transfer
 from fabfile.core.look import together
 from fabfile.core.pacemaker import formation
 from fabfile.core.pacemaker import formation as pacemaker
-from fabfile.core.puppet import master, runs, shared
+from fabfile.core.puppet import archives, master, runs, shared
 from fabfile.core.puppet.files import Layout
+from fabfile.core.releases import manifest
 from fabfile.core.services import logs as service_logs
 from fabfile.core.services.requirements import lacking, needs
 from fabfile.core.sirikata import release
@@ -72,7 +73,9 @@ SCRIPTS = {
     "configure a master of the user's": master.put_script(SPEC, Layout(), own=False),
     "look at a master of the user's": shared.look_script(SPEC),
     "forget certificates": master.forget_script(["node0.demo", "node1.demo"]),
-    "publish corosync.conf": master.publish_script(SPEC, "corosync.conf"),
+    "publish corosync.conf": master.publish_script(SPEC, "corosync.conf", 700),
+    "unpack the user's code": master.code_script(SPEC),
+    "stage releases": manifest.sync_script(),
     "remove a cluster from a master": master.remove_script(SPEC),
     "take a name": cloud_init.name_script(["node0", "node1"]),
     "set a machine up": cloud_init.setup_script(),
@@ -83,9 +86,9 @@ SCRIPTS = {
     "read on in a log": service_logs.log_script(
         "web", "/var/log/it's", 5, service_logs.Place(inode="1", size=7)
     ),
-    "list archives": release.list_script(SPEC),
-    "receive an archive": release.receive_script(SPEC, "0" * 64),
-    "prune archives": release.prune_script(SPEC, ["0" * 64, "1" * 64]),
+    "list archives": archives.list_script(SPEC),
+    "receive an archive": archives.receive_script(SPEC, {"0" * 64: 7}),
+    "prune archives": archives.prune_script(SPEC, ["0" * 64, "1" * 64]),
     "ask for a checksum": release.published_checksum_script("https://example.edu/it's.tar"),
     "look at the version in use": release.version_script(),
     "look for services of an earlier version": release.outdated_script(["web", "db"]),

@@ -56,6 +56,11 @@ def of_s3() -> tuple[str, str] | None:
     return (found[0], found[1]) if found[0] and found[1] else None
 
 
+def of_environment(name: str) -> str:
+    """The secret in a variable of the environment; empty if there is none."""
+    return os.environ.get(name, "")
+
+
 def login_key() -> tuple[bytes, bytes]:
     """A new ed25519 key pair for the administrator: private key in OpenSSH's format, public line."""
     return _pair(ed25519.Ed25519PrivateKey.generate())

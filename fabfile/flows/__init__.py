@@ -24,9 +24,11 @@ if TYPE_CHECKING:
     from . import pacemaker as pacemaker
     from . import postgresql as postgresql
     from . import puppet as puppet
+    from . import releases as releases
     from . import services as services
     from . import session as session
     from . import sirikata as sirikata
+    from . import software as software
     from . import status as status
     from . import up as up
     from . import watch as watch

@@ -20,6 +20,7 @@ from . import inventory
 from .facts import pacemaker
 from .facts.corosync import links, quorum_device
 from .nodes import elsewhere
+from .services import hosts
 from .session import Session
 
 POLL = 1.0  # seconds between two checks of a cluster that is not ready
@@ -120,9 +121,13 @@ def status(session: Session) -> Status:
     machines = session.machines()
     nodes = members(machines)
     lost = _lost_nodes(session, machines)
+    running = [node for node in nodes if node.running]
+    # First, since it asks for Pacemaker's status in the same command.
+    shortcomings = [] if running and session.key_problem() else hosts.shortcomings(session, running)
     look = pacemaker.look(session, nodes)
     cluster = look.found
-    problems = [*look.problems, *_machine_problems(session, machines, lost)]
+    problems = [*look.problems, *_machine_problems(session, machines, lost), *shortcomings]
+    problems += _deployment_problems(session)
 
     online = []
     device = None
@@ -172,6 +177,16 @@ def status(session: Session) -> Status:
         holds=holds(spec.name, cluster),
         foreign=foreign(cib),
     )
+
+
+def _deployment_problems(session: Session) -> list[str]:
+    spec = session.spec
+    return [
+        f"release {release.number} of {release.service.id} is being deployed. If that was interrupted, run"
+        f" the command again; to return to the last good release: fab up {spec.name}"
+        for release in spec.releases
+        if release.status == "pending"
+    ]
 
 
 def _machine_problems(session: Session, machines: Sequence[Node], lost: Sequence[Node]) -> list[str]:

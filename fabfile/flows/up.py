@@ -6,6 +6,7 @@ from typing import Any
 
 from ..core.errors import ClusterError
 from ..core.preview import Preview, Step
+from ..core.releases import manifest
 from ..core.spec.cluster import ClusterSpec
 from ..effects import changes
 from ..effects.waiting import wait_until
@@ -18,6 +19,7 @@ from .pacemaker import capabilities
 from .phase import Phase
 from .postgresql import phase as databases
 from .puppet import phase as puppet
+from .releases import phase as releases
 from .services import network
 from .services import phase as services
 from .session import Session
@@ -35,9 +37,10 @@ def phases(spec: ClusterSpec, timeout: float | None = None) -> list[Phase[Any]]:
         network.PHASE,
         release.PHASE,
         databases.PHASE,
+        releases.PHASE,
         services.PHASE,
     ]
-    needs_puppet = spec.sirikata_url or spec.types or spec.databases
+    needs_puppet = spec.types or spec.databases or spec.software or manifest.is_needed(spec)
     return [
         machines.phase(timeout),
         access.PHASE,

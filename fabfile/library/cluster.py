@@ -42,12 +42,16 @@ if TYPE_CHECKING:
     from ..core.services.difference import Plan
     from ..core.services.logs import LogLine
     from ..core.sirikata.presets import Planned
+    from ..core.spec.software import Kind as NeedKind
+    from ..core.spec.software import Need
     from ..effects.ssh.connection import Connection
     from ..flows.corosync.distribute import Distribution, MemberView
     from ..flows.fencing.drill import Drill
     from ..flows.fencing.views import FencingStatus
     from ..flows.inventory import Inventory
     from ..flows.puppet.master import MasterResult
+    from ..flows.services.deploy import Deployed, ReleaseView
+    from ..flows.services.secrets import SecretView
     from ..flows.session import Session
     from ..flows.sirikata.rollout import RolledOut
     from ..flows.sirikata.types import Typed
@@ -56,6 +60,8 @@ if TYPE_CHECKING:
 
 P = ParamSpec("P")
 T = TypeVar("T")
+
+_GROUPS = {"package": "packages", "user": "users", "class": "classes"}
 
 
 class Cluster:
@@ -545,7 +551,7 @@ class Cluster:
 
     def check_service(self, service: Service) -> None:
         """Raise UsageError with every problem of that service; changes nothing."""
-        flows.services.add.check(self._look(), service)
+        flows.services.checks.check(self._look(), service)
 
     def agents(self, name: str = "") -> "dict[str, Metadata]":
         """The resource agents that the nodes have, by name; `name`: only those that contain it."""
@@ -625,6 +631,73 @@ class Cluster:
         session = self._look()
         service = flows.services.views.service_or_database(session, service_id)
         return flows.services.logs.follow(session, service, lines)
+
+    # Releases and secrets: the programs of services, and their passwords
+
+    def deploy_service(self, service_id: str, source: str, **settings: Any) -> "Deployed":
+        """Stage a folder, an archive or a URL as a new release, migrate, and switch the service to it.
+
+        `settings` are fields of Service that change with it; variables and secrets are added.  Raises
+        UsageError before anything has switched, ClusterError after a return to the last good release.
+        """
+        return self._do("service.deploy", flows.services.deploy.deploy, service_id, source, settings)
+
+    def releases(self, service_id: str) -> "list[ReleaseView]":
+        """The releases of a service, oldest first."""
+        return flows.services.deploy.releases(self._look(), service_id)
+
+    def rollback_service(self, service_id: str, *, to: int | None = None) -> "Deployed":
+        """Return a service to its previous good release and its settings, or to the release of a number."""
+        return self._do("service.rollback", flows.services.deploy.rollback, service_id, to)
+
+    def migrate_service(self, service_id: str) -> None:
+        """Run the migration of a service's current release again."""
+        self._do("service.migrate", flows.services.deploy.migrate, service_id)
+
+    def secrets(self) -> "list[SecretView]":
+        """The names of the secrets, each with the services that use it."""
+        return flows.services.secrets.overview(self._look())
+
+    def set_secret(self, name: str, value: str = "", *, file: str = "") -> list[str] | None:
+        """Save a secret: `value`, else the text of `file`, else the environment variable of that name.
+
+        Returns the ids of the services that were restarted; None if the value is unchanged.
+        """
+        return self._do("secrets.set", flows.services.secrets.set_secret, name, value, file)
+
+    def remove_secret(self, name: str) -> None:
+        """Delete a secret.  Raises UsageError while a service uses it."""
+        self._do("secrets.remove", flows.services.secrets.remove, name)
+
+    # Software: what Puppet installs on every node, or on those of a type
+
+    def needs(self, kind: "NeedKind") -> "list[Need]":
+        """The packages, users or classes of the nodes; `kind`: package, user or class."""
+        return flows.software.needs.overview(self._look(), kind)
+
+    def add_needs(self, kind: "NeedKind", names: Sequence[str], *, type: str = "") -> "list[Need]":
+        """Give the nodes Debian packages, system users or Puppet classes.  Returns the new ones."""
+        return self._do(f"{_GROUPS.get(kind)}.add", flows.software.needs.add, kind, names, type)
+
+    def remove_needs(
+        self, kind: "NeedKind", names: Sequence[str], *, type: str | None = None
+    ) -> "list[Need]":
+        """The reverse of add_needs(); without `type`, for all types.  Only packages leave the nodes."""
+        return self._do(f"{_GROUPS.get(kind)}.remove", flows.software.needs.remove, kind, names, type)
+
+    def keep_file(self, source: str, path: str, *, sudo: bool = False, type: str = "") -> "dict[str, Moved]":
+        """Like put(), and Puppet keeps the copy on every node, also on later ones."""
+        return self._do(
+            "cluster.nodes.put", flows.software.files.keep, source, path, sudo=sudo, node_type=type
+        )
+
+    def forget_file(self, path: str) -> None:
+        """No longer keep the file or folder at that path of the nodes; their copies stay."""
+        self._do("files.remove", flows.software.files.remove, path)
+
+    def set_puppet_code(self, folder: str) -> bool:
+        """Let Puppet use `modules/` and `data/` of a folder, or `off`.  Returns whether they changed."""
+        return self._do("puppet.code", flows.software.code.set_code, folder)
 
     # PostgreSQL: a server with a copy on every node
 
@@ -725,7 +798,7 @@ class Cluster:
             return flows.sirikata.presets.start(session, wanted)
 
     def set_type(self, index: int, kind: str) -> "Typed":
-        """Set a node's type, `redis` or `cdn`, or `default` for none, and run its service there."""
+        """Set a node's type, or `default` for none.  `redis` and `cdn` also run their service there."""
         return self._do("cluster.nodes.set-type", flows.sirikata.types.set_type, index, kind)
 
     # Existing hosts

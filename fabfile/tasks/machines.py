@@ -92,11 +92,32 @@ _MOVE = {
         "src": "a local file or directory",
         "dst": "the path on the nodes; a trailing slash names the directory to copy into",
         **_MOVE,
+        "keep": "save it in the specification, so that Puppet keeps it on the nodes, also on later ones",
+        "type": "with --keep: only the nodes of this type",
     },
 )
-def put(c: Any, name: str, src: str, dst: str, on: str = "", sudo: bool = False, json: bool = False) -> None:
+def put(
+    c: Any,
+    name: str,
+    src: str,
+    dst: str,
+    on: str = "",
+    sudo: bool = False,
+    json: bool = False,
+    keep: bool = False,
+    type: str = "",
+) -> None:
     """Copy a file or directory to all nodes."""
     cluster = cluster_named(c, name)
+    typed = options.parse.Typed()
+    if keep and on:
+        typed.problem("on", "cannot be kept: give that node a type, and use --type")
+    if type and not keep:
+        typed.problem("type", "needs --keep. To copy to one node, use --on")
+    typed.refuse(cluster.spec)
+    if keep:
+        show.lines.moved(lambda: cluster.keep_file(src, dst, sudo=sudo, type=type), as_json=json)
+        return
     index = options.parse.index_or_any(cluster, on)
     show.lines.moved(lambda: cluster.put(src, dst, on=index, sudo=sudo), as_json=json)
 
@@ -185,9 +206,9 @@ def standby(c: Any, name: str, index: str, off: bool = False) -> None:
         show.services.service(service)
 
 
-@task(changes=True, help={"type": "default, redis or cdn"})
+@task(changes=True, help={"type": "a word of your own; redis or cdn, which bring a service; or default"})
 def set_type(c: Any, name: str, index: str, type: str) -> None:
-    """Set a node's type: redis, cdn or default."""
+    """Set a node's type, by which it gets software and services."""
     cluster, node = node_named(c, name, index)
     done = cluster.set_type(node, type)
     line(f"{done.node} now has type {done.type}")

@@ -5,6 +5,7 @@ from typing import Any
 from invoke.collection import Collection
 
 from . import cluster_named, show, task
+from .show.output import line
 
 
 @task(changes=True)
@@ -26,6 +27,13 @@ def update(c: Any, name: str) -> None:
     show.puppet.agents(lambda: cluster.update_puppet(show.puppet.master))
 
 
-ns = Collection("puppet", update)
+@task(changes=True, help={"folder": "a folder with modules/ and data/, or 'off' for none"})
+def code(c: Any, name: str, folder: str) -> None:
+    """Give the Puppet master your own modules and Hiera data, and apply them."""
+    is_changed = cluster_named(c, name).set_puppet_code(folder)
+    line("your Puppet code is saved" if is_changed else "your Puppet code is unchanged")
+
+
+ns = Collection("puppet", code, update)
 ns.add_collection(Collection("master", config))
 ns.add_collection(Collection("agents", restart))

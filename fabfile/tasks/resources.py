@@ -13,7 +13,7 @@ from .show.output import line, present, table
 _OPTIONS = {
     parameter(field): untyped(field)
     for name, field in OPTIONS.items()
-    if not field.option.parameter or name in GENERAL
+    if name in GENERAL or not (field.option.parameter or field.option.meta)
 }
 
 

@@ -60,6 +60,64 @@ def apply(c: Any, name: str, file: str, dry_run: bool = False, keep: bool = Fals
     line(f"{name}: {done or 'no changes'}; {rest}")
 
 
+# The options of service.add that a deployment can change.
+_SETTINGS = (
+    *("command", "user", "cwd", "env", "ready", "health", "start_timeout"),
+    *("build", "migrate", "min_uptime", "database", "secrets"),
+)
+_DEPLOY_OPTIONS: dict[str, object] = {
+    parameter(OPTIONS[name]): [] if OPTIONS[name].repeatable else None for name in _SETTINGS
+}
+
+
+@task(
+    changes=True,
+    help={
+        **_ID,
+        "source": OPTIONS["source"].option.help,
+        **{parameter(OPTIONS[name]): f"from now on, {OPTIONS[name].option.help}" for name in _SETTINGS},
+    },
+    iterable=[name for name in REPEATABLE if name in _DEPLOY_OPTIONS],
+)
+@accepts(_DEPLOY_OPTIONS)
+def deploy(c: Any, name: str, id: str, source: str, **given: Any) -> None:
+    """Switch a service to a new release; return to the last good one if it fails."""
+    typed = options.parse.Typed()
+    cluster = cluster_named(c, name)
+    stated = [field for field in _SETTINGS if given[parameter(OPTIONS[field])] not in (None, [])]
+    service = options.parse.service({**given, "id": id, "command": given["command"] or "/bin/true"}, typed)
+    typed.refuse(cluster.spec)
+    settings = {field: getattr(service, field) for field in stated}
+    show.services.deployed(cluster.deploy_service(id, source, **settings))
+
+
+@task(help=_ID)
+def releases(c: Any, name: str, id: str, json: bool = False) -> None:
+    """List the releases of a service."""
+    found = cluster_named(c, name).releases(id)
+    if json:
+        document(found)
+    elif found:
+        present(show.services.releases(found))
+    else:
+        line(f"{id} has no source. To give it one: fab service.deploy {name} {id} SOURCE")
+
+
+@task(changes=True, help={**_ID, "to": "the number of a release (default: the previous good one)"})
+def rollback(c: Any, name: str, id: str, to: str = "") -> None:
+    """Return a service to an earlier release and its settings."""
+    cluster = cluster_named(c, name)
+    number = options.parse.number_for(cluster, to, "to", least=1) if to else None
+    show.services.deployed(cluster.rollback_service(id, to=number))
+
+
+@task(changes=True, help=_ID)
+def migrate(c: Any, name: str, id: str) -> None:
+    """Run the migration of a service's current release again."""
+    cluster_named(c, name).migrate_service(id)
+    line(f"{id} is migrated")
+
+
 @task
 def export(c: Any, name: str) -> None:
     """Print the services and databases as a file for service.apply."""

@@ -4,6 +4,7 @@
 #   cluster       the cluster's name
 #   own           the folder of certificates and proof on a host that may use Puppet for other things
 #   environment   the agent's; empty: it asks its master
+#   trial         not empty: the catalog is compiled and checked, but not applied
 set +e
 umask 077
 if ! command -v puppet >/dev/null; then echo 'there is no Puppet agent here' >&2; exit 127; fi
@@ -28,6 +29,7 @@ ours='--no-noop --tags= --skip_tags= --no-use_cached_catalog --no-usecacheonfail
   --report --logdest console'
 
 [ -z "$environment" ] || ours="$ours --environment $environment"
+[ -z "$trial" ] || ours="$ours --tags=sirikata_cluster_nothing"
 
 # The report is written to a file of this run's own: if it exists, it is of this run.  Stopping the daemon leaves a run of
 # its own going; agents before Puppet 7 cannot wait for that (waitforlock), so this loop does.  If that run ends while
@@ -40,7 +42,7 @@ for try in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do
   if [ "$code" != 1 ] || ! grep -q -e 'already in progress' -e "Execution of 'ps " "$dir/log"; then break; fi
   sleep "$((try / 2 + 1))"
 done
-case $code in 0 | 2) remember ;; esac
+case $code$trial in 0 | 2) remember ;; esac
 echo "exit $code"
 tail -n 40 "$dir/log" | cut -c1-600 >&2
 cat "$dir/report.yaml" 2>/dev/null || true

@@ -1,18 +1,24 @@
 # shellcheck shell=sh
-# Standard input: an archive that the master serves to the cluster's nodes from now on.
-#   sha256   its checksum; with any other, nothing changes
+# Standard input: archives, one after the other, that the master serves to the cluster's nodes from now on.
+#   archives   CHECKSUM:BYTES of each; one with another checksum is not served
+#   total      the bytes of all of them
 find_home || fail 'this Puppet master does not serve the cluster yet (fab puppet.master.config)'
 folder=$home/files/sirikata
 install -d -m 750 -o root -g puppet "$folder"
 # Left by a transfer that was killed: this one holds the lock.
 rm -f "$folder"/.new.*
-new=$(mktemp "$folder/.new.XXXXXX")
+free=$(df --output=avail --block-size=1M "$folder" | tail -n 1)
+needed=$((total / 1048576 + 100))
+[ "$free" -ge "$needed" ] || fail "the archives need $needed MiB in $folder, but $((free)) MiB are free"
+new=$folder/.new.archive
 trap 'rm -f "$new"' EXIT
 trap 'exit 129' HUP INT TERM PIPE
-cat >"$new"
-sum=$(sha256sum <"$new")
-[ "${sum%% *}" = "$sha256" ] || fail 'the archive arrived incomplete or damaged'
-chmod 640 "$new"
-chgrp puppet "$new"
-sync "$new"
-mv -f "$new" "$folder/$sha256"
+for archive in $archives; do
+  dd bs=1M iflag=count_bytes,fullblock count="${archive#*:}" status=none >"$new"
+  sum=$(sha256sum <"$new")
+  [ "${sum%% *}" = "${archive%:*}" ] || fail 'an archive arrived incomplete or damaged'
+  chmod 640 "$new"
+  chgrp puppet "$new"
+  sync "$new"
+  mv -f "$new" "$folder/${archive%:*}"
+done

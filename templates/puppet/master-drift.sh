@@ -3,6 +3,7 @@
 #   sums     CHECKSUM  PATH of each file
 #   owners   MODE OWNER GROUP PATH of each
 #   module   the folder of the module, which has no other files
+#   code     the folder of the user's Puppet code, which is that of the archive $code_sha256
 #   pending  the file that says that the server must be restarted
 #   shared   not empty for a server of the user's, which may listen on any address
 printf '%s\n' "$sums" | sha256sum --check --quiet 2>/dev/null | sed 's/: FAILED.*//' || :
@@ -15,3 +16,4 @@ if [ -n "$shared" ]; then
 else
   bash -c 'exec 3<>/dev/tcp/127.0.0.1/8140' 2>/dev/null || echo 'the server, which does not respond'
 fi
+[ "$(cat "$code/.sha256" 2>/dev/null)" = "$code_sha256" ] || printf '%s\n' "$code"

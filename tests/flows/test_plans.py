@@ -123,7 +123,7 @@ def test_hosts_files_have_all_names_and_may_have_others() -> None:
         ("", {"drift": {"node0": ()}}, []),
         ("db0", {}, []),
         ("db0", {"master": ["/etc/a"]}, ["db0: configure the Puppet server", "  /etc/a"]),
-        ("", {"archives": ["4f1c"]}, ["puppet: get the archive of Sirikata 4f1c"]),
+        ("", {"archives": ["Sirikata 4f1c"]}, ["puppet: get the archive of Sirikata 4f1c"]),
         ("", {"uncertified": ["puppet"]}, ["puppet: get its certificate signed"]),
         ("", {"drift": {"node0": ["/etc/a"]}}, ["node0: update it from its Puppet master", "  /etc/a"]),
         (

@@ -104,7 +104,7 @@ def test_a_damaged_archive_leaves_the_old_version_in_place_on_every_node(
     archive.write_bytes(archive.read_bytes()[:-100])
     done = fleet.fab("sirikata.sync", str(archive))
     assert (done.exit, "damaged" in done.err) == (2, True), done
-    there = fleet.machine(0).said("ls /opt/sirikata/archives/* | head -n 1")
+    there = "/etc/os-release"
     done = fleet.fab("sirikata.sync", f"file://{there}", f"--sha256={'0' * 64}")
     assert (done.exit, "Nothing changed" in done.err) == (1, True), done
     assert spec.read_text() == asked
@@ -117,7 +117,7 @@ def test_a_rollback_that_is_interrupted_is_finished_when_it_is_run_again(fleet: 
     process = fleet.home.start("sirikata.rollback", fleet.name)
     assert process.stderr
     for line in process.stderr:
-        if line.startswith("configure the Puppet master"):
+        if line.startswith("stage Sirikata"):
             process.send_signal(signal.SIGINT)
             break
     process.communicate(timeout=600)

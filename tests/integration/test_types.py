@@ -85,7 +85,7 @@ def test_wishes_that_cannot_be_are_refused_at_once_and_change_nothing(trixie: Cl
             "Set --on to the index of a node",
         ),
         (["service.move", redis, "0"], "which node 0 lacks (nodes that have it: node 1)"),
-        (["cluster.nodes.set-type", "7", "web"], "choose one of default, redis, cdn"),
+        (["cluster.nodes.set-type", "7", "Web"], "use default, redis, cdn, or a word of your own"),
     ):
         done = trixie.fab(*arguments)
         assert (done.exit, "Traceback" in done.err) == (2, False), done

@@ -62,7 +62,7 @@ METHODS = [name for name in dir(Cluster) if not name.startswith("_") and name no
 LOOKS = """
 agents check_launch check_service connection connections corosync_conf corosync_status database
 export_services fencing fencing_history follow_log get machines members nodes open_service plan_preset put run
-service service_log service_url services show spec ssh status watch zone_loss
+needs releases secrets service service_log service_url services show spec ssh status watch zone_loss
 """
 # Arguments by the name of the parameter, and by its type.
 NAMED: dict[str, Any] = {
@@ -93,6 +93,8 @@ def test_a_method_opens_the_cluster_once_and_locks_it_for_a_change(
         if each.default is each.empty and each.kind is not each.VAR_KEYWORD and each.name != "self"
     ]
     given = {each.name: NAMED.get(each.name, TYPED.get(each.annotation)) for each in needed}
+    if method.endswith("needs"):
+        given["kind"] = "package"
     if method == "create":
         given = {}
     done = called(

@@ -106,6 +106,13 @@ PLANS = (
     Plan("postgresql-import", undo=_REMOVE_DATABASE),
     Plan("postgresql", undo="true"),
     Plan("backups"),
+    Plan("software", undo=_REMOVE_SERVICES),
+    Plan(
+        "deploy",
+        values={"docs/examples": f"{DOCS}/examples"},
+        undo=f"{_REMOVE_SERVICES} && {_REMOVE_DATABASE}",
+    ),
+    Plan("secrets", values={"read -rs API_KEY": "read -rs API_KEY <<<secret"}),
     Plan("tour", needs="nothing"),
     Plan("scaling", needs="nothing"),
     Plan(

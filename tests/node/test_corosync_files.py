@@ -14,6 +14,7 @@ from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
 from sirikata_node import corosync_files as program
+from sirikata_node import master as puppet
 
 
 def conf(version: int) -> bytes:
@@ -112,25 +113,27 @@ def test_the_master_is_asked_as_the_agent_would_ask_it(
     tmp_path: Path, master: int, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     block = (
-        f"{program.MARK} the next empty line.\ncertname = localhost\nserver = localhost\n\nserver = other\n"
+        f"{puppet.MARK} the next empty line.\ncertname = localhost\nserver = localhost\n\nserver = other\n"
     )
     (tmp_path / "puppet.conf").write_text(f"[main]\n{block}")
-    monkeypatch.setattr(program, "AGENTS", {"/nowhere": "", str(tmp_path): str(tmp_path)})
-    monkeypatch.setattr(program, "PORT", master)
-    assert program.fetch(program.agent_settings(), ("authkey", "corosync.conf")) == {"authkey": KEYS[2]}
+    monkeypatch.setattr(puppet, "AGENTS", {"/nowhere": "", str(tmp_path): str(tmp_path)})
+    monkeypatch.setattr(puppet, "PORT", master)
+    assert puppet.fetch(puppet.agent_settings(), ("authkey", "corosync.conf"), 6) == {"authkey": KEYS[2]}
 
 
 def test_a_master_that_does_not_respond_is_not_waited_for(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     certify(tmp_path, "localhost")
-    monkeypatch.setattr(program, "PORT", 1)
+    monkeypatch.setattr(puppet, "PORT", 1)
     with pytest.raises(OSError, match="refused"):
-        program.fetch({"server": "localhost", "certname": "localhost", "ssldir": str(tmp_path)}, ("authkey",))
+        puppet.fetch(
+            {"server": "localhost", "certname": "localhost", "ssldir": str(tmp_path)}, ("authkey",), 6
+        )
 
 
 def test_a_node_without_a_certificate_asks_nobody(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    (tmp_path / "puppet.conf").write_text(f"{program.MARK}\ncertname = node0.demo\nserver = pm\n")
-    monkeypatch.setattr(program, "AGENTS", {str(tmp_path): str(tmp_path / "ssl")})
-    assert program.agent_settings() is None
+    (tmp_path / "puppet.conf").write_text(f"{puppet.MARK}\ncertname = node0.demo\nserver = pm\n")
+    monkeypatch.setattr(puppet, "AGENTS", {str(tmp_path): str(tmp_path / "ssl")})
+    assert puppet.agent_settings() is None
     assert program.main([]) == 0

@@ -14,8 +14,9 @@ import pytest
 from fabfile import Cluster, ns
 from fabfile.core.errors import UsageError
 from fabfile.core.services import file
+from fabfile.core.spec.database import Database
 from fabfile.core.spec.service import Option, Service, validate
-from fabfile.core.spec.service_options import OPTIONS, Field, fields_of, markdown, table, takes
+from fabfile.core.spec.service_options import FIELDS, OPTIONS, Field, fields_of, markdown, table, takes
 from fabfile.tasks import accepts, services
 from fabfile.tasks.options import parse
 from fabfile.tasks.options.help import parameter, untyped
@@ -71,7 +72,7 @@ def test_the_task_has_every_option_with_its_help() -> None:
 def test_the_library_has_every_option_with_its_default() -> None:
     parameters = list(inspect.signature(Cluster.add_service).parameters.values())[1:]
     assert parameters == list(inspect.signature(Service).parameters.values())
-    assert [each.name for each in parameters] == list(OPTIONS)
+    assert [each.name for each in parameters] == list(FIELDS)
 
 
 def test_a_file_has_every_option() -> None:
@@ -98,9 +99,15 @@ def test_a_file_has_every_option() -> None:
         stop_signal="INT",
         memory="1M",
         cpu="1",
+        source="./app",
+        build="make",
+        migrate="./migrate && echo 'done'",
+        min_uptime=1,
+        database="pg/shop",
+        secrets=["KEY"],
     )
     text = file.write([whole, Service("db", "/bin/b"), Service("oh", "/bin/c")])
-    assert file.read("f", text, range(3))[2] == whole
+    assert file.read("f", text, range(3), [Database(id="pg", address="auto")])[2] == whole
     assert set(file.plain(whole)) == {each.word for each in OPTIONS.values()} - {"id", "copies"}
 
 
@@ -124,7 +131,7 @@ def test_the_agent_describes_an_option_as_it_is_declared(option: Field) -> None:
 
 
 def test_the_agent_has_no_other_parameters() -> None:
-    assert list(meta_data()) == [each.name for each in OPTIONS.values() if each.option.parameter]
+    assert list(meta_data()) == [each.name for each in FIELDS.values() if each.option.parameter]
 
 
 def meta_data() -> dict[str, ET.Element]:

@@ -1,5 +1,5 @@
 ---
-# Managed by sirikata-cluster.  It writes data/cluster.yaml; the other files are yours.
+# Managed by sirikata-cluster.  It writes data/cluster.yaml, and copies code/ from `fab puppet.code`; the other files are yours.
 version: 5
 defaults:
   datadir: data
@@ -9,5 +9,10 @@ hierarchy:
     path: "nodes/%{trusted.certname}.yaml"
   - name: yours, for all nodes
     path: common.yaml
+  - name: your code's
+    datadir: code/data
+    paths:
+      - "nodes/%{trusted.hostname}.yaml"
+      - common.yaml
   - name: the cluster's specification
     path: cluster.yaml

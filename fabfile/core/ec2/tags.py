@@ -41,9 +41,10 @@ IMPORTED_AT_ONCE = _TAG_LENGTH // 23
 
 def cluster_tags(spec: ClusterSpec, home: str = "") -> dict[str, str]:
     """The tags that all machines of a cluster share; `home`: which home launches or imports them."""
-    document = asdict(replace(spec, services=(), types=()))
-    # Services change after a launch, and are kept in the cluster itself.
-    del document["services"], document["types"]
+    document = asdict(spec)
+    # These change after a launch, and are kept in the cluster itself.
+    for name in ("services", "types", "software", "releases"):
+        del document[name]
     # A space at the end of a value may be trimmed on the way; JSON can do without.
     text = json.dumps(document, separators=(",", ":")).replace(" ", "\\u0020")
     chunks = [text[start : start + _TAG_LENGTH] for start in range(0, len(text), _TAG_LENGTH)]

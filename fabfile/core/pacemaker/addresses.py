@@ -10,11 +10,16 @@ from dataclasses import dataclass, field
 
 from ..spec.placeholders import used
 from ..spec.service import Service, ip_of
+from ..spec.service_checks import AUTO
 from ..spec.service_options import OPTIONS
 from . import edit
 
 _PREFIX = "address."
-_TEXTS = [field.name for field in OPTIONS.values() if field.type is str and field.name != "address"]
+_TEXTS = [
+    name
+    for name, field in OPTIONS.items()
+    if field.type is str and name != "address" and not field.option.meta
+]
 
 
 @dataclass(frozen=True)
@@ -72,7 +77,7 @@ def binds(service: Service) -> bool:
     """Whether a service can start only where its address is."""
     texts = [*(getattr(service, name) for name in _TEXTS), *(value for _, value in service.env)]
     ip = ip_of(service.address)
-    return any("ADDRESS" in used(text) or ip in text for text in texts)
+    return any("ADDRESS" in used(text) or (ip != AUTO and ip in text) for text in texts)
 
 
 def endpoint(service: Service) -> tuple[str, str]:

@@ -9,10 +9,9 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from ..preview import Step
-from ..spec.capabilities import with_type
+from ..spec.capabilities import capabilities, with_type
 from ..spec.cluster import ClusterSpec
 from ..spec.node import node_name
-from ..spec.types import TYPES
 from . import edit
 from .constraints import ATTRIBUTE
 
@@ -37,7 +36,8 @@ def types_in(found: Capabilities, spec: ClusterSpec) -> tuple[str, ...]:
     """The types of the cluster's nodes, by index, according to Pacemaker's configuration."""
     spec = replace(spec, types=())
     for index in spec.indexes:
-        for word in sorted(found.get(node_name(index), frozenset()) & TYPES.keys())[:1]:
+        words = found.get(node_name(index), frozenset()).difference(capabilities(spec, index))
+        for word in sorted(words)[:1]:
             spec = with_type(spec, index, word)
     return spec.types
 

@@ -3,6 +3,7 @@
 import shlex
 import xml.etree.ElementTree as ET
 from collections.abc import Mapping, Sequence
+from contextlib import suppress
 from typing import Any
 
 from .. import words
@@ -11,7 +12,7 @@ from ..printable import is_printable
 from ..spec.agents import agent_of, parameters, written
 from ..spec.node import Node
 from ..spec.service import Service
-from ..spec.service_options import OPTIONS
+from ..spec.service_options import FIELDS
 from . import addresses, edit
 from .addresses import IPADDR2, Agent
 from .constraints import constrained, copies_id, service_constraints
@@ -29,10 +30,14 @@ MONITOR_TIMEOUT = 20
 ADVISED = "timeout advised by the agent"
 
 # The agent's parameters, except `env`, by the type of their values.
-_PARAMETERS = [field for field in OPTIONS.values() if field.option.parameter]
+_PARAMETERS = [field for field in FIELDS.values() if field.option.parameter]
 _TEXTS = [field.name for field in _PARAMETERS if field.type is str]
 _NUMBERS = [field.name for field in _PARAMETERS if field.type is int]
 _COMMANDS = [field.name for field in _PARAMETERS if field.option.split]
+# The fields that are meta attributes, by their names there.
+META = {f"sirikata-{field.word}": field for field in FIELDS.values() if field.option.meta}
+# Part of the ids of parameters that a node keeps until a rolling update reaches it: services/rolling.py.
+PREVIOUS = ".previous."
 
 
 def is_own(primitive: ET.Element) -> bool:
@@ -53,10 +58,7 @@ def service_resource(service: Service) -> ET.Element:
         named = {"class": standard, **({"provider": provider} if provider else {}), "type": kind}
         values = parameters(service.command)
     else:
-        given = {name: getattr(service, name) for name in (*_TEXTS, *_NUMBERS)}
-        values = {name: str(value) for name, value in given.items() if value != OPTIONS[name].default}
-        values |= {name: encode(values[name]) for name in _COMMANDS if name in values}
-        values |= {"env": variables(service.env)} if service.env else {}
+        values = agent_parameters(service)
 
     start = {"interval": "0s", "timeout": f"{service.start_timeout + MARGIN}s"}
     stop = {"interval": "0s", "timeout": f"{service.stop_timeout + STOP_MARGIN}s"}
@@ -69,6 +71,8 @@ def service_resource(service: Service) -> ET.Element:
         operations |= {"promote": start, "demote": stop, "notify": start}
 
     primitive = edit.primitive(service.id, named, values, operations)
+    if options := _meta_attributes(service):
+        primitive.append(edit.pairs("meta_attributes", f"{service.id}.options", options))
     if not service.copies:
         return primitive
     clone = ET.Element("clone", id=copies_id(service.id))
@@ -76,6 +80,37 @@ def service_resource(service: Service) -> ET.Element:
     meta = {"interleave": "true", **promotable}
     clone.extend([edit.pairs("meta_attributes", f"{copies_id(service.id)}.meta", meta), primitive])
     return clone
+
+
+def agent_parameters(service: Service) -> dict[str, str]:
+    """The parameters of our resource agent for a command line."""
+    given = {name: getattr(service, name) for name in (*_TEXTS, *_NUMBERS)}
+    values = {name: str(value) for name, value in given.items() if value != FIELDS[name].default}
+    values |= {name: encode(values[name]) for name in _COMMANDS if name in values}
+    if service.env:
+        values["env"] = variables(service.env)
+    return values
+
+
+def _meta_attributes(service: Service) -> dict[str, str]:
+    """The options of a service that neither Pacemaker nor the agent reads, as words."""
+    attributes = {}
+    for name, field in META.items():
+        value = getattr(service, field.name)
+        if value != field.default:
+            texts = value if field.repeatable else [str(value)]
+            attributes[name] = " ".join(map(word, texts))
+    return attributes
+
+
+def _meta_options(primitive: ET.Element) -> dict[str, Any]:
+    """The reverse of _meta_attributes().  Values that another tool has damaged count as unset."""
+    options: dict[str, Any] = {}
+    for name, field in META.items():
+        with suppress(ValueError):
+            if texts := words.split(edit.meta(primitive, name) or "", ansi=True):
+                options[field.name] = tuple(texts) if field.repeatable else field.type(texts[0])
+    return options
 
 
 def services_xml(services: Sequence[Service], nodes: Sequence[Node], agent: Agent = IPADDR2) -> str:
@@ -110,7 +145,9 @@ def _service(primitive: ET.Element, root: ET.Element, places: Mapping[str, int])
         return int(text) if text.isdecimal() else default
 
     service_id = primitive.get("id", "")
-    pairs = primitive.iterfind("instance_attributes/nvpair")
+    pairs = [
+        pair for pair in primitive.iterfind("instance_attributes/nvpair") if PREVIOUS not in pair.attrib["id"]
+    ]
     values = {pair.get("name", ""): pair.get("value", "") for pair in pairs}
     given: dict[str, Any] = {"command": "", "monitor": seconds("monitor", "interval", Service.monitor)}
     clone = root.find(f".//clone[@id='{copies_id(service_id)}']")
@@ -122,6 +159,7 @@ def _service(primitive: ET.Element, root: ET.Element, places: Mapping[str, int])
             if primitive.find(f"operations/op[@name='{action}'][@description='{ADVISED}']") is None:
                 given[f"{action}_timeout"] = seconds(action, "timeout", margin) - margin
         return constrained(Service(service_id, **given), root, places)
+    given |= _meta_options(primitive)
     given |= {name: values[name] for name in _TEXTS if name in values}
     given |= {name: decode(given[name]) for name in _COMMANDS if name in values}
     given |= {

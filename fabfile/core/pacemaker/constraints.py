@@ -11,7 +11,7 @@ from dataclasses import replace
 from ..errors import NotFound
 from ..spec.agents import agent_of
 from ..spec.node import Node
-from ..spec.service import Service
+from ..spec.service import Service, database_of
 from ..spec.types import CAPABILITY, required_capability
 from . import addresses, edit
 
@@ -24,11 +24,29 @@ _AFTER, _WITH, _APART, _PREFERS, _PINNED = "after", "with", "apart", "prefers", 
 CAPABLE = "capability"
 # The address with which a service shares a node, and the order of both if it binds to that.
 _AT, _BOUND, _LEAVES = "at", "bound", "leaves"
+# Keeps an address off the nodes whose copy is not ready.
+READY = "ready"
+# The order of a service and its database.
+_USES = "uses"
 # Stops services before others start, for as long as their removal takes: services/change.py.
 BEFORE = "before"
 # Where a database runs: postgresql/resources.py.
 DATABASE = "postgresql"
-_KINDS = (_AFTER, _WITH, _APART, _PREFERS, _PINNED, CAPABLE, _AT, _BOUND, _LEAVES, BEFORE, DATABASE)
+_KINDS = {
+    _AFTER,
+    _WITH,
+    _APART,
+    _PREFERS,
+    _PINNED,
+    CAPABLE,
+    _AT,
+    _BOUND,
+    _LEAVES,
+    READY,
+    _USES,
+    BEFORE,
+    DATABASE,
+}
 
 # The end of the id of a clone, which contains the copies of a service.
 _COPIES = ".copies"
@@ -40,6 +58,11 @@ ATTRIBUTE = "sirikata-capability-"
 def copies_id(service_id: str) -> str:
     """The id of the clone that contains the copies of a service."""
     return service_id + _COPIES
+
+
+def ready_attribute(service_id: str) -> str:
+    """The attribute that is 1 on each node whose copy is ready: sirikata_node/service/readiness.py."""
+    return f"sirikata-ready-{service_id}"
 
 
 def service_of(resource: str) -> str:
@@ -65,7 +88,14 @@ def service_constraints(service: Service, nodes: Sequence[Node]) -> list[ET.Elem
 
     found = [order(_AFTER, first) for first in service.after]
     address = addresses.resource_id(service.address)
-    if service.address and service.copies:
+    if service.database:
+        # Not symmetrical, so that the service keeps running while the database fails over.
+        uses = order(_USES, database_of(service))
+        uses.attrib |= {"first-action": "promote", "then-action": "start", "symmetrical": "false"}
+        found.append(uses)
+    if service.address and service.copies == "all":
+        found += _address_of_copies(service, address)
+    elif service.address and service.copies:
         # The address follows the leading copy.  It starts while a copy is promoted, and leaves after the
         # demotion, which ends clients' connections.
         near = {"id": f"{own}.{_AT}.{address}", "rsc": address, "with-rsc": own}
@@ -100,6 +130,27 @@ def service_constraints(service: Service, nodes: Sequence[Node]) -> list[ET.Elem
     return found
 
 
+def _address_of_copies(service: Service, address: str) -> list[ET.Element]:
+    """The constraints that keep an address with a copy that serves.
+
+    An order would stop the address whenever any copy restarts.  So our agent marks the nodes that are ready.
+    """
+    near = {
+        "id": f"{service.id}.{_AT}.{address}",
+        "rsc": address,
+        "with-rsc": service.id,
+        "score": "INFINITY",
+    }
+    constraints = [ET.Element("rsc_colocation", near)]
+    if agent_of(service.command):
+        after = {"id": f"{service.id}.{READY}.{address}", "first": service.id, "then": address}
+        constraints.append(ET.Element("rsc_order", after | {"kind": "Optional"}))
+    else:
+        unmarked = {"attribute": ready_attribute(service.id), "operation": "not_defined"}
+        constraints.append(edit.excluded(f"{service.id}.{READY}", address, unmarked=unmarked))
+    return constraints
+
+
 def follow_promotions(cib: ET.Element) -> None:
     """Let relations to a promotable resource mean its promoted instance: a standby would satisfy them, too.
 
@@ -109,6 +160,10 @@ def follow_promotions(cib: ET.Element) -> None:
     promotable = {name for name, clone in clones.items() if edit.meta(clone, "promotable") == "true"}
     everywhere = clones.keys() - promotable
     for constraint in edit.section(cib, "constraints"):
+        waits_for_promotion = _kind(constraint) in (_AFTER, _USES) and constraint.get("first") in promotable
+        if waits_for_promotion and constraint.get("then") in everywhere:
+            # Interleaved, each copy would wait for a promotion on its own node.
+            edit.set_meta(clones[constraint.get("then")], "interleave", "false")
         if _kind(constraint) not in (_AFTER, _WITH, _APART):
             continue
         for name in ("first-action", "then-action", "rsc-role", "with-rsc-role"):
@@ -125,6 +180,11 @@ def follow_promotions(cib: ET.Element) -> None:
 def _kind(constraint: ET.Element) -> str:
     _, _, rest = constraint.get("id", "").partition(".")
     return rest.partition(".")[0]
+
+
+def guarded_service(constraint: ET.Element) -> str:
+    """The service for whose readiness a constraint holds its address back; empty for other constraints."""
+    return constraint.get("id", "").partition(".")[0] if _kind(constraint) == READY else ""
 
 
 def is_own(constraint: ET.Element) -> bool:

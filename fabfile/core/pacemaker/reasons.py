@@ -8,7 +8,7 @@ from collections.abc import Collection, Sequence
 from ..report import listed
 from ..spec.capabilities import names_of
 from ..spec.cluster import ClusterSpec
-from ..spec.service import Service
+from ..spec.service import Service, database_of
 from ..spec.types import required_capability
 from .addresses import resource_id
 from .constraints import CAPABLE
@@ -49,6 +49,9 @@ def reasons(spec: ClusterSpec, service: Service, found: ClusterStatus) -> tuple[
     waits = [(f"it runs after {other}", other) for other in service.after]
     waits += [(f"it shares the node of {other}", other) for other in service.beside]
     needed = []
+    database = found.resource(database_of(service))
+    if service.database and (database is None or database.role != "Promoted"):
+        needed.append(f"it starts after the database {database_of(service)}, which has no primary")
     for what, other in waits:
         needs = found.resource(other)
         if needs is None or needs.role not in RUNNING or not needs.nodes:

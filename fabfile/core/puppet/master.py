@@ -4,7 +4,9 @@ Puppet documentation: "Config files: environment.conf", "External node classifie
 autosigning certificate requests".
 """
 
+import json
 from collections.abc import Mapping, Sequence
+from dataclasses import asdict
 
 import yaml
 
@@ -16,9 +18,12 @@ from ..spec.cluster import ClusterSpec
 from ..spec.node import MASTER_NAME, certname, node_name
 from ..spec.types import DEFAULT
 from ..templates import render, script
+from . import software
 from .files import MARK, File, Layout, Secrets, checksums, digest, mount
 
 MODULE = "sirikata_cluster"
+# The user's software in the cluster's private folder, for cluster.adopt.
+SOFTWARE = "software.json"
 _PYTHON = f"modules/{MODULE}/files/python"
 # The beginning of scripts on a master: a lock; Puppet's server in the PATH; `find_home`, which needs
 # `cluster` and `id`.
@@ -64,6 +69,8 @@ def cluster_files(
     }
     files = [File(path=path, content=text.encode()) for path, text in texts.items()]
     private = {"token": f"{secrets.token}\n".encode(), "files/authkey": secrets.authkey}
+    private["files/software"] = f"{software.digest(spec)}\n".encode()
+    private[SOFTWARE] = json.dumps(asdict(spec.software)).encode()
     if corosync_conf is not None:
         private["files/corosync.conf"] = corosync_conf.encode()
     for name, content in private.items():  # which only root and the server may read
@@ -111,9 +118,9 @@ def hiera_data(spec: ClusterSpec, corosync_conf: str = "") -> str:
         "fail_fast": fails_fast(spec),
         # Nodes that corosync.conf lacks join later: corosync accepts no file without the node that it is on.
         "joining": [name for name in spec.node_names if known and name not in known],
-        "sirikata_url": spec.sirikata_url,
-        "sirikata_sha256": spec.sirikata_url and spec.sirikata_sha256,
-        "sirikata_before_sha256": spec.sirikata_url and spec.sirikata_before_sha256,
+        "software": software.by_node(spec),
+        "software_digest": software.digest(spec),
+        "needed_packages": software.needed_packages(spec) if spec.software else [],
     }
     text = yaml.safe_dump({f"{MODULE}::{key}": value for key, value in values.items() if value}, width=1000)
     return f"---\n# {MARK}.\n{text}"
@@ -187,6 +194,8 @@ def drift(
         sums=checksums({file.path: file.content for file in files}).strip(),
         owners="\n".join(f"{file.mode:o} root {file.group} {file.path}" for file in files),
         module=module_folder(spec, layout),
+        code=f"{layout.environments}/{spec.environment}/code",
+        code_sha256=spec.software.code_sha256,
         pending=layout.tool("restart-pending"),
         shared="" if spec.own_master else "yes",
     )
@@ -203,9 +212,26 @@ def forget_script(certnames: Sequence[str]) -> str:
     return script(*LOCKED, "puppet/master-forget.sh", names=",".join(certnames))
 
 
-def publish_script(spec: ClusterSpec, file: str) -> str:
-    """Installs a file for the cluster's nodes from its standard input: `corosync.conf` or `authkey`."""
-    return script(*FOUND, "puppet/master-publish.sh", cluster=spec.name, id=spec.id, file=file)
+def publish_script(spec: ClusterSpec, file: str, size: int) -> str:
+    """Installs a file of that many bytes for the cluster's nodes from its standard input."""
+    return script(*FOUND, "puppet/master-publish.sh", cluster=spec.name, id=spec.id, file=file, size=size)
+
+
+def published_checksum(spec: ClusterSpec, file: str) -> Question[str]:
+    """The SHA-256 of a file for the cluster's nodes; empty if the master lacks it."""
+    asked = script(*FOUND, "puppet/master-checksum.sh", cluster=spec.name, id=spec.id, file=file)
+    return Question(asked, lambda done: done.out.strip())
+
+
+def read_script(spec: ClusterSpec, path: str) -> str:
+    """Prints a file of the cluster's private folder; nothing if the master lacks it."""
+    return script(*FOUND, "puppet/master-read.sh", cluster=spec.name, id=spec.id, path=path)
+
+
+def code_script(spec: ClusterSpec) -> str:
+    """Unpacks the user's Puppet code on the master.  Prints `changed PATH` if it differed."""
+    sha256 = spec.software.code_sha256
+    return script(*FOUND, "puppet/master-code.sh", cluster=spec.name, id=spec.id, sha256=sha256)
 
 
 def remove_script(spec: ClusterSpec) -> str:

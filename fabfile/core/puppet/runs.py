@@ -60,12 +60,12 @@ class AgentRun:
     errors: tuple[str, ...] = ()
 
 
-def run_script(spec: ClusterSpec, *, catalog: str = "", environment: str = "") -> str:
+def run_script(spec: ClusterSpec, *, catalog: str = "", environment: str = "", trial: bool = False) -> str:
     """Runs the agent once in the foreground, and starts its daemon again.  Prints `exit CODE` and the report.
 
     Its standard input is the cluster's token, with which a node requests its certificate.  `catalog`
     identifies the master's files, for drift().  `environment`: that of a new agent, which then need not ask
-    its master for it.
+    its master for it.  `trial`: only compile the catalog.
     """
     return script(
         "puppet/environment.sh",
@@ -77,6 +77,7 @@ def run_script(spec: ClusterSpec, *, catalog: str = "", environment: str = "") -
         catalog=catalog,
         own=HOME,
         environment=environment,
+        trial="yes" if trial else "",
     )
 
 

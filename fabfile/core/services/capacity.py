@@ -8,6 +8,7 @@ from itertools import combinations, islice
 from .. import limits, words
 from ..errors import Problem, named, shown
 from ..pacemaker import cib
+from ..pacemaker.addresses import binds
 from ..pacemaker.cib import service_resource
 from ..spec.placeholders import WIDEST, fill
 from ..spec.relations import MOST_CONFLICTS, Known, distinct, of_last, pin, set_problems
@@ -42,7 +43,19 @@ def wish_problems(
         problems += crowd_problems(services, size)
     sound = [service for service in services if not validate(service, nodes)]
     problems += [problem for service in sound for problem in length_problems(service)]
+    problems += [problem for service in sound for problem in _listening_problems(service)]
     return problems or (message_problems(services, size) if sound == list(services) else [])
+
+
+def _listening_problems(service: Service) -> list[Problem]:
+    """The problem of copies that would bind to an address that only one of their nodes has."""
+    if service.copies != "all" or not service.address or not binds(service):
+        return []
+    text = (
+        f"only one of its copies has its {named('address')} at a time, so they cannot bind to it. Let them"
+        " listen on all addresses (0.0.0.0), and leave ADDRESS out of its options"
+    )
+    return [Problem(service.id, "address", text)]
 
 
 def length_problems(service: Service) -> list[Problem]:

@@ -7,8 +7,8 @@ from copy import deepcopy
 from ..errors import Problem
 from ..pacemaker import edit
 from ..pacemaker.addresses import IPADDR2, Agent, is_address
-from ..pacemaker.cib import ADVISED, AGENT, is_own, service_resource, services_xml
-from ..pacemaker.constraints import BEFORE, copies_id, follow_promotions, service_of
+from ..pacemaker.cib import ADVISED, AGENT, META, PREVIOUS, is_own, service_resource, services_xml
+from ..pacemaker.constraints import BEFORE, copies_id, follow_promotions, guarded_service, service_of
 from ..pacemaker.foreign import is_own_device
 from ..spec.node import Node
 from ..spec.service import Service
@@ -67,6 +67,8 @@ def put(cib: ET.Element, services: Sequence[Service], nodes: Sequence[Node], age
 
     present = {primitive.get("id", ""): primitive for primitive in edit.primitives(cib, ids)}
     for primitive in present.values():
+        edit.erase(primitive, lambda element: PREVIOUS in element.get("id", ""))
+        edit.erase(primitive, lambda pair: pair.get("name") in META and pair.get("id") not in held)
         for attributes in primitive.iterfind("instance_attributes"):
             edit.erase(attributes, lambda pair: pair.get("id") not in held)
         for operation in primitive.iterfind(f"operations/op[@description='{ADVISED}']"):
@@ -174,6 +176,8 @@ def drop(cib: ET.Element, ids: Collection[str]) -> None:
 
 
 def _names(constraint: ET.Element, ids: Collection[str]) -> bool:
+    if constraint.tag == "rsc_location" and guarded_service(constraint) in ids:
+        return True
     return any(service_of(constraint.get(name, "")) in ids for name in _NAMING)
 
 

@@ -9,7 +9,7 @@ from ..pacemaker import cib
 from ..preview import Step
 from ..spec.agents import agent_of, visible
 from ..spec.service import Service
-from ..spec.service_options import OPTIONS, RELATIONS, WORDS
+from ..spec.service_options import OPTIONS, WORDS
 from .file import plain
 
 # Not parameters of the resource: Pacemaker applies a change without a restart.
@@ -42,8 +42,10 @@ class Changed:
                 deeds = {(True, True): "another value", (False, True): "added", (True, False): "removed"}
                 names = [name for name in {**old, **new} if old.get(name) != new.get(name)]
                 found += [f"env {name}: {deeds[name in old, name in new]}" for name in names]
+            elif field == "secrets_version":
+                found.append("secrets: other values")
             else:
-                word = WORDS[field]
+                word = WORDS.get(field, field)
                 found.append(f"{word}: {_shown(word, old)} -> {_shown(word, new)}")
         return found
 
@@ -145,7 +147,7 @@ def _meaning(service: Service, field: str) -> Any:
             return value
     if field == "env":
         return dict(value)
-    return frozenset(value) if field in RELATIONS else value
+    return frozenset(value) if isinstance(value, tuple) else value
 
 
 def _shown(word: str, value: Any) -> str:

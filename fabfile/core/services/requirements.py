@@ -6,7 +6,7 @@ from .. import words
 from ..look import Question
 from ..spec.agents import agent_of
 from ..spec.placeholders import fill
-from ..spec.service import Service
+from ..spec.service import Service, release_folder, with_absolute_paths
 from ..templates import script
 
 _MISSING = {
@@ -15,6 +15,10 @@ _MISSING = {
     "unit": "no unit {}",
     "user": "no user {}",
     "cwd": "no directory {}",
+    "release": "not staged the release {}",
+    "secrets": "not fetched the secrets {}",
+    "sirikata": "not installed Sirikata {:.12}",
+    "software": "not applied the present packages, users, files and classes",
     "cpu": "no cpu controller in cgroup version 2, so it cannot limit the CPU to {}",
 }
 
@@ -24,6 +28,7 @@ def needs(service: Service, filled: Mapping[str, str]) -> dict[str, str]:
     if agent := agent_of(service.command):
         kind, _, unit = agent.partition(":")
         return {f"unit {unit}" if kind == "systemd" else f"agent {agent}": "command"}
+    service = with_absolute_paths(service)
     commands = {"health": service.health, "ready": service.ready, "command": service.command}
     programs = {
         f"program {fill(words.split(command)[0], filled)}": field
@@ -31,7 +36,24 @@ def needs(service: Service, filled: Mapping[str, str]) -> dict[str, str]:
         if field == "command" or command.startswith("/")
     }
     others = {"user": service.user, "cwd": fill(service.cwd, filled), "cpu": service.cpu}
-    return programs | {f"{field} {value}": field for field, value in others.items() if value}
+    return (
+        staged(service) | programs | {f"{field} {value}": field for field, value in others.items() if value}
+    )
+
+
+def staged(service: Service) -> dict[str, str]:
+    """The requirements of a service that this tool delivers: its release and its secrets."""
+    delivered = {}
+    if service.release:
+        delivered[f"release {service.id}/{service.release}"] = "source"
+    if service.secrets_version:
+        delivered[f"secrets {service.id}.{service.secrets_version}"] = "secrets"
+    return delivered
+
+
+def comes_with_release(need: str, service: Service) -> bool:
+    """Whether a node can meet a requirement only once it has staged the service."""
+    return need in staged(service) or (bool(service.source) and release_folder(service).rstrip("/") in need)
 
 
 def lacking(needed: Collection[str]) -> Question[frozenset[str]]:

@@ -10,15 +10,13 @@ from typing import Final
 
 from ..errors import Problem, named
 from ..files.transfer import is_sha256
-from ..puppet.master import FOUND
+from ..puppet.archives import SERVED as SERVED
 from ..spec.cluster import ClusterSpec
 from ..spec.service import Service
 from ..templates import script
 
-# Its folder on the nodes: `sirikata_root` in data/puppet/modules/sirikata_cluster/manifests/init.pp.
+# Its folder on the nodes: sirikata_node/releases/layout.py.
 ROOT: Final = "/opt/sirikata"
-# Archives that the Puppet master serves, each by its checksum.
-SERVED: Final = "puppet:///cluster/sirikata/"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -83,26 +81,6 @@ def checksum_problems(sha256: str) -> list[Problem]:
 def published_checksum_script(url: str) -> str:
     """Prints the contents of URL.sha256, read from a node; core.files.checksums.parse_checksum reads it."""
     return script("sirikata/published-checksum.sh", url=url)
-
-
-def list_script(spec: ClusterSpec) -> str:
-    """Prints the size and the checksum of each archive of the cluster on a master, a line each."""
-    return script(*FOUND, "sirikata/archive-list.sh", cluster=spec.name, id=spec.id)
-
-
-def parse_list(out: str) -> dict[str, int]:
-    """The output of `list_script`: sizes in bytes by checksum."""
-    return {name: int(size) for size, name in (line.split() for line in out.splitlines())}
-
-
-def receive_script(spec: ClusterSpec, sha256: str) -> str:
-    """Stores an archive from its standard input for the nodes; with another checksum, it only fails."""
-    return script(*FOUND, "sirikata/archive-receive.sh", cluster=spec.name, id=spec.id, sha256=sha256)
-
-
-def prune_script(spec: ClusterSpec, kept: Sequence[str]) -> str:
-    """Removes the cluster's archives from a master, except those with these checksums."""
-    return script(*FOUND, "sirikata/archive-prune.sh", cluster=spec.name, id=spec.id, kept=kept)
 
 
 def version_script(root: str = ROOT) -> str:

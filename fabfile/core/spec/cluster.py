@@ -20,7 +20,10 @@ from .names import is_host, is_new_user
 from .node import node_name
 from .options import Option, declared, option, value_problems
 from .relations import set_problems
+from .release import Release
 from .service import Service, ip_of
+from .software import Software
+from .software import problems as software_problems
 from .types import type_problems
 
 ProviderName = Literal["local", "ec2", "adhoc"]
@@ -59,6 +62,7 @@ class Specification:
     adhoc      the hosts of a cluster of existing hosts
     types      the nodes' types, by index; missing ones are `default`
     databases  its PostgreSQL servers
+    software   the packages, users, files and Puppet code of its nodes
     """
 
     name: str
@@ -157,6 +161,7 @@ class Specification:
     types: tuple[str, ...] = ()
     services: tuple[Service, ...] = ()
     databases: tuple[Database, ...] = ()
+    software: Software = field(default_factory=Software)
 
 
 _GENERAL_OPTIONS: Final = declared(Specification)
@@ -173,12 +178,14 @@ class DurableState:
     uid      four hexadecimal digits, made at creation: tells two clusters of one name on one host apart
     removed  the indexes of nodes that were removed, which no other node gets
     sirikata_before_url, sirikata_before_sha256  the previous release of Sirikata, for a rollback
+    releases  those of all services with a source, oldest first
     """
 
     uid: str
     removed: tuple[int, ...] = ()
     sirikata_before_url: str = ""
     sirikata_before_sha256: str = ""
+    releases: tuple[Release, ...] = ()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -293,6 +300,7 @@ def validate(spec: ClusterSpec) -> list[Problem]:
     problems += type_problems(spec.types, spec.indexes)
     problems += set_problems(spec.services, spec.indexes, databases=spec.database_ids)
     problems += database.problems(spec.databases, {service.id for service in spec.services})
+    problems += software_problems(spec.software)
 
     if spec.provider == "adhoc":
         problems += adhoc_problems(spec.adhoc, spec.size)

@@ -10,7 +10,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from graphlib import CycleError, TopologicalSorter
 
 from ..errors import Problem, named, shown
-from .service import Service, ip_of
+from .service import Service, database_of, ip_of
 from .service_checks import AUTO
 from .service_options import RELATIONS
 from .types import Holders, required_capability
@@ -57,6 +57,12 @@ def set_problems(
                 if name not in known and name not in databases
             ]
             problems += [Problem(service.id, field, f"{named(field)} {text}") for text in texts]
+        if service.database and database_of(service) not in databases:
+            text = (
+                f"{named('database')} names {shown(database_of(service))}, which is not a database (known:"
+                f" {', '.join(databases) or 'none'}). To add one: fab postgresql.add NAME ID"
+            )
+            problems.append(Problem(service.id, "database", text))
     problems += _cycle_problems(known, "after") + _cycle_problems(known, "beside")
     problems += _share_problems(known, nodes, holders or {})
     return problems + _apart_problems(known, nodes, holders or {})
@@ -100,6 +106,8 @@ def needed_by(service_id: str, services: Sequence[Service]) -> dict[str, list[st
     dependents = {}
     for service in services:
         fields = [field for field in RELATIONS if service_id in getattr(service, field)]
+        if database_of(service) == service_id:
+            fields.append("database")
         if fields and service.id != service_id:
             dependents[service.id] = fields
     return dependents

@@ -2,10 +2,12 @@
 
 # ruff: noqa: RUF009  # _option() is a field()
 
+import posixpath
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from dataclasses import KW_ONLY, dataclass, field, fields
+from dataclasses import KW_ONLY, dataclass, field, fields, replace
 from typing import TYPE_CHECKING, Any, Final
 
+from .. import words
 from ..errors import Problem, named
 from . import service_checks as checks
 from .agents import agent_of
@@ -27,6 +29,9 @@ else:
     Ids = tuple[str, ...]
     Variables = tuple[tuple[str, str], ...]
 
+# The variable in which a service gets its database.
+DATABASE_URL: Final = "DATABASE_URL"
+
 
 @dataclass(frozen=True, kw_only=True)
 class Option:
@@ -40,6 +45,9 @@ class Option:
     negated    the help of the option that turns it off, if it is on by default
     parameter  whether it is a parameter of the resource agent, which restarts the service when it changes
     split      whether it is split into words as a shell would
+    relation   whether it names other services
+    meta       whether it is a meta attribute of the resource, which changes without a restart
+    derived    whether this tool computes it, so that commands and files do not have it
     """
 
     help: str
@@ -50,13 +58,17 @@ class Option:
     negated: str = ""
     parameter: bool = True
     split: bool = False
+    relation: bool = False
+    meta: bool = False
+    derived: bool = False
 
 
 def _option(default: Any, text: str, **details: Any) -> Any:
     return field(default=default, metadata={"option": Option(help=text, **details)})
 
 
-_IDS: Final = {"metavar": "ID", "parameter": False}
+_IDS: Final = {"metavar": "ID", "parameter": False, "relation": True}
+_META: Final = {"parameter": False, "meta": True}
 _SECONDS: Final = {"metavar": "SECONDS", "check": checks.seconds}
 _PATH: Final = {"metavar": "PATH", "check": checks.path}
 _PROBE: Final = {"metavar": "PROBE", "check": checks.probe, "split": True}
@@ -81,7 +93,7 @@ class Service:
     command: str = field(
         metadata={
             "option": Option(
-                help="the command line, which starts with an absolute path",
+                help="the command line, which starts with an absolute path, or with a path in its source",
                 metavar="COMMAND",
                 check=checks.what_runs,
                 split=True,
@@ -97,7 +109,7 @@ class Service:
         parameter=False,
     )
     user: str = _option("", "the user to run as", metavar="USER", unset="root", check=checks.user)
-    cwd: str = _option("", "the working directory", unset="/", **_PATH)
+    cwd: str = _option("", "the working directory", unset="/, or its release", **_PATH)
     env: Variables = _option((), "environment variables", metavar="KEY=VALUE", check=checks.environment)
     monitor: int = _option(10, "seconds between two checks", parameter=False, **_SECONDS)
     failover: bool = _option(
@@ -145,6 +157,45 @@ class Service:
     cpu: str = _option(
         "", "the CPU limit, in cores (1.5) or percent of one core (150%)", metavar="CORES", check=checks.cpu
     )
+    source: str = _option(
+        "",
+        "its program: a folder, an archive, or the URL of an archive that ends in #sha256=CHECKSUM",
+        metavar="SOURCE",
+        check=checks.source,
+        **_META,
+    )
+    build: str = _option(
+        "",
+        "a shell command that prepares each release of its source on every node",
+        metavar="SCRIPT",
+        check=checks.shell_command,
+        **_META,
+    )
+    migrate: str = _option(
+        "",
+        "a shell command that runs once for each new release, before the service switches to it",
+        metavar="SCRIPT",
+        check=checks.shell_command,
+        **_META,
+    )
+    min_uptime: int = _option(3, "seconds for which a new release must stay up", **_SECONDS, **_META)
+    database: str = _option(
+        "",
+        "the database in its DATABASE_URL, which starts first: ID, or ID/NAME",
+        metavar="DATABASE",
+        check=checks.database,
+        **_META,
+    )
+    secrets: Ids = _option(
+        (),
+        "a secret that it gets as an environment variable",
+        metavar="NAME",
+        word="secret",
+        check=checks.secret_names,
+        **_META,
+    )
+    release: str = _option("", "the id of the release that it runs from", derived=True)
+    secrets_version: str = _option("", "the version of the file with its secrets", derived=True)
 
     def __post_init__(self) -> None:
         """Convert lists, single ids and None to tuples, and mappings of variables, too."""
@@ -163,6 +214,40 @@ def ip_of(address: str) -> str:
     return address.partition("/")[0]
 
 
+def database_of(service: Service) -> str:
+    """The id of the PostgreSQL server that a service uses; empty if it uses none."""
+    return service.database.partition("/")[0]
+
+
+def release_folder(service: Service) -> str:
+    """The folder of a service's release on the nodes, as in sirikata_node/releases/layout.py."""
+    return f"/opt/sirikata-cluster/releases/{service.id}/{service.release}"
+
+
+def with_absolute_paths(service: Service) -> Service:
+    """The service as a node runs it: relative programs and its working directory are in its release."""
+    if not service.source:
+        return service
+    folder = release_folder(service)
+
+    def resolve(command: str) -> str:
+        if not checks.is_relative_program(command):
+            return command
+        program, *arguments = words.split(command)
+        return words.join([posixpath.normpath(f"{folder}/{program}"), *arguments])
+
+    cwd = service.cwd
+    if not checks.is_absolute(cwd):
+        cwd = posixpath.normpath(f"{folder}/{cwd}")
+    return replace(
+        service,
+        command=resolve(service.command),
+        ready=resolve(service.ready),
+        health=resolve(service.health),
+        cwd=cwd,
+    )
+
+
 # Parameters of our own agent, which runs command lines, that Pacemaker has for all agents.
 GENERAL = ("command", "address", "start_timeout", "stop_timeout")
 
@@ -179,15 +264,17 @@ def validate(service: Service, nodes: Collection[int], holders: Holders | None =
             changed[member.name] = member.metadata["option"]
 
     texts = []
+    resolved = with_absolute_paths(service)
     for name, option in changed.items():
-        for predicate in option.check(getattr(service, name)):
+        for predicate in option.check(getattr(resolved, name)):
             texts.append((name, f"{named(name)} {predicate}"))
     texts += [(problem.field, problem.text) for problem in place_problems(service.on, nodes, holders)]
     texts += _binding_problems(service)
+    texts += _deployment_problems(service)
     # An agent has its own parameters in place of the options of a command line.
     if agent := agent_of(service.command):
         for name, option in changed.items():
-            if option.parameter and name not in GENERAL:
+            if (option.parameter or option.meta) and name not in GENERAL:
                 texts.append((name, f"{named(name)} applies to command lines, not to {agent}"))
     if service.copies:
         texts += _copies_problems(service)
@@ -208,6 +295,20 @@ def _binding_problems(service: Service) -> Iterator[tuple[str, str]]:
         yield "data", f"{named('data')}: its data {text}"
 
 
+def _deployment_problems(service: Service) -> Iterator[tuple[str, str]]:
+    """The conflicts of its source, its database and its secrets: each field, and a sentence."""
+    for name in ("build", "migrate"):
+        if getattr(service, name) and not service.source:
+            yield name, f"{named(name)} runs in a release: add {named('source')}"
+
+    variables = dict(service.env)
+    for name in service.secrets:
+        if name in variables:
+            yield "secrets", f"{name} is in both {named('secrets')} and {named('env')}: keep one of them"
+    if service.database and (DATABASE_URL in variables or DATABASE_URL in service.secrets):
+        yield "database", f"{named('database')} sets {DATABASE_URL}, which it has already: keep one of them"
+
+
 def _copies_problems(service: Service) -> Iterator[tuple[str, str]]:
     """The options that conflict with copies on several nodes: each field, and a sentence."""
     is_promotable = service.copies == "promotable"
@@ -215,8 +316,6 @@ def _copies_problems(service: Service) -> Iterator[tuple[str, str]]:
         yield "failover", f"{named('failover')} binds it to one node, but its copies run on several"
     if service.apart_from:
         yield "apart_from", f"{named('apart_from')} cannot hold for copies on every node"
-    if service.address and not is_promotable:
-        yield "address", f"{named('address')} leads to one node: it needs promotable copies"
     if is_promotable and not agent_of(service.command):
         text = "cannot be promotable: a command line has no copy that leads. Use an agent that has"
         yield "copies", f"{named('copies')} {text}"

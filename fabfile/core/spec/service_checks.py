@@ -16,13 +16,14 @@ from collections.abc import Callable
 from ipaddress import ip_interface
 
 from .. import limits, words
-from ..errors import shown
+from ..errors import named, shown
 from ..printable import is_printable
 from . import agents
 from .names import is_user
 
 # The address of a service for which an unused one is chosen.
 AUTO = "auto"
+_LONGEST_SCRIPT = 4000  # characters
 
 # Ids that Pacemaker's own commands create: for options, for a move, for a role.
 _RESERVED = re.compile(
@@ -50,6 +51,7 @@ cpu = _form(
     r"(?=.*[1-9])([0-9]{1,3}(\.[0-9]{1,2})?|[0-9]{1,5}%)",
     "a number of cores, such as 1.5, or percent of one core, such as 150%",
 )
+database = _form(r"[a-z][a-z0-9]*(/[a-z_][a-z0-9_-]*)?", "the id of a database, or ID/NAME, such as db")
 folder = _form(r"(/(?!\.{1,2}(/|$))[ -.0-~]+){2,}", "the path of a folder such as /var/lib/web")
 
 
@@ -71,9 +73,22 @@ def user(text: str) -> list[str]:
     return _ascii_problems(text)
 
 
+def is_absolute(text: str) -> bool:
+    """Whether a path is absolute, or below the node's folder for data of services."""
+    return text.startswith("/") or text.split("/")[0] == "WORKDIR"
+
+
+def is_relative_program(command: str) -> bool:
+    """Whether a command line or a probe starts with a relative path, such as ./serve or bin/serve."""
+    if _unreadable(command) or agents.agent_of(command) or command.startswith(("tcp:", "http:", "https:")):
+        return False
+    program = words.split(command)[0]
+    return "/" in program and not program.startswith("/")
+
+
 def path(text: str) -> list[str]:
-    """An absolute path, or a path below the node's folder for data of services."""
-    if text.startswith("/") or text.split("/")[0] == "WORKDIR":
+    """A path that means the same in every working directory."""
+    if is_absolute(text):
         return _ascii_problems(text)
     wanted = "must be an absolute path, or start with WORKDIR, the node's folder for data of services"
     return [*_ascii_problems(text), f"{wanted}, got {shown(text)}"]
@@ -119,6 +134,40 @@ def environment(variables: tuple[tuple[str, str], ...]) -> list[str]:
             expected = "names of letters, digits and '_' that do not start with a digit"
             problems.append(f"expects {expected}, got {shown(name)}")
     return problems
+
+
+def secret_names(names: tuple[str, ...]) -> list[str]:
+    """Names of secrets, which become those of variables."""
+    if any("=" in name for name in names):
+        return ["expects only the name of a secret. Its value comes from the variable of that name"]
+    return environment(tuple((name, "") for name in names))
+
+
+def source(text: str) -> list[str]:
+    """A path, or a URL with its checksum."""
+    if not limits.is_line(text):
+        return [f"must be a path or a URL on one line, got {shown(text)}"]
+    if not is_url(text):
+        return []
+    if "@" in text.split("/")[2]:
+        return ["must not contain a user or a password. Download the archive, and name the file"]
+    if not text.startswith(("http://", "https://")):
+        return [f"must be a path, or an http or https URL, got {shown(text)}"]
+    if not re.fullmatch(r"[!-\"$-~]+#sha256=[0-9A-Fa-f]{64}", text):
+        return [f"must end in #sha256= and the checksum that sha256sum prints, got {shown(text)}"]
+    return []
+
+
+def is_url(text: str) -> bool:
+    """Whether the source of a program is a URL, not a path."""
+    return re.match(r"[a-z][a-z0-9+.-]*://", text) is not None
+
+
+def shell_command(text: str) -> list[str]:
+    """A command for /bin/sh."""
+    if "\0" in text or not limits.is_utf8(text) or len(text) > _LONGEST_SCRIPT:
+        return [f"must be text of at most {_LONGEST_SCRIPT} characters. Put longer scripts into the source"]
+    return []
 
 
 def seconds(number: int) -> list[str]:
@@ -171,6 +220,9 @@ def command_line(command: str) -> list[str]:
     program = words.split(command)[0]
     if program.startswith("/"):
         return []
+    if "/" in program:
+        rule = f"must start with the absolute path of a program, got {shown(program)}"
+        return [f"{rule} (a relative path needs {named('source')})"]
     return [
         f"must start with the absolute path of a program, got {shown(program)} "
         f"('command -v {words.join([program])[:60]}' on a node prints its path)"
@@ -196,7 +248,8 @@ def for_a_shell(command: str) -> list[str]:
     """
     # An indented line continues the line before it.
     continued = re.sub(r"\n(?=[ \t])", " ", command)
-    syntax = words.shell_syntax(continued) if command.startswith("/") else ""
+    is_command = command.startswith("/") or is_relative_program(command)
+    syntax = words.shell_syntax(continued) if is_command else ""
     if not syntax:
         return []
     if not syntax.isascii():

@@ -80,12 +80,16 @@ def fields_of(service: type[Service]) -> dict[str, Field]:
     }
 
 
-OPTIONS: Final[Mapping[str, Field]] = fields_of(Service)
+FIELDS: Final[Mapping[str, Field]] = fields_of(Service)
+# The fields that users set.
+OPTIONS: Final[Mapping[str, Field]] = {
+    name: field for name, field in FIELDS.items() if not field.option.derived
+}
 # The key of each field in files; the id is the key of the entry itself.
 WORDS: Final[Mapping[str, str]] = {name: field.word for name, field in OPTIONS.items() if name != "id"}
 # Options that refer to other services: `--after=db`, or `after: [db]` in a file.
 RELATIONS: Final[Mapping[str, str]] = {
-    name: field.word for name, field in OPTIONS.items() if field.type == Ids
+    name: field.word for name, field in OPTIONS.items() if field.option.relation
 }
 
 

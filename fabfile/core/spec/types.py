@@ -32,12 +32,11 @@ class NodeType:
     preset: str
 
 
-# Puppet prepares the nodes of each type: manifests/types.pp has the same words.
+# The types that bring their own software: manifests/types.pp has the same words.  Users name others.
 TYPES: Mapping[str, NodeType] = {
     "redis": NodeType(unit="redis-server.service", program="/usr/bin/redis-server", preset="redis"),
     "cdn": NodeType(unit="nginx.service", program="/usr/sbin/nginx", preset="cdn"),
 }
-CHOICES = ", ".join((DEFAULT, *TYPES))
 
 
 def is_capability(word: str) -> bool:
@@ -77,18 +76,26 @@ def place_problems(
     elif word and holders is not None and not holders.get(word):
         known = ", ".join(sorted(name for name, nodes in holders.items() if nodes)) or "none"
         text = f"no node has the capability {shown(word)} (known: {known})"
-        if word in TYPES:
-            text += f". To set it on a node: fab cluster.nodes.set-type NAME INDEX {word}"
+        text += f". To set it on a node: fab cluster.nodes.set-type NAME INDEX {word}"
     return [Problem(subject, "on", text)] if text else []
+
+
+def type_name_problems(kind: str, subject: str = "", field: str = "type") -> list[Problem]:
+    """Why nodes cannot have a type of that name."""
+    if is_capability(kind):
+        return []
+    text = (
+        f"the type {shown(kind)} is not valid: use {DEFAULT}, {', '.join(TYPES)}, or a word of your own of"
+        " lower-case letters, digits and dashes, at most 31 characters"
+    )
+    return [Problem(subject, field, text)]
 
 
 def type_problems(types: Sequence[str], nodes: Sequence[int]) -> list[Problem]:
     """Every problem of the types of nodes, by index; `nodes`: the indexes that the cluster has."""
-    problems = [
-        Problem(f"node {index}", "types", f"unknown type {shown(kind)}: choose one of {CHOICES}")
-        for index, kind in enumerate(types)
-        if kind != DEFAULT and kind not in TYPES
-    ]
+    problems = []
+    for index, kind in enumerate(types):
+        problems += type_name_problems(kind, f"node {index}", "types")
     if types and len(types) > nodes[-1] + 1:
         text = f"{named('types')} has a type for node {len(types) - 1}, but the cluster has {spanned(nodes)}"
         problems.append(Problem("", "types", text))

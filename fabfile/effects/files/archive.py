@@ -13,7 +13,7 @@ from pathlib import Path
 
 from ...core.errors import Problem, UsageError, named
 from ...core.files.transfer import checksum_line
-from ...core.sirikata.archive import Entry, Kind
+from ...core.releases.entries import Entry, Kind
 from .text import expanded, path_of, writing
 from .tree import HashedFile, add, below
 
@@ -36,21 +36,25 @@ def scan(folder: str, names: Sequence[str]) -> list[Entry]:
     try:
         there = [top / name for name in names if os.path.lexists(top / name)]
         for path in (path for each in there for path in (each, *below(each))):
-            mode, name = path.lstat().st_mode, path.relative_to(top).as_posix()
-            if stat.S_ISLNK(mode):
-                found.append(Entry(path=name, kind="link", target=os.readlink(path)))
-            elif stat.S_ISDIR(mode):
-                found.append(Entry(path=name, kind="folder"))
-            elif not stat.S_ISREG(mode):
-                what = _KINDS.get(stat.S_IFMT(mode), "something else")
-                found.append(Entry(path=name, kind="other", what=what))
-            elif not os.access(path, os.R_OK):
+            entry = entry_at(str(path), path.relative_to(top).as_posix())
+            if entry.kind == "file" and not os.access(path, os.R_OK):
                 raise _wrong("folder", f"cannot read {path}: Permission denied")
-            else:
-                found.append(Entry(path=name, kind="file", executable=bool(mode & 0o111)))
+            found.append(entry)
     except OSError as error:
         raise _wrong("folder", f"cannot read {error.filename}: {error.strerror}") from error
     return sorted(found, key=lambda entry: os.fsencode(entry.path))
+
+
+def entry_at(path: str, name: str) -> Entry:
+    """What is at a path of this host, as an entry of that name.  Raises OSError."""
+    mode = os.lstat(path).st_mode
+    if stat.S_ISLNK(mode):
+        return Entry(path=name, kind="link", target=os.readlink(path))
+    if stat.S_ISDIR(mode):
+        return Entry(path=name, kind="folder")
+    if stat.S_ISREG(mode):
+        return Entry(path=name, kind="file", executable=bool(mode & 0o111))
+    return Entry(path=name, kind="other", what=_KINDS.get(stat.S_IFMT(mode), "something else"))
 
 
 def check_place(output: str, folder: str, names: Sequence[str]) -> None:
@@ -108,7 +112,7 @@ def write(folder: str, entries: Sequence[Entry], output: str) -> tuple[str, int]
     return sha256, path.stat().st_size
 
 
-def read(path: str) -> list[Entry]:
+def read(path: str, remedy: str = "Make one: fab sirikata.package") -> list[Entry]:
     """The entries of an archive, of any compression that nodes can unpack.  Raises UsageError."""
     try:
         with tarfile.open(path_of(path, "archive", "the archive"), "r:*") as tar:
@@ -121,7 +125,7 @@ def read(path: str) -> list[Entry]:
         if isinstance(error, OSError) and error.errno is not None:
             raise UsageError(f"cannot read {path}: {error.strerror}") from error
         reason = str(error).partition(":")[0] or type(error).__name__
-        text = f"{path} is not a tar archive, or is damaged ({reason}). Make one: fab sirikata.package"
+        text = f"{path} is not a tar archive, or is damaged ({reason}). {remedy}"
         raise UsageError(text) from error
 
 
@@ -154,16 +158,19 @@ def beside(path: str) -> str | None:
     return file.read_text(encoding="utf-8", errors="replace")[:65536] if file.is_file() else None
 
 
-def send(path: Path, write: Callable[[bytes], object], progress: Callable[[int], None]) -> None:
-    """Write a file out piece by piece; `progress` is called after each tenth of it, with the percentage.
+def send(paths: Sequence[Path], write: Callable[[bytes], object], progress: Callable[[int], None]) -> None:
+    """Write files out piece by piece; `progress` is called after each tenth of them, with the percentage.
 
-    Raises ClusterError when it cannot be read.
+    Raises ClusterError when one cannot be read.
     """
-    size, sent, tenth = path.stat().st_size, 0, 0
-    with closing(HashedFile(path, size, lambda count: None)) as file:
-        while chunk := file.read(_CHUNK):
-            write(chunk)
-            sent += len(chunk)
-            if sent * 10 // size > tenth:
-                tenth = sent * 10 // size
-                progress(tenth * 10)
+    total = sum(path.stat().st_size for path in paths)
+    sent = 0
+    tenth = 0
+    for path in paths:
+        with closing(HashedFile(path, path.stat().st_size, lambda count: None)) as file:
+            while chunk := file.read(_CHUNK):
+                write(chunk)
+                sent += len(chunk)
+                if sent * 10 // total > tenth:
+                    tenth = sent * 10 // total
+                    progress(tenth * 10)

@@ -6,13 +6,15 @@ clusters/demo/corosync.conf    as last put into place
 clusters/demo/instances.json   on EC2: the machines as last seen
 clusters/demo/known_hosts      host keys that were verified
 clusters/demo/secrets/         mode 0700, files 0600: authkey, token, keys
-clusters/demo/archives/        Sirikata archives, by checksum
+clusters/demo/archives/        what the Puppet master serves, by checksum: releases, kept files, Sirikata
 removed.json                   what was destroyed: traces.py
 """
 
 import hashlib
+import json
 import shutil
-from collections.abc import Callable, Collection
+from collections.abc import Callable, Collection, Iterator, Mapping
+from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 from typing import IO, TypedDict, Unpack
@@ -20,11 +22,12 @@ from typing import IO, TypedDict, Unpack
 from ...core.errors import NotFound, Problem, StoreError, UsageError, shown
 from ...core.spec.cluster import ClusterSpec, name_problems, validate
 from ...core.spec.service import validate as validate_service
-from ..files.text import reading
+from ..files.text import reading, writing
 from . import files, traces
 from .home import home, names
 
 _KIND = "cluster"
+_LISTING = ".objects"
 _CHUNK = 1 << 20  # bytes
 
 
@@ -154,11 +157,15 @@ class Store:
     def forget_secret(self, name: str) -> None:
         self.secret_path(name).unlink(missing_ok=True)
 
+    def secret_names(self, prefix: str) -> list[str]:
+        """The rest of the name of each secret that starts with a prefix."""
+        return sorted(path.name.removeprefix(prefix) for path in self.secret_path("").glob(f"{prefix}*"))
+
     def secret_path(self, name: str) -> Path:
         return self.folder / "secrets" / name
 
     def archive(self, sha256: str) -> Path | None:
-        """The archive of Sirikata with that checksum, or None."""
+        """The archive with that checksum, or None."""
         path = self._archives / sha256
         return path if sha256 and path.is_file() else None
 
@@ -184,8 +191,41 @@ class Store:
     def prune_archives(self, kept: Collection[str]) -> None:
         """Remove all archives but those with these checksums, and what a killed process left."""
         for path in self._archives.glob("*"):
-            if path.name not in kept:
+            if path.name.removesuffix(_LISTING) in kept:
+                continue
+            if path.is_dir() and not path.is_symlink():
+                shutil.rmtree(path)
+            else:
                 path.unlink()
+
+    def adopt_archive(self, path: Path, sha256: str, objects: Mapping[str, int] | None = None) -> None:
+        """Move an archive from the scratch folder into its place; `objects`: the sizes of its members."""
+        with writing(path, StoreError):
+            path.chmod(0o600)
+            path.replace(self._archives / sha256)
+        if objects is not None:
+            files.replace(self._archives / f"{sha256}{_LISTING}", json.dumps(objects).encode())
+
+    def listings(self) -> dict[str, dict[str, int]]:
+        """The objects in each archive of a release, with their sizes, by the archive's checksum."""
+        listings = {}
+        for path in self._archives.glob(f"*{_LISTING}"):
+            sha256 = path.name.removesuffix(_LISTING)
+            if self.archive(sha256):
+                listings[sha256] = json.loads(path.read_bytes())
+        return listings
+
+    @contextmanager
+    def scratch(self) -> Iterator[Path]:
+        """An empty folder beside the archives, for the holder of the cluster's lock."""
+        folder = self._archives / "scratch"
+        shutil.rmtree(folder, ignore_errors=True)
+        with writing(folder, StoreError):
+            files.private_folder(folder)
+        try:
+            yield folder
+        finally:
+            shutil.rmtree(folder, ignore_errors=True)
 
     @property
     def destroyed(self) -> str:

@@ -27,6 +27,7 @@ from ..facts import corosync, pacemaker
 from ..nodes import credentials
 from ..pacemaker import member
 from ..session import Session, reading
+from ..software import recovery
 from . import contact
 
 
@@ -78,7 +79,8 @@ def _updated_spec(store: Store, region: str, cluster_id: str) -> ClusterSpec:
     if not any(node.foreign and node.id not in keyed for node in provider.nodes()):
         return known  # which may have options that the tags, written at the launch, lack
     ec2 = replace(tagged.ec2, pem=known.ec2.pem)
-    return replace(tagged, ec2=ec2, services=known.services, types=known.types)
+    untagged = {name: getattr(known, name) for name in ("services", "types", "software", "releases")}
+    return replace(tagged, ec2=ec2, **untagged)
 
 
 def lost(region: str = "") -> list[FoundCluster]:
@@ -169,7 +171,10 @@ def _fetch(session: Session, machines: Sequence[Node]) -> list[str]:
         config_version=config_version(conf), certified=tuple(sorted(node.id for node in machines))
     )
     spec = with_device(session, machines, quorum_device(conf))
-    store.save_spec(replace(spec, types=types, services=tuple(services.values())))
+    spec = replace(spec, types=types, services=tuple(services.values()))
+    if master(machines) or not spec.own_master:
+        spec = recovery.recover(session, spec)
+    store.save_spec(spec)
     # Saved last, since its presence means that everything was fetched.
     key = member.run(session, nodes, "od -An -v -tx1 /etc/corosync/authkey")
     store.save_secret("authkey", bytes.fromhex("".join(key.split())))

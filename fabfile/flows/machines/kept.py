@@ -79,7 +79,9 @@ def restore(session: Session) -> list[str]:
         node = next(each for each in session.running() if each.index == service.on)
         with session.report.step(f"restore the data of {service.id} on {node.name}"):
             put = script("sh/folder.sh", "services/bring-back.sh", path=service.data)
-            session.remote.sudo(node, put, stdin=partial(archive.send, saved, progress=lambda percent: None))
+            session.remote.sudo(
+                node, put, stdin=partial(archive.send, [saved], progress=lambda percent: None)
+            )
         session.store.forget_secret(saved.name)
         changed.append(f"restored the data of {service.id}")
     return changed

@@ -11,6 +11,7 @@ from ..facts import corosync
 from ..fencing import setup as fencing
 from ..phase import Phase
 from ..puppet import provision
+from ..releases import phase as releases
 from ..session import Session
 from . import add
 
@@ -34,10 +35,15 @@ def make_members(session: Session, early: Sequence[Phase[Any]] = ()) -> list[str
     distribute.save(session)
     if provision.all_fresh(session, nodes):
         return changed + _form_while_puppet_starts(session, nodes, early)
-    changed += provision.provision(session)
+    changed += _prepare(session)
     changed += form.form(session, nodes)
     changed += fencing.reconcile_fencing(session)
     return changed
+
+
+def _prepare(session: Session) -> list[str]:
+    """Give all nodes what services need: Pacemaker starts a copy on a node as soon as that has joined."""
+    return provision.provision(session) + releases.stage_before_joining(session)
 
 
 def _enlarge(session: Session, nodes: Sequence[Node], joining: Sequence[Node]) -> list[str]:
@@ -46,7 +52,7 @@ def _enlarge(session: Session, nodes: Sequence[Node], joining: Sequence[Node]) -
     Puppet serves a corosync.conf without the new nodes until they join, since it reloads every change.
     """
     present = [node for node in nodes if node not in joining]
-    changed = provision.provision(session)
+    changed = _prepare(session)
     changed += form.form(session, present)
     changed += fencing.reconcile_fencing(session, present)  # so that a new node can be fenced at once
 

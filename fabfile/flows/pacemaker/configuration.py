@@ -19,6 +19,8 @@ from . import member
 _STOP_TIMEOUT = 300
 # The number of attempts if others change the same part.
 _TRIES = 10
+# Seconds after which a member counts as lost.  Each script waits for two seconds at most.
+_SILENCE = 60
 
 
 def change(
@@ -43,7 +45,7 @@ def change(
         mark = keys.mark()
         script = configure_script(mark, running=running, stopped=stopped, seconds=seconds)
         versions = f"{before}\n{mark}\n{ET.tostring(after, encoding='unicode')}\n"
-        answer = member.run(session, nodes, script, stdin=versions.encode())
+        answer = member.run(session, nodes, script, stdin=versions.encode(), silence=_SILENCE)
         outcome, _, output = answer.partition("\n")
         if outcome == "changed":
             return until(session, running=running, stopped=stopped, seconds=seconds, show=show, output=output)
@@ -77,7 +79,7 @@ def until(
     script = until_script(running=running, stopped=stopped)
     while True:
         if not output:
-            output = member.run(session, session.running(), script)
+            output = member.run(session, session.running(), script, silence=_SILENCE)
         outcome, _, xml = output.partition("\n")
         status = parse_status(xml)
         if outcome != WAITING or time.monotonic() >= deadline:

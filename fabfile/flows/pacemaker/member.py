@@ -13,13 +13,21 @@ from ..session import Session
 SLACK = 30
 
 
-def run(session: Session, nodes: Sequence[Node], script: str, *, stdin: bytes = b"", seconds: int = 0) -> str:
+def run(
+    session: Session,
+    nodes: Sequence[Node],
+    script: str,
+    *,
+    stdin: bytes = b"",
+    seconds: int = 0,
+    silence: float = COMMAND_TIMEOUT,
+) -> str:
     """Run a script as root on the node that knows most of the cluster.  Returns its standard output.
 
-    `seconds`: how long it may be silent while it waits.  Raises NodeError if it fails or no node can be
-    reached, ClusterError if there is no node, or if Pacemaker runs on none.
+    `seconds`: how long it may be silent while it waits; `silence`: how long in any case.  Raises NodeError if
+    it fails or no node can be reached, ClusterError if there is no node, or if Pacemaker runs on none.
     """
-    timeout = max(COMMAND_TIMEOUT, seconds + SLACK)
+    timeout = max(silence, seconds + SLACK)
     for is_last_attempt in (False, True):
         node = _choose_member(session, nodes)
         try:

@@ -80,3 +80,15 @@ def due(session: Session, nodes: Sequence[Node]) -> list[Node]:
 def drift(session: Session) -> Question[tuple[str, ...]]:
     """The changes since the last run of a node's agent, there or on the master."""
     return runs.drift(master.catalog(session), master.corosync_files(session))
+
+
+def compile_catalogs(session: Session, nodes: Sequence[Node]) -> dict[str, AgentRun]:
+    """Let each of those nodes fetch and check its catalog without applying it.  Raises NodeFailures."""
+    script = runs.run_script(session.spec, trial=True)
+
+    def fetch(node: Node) -> AgentRun:
+        result = session.remote.sudo(node, script, stdin=b"\n", check=False, timeout=RUN_TIMEOUT)
+        return runs.parse_run(node.name, result.out, result.err)
+
+    with session.report.step("compile the catalogs"):
+        return session.remote.fan_out(nodes, "compile the catalogs", fetch)

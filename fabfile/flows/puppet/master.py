@@ -73,12 +73,13 @@ def prepare(session: Session) -> MasterResult:
             timeout=TIMEOUT,
         )
         lines = answer.out.splitlines()
+        archives.supply(session, machine)
+        lines += machine.sudo(core.code_script(spec)).out.splitlines()
         changed = tuple(line.removeprefix("changed ") for line in lines if line.startswith("changed "))
         result = MasterResult(certname=certname, changed=changed, restarted="restarted" in lines)
         session.report.node(
             machine.name, "unchanged" if result.unchanged else f"{len(changed)} files changed"
         )
-    archives.supply(session, machine)
     return result
 
 
@@ -138,8 +139,9 @@ def differences(session: Session) -> tuple[str, ...]:
 
 
 def publish(session: Session, file: str, content: bytes) -> None:
-    """Replace `corosync.conf` or `authkey` on a configured master, which starting nodes get from there."""
-    host.find(session).sudo(core.publish_script(session.spec, file), stdin=content)
+    """Replace a file such as `corosync.conf` on a configured master, which starting nodes get from there."""
+    session.known.master.clear()
+    host.find(session).sudo(core.publish_script(session.spec, file, len(content)), stdin=content)
 
 
 def _secrets(session: Session) -> Secrets:

@@ -7,6 +7,7 @@ from typing import Any
 from ...core.errors import ClusterError
 from ...core.look import Question
 from ...core.preview import Step
+from ...core.puppet.archives import subjects
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import MASTER_NAME, Node
 from ..phase import Phase
@@ -19,7 +20,7 @@ class Facts:
     """The state of the master and the agents.
 
     master       its files that differ, and problems of its server
-    archives     the versions of Sirikata that the master lacks
+    archives     the subjects of the archives that the master lacks
     drift        the changes since the last agent run, by node
     uncertified  the machines without a certificate of this master, by name
     """
@@ -33,7 +34,7 @@ class Facts:
 def questions(session: Session, node: Node) -> list[Question[Any]]:
     if node.role == "node":
         return [agents.drift(session)]
-    if archives.served(session.spec):
+    if subjects(session.spec):
         return [master.drift(session), archives.sizes(session.spec)]
     return [master.drift(session)]
 
@@ -44,7 +45,7 @@ def gather(session: Session) -> Facts:
     uncertified = [node.name for node in session.living() if node.id not in certified]
     try:
         differences = master.differences(session)
-        missing = [release.short for release in archives.missing(session)]
+        missing = archives.missing(session)
     except ClusterError as error:
         # Configuring the master installs a missing server, or fails with the whole reason.
         return Facts(master=[str(error)], drift=drift, uncertified=uncertified)
@@ -56,7 +57,7 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
     steps = []
     if facts.master:
         steps.append(Step(server, "configure the Puppet server", tuple(facts.master)))
-    steps += [Step(server, f"get the archive of Sirikata {version}") for version in facts.archives]
+    steps += [Step(server, f"get the archive of {subject}") for subject in facts.archives]
     steps += [Step(name, "get its certificate signed") for name in facts.uncertified]
     for name, drift in facts.drift.items():
         details = (str(drift),) if isinstance(drift, ClusterError) else tuple(drift)
@@ -68,7 +69,7 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
 def apply(session: Session, steps: Sequence[Step]) -> list[str]:
     lost = gather(session).archives
     changed = provision.provision(session)
-    changed += [f"sent the archive of Sirikata {version}" for version in lost]
+    changed += [f"sent the archive of {subject}" for subject in lost]
     return changed
 
 

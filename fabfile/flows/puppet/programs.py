@@ -5,11 +5,13 @@ from ...core.postgresql.patroni import LAUNCH
 from ..session import Session
 from . import provision
 
-_INSTALLED = Question(f"test -x {LAUNCH}", lambda done: done.ok, checked=False)
+# Puppet installs this unit and the latest programs in one run.
+_UNIT = "/etc/systemd/system/sirikata-releases.service"
+INSTALLED = Question(f"test -x {LAUNCH} && test -e {_UNIT}", lambda done: done.ok, checked=False)
 
 
 def install_programs(session: Session) -> list[str]:
     """Run Puppet if a running node lacks the package.  Returns the changes."""
-    if False in session.ask(session.running(), _INSTALLED).values():
+    if False in session.ask(session.running(), INSTALLED).values():
         return provision.provision(session)
     return []

@@ -8,10 +8,13 @@ if TYPE_CHECKING:
     from . import add as add
     from . import agents as agents
     from . import apply as apply
+    from . import checks as checks
+    from . import deploy as deploy
     from . import logs as logs
     from . import move as move
     from . import open as open
     from . import remove as remove
+    from . import secrets as secrets
     from . import views as views
 
 

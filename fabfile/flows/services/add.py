@@ -5,18 +5,16 @@ from dataclasses import replace
 from ...core.errors import ClusterError, Problem, UsageError
 from ...core.pacemaker.views import ServiceView
 from ...core.preview import Step
-from ...core.services.capacity import wish_problems
 from ...core.services.change import id_problems
-from ...core.services.difference import described
-from ...core.spec.capabilities import holders
+from ...core.services.difference import described, differing
 from ...core.spec.relations import needed
-from ...core.spec.service import Service, shell_problems, validate
+from ...core.spec.service import Service
 from ...effects import changes
-from ...effects.store import log
 from ..facts import pacemaker
 from ..pacemaker import configuration, quorum, settling
 from ..session import Session
-from . import addresses, hosts, phase, running
+from . import addresses, delivery, deploy, hosts, phase, running
+from .checks import check
 
 
 def add(session: Session, service: Service) -> ServiceView:
@@ -28,11 +26,16 @@ def add(session: Session, service: Service) -> ServiceView:
     others = check(session, service)
     nodes = session.running()
     [service] = addresses.chosen(session, [service])
-    is_saved = session.spec.service(service.id) == service
+    prepared = delivery.prepare(session, [service])
+    [service] = prepared.services
+    saved = session.spec.service(service.id)
+    is_saved = saved == service
     hosts.look(session, nodes, [service])
     settling.require_free(session, quorum.require(session), [service.id])
     present = pacemaker.services(session, nodes)
 
+    if service.id in present and saved and saved.release and differing(saved, service) == ["release"]:
+        return deploy.update(session, prepared).service
     if service.id in present and is_saved:
         changes.begin()
         # An earlier call was interrupted after the cluster had accepted the service: it only remains to wait
@@ -51,15 +54,22 @@ def add(session: Session, service: Service) -> ServiceView:
     if problems := id_problems([service.id], pacemaker.cib(session, nodes)):
         raise UsageError(problems)
     hosts.check_hosts(session, nodes, [service])
+    prepared = prepared.only([service.id])
+    delivery.require_possible(session, prepared)
 
     # Saved first: if a crash keeps it out of the cluster, the same command or `up` adds it.
+    services = (*others, service)
+    needed_ids = needed(service.id, services)
+    missing = [other for other in phase.compare(services, present).added if other.id in needed_ids]
+    steps = [*delivery.steps(session, prepared)]
+    steps += [Step(added.id, "add", tuple(described(added))) for added in missing]
     before = session
-    session = session.save_spec(replace(session.spec, services=(*others, service)))
-    needed_ids = needed(service.id, session.spec.services)
-    differences = phase.compare(session.spec.services, present)
-    missing = [other for other in differences.added if other.id in needed_ids]
+    session = delivery.record(session, prepared) if changes.active() else delivery.stage(session, prepared)
+    session = delivery.save(
+        replace(session, spec=replace(session.spec, services=services)), prepared, proven=False
+    )
     changes.leave_services(session.spec.name, (), missing)
-    changes.begin(*(Step(added.id, "add", tuple(described(added))) for added in missing))
+    changes.begin(*steps)
 
     try:
         status = running.put(session, missing)
@@ -67,23 +77,8 @@ def add(session: Session, service: Service) -> ServiceView:
         if running.refused(session, [service.id]):
             before.save_spec(before.spec)
         raise
-    return running.require_running(session, status, service.id)
-
-
-def check(session: Session, *wanted: Service, keep_others: bool = True) -> list[Service]:
-    """Raise UsageError with every problem that is visible without a node; returns the services to keep."""
-    log.conceal(value for service in wanted for _, value in service.env)
-    ids = {service.id for service in wanted}
-    others = [known for known in session.spec.services if keep_others and known.id not in ids]
-    capable_nodes = holders(session.spec)
-    indexes = session.spec.indexes
-
-    problems = []
-    for service in wanted:
-        problems += validate(service, indexes, capable_nodes)
-    for service in wanted:
-        problems += shell_problems(service, session.spec.service(service.id))
-    problems += wish_problems([*others, *wanted], indexes, capable_nodes, session.spec.database_ids)
-    if problems:
-        raise UsageError(problems)
-    return others
+    if service.copies and prepared.services:
+        status = configuration.until(session, seconds=settling.seconds_for([service]))
+    view = running.require_running(session, status, service.id)
+    delivery.tidy(session, session, proven=prepared.ids)
+    return view

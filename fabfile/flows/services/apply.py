@@ -2,26 +2,31 @@
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
+from pathlib import Path
 
 from ...core.errors import ClusterError, NodeError, UsageError
 from ...core.pacemaker.status import RUNNING, ClusterStatus
+from ...core.releases import history
+from ...core.releases.updates import postponed
 from ...core.services import file as service_file
+from ...core.services import rolling
 from ...core.services.change import foreign, halted, id_problems
 from ...core.services.difference import Plan, differing, plan
 from ...core.spec.capabilities import holders
 from ...core.spec.database import Database
 from ...core.spec.service import Service, shell_problems
+from ...core.spec.service_checks import is_url
 from ...effects import changes
 from ...effects.files import text as files
 from ..facts import pacemaker
 from ..pacemaker import configuration, quorum, settling
 from ..session import Session
-from . import addresses, running, views
-from .add import check
+from . import addresses, delivery, running, views
+from .checks import check
 from .hosts import check_hosts
 
 # Fields that require something of the node: a change of them requires a check of the nodes.
-_ON_THE_NODE = {"address", "command", "ready", "health", "user", "cwd", "cpu"}
+_ON_THE_NODE = {"address", "command", "ready", "health", "user", "cwd", "cpu", "source"}
 # The number of services for which the reasons of a failure are looked up.
 _EXPLAINED = 10
 
@@ -40,7 +45,15 @@ def apply_file(
     text = files.read_text(path)
     others: list[Service | Database] = [*kept, *session.spec.databases]
     wanted = service_file.read(path, text, session.spec.indexes, others, capable_nodes, session.spec.services)
+    wanted = [_with_source_beside(service, path) for service in wanted]
     return apply(session, wanted, keep_others=keep_others, compare=compare, show=show)
+
+
+def _with_source_beside(service: Service, path: str) -> Service:
+    """A service of the file at that path, to which a relative source is relative."""
+    if not service.source or is_url(service.source):
+        return service
+    return replace(service, source=files.whole(service.source, str(Path(files.whole(path)).parent)))
 
 
 def apply(
@@ -54,8 +67,8 @@ def apply(
     """Run exactly these services on the cluster; with `keep_others`, keep those that are not listed.
 
     `show` is called with the differences before anything is changed; with `compare` nothing is.  Everything
-    is one change of the cluster's configuration.  May be interrupted and repeated.  Raises UsageError with
-    every problem before anything is changed, ClusterError if a service does not run.
+    is one change of the cluster's configuration; deployments follow it.  May be interrupted and repeated.
+    Raises UsageError with every problem before anything is changed, ClusterError if a service does not run.
     """
     check(session, *wanted, keep_others=keep_others)
     for service in wanted:
@@ -64,7 +77,8 @@ def apply(
 
     # The differences, and whether the nodes can run what is new
     nodes = session.running()
-    wanted = addresses.chosen(session, wanted)
+    prepared = delivery.prepare(session, addresses.chosen(session, wanted))
+    wanted = prepared.services
     xml = pacemaker.cib(session, nodes)
     present = pacemaker.parsed(session, xml, session.members())
     if problems := id_problems([service.id for service in wanted], xml):
@@ -84,12 +98,28 @@ def apply(
         session.spec.name, [service.id for service in differences.removed], differences.wanted
     )
 
-    changes.begin(*differences.steps())
+    restarting = [change.after.id for change in differences.changed if change.restarts]
+    unsaved = [service.id for service in wanted if not history.is_saved(session.spec, service)]
+    prepared = prepared.only([*(service.id for service in differences.added), *restarting, *unsaved])
+    delivery.require_possible(session, prepared)
+
+    changes.begin(*delivery.steps(session, prepared), *differences.steps())
     show(differences)
-    if not differences.empty:
-        session, status = _change(session, differences, present)
-    elif session.spec.services != differences.wanted:
-        session = session.save_spec(replace(session.spec, services=differences.wanted))
+    before = session
+    session = delivery.stage(session, prepared)
+    now, switched = postponed(differences, session.spec, rolling.unfinished(xml))
+    if not now.empty:
+        session, status = _change(session, now, present)
+    elif session.spec.services != now.wanted:
+        session = session.save_spec(replace(session.spec, services=now.wanted))
+    if started := prepared.only(set(prepared.ids) - {service.id for service in switched}).services:
+        session = delivery.save(session, replace(prepared, services=started), proven=False)
+    if switched:
+        prepared = replace(prepared, services=switched)
+        with delivery.giving_up_on_error(session, prepared.ids):
+            delivery.switch_all(session, prepared)
+        session = delivery.save(session, prepared, proven=True)
+        status = quorum.require(session.clear_cache())
 
     # Unchanged services have to run, too.
     ids = [service.id for service in wanted]
@@ -98,6 +128,7 @@ def apply(
             status = configuration.until(session, running=ids, seconds=settling.seconds_for(wanted))
     if idle := _idle(status, ids):
         raise _not_running(session, idle)
+    delivery.tidy(session, before, proven=ids)
     return differences
 
 

@@ -1,16 +1,18 @@
 """Nodes that can run a service: each is checked for the program, user and folder before a change."""
 
 from collections.abc import Mapping, Sequence
+from functools import partial
 from typing import Any, TypeVar
 
 from ...core.errors import ClusterError, NodeFailures, Problem, UsageError
 from ...core.look import Question
+from ...core.puppet import software
 from ...core.services import requirements
 from ...core.services.requirements import lack
 from ...core.spec.capabilities import may_run, workdir
 from ...core.spec.node import Node
 from ...core.spec.placeholders import values
-from ...core.spec.service import Service
+from ...core.spec.service import Service, release_folder
 from ..facts import pacemaker
 from ..session import Session
 from . import addresses, agents
@@ -52,10 +54,67 @@ def check_hosts(session: Session, nodes: Sequence[Node], services: Sequence[Serv
             needs = _needs(session, service, node)
             if needs and node.name in missing:
                 unmet = [need for need in needs if need in missing[node.name]]
+                unmet = [need for need in unmet if not requirements.comes_with_release(need, service)]
                 lacks_by_node[node.name] = {needs[need]: lack(need) for need in unmet}
         problems += _check_service(session, service, lacks_by_node)
     if problems:
         raise UsageError(problems)
+
+
+def check_staged(session: Session, nodes: Sequence[Node], services: Sequence[Service]) -> None:
+    """Raise UsageError if the releases that those nodes have staged lack a program or a folder."""
+    problems = []
+    sourced = [service for service in services if service.source]
+    if not any(_needs_in_release(session, service, node) for service in sourced for node in nodes):
+        return
+    answers = look(session, nodes, sourced)
+    for node in nodes:
+        missing = answers[node.name]
+        for service in sourced:
+            for need, field in _needs_in_release(session, service, node).items():
+                if not isinstance(missing, ClusterError) and need in missing:
+                    text = lack(need.replace(f"{release_folder(service)}/", ""))
+                    remedy = "Check the path and the mode of the file, and that it is not ignored"
+                    problems.append(Problem(service.id, field, f"its release has {text}. {remedy}"))
+    if problems:
+        raise UsageError(problems)
+
+
+def _needs_in_release(session: Session, service: Service, node: Node) -> dict[str, str]:
+    needs = _needs(session, service, node)
+    return {need: field for need, field in needs.items() if f"{release_folder(service)}/" in need}
+
+
+def question(session: Session, node: Node) -> Question[frozenset[str]]:
+    """What a node lacks for the services and the software of the specification."""
+    needs = {need for service in session.spec.services for need in _needs(session, service, node)}
+    if digest := software.digest(session.spec):
+        needs.add(f"software {digest}")
+    return requirements.lacking(needs)
+
+
+def shortcomings(session: Session, nodes: Sequence[Node]) -> list[str]:
+    """Why services could not run on some of those nodes, as sentences.  Silent nodes are left out."""
+    spec = session.spec
+    if not (spec.services or spec.software):
+        return []
+    answers = session.ask(nodes, partial(question, session), pacemaker.STATUS, pacemaker.CIB)
+    repair = f". To repair it: fab up {spec.name}"
+
+    lines = []
+    for node in nodes:
+        missing = answers[node.name]
+        if isinstance(missing, ClusterError) or not missing:
+            continue
+        if any(need.startswith("software ") for need in missing):
+            lines.append(f"{node.name} has {lack('software')}, which services may need{repair}")
+        for service in spec.services:
+            needs = _needs(session, service, node)
+            unmet = [need for need in needs if need in missing and needs[need] != "cpu"]
+            if unmet:
+                remedy = repair if unmet[0] in requirements.staged(service) else ""
+                lines.append(f"{service.id} cannot run on {node.name}, which has {lack(unmet[0])}{remedy}")
+    return lines
 
 
 def _check_service(

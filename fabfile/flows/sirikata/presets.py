@@ -127,7 +127,7 @@ def _remedy(session: Session, program: str, settings: Mapping[str, str]) -> str:
     for word, kind in TYPES.items():
         if program == kind.program:
             return f"To prepare a node for it: fab cluster.nodes.set-type {name} INDEX {word}"
-    return f"To install it: fab cluster.nodes.run {name} 'sudo apt-get install -y {Path(program).name}'"
+    return f"To install it: fab packages.add {name} {Path(program).name}"
 
 
 def _publish_places(session: Session, nodes: Sequence[Node], wanted: Sequence[Planned]) -> None:

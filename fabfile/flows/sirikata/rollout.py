@@ -5,6 +5,7 @@ from dataclasses import dataclass, field, replace
 
 from ...core.errors import ClusterError, NodeError, NodeFailures
 from ...core.preview import Step
+from ...core.releases import manifest
 from ...core.sirikata import release as releases
 from ...core.sirikata.release import Release
 from ...core.spec.node import Node
@@ -14,8 +15,8 @@ from ...effects import changes
 from ..facts import pacemaker
 from ..nodes import commands
 from ..pacemaker import configuration, settling
-from ..puppet import agents, archives, host
-from ..puppet import master as puppet_master
+from ..puppet import archives, host
+from ..releases import staging
 from ..services import move, views
 from ..session import Session
 
@@ -24,7 +25,7 @@ from ..session import Session
 class RolledOut:
     """The installed version, the previous one, and the restarted services.
 
-    absent  why each node that should run does not, by name: Puppet installs the version when the node is back
+    absent  why each node that should run does not, by name: it installs the version when it is back
     """
 
     now: Release
@@ -57,7 +58,7 @@ def roll_out(session: Session, release: Release) -> RolledOut:
             ids = list(_outdated(wanted, services))
         return [Step(service_id, "restart, once those before it run again") for service_id in ids]
 
-    install_steps = (Step(name, f"install Sirikata {release.short}, by Puppet") for name in outdated_nodes)
+    install_steps = (Step(name, f"install Sirikata {release.short}") for name in outdated_nodes)
     changes.begin(*install_steps, restart_steps)
     archives.supply(wanted, master)
     wanted = wanted.save_spec(wanted.spec)
@@ -82,17 +83,16 @@ def _versions(session: Session, nodes: Sequence[Node]) -> dict[str, str]:
 
 
 def _distribute(before: Session, session: Session, nodes: Sequence[Node], release: Release) -> None:
-    """Install it on every node, by Puppet.  If no node succeeds, the specification is restored."""
+    """Install it on every node.  If no node succeeds, the specification is restored."""
     try:
-        puppet_master.configure(session)
-        agents.run(session, nodes)
+        staging.stage(session, f"Sirikata {release.short}", [manifest.SIRIKATA])
     except NodeFailures as error:
         updated = [name for name, version in _versions(session, nodes).items() if version == release.sha256]
         if not updated:
             spec = before.spec
             if releases.current(spec).sha256 == release.sha256:  # by a roll-out that was interrupted
                 spec = releases.with_releases(spec, releases.before(spec), Release())
-            puppet_master.configure(session.save_spec(spec))
+            staging.publish(session.save_spec(spec))
             kept = releases.current(spec).short
             raise ClusterError(f"{error}\nNothing changed: every node keeps Sirikata {kept}") from error
         session.report.warn(

@@ -5,19 +5,27 @@ A new type is prepared completely before the capability is set; an old type lose
 
 from dataclasses import dataclass
 
-from ...core.errors import ClusterError, Problem, UsageError
+from ...core.errors import ClusterError, UsageError
 from ...core.pacemaker.views import ServiceView
 from ...core.preview import Step
 from ...core.services.difference import differing
 from ...core.spec.capabilities import by_name, holders, node_type, with_type
 from ...core.spec.node import Node
 from ...core.spec.service import Service
-from ...core.spec.types import CAPABILITY, CHOICES, DEFAULT, TYPES, place_problems, required_capability
+from ...core.spec.types import (
+    CAPABILITY,
+    DEFAULT,
+    TYPES,
+    place_problems,
+    required_capability,
+    type_name_problems,
+)
 from ...effects import changes
 from ..nodes import commands
 from ..pacemaker import capabilities, configuration, quorum, settling
 from ..puppet import agents
 from ..puppet import master as puppet_master
+from ..releases import phase as releases
 from ..services import add, remove, views
 from ..session import Session
 from . import presets
@@ -43,7 +51,7 @@ def set_type(session: Session, index: int, kind: str) -> Typed:
     node = _check_node(session, index, kind)
     settling.require_free(session, quorum.require(session), [])
     before = node_type(session.spec, index)
-    preset = "" if kind == DEFAULT else TYPES[kind].preset
+    preset = TYPES[kind].preset if kind in TYPES else ""
     steps = []
     if kind != before:
         steps.append(Step(node.name, f"change the type from {before} to {kind}"))
@@ -60,14 +68,16 @@ def set_type(session: Session, index: int, kind: str) -> Typed:
         remedy = "it stays stopped until a node has it"
         notes.append(f"no node has the capability {before}, which {ids} needs: {remedy}")
 
-    # Puppet installs or removes what the type implies; the other nodes are not affected.
+    # Puppet installs or removes what the type implies.
     puppet_master.configure(session)
     if node.running:
-        agents.run(session, [node])
+        # The other nodes record the types with their software.
+        agents.run(session, session.running() if session.spec.software else [node])
+        releases.stage_before_joining(session)
     else:
         notes.append(f"{node.name} is {node.state}. Once it is back, run: fab up {session.spec.name}")
     capabilities.reconcile_capabilities(session, {node.name: by_name(session.spec)[node.name]})
-    if kind == DEFAULT:
+    if not preset:
         return Typed(node=node.name, type=kind, notes=tuple(notes))
 
     notes += _start_service(session, kind)
@@ -107,11 +117,10 @@ def _dependents(session: Session, kind: str) -> list[Service]:
 def _check_node(session: Session, index: int, kind: str) -> Node:
     """The node, if it can have that type.  Raises UsageError, NotFound, ClusterError."""
     problems = place_problems(index, session.spec.indexes, None)
-    if kind != DEFAULT and kind not in TYPES:
-        problems.append(Problem("", "type", f"unknown type {kind!r}: choose one of {CHOICES}"))
+    problems += type_name_problems(kind)
     if problems:
         raise UsageError(problems)
-    if kind == DEFAULT:
+    if kind not in TYPES:
         return session.node(index)
     (node,) = commands.choose(session, index).nodes
     unit = TYPES[kind].unit
@@ -131,7 +140,7 @@ def _withdraw(session: Session, node: Node, kind: str) -> Session:
     ClusterError if a service does not leave.
     """
     other_holders = [index for index in holders(session.spec)[kind] if index != node.index]
-    service = session.spec.service(TYPES[kind].preset)
+    service = session.spec.service(TYPES[kind].preset) if kind in TYPES else None
     if service is not None and not other_holders and _is_as_added(session, service, kind):
         remove.remove(session, service.id)
         session = session.reload()

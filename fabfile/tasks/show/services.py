@@ -5,6 +5,7 @@ from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
 from invoke.exceptions import Exit
+from rich.filesize import decimal
 
 from ...console import streams
 from ...core.services.logs import merged
@@ -15,6 +16,7 @@ if TYPE_CHECKING:
 
     from ...core.pacemaker.views import ServiceView
     from ...core.services.logs import LogLine
+    from ...flows.services.deploy import Deployed, ReleaseView
 
 
 def listed(found: "Sequence[ServiceView]") -> "RenderableType":
@@ -35,6 +37,30 @@ def service(found: "ServiceView", *, as_json: bool = False, verdict: bool = Fals
             line(f"  {reason}")
     if verdict and not found.running:
         raise Exit(code=1)
+
+
+def deployed(result: "Deployed") -> None:
+    """A service after a deployment or a rollback."""
+    outcome = "has" if result.changed else "is unchanged, with"
+    line(f"{result.service.id} {outcome} release {result.number}")
+    service(result.service)
+
+
+def releases(found: "Sequence[ReleaseView]") -> "RenderableType":
+    """A table of releases."""
+    rows = [
+        (
+            release.number,
+            release.id,
+            release.status,
+            release.time,
+            release.files,
+            decimal(release.bytes),
+            release.source,
+        )
+        for release in found
+    ]
+    return table(("release", "id", "status", "deployed (UTC)", "files", "size", "source"), rows)
 
 
 def logged(read: "Callable[[], Sequence[LogLine]]") -> None:

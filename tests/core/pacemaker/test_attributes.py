@@ -37,5 +37,5 @@ def test_only_what_differs_is_changed_in_one_change() -> None:
 
 def test_types_are_found_again_in_the_configuration() -> None:
     found = {"node1": frozenset({"gpu", "cdn"}), "node2": frozenset({"gpu"})}
-    assert types_in(found, spec()) == ("default", "cdn")
+    assert types_in(found, spec()) == ("default", "cdn", "gpu")
     assert types_in(parse_capabilities(CIB), spec(size=1)) == ("redis",)

@@ -52,15 +52,10 @@ def test_secrets_do_not_show() -> None:
     assert SECRETS.token not in repr(SECRETS)
 
 
-def test_hiera_data_name_the_archive_only_when_there_is_one() -> None:
+def test_hiera_data_name_types_only_when_there_are_some() -> None:
     assert yaml.safe_load(puppet.hiera_data(spec())) == {"sirikata_cluster::provider": "local"}
     data = yaml.safe_load(puppet.hiera_data(spec(types=("default", "redis", "cdn"))))
     assert data["sirikata_cluster::types"] == {"node1": "redis", "node2": "cdn"}
-    data = yaml.safe_load(
-        puppet.hiera_data(spec(sirikata_url="https://a/b.tar.bz2", sirikata_sha256="0" * 64))
-    )
-    assert data["sirikata_cluster::sirikata_url"] == "https://a/b.tar.bz2"
-    assert data["sirikata_cluster::sirikata_sha256"] == "0" * 64
 
 
 def test_hiera_data_name_the_packages_of_the_agents_that_fence_hosts() -> None:

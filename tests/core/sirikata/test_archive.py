@@ -2,8 +2,8 @@
 
 import pytest
 
+from fabfile.core.releases.entries import Entry
 from fabfile.core.sirikata import archive
-from fabfile.core.sirikata.archive import Entry
 
 GOOD = [
     Entry(path="bin", kind="folder"),

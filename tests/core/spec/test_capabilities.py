@@ -46,10 +46,11 @@ def test_a_type_that_is_given_and_taken_leaves_the_specification_as_it_was() -> 
     assert with_type(SPEC, 1, "default").types == ()
 
 
-def test_every_unknown_type_is_a_problem() -> None:
-    problems = validate_spec(replace(SPEC, types=("web", "redis", "default", "cdn")))
+def test_every_invalid_type_is_a_problem() -> None:
+    problems = validate_spec(replace(SPEC, types=("Web", "redis", "worker", "cdn")))
     assert list(map(str, problems)) == [
-        "node 0: unknown type 'web': choose one of default, redis, cdn",
+        "node 0: the type 'Web' is not valid: use default, redis, cdn, or a word of your own of lower-case"
+        " letters, digits and dashes, at most 31 characters",
         "types has a type for node 3, but the cluster has nodes 0 to 2",
     ]
 
@@ -75,10 +76,8 @@ def test_tags_hold_no_types_which_change_after_a_launch() -> None:
 
 def test_every_type_has_its_preset_and_is_known_to_puppet() -> None:
     presets = parse_presets((ROOT / "data/sirikata/presets.yaml").read_text(), "presets.yaml").presets
-    init = (ROOT / "data/puppet/modules/sirikata_cluster/manifests/init.pp").read_text()
-    told = re.search(r"Enum\[([^]]*)\]\] \$types", init)
-    assert told is not None
-    assert re.findall(r"\w+", told.group(1)) == list(TYPES)
+    init = (ROOT / "data/puppet/modules/sirikata_cluster/manifests/types.pp").read_text()
+    assert re.findall(r"'(\w+)' => \[", init) == list(TYPES)
     for kind in TYPES.values():
         assert (presets[kind.preset].id, presets[kind.preset].program) == (kind.preset, kind.program)
 
@@ -114,7 +113,8 @@ def test_another_word_is_not_a_capability(word: str) -> None:
 def test_a_capability_that_no_node_has_is_refused_with_those_that_are_known() -> None:
     assert validate(one("a", "capability:redis"), range(3), HAS) == []
     assert [str(problem) for problem in validate(one("a", "capability:gpu"), range(3), HAS)] == [
-        "a: no node has the capability 'gpu' (known: cdn, redis)"
+        "a: no node has the capability 'gpu' (known: cdn, redis). To set it on a node:"
+        " fab cluster.nodes.set-type NAME INDEX gpu"
     ]
     assert [str(problem) for problem in validate(one("a", "capability:redis"), range(3), {"redis": ()})] == [
         "a: no node has the capability 'redis' (known: none). To set it on a node:"

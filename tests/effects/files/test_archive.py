@@ -139,6 +139,6 @@ def test_a_file_is_sent_in_pieces_and_progress_is_reported(tmp_path: Path) -> No
     (tmp_path / "big").write_bytes(b"x" * (5 << 20))
     percent: list[int] = []
     sizes: list[int] = []
-    archive.send(tmp_path / "big", lambda piece: sizes.append(len(piece)), percent.append)
+    archive.send([tmp_path / "big"], lambda piece: sizes.append(len(piece)), percent.append)
     assert sum(sizes) == 5 << 20
     assert percent == [20, 40, 60, 80, 100]

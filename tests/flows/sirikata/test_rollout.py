@@ -14,12 +14,12 @@ OLD, NEW = Release(url="https://a/old", sha256="a" * 64), Release(url="https://a
 
 
 @pytest.fixture
-def agents_fail(monkeypatch: pytest.MonkeyPatch) -> None:
-    def fail(session: Session, machines: object) -> None:
-        raise NodeFailures("run the Puppet agents", {"node0": NodeError("node0", "no space left")})
+def staging_fails(monkeypatch: pytest.MonkeyPatch) -> None:
+    def fail(session: Session, title: str, subjects: object) -> None:
+        raise NodeFailures("stage Sirikata", {"node0": NodeError("node0", "no space left")})
 
-    monkeypatch.setattr(rollout.puppet_master, "configure", lambda session: None)
-    monkeypatch.setattr(rollout.agents, "run", fail)
+    monkeypatch.setattr(rollout.staging, "publish", lambda session: None)
+    monkeypatch.setattr(rollout.staging, "stage", fail)
 
 
 def cluster(version: str) -> tuple[Session, Scripted]:
@@ -28,14 +28,14 @@ def cluster(version: str) -> tuple[Session, Scripted]:
     return scripted(used, [master(), *nodes(2)], {"uses": version})
 
 
-def test_if_no_node_takes_it_the_specification_is_restored(agents_fail: None) -> None:
+def test_if_no_node_takes_it_the_specification_is_restored(staging_fails: None) -> None:
     session, _ = cluster(OLD.sha256)
     with pytest.raises(ClusterError, match="Nothing changed: every node keeps Sirikata aaaaaaaaaaaa"):
         rollout.roll_out(session, NEW)
     assert current(session.store.spec()) == OLD
 
 
-def test_if_some_nodes_take_it_the_specification_keeps_both(agents_fail: None) -> None:
+def test_if_some_nodes_take_it_the_specification_keeps_both(staging_fails: None) -> None:
     session, _ = cluster(NEW.sha256)
     with pytest.raises(NodeFailures):
         rollout.roll_out(session, NEW)
@@ -43,7 +43,7 @@ def test_if_some_nodes_take_it_the_specification_keeps_both(agents_fail: None) -
 
 
 def test_a_version_that_every_node_has_is_not_distributed_again(
-    agents_fail: None, monkeypatch: pytest.MonkeyPatch
+    staging_fails: None, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     session, _ = cluster(OLD.sha256)
     monkeypatch.setattr(rollout, "_restart_outdated", lambda session, release: ("space1",))

@@ -2,10 +2,6 @@
 #
 # @api private
 class sirikata_cluster::install {
-  $unpacking = $sirikata_cluster::sirikata_url ? {
-    undef   => [],
-    default => $sirikata_cluster::sirikata_packages,
-  }
   # Debian 13 and Ubuntu 23.04 split the package of all fence agents.
   $split = $facts['os']['name'] ? {
     'Ubuntu' => '23.04',
@@ -23,9 +19,20 @@ class sirikata_cluster::install {
     'ec2'   => $sirikata_cluster::ec2_packages,
     default => [],
   }
-  $packages = ($sirikata_cluster::packages + $unpacking + $ours + $fencing).unique
+  $packages = ($sirikata_cluster::packages + $ours + $fencing).unique
 
-  $settings = { 'corosync' => ['formed', 'files', 'restart'], 'pacemaker' => ['formed', 'rejoin'], 'puppet' => ['interval'] }
+  ['sirikata-releases', 'sirikata-software'].each |String $name| {
+    file { "/etc/systemd/system/${name}.service":
+      content => file("sirikata_cluster/tools/${name}.service"),
+      notify  => Exec['sirikata_cluster: reload systemd'],
+    }
+  }
+
+  $settings = {
+    'corosync'  => ['formed', 'files', 'restart', 'catch-up'],
+    'pacemaker' => ['formed', 'rejoin'],
+    'puppet'    => ['interval'],
+  }
   $settings.each |String $daemon, Array[String] $names| {
     file { "/etc/systemd/system/${daemon}.service.d":
       ensure => directory,

@@ -8,7 +8,7 @@ class sirikata_cluster::types {
 
   # The daemon of the distribution is installed, but its own unit never starts.
   $daemons = { 'redis' => ['redis-server', 'redis-server redis-tools'], 'cdn' => ['nginx', 'nginx'] }
-  if $type {
+  if $type in $daemons {
     [$unit, $packages] = $daemons[$type]
     $states = "dpkg-query --show --showformat='\${db:Status-Status}\\n' ${packages}"
 

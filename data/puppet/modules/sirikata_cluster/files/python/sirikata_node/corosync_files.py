@@ -4,73 +4,13 @@ They may have changed while this node was off.  If the master does not respond w
 all machines boot, Corosync starts with the files that are here, and the next agent run replaces them.
 """
 
-import os
 import signal
 
-from . import files
+from . import files, master
 
 FOLDER = "/etc/corosync"
-# The folders of the agent's settings, with the default folder of its certificates: as in
-# templates/puppet/agent-find.sh.
-AGENTS = {"/etc/puppetlabs/puppet": "/etc/puppetlabs/puppet/ssl", "/etc/puppet": "/var/lib/puppet/ssl"}
-MARK = "# Managed by sirikata-cluster: until"
-PORT = 8140
-CONNECT_TIMEOUT = 2  # seconds
-TOTAL_TIMEOUT = 6
+TOTAL_TIMEOUT = 6  # seconds
 MIN_KEY_BYTES = 128  # corosync-keygen(8)
-
-
-def agent_settings() -> dict[str, str] | None:
-    """The settings that make this node an agent of the cluster's master; None if it has no certificate."""
-    for folder, ssldir in AGENTS.items():
-        settings = {"ssldir": ssldir} | _managed_settings(files.read_text(f"{folder}/puppet.conf"))
-        if "certname" in settings and "server" in settings:
-            certificate = f"{settings['ssldir']}/certs/{settings['certname']}.pem"
-            return settings if os.path.exists(certificate) else None
-    return None
-
-
-def _managed_settings(puppet_conf: str) -> dict[str, str]:
-    settings = {}
-    for line in puppet_conf.partition(MARK)[2].splitlines()[1:]:
-        if not line.strip():
-            break
-        key, separator, value = line.partition("=")
-        if separator and not line.startswith("#"):
-            settings[key.strip()] = value.strip()
-    return settings
-
-
-def fetch(settings: dict[str, str], names: tuple[str, ...]) -> dict[str, bytes]:
-    """Those of the named files that the master has.  Raises OSError if it does not respond."""
-    # A node that is not an agent yet, as when a cluster is formed, saves the time of these imports.
-    import http.client
-    import ssl
-
-    ssldir = settings["ssldir"]
-    certname = settings["certname"]
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.load_verify_locations(f"{ssldir}/certs/ca.pem")
-    context.load_cert_chain(f"{ssldir}/certs/{certname}.pem", f"{ssldir}/private_keys/{certname}.pem")
-
-    master = http.client.HTTPSConnection(settings["server"], PORT, timeout=CONNECT_TIMEOUT, context=context)
-    contents = {}
-    try:
-        master.connect()
-        master.sock.settimeout(TOTAL_TIMEOUT)
-        for name in names:
-            # Any environment that exists will do: the mount does not depend on it.
-            path = f"/puppet/v3/file_content/cluster/{name}?environment=production"
-            master.request("GET", path, headers={"Accept": "application/octet-stream"})
-            response = master.getresponse()
-            content = response.read()
-            if response.status == 200:
-                contents[name] = content
-    except http.client.HTTPException as error:
-        raise OSError(f"{type(error).__name__} {error}") from error
-    finally:
-        master.close()
-    return contents
 
 
 def config_version(conf: bytes) -> int:
@@ -99,13 +39,13 @@ def update(contents: dict[str, bytes], folder: str) -> list[str]:
 
 
 def main(_arguments: list[str]) -> int:
-    settings = agent_settings()
+    settings = master.agent_settings()
     if not settings:
         return 0
 
     signal.alarm(TOTAL_TIMEOUT)  # ends this process, which changes nothing before it has both files
     try:
-        contents = fetch(settings, ("authkey", "corosync.conf"))
+        contents = master.fetch(settings, ("authkey", "corosync.conf"), TOTAL_TIMEOUT)
     except OSError as error:
         print(f"the Puppet master {settings['server']} does not say what is current: {error}")
         return 1

@@ -6,7 +6,7 @@ import time
 
 from .. import files, ocf
 from ..commands import run
-from . import logs, processes, startup
+from . import logs, processes, readiness, startup
 from .parameters import Service, megabytes, parameter
 from .probes import Probe
 from .state import State, verdict
@@ -38,6 +38,7 @@ def start(service: Service) -> None:
     node = parameter("CRM_meta_on_node")
     if node:
         files.replace(service.running_file, os.fsencode(f"{node} {service.name} {state.main_pid}\n"))
+    readiness.announce(service)
 
 
 def _launch_unless_running(service: Service, unit: Unit, deadline: Deadline) -> None:
@@ -67,6 +68,15 @@ def _abandon_start(
 
 
 def monitor(service: Service) -> None:
+    try:
+        _check_running(service)
+    except ocf.Failed:
+        readiness.withdraw(service)
+        raise
+    readiness.announce(service)
+
+
+def _check_running(service: Service) -> None:
     deadline = Deadline(ocf.timeout(20))
     unit = Unit(service.unit, deadline)
     state = unit.state()
@@ -109,6 +119,7 @@ def stop(service: Service) -> None:
     deadline = Deadline(ocf.timeout(40))
     unit = Unit(service.unit, deadline)
     files.remove(service.running_file)
+    readiness.withdraw(service)
     if not unit.stop(kill_after=deadline.remaining()):
         raise ocf.Failed(f"processes of {unit.name} do not end, not even by SIGKILL")
     _remove_files(service)

@@ -8,6 +8,7 @@ from functools import cached_property
 from .. import corosync, ocf
 from ..commands import run
 from ..files import read_text
+from ..releases import layout
 from . import words
 
 DEFAULTS = {"user": "root", "stop_signal": "TERM", "stop_timeout": "20", "start_timeout": "60"}
@@ -20,6 +21,13 @@ class Invalid(ocf.Failed):
 
     def __init__(self, reason: str) -> None:
         super().__init__(reason, ocf.ERR_CONFIGURED)
+
+
+class Missing(ocf.Failed):
+    """This node lacks something, which another node may have."""
+
+    def __init__(self, reason: str) -> None:
+        super().__init__(reason, ocf.ERR_INSTALLED)
 
 
 def parameter(name: str) -> str:
@@ -43,11 +51,17 @@ class Service:
         prefix = f"{self.state_folder}/{self.unit}".replace("\\", "+")
         self.environment_file = f"{prefix}.env"
         self.running_file = f"{prefix}.runs"
+        self.ready_file = f"{prefix}.runs.ready"
+
+        release = parameter("release")
+        self.release_folder = layout.release_folder(name, release) if release else ""
+        version = parameter("secrets_version")
+        self.secrets_file = layout.secrets_file(name, version) if version else ""
 
         self.user = parameter("user")
         self.stop_signal = "SIG" + parameter("stop_signal").removeprefix("SIG")
         self.pidfile = ""  # PIDFILE has no value in paths
-        self.cwd = self._path("cwd")
+        self.cwd = self._in_release(self._path("cwd"))
         self.log = self._path("log")
         self.pidfile = self._path("pidfile")
         self.pid_folder = ""  # only if the agent chooses the PID file
@@ -78,17 +92,37 @@ class Service:
 
     def command_line(self, name: str) -> list[str]:
         """The words of a parameter, which is split as sh(1) does."""
-        return [self._fill(name, word) for word in _split(name)]
+        command = [self._fill(name, word) for word in _split(name)]
+        if command and "/" in command[0] and not command[0].startswith(("tcp:", "http:")):
+            command[0] = self._in_release(command[0])
+        return command
 
     def variables(self) -> dict[str, str]:
-        """Its environment variables; only their values have placeholders."""
-        variables = {}
+        """Its environment variables.  Their values have placeholders, those of secrets have none."""
+        variables = self._secrets()
+        if self.release_folder:
+            variables["SIRIKATA_RELEASE"] = parameter("release")
         for number, word in enumerate(_split("env"), 1):
             name, equals, value = word.partition("=")
             if not (equals and name.isascii() and name.isidentifier()):
                 raise Invalid(f"env: word {number} is not NAME=VALUE")
             variables[name] = self._fill("env", value)
         return variables
+
+    def _secrets(self) -> dict[str, str]:
+        if not self.secrets_file:
+            return {}
+        import json  # slow to load
+
+        try:
+            return dict(json.loads(read_text(self.secrets_file)))
+        except ValueError as error:
+            raise Missing("secrets_version: this node has not fetched these secrets yet") from error
+
+    def _in_release(self, path: str) -> str:
+        if not self.release_folder:
+            return path
+        return os.path.normpath(os.path.join(self.release_folder, path))
 
     def _path(self, name: str) -> str:
         try:

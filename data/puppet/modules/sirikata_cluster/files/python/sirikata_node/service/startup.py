@@ -1,12 +1,11 @@
 """Starting the unit of a service, and waiting until the service works."""
 
 import os
-import re
 import time
 
-from .. import files, ocf
+from .. import ocf
 from ..commands import one_line, run
-from . import logs, processes
+from . import environment, logs, processes
 from .parameters import Service, cpu_quota, parameter
 from .probes import Probe
 from .state import State
@@ -42,22 +41,21 @@ def unit_properties(service: Service) -> dict[str, str]:
         properties["CPUQuota"] = cpu_quota(parameter("cpu"))
     if service.cwd:
         properties["WorkingDirectory"] = service.cwd
+    if service.release_folder:
+        # Releases share their files, and root could change them.
+        properties["ReadOnlyPaths"] = service.release_folder
 
     variables = service.variables()
     if variables:
-        # In a file: any user may read the properties of a unit and the command lines of processes.
         properties["EnvironmentFile"] = f"-{service.environment_file}"
-    # With the role of an EC2 instance, a service could terminate the nodes.  Root can do that anyway; a
-    # service that needs the role has boto3's own variable.
-    if service.user != "root" and "false" not in variables.get("AWS_EC2_METADATA_DISABLED", ""):
-        properties["IPAddressDeny"] = "169.254.169.254 fd00:ec2::254"
-    return properties
+    return properties | environment.restrictions(service.user, variables)
 
 
 def launch(service: Service, unit: Unit, deadline: Deadline) -> None:
     """Have systemd start the unit.  Raises NotStarted."""
     _create_pid_folder(service)
-    _write_environment(service)
+    if variables := service.variables():
+        environment.write(service.environment_file, variables)
 
     command = service.command
     properties = unit_properties(service)
@@ -84,15 +82,6 @@ def _create_pid_folder(service: Service) -> None:
     os.makedirs(os.path.dirname(service.pid_folder), exist_ok=True)
     if not run("install", "-d", "-o", service.user, "--", service.pid_folder).ok:
         raise ocf.Failed(f"cannot create {service.pid_folder}")
-
-
-def _write_environment(service: Service) -> None:
-    text = ""
-    for name, value in service.variables().items():
-        escaped = re.sub(r'["$`\\]', r"\\\g<0>", value)
-        text += f'{name}="{escaped}"\n'
-    if text:
-        files.replace(service.environment_file, os.fsencode(text), 0o600)
 
 
 def _request_start(request: list[str], unit: Unit, deadline: Deadline) -> None:

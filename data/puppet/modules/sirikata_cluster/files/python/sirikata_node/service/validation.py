@@ -4,23 +4,17 @@ import os
 import re
 import signal
 
-from .. import ocf
 from ..commands import run
+from ..releases import layout
 from . import logs
-from .parameters import Invalid, Service, cpu_quota, megabytes, parameter
+from .parameters import Invalid, Missing, Service, cpu_quota, megabytes, parameter
 from .probes import Probe
-
-
-class Missing(ocf.Failed):
-    """This node lacks something, which another node may have."""
-
-    def __init__(self, reason: str) -> None:
-        super().__init__(reason, ocf.ERR_INSTALLED)
 
 
 def validate(service: Service) -> None:
     """Raises Invalid or Missing."""
     probes = [Probe(service, "ready"), Probe(service, "health")]
+    _check_staged(service)
     service.variables()
     _check_paths(service)
     _check_limits(service)
@@ -29,6 +23,19 @@ def validate(service: Service) -> None:
     for probe in probes:
         if probe.words and not run("sh", "-c", 'command -v "$0"', probe.program).ok:
             raise Missing(f"{probe.name}: no such program on this node: {probe.program}")
+
+
+def _check_staged(service: Service) -> None:
+    """A node that has missed a deployment never runs what it has; it fetches the rest."""
+    release = parameter("release")
+    if release and not os.path.exists(layout.ready_file(service.name, release)):
+        reason = f"release: this node has not staged {release} yet"
+    elif service.secrets_file and not os.path.exists(service.secrets_file):
+        reason = "secrets_version: this node has not fetched these secrets yet"
+    else:
+        return
+    run("systemctl", "start", "--no-block", layout.UNIT, timeout=5)
+    raise Missing(reason)
 
 
 def _check_paths(service: Service) -> None:

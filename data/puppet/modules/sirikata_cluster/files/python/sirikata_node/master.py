@@ -1,0 +1,84 @@
+"""The files that the Puppet master serves to this cluster alone, fetched with the agent's certificate."""
+
+import os
+from collections.abc import Iterator
+from contextlib import contextmanager
+from typing import TYPE_CHECKING
+
+from . import files
+
+if TYPE_CHECKING:
+    from http.client import HTTPResponse, HTTPSConnection
+
+# The folders of the agent's settings, with the default folder of its certificates: as in
+# templates/puppet/agent-find.sh.
+AGENTS = {"/etc/puppetlabs/puppet": "/etc/puppetlabs/puppet/ssl", "/etc/puppet": "/var/lib/puppet/ssl"}
+MARK = "# Managed by sirikata-cluster: until"
+PORT = 8140
+CONNECT_TIMEOUT = 2  # seconds
+
+
+def agent_settings() -> dict[str, str] | None:
+    """The settings that make this node an agent of the cluster's master; None if it has no certificate."""
+    for folder, ssldir in AGENTS.items():
+        settings = {"ssldir": ssldir} | _managed_settings(files.read_text(f"{folder}/puppet.conf"))
+        if "certname" in settings and "server" in settings:
+            certificate = f"{settings['ssldir']}/certs/{settings['certname']}.pem"
+            return settings if os.path.exists(certificate) else None
+    return None
+
+
+def _managed_settings(puppet_conf: str) -> dict[str, str]:
+    settings = {}
+    for line in puppet_conf.partition(MARK)[2].splitlines()[1:]:
+        if not line.strip():
+            break
+        key, separator, value = line.partition("=")
+        if separator and not line.startswith("#"):
+            settings[key.strip()] = value.strip()
+    return settings
+
+
+@contextmanager
+def connect(settings: dict[str, str], timeout: float) -> "Iterator[HTTPSConnection]":
+    """A connection to the master.  The block raises OSError if that is silent for `timeout` seconds."""
+    # A node that is not an agent yet, as when a cluster is formed, saves the time of these imports.
+    import http.client
+    import ssl
+
+    ssldir = settings["ssldir"]
+    certname = settings["certname"]
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.load_verify_locations(f"{ssldir}/certs/ca.pem")
+    context.load_cert_chain(f"{ssldir}/certs/{certname}.pem", f"{ssldir}/private_keys/{certname}.pem")
+
+    master = http.client.HTTPSConnection(settings["server"], PORT, timeout=CONNECT_TIMEOUT, context=context)
+    try:
+        master.connect()
+        master.sock.settimeout(timeout)
+        yield master
+    except http.client.HTTPException as error:
+        raise OSError(f"{type(error).__name__} {error}") from error
+    finally:
+        master.close()
+
+
+def request(master: "HTTPSConnection", path: str, environment: str = "production") -> "HTTPResponse":
+    """Ask for a file, by its path in a puppet: URL.  The cluster's mount is the same in every environment."""
+    url = f"/puppet/v3/file_content/{path}?environment={environment}"
+    master.request("GET", url, headers={"Accept": "application/octet-stream"})
+    return master.getresponse()
+
+
+def fetch(settings: dict[str, str], names: tuple[str, ...], timeout: float) -> dict[str, bytes]:
+    """Those of the cluster's files that the master has.  Raises OSError if it does not respond."""
+    contents = {}
+    with connect(settings, timeout) as master:
+        for name in names:
+            response = request(master, f"cluster/{name}")
+            content = response.read()
+            if response.status == 200:
+                contents[name] = content
+            elif response.status >= 500:
+                raise OSError(f"status {response.status} for {name}")
+    return contents

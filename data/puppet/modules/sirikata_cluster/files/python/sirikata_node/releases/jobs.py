@@ -1,0 +1,63 @@
+"""Builds and migrations: shell commands in transient units, which end with all of their processes."""
+
+import os
+from typing import NamedTuple
+
+from .. import files
+from ..commands import Result, run
+from ..service import environment
+
+FOLDER = "/run/sirikata-cluster"
+TIMEOUT = 3600  # seconds
+KEPT_LINES = 40
+KEPT_BYTES = 16_000
+
+
+class Job(NamedTuple):
+    name: str
+    script: str
+    user: str
+    cwd: str
+    variables: dict[str, str]
+
+
+def run_job(job: Job, properties: dict[str, str]) -> Result:
+    """Run a job to its end.  The result has the last lines of both of its outputs.
+
+    `properties`: more settings of its unit (systemd.exec(5)).
+    """
+    unit = f"sirikata-{job.name}.service"
+    variables_file = f"{FOLDER}/{unit}.env"
+    output_file = f"{FOLDER}/{unit}.log"
+    # Its caller may have been killed.
+    run("systemctl", "stop", "--", unit)
+
+    os.makedirs(FOLDER, exist_ok=True)
+    environment.write(variables_file, job.variables)
+    files.replace(output_file, b"", 0o600)
+    properties = {
+        "User": job.user,
+        "WorkingDirectory": job.cwd,
+        "EnvironmentFile": variables_file,
+        "StandardOutput": f"append:{output_file}",
+        "StandardError": "inherit",
+        "RuntimeMaxSec": str(TIMEOUT),
+        **environment.restrictions(job.user, job.variables),
+        **properties,
+    }
+    request = ["systemd-run", "--quiet", "--wait", "--collect", f"--unit={unit}"]
+    request += [f"--property={name}={value}" for name, value in properties.items()]
+    request += ["--", "/bin/sh", "-ec", job.script.replace("$", "$$")]  # systemd expands variables
+    try:
+        result = run(*request)
+        return Result(result.code, _last_lines(output_file) or result.err.strip())
+    finally:
+        files.remove(variables_file)
+        files.remove(output_file)
+
+
+def _last_lines(path: str) -> str:
+    with open(path, "rb") as file:
+        file.seek(max(0, os.path.getsize(path) - KEPT_BYTES))
+        lines = file.read().decode(errors="replace").splitlines()
+    return "\n".join(lines[-KEPT_LINES:])

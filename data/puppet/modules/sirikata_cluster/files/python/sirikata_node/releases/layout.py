@@ -1,0 +1,24 @@
+"""Where releases and secrets are on a node.  templates/services/lacks.sh has the same paths."""
+
+ROOT = "/opt/sirikata-cluster"
+SECRETS = "/etc/sirikata-cluster/secrets"
+SIRIKATA = "/opt/sirikata"
+# Fetches what is missing, and repeats that until it succeeds.
+UNIT = "sirikata-releases.service"
+
+
+def archive_folder(sha256: str) -> str:
+    return f"{ROOT}/archives/{sha256}"
+
+
+def release_folder(service: str, release: str) -> str:
+    return f"{ROOT}/releases/{service}/{release}"
+
+
+def ready_file(service: str, release: str) -> str:
+    """Exists once a release is complete.  A rename cannot say so: builds record the path of their folder."""
+    return f"{release_folder(service, release)}.ready"
+
+
+def secrets_file(service: str, version: str) -> str:
+    return f"{SECRETS}/{service}.{version}"

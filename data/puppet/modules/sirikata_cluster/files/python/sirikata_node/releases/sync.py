@@ -1,0 +1,103 @@
+"""Stages what the manifest on the Puppet master lists for this node, and prunes the rest.
+
+Prints the failures as JSON, by their subjects, and exits with 1 if there are any.
+"""
+
+import fcntl
+import json
+import os
+import sys
+from collections.abc import Collection
+from typing import Any
+
+from .. import files, master
+from ..commands import run
+from . import archives, layout, sirikata, tree
+from .archives import Rejected
+
+MANIFEST = "releases.json"
+LOCK = "/run/sirikata-cluster-releases.lock"
+# As in fabfile/core/releases/manifest.py.
+SIRIKATA = "Sirikata archive"
+
+
+def main(_arguments: list[str]) -> int:
+    os.umask(0o022)
+    settings = master.agent_settings()
+    if settings is None:
+        print("this node has no certificate of the Puppet master yet", file=sys.stderr)
+        return 0
+
+    # Fetched under the lock, so that an older manifest never prunes what a newer one has staged.
+    fcntl.flock(os.open(LOCK, os.O_CREAT | os.O_RDONLY, 0o600), fcntl.LOCK_EX)
+    try:
+        text = master.fetch(settings, (MANIFEST,), archives.TIMEOUT).get(MANIFEST)
+    except OSError as error:
+        print(f"the Puppet master {settings['server']} does not respond: {error}", file=sys.stderr)
+        return 1
+
+    failures = synchronize(json.loads(text), settings["certname"].partition(".")[0]) if text else {}
+    print(json.dumps(failures))
+    return 1 if failures else 0
+
+
+def synchronize(manifest: dict[str, Any], node: str) -> dict[str, dict[str, object]]:
+    """Stage everything that can be staged.  Returns the failures."""
+    failures: dict[str, dict[str, object]] = {}
+    arrived = _write_secrets(manifest["secrets"])
+    for release in manifest["releases"]:
+        try:
+            if node in release["nodes"] and tree.stage(release):
+                arrived.add(release["service"])
+        except (Rejected, OSError) as error:
+            failures[release["service"]] = {"reason": str(error), "no_space": isinstance(error, tree.NoSpace)}
+
+    if manifest["sirikata"]["url"]:
+        try:
+            sirikata.install(**manifest["sirikata"])
+        except (Rejected, OSError) as error:
+            failures[SIRIKATA] = {"reason": str(error)}
+
+    # Without Pacemaker, it is unknown what is in use.
+    cib = run("cibadmin", "--query", timeout=20)
+    if cib.ok:
+        prune(manifest, cib.out)
+        for service in arrived:
+            # Pacemaker would not try this node again for a minute.
+            if f'name="fail-count-{service}#start_0"' in cib.out:
+                run("crm_resource", "--cleanup", "--resource", service, "--node", node, timeout=20)
+    return failures
+
+
+def _write_secrets(secrets: dict[str, dict[str, str]]) -> set[str]:
+    """Returns the services that have got a new file."""
+    services = set()
+    for name, variables in secrets.items():
+        os.makedirs(layout.SECRETS, mode=0o700, exist_ok=True)
+        if files.replace(f"{layout.SECRETS}/{name}", json.dumps(variables).encode(), 0o600):
+            services.add(name.partition(".")[0])
+    return services
+
+
+def is_unused(name: str, version: str, kept: Collection[str], cib: str) -> bool:
+    """Whether a release or a file of secrets can go.  Pacemaker may use one that the manifest lacks."""
+    return name not in kept and f'value="{version}"' not in cib
+
+
+def prune(manifest: dict[str, Any], cib: str) -> None:
+    for name in archives.names_in(layout.SECRETS):
+        if is_unused(name, name.partition(".")[2], manifest["secrets"], cib):
+            files.remove(f"{layout.SECRETS}/{name}")
+
+    for service in archives.names_in(f"{layout.ROOT}/releases"):
+        folder = f"{layout.ROOT}/releases/{service}"
+        for release in {name.removesuffix(".ready") for name in archives.names_in(folder)}:
+            if is_unused(f"{service}/{release}", release, manifest["kept_releases"], cib):
+                files.remove(layout.ready_file(service, release))
+                archives.remove(layout.release_folder(service, release))
+        if not archives.names_in(folder):
+            os.rmdir(folder)
+
+    for name in archives.names_in(f"{layout.ROOT}/archives"):
+        if name not in manifest["kept_archives"] and os.path.exists(layout.archive_folder(name)):
+            archives.discard(layout.archive_folder(name))

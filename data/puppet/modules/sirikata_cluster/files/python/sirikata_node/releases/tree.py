@@ -1,0 +1,120 @@
+"""Staging a release: its folder is made from the objects of its archives, and then built."""
+
+import json
+import os
+import shutil
+from typing import TypedDict
+
+from .. import files
+from ..commands import run
+from . import archives, jobs, layout
+from .archives import Rejected
+
+# Bytes that stay free: a full disk stops the database and Pacemaker.
+RESERVE = 100 << 20
+
+
+class Release(TypedDict):
+    """A release in the manifest: fabfile/core/releases/manifest.py."""
+
+    service: str
+    id: str
+    index: str
+    archives: dict[str, int]
+    bytes: int
+    build: str
+    user: str
+    nodes: list[str]
+
+
+class NoSpace(Rejected):
+    """The disk is too full to stage a release."""
+
+
+def stage(release: Release) -> bool:
+    """Make a release ready, unless it is.  Returns whether it was missing.  Raises Rejected, OSError."""
+    ready = layout.ready_file(release["service"], release["id"])
+    folder = layout.release_folder(release["service"], release["id"])
+    if os.path.exists(ready) and os.path.isdir(folder):
+        return False
+
+    files.remove(ready)
+    # Only through a release can other users read the objects.
+    os.makedirs(f"{layout.ROOT}/archives", mode=0o700, exist_ok=True)
+    _require_space(release)
+    for sha256 in release["archives"]:
+        archives.install(f"{archives.SERVED}{sha256}", sha256, layout.archive_folder(sha256))
+
+    archives.remove(folder)
+    try:
+        assemble(release, folder)
+        if release["build"]:
+            _build(release, folder)
+    except (Rejected, OSError):
+        archives.remove(folder)
+        raise
+    archives.flush(folder)
+    files.replace(ready, b"")
+    return True
+
+
+def needed_space(release: Release, present: set[str]) -> int:
+    """The free bytes that staging needs on a node with those archives."""
+    missing = [size for sha256, size in release["archives"].items() if sha256 not in present]
+    download = max(missing, default=0)
+    copy = release["bytes"] if release["build"] else 0
+    return sum(missing) + download + copy + RESERVE
+
+
+def _require_space(release: Release) -> None:
+    needed = needed_space(release, set(archives.names_in(f"{layout.ROOT}/archives")))
+    free = shutil.disk_usage(layout.ROOT).free
+    if free < needed:
+        raise NoSpace(f"the release needs {needed >> 20} MiB in {layout.ROOT}, but {free >> 20} MiB are free")
+
+
+def assemble(release: Release, folder: str) -> None:
+    """Create what the index lists.  Files are hard links, unless a build could change them."""
+    objects = {}
+    for sha256 in release["archives"]:
+        archive = layout.archive_folder(sha256)
+        for name in os.listdir(archive):
+            objects[name] = f"{archive}/{name}"
+
+    os.makedirs(folder)
+    # The index lists each folder before its content, and nothing below a link.
+    for kind, name, content in json.loads(files.read_bytes(objects[release["index"]])):
+        path = f"{folder}/{name}"
+        if kind == "folder":
+            os.mkdir(path)
+        elif kind == "link":
+            os.symlink(content, path)
+        elif release["build"]:
+            shutil.copy(objects[content], path)
+        else:
+            _link(objects[content], path)
+
+
+def _link(source: str, path: str) -> None:
+    try:
+        os.link(source, path)
+    except OSError:  # ext4 allows 65,000 links, which the empty files of several releases can reach
+        shutil.copy(source, path)
+
+
+def _build(release: Release, folder: str) -> None:
+    """Run the build as the service's user, who owns the folder for that long."""
+    _give(folder, release["user"])
+    variables = {"HOME": "/tmp", "SIRIKATA_RELEASE": release["id"]}
+    job = jobs.Job(f"build-{release['service']}", release["build"], release["user"], folder, variables)
+    result = jobs.run_job(job, {"PrivateTmp": "yes"})
+    if not result.ok:
+        raise Rejected(f"the build exited with {result.code}:\n{result.out}")
+    _give(folder, "root:root")
+    run("chmod", "-R", "go=u,go-w", "--", folder)
+
+
+def _give(folder: str, owner: str) -> None:
+    result = run("chown", "-R", "--no-dereference", "--", owner, folder)
+    if not result.ok:
+        raise Rejected(result.reason)

@@ -1,0 +1,26 @@
+"""The environment of a unit that runs a program of the user's: its variables, and what it may not reach."""
+
+import os
+import re
+
+from .. import files
+
+
+def write(path: str, variables: dict[str, str]) -> None:
+    """Write a file for EnvironmentFile=.  Any user may read the properties of a unit, but not this file."""
+    text = ""
+    for name, value in variables.items():
+        escaped = re.sub(r'["$`\\]', r"\\\g<0>", value)
+        text += f'{name}="{escaped}"\n'
+    files.replace(path, os.fsencode(text), 0o600)
+
+
+def restrictions(user: str, variables: dict[str, str]) -> dict[str, str]:
+    """The settings of a unit that keep it from the metadata service of EC2.
+
+    With the role of the instance, a program could terminate the nodes.  Root can do that anyway; a program
+    that needs the role has boto3's own variable.
+    """
+    if user == "root" or "false" in variables.get("AWS_EC2_METADATA_DISABLED", ""):
+        return {}
+    return {"IPAddressDeny": "169.254.169.254 fd00:ec2::254"}

@@ -1,0 +1,1 @@
+"""What the user wants on the nodes besides the cluster."""

@@ -1,0 +1,90 @@
+"""The manifest: the releases and secrets that the nodes are to have.  sirikata_node/releases/ reads it."""
+
+import json
+from collections.abc import Mapping, Sequence
+from dataclasses import asdict, dataclass
+
+from ..spec.capabilities import may_run
+from ..spec.cluster import ClusterSpec
+from ..spec.node import node_name
+from ..spec.service import Service
+from ..templates import Script, script
+from . import history
+
+# Its name among the private files of the cluster on the Puppet master.
+FILE = "releases.json"
+# The subject of a node's failure to install Sirikata.  Other subjects are ids of services.
+SIRIKATA = "Sirikata archive"
+
+
+@dataclass(frozen=True)
+class Failure:
+    """Why a node has not staged something; `no_space`: it has refused to try."""
+
+    reason: str
+    no_space: bool = False
+
+
+def is_needed(spec: ClusterSpec) -> bool:
+    """Whether the manifest of a cluster lists anything."""
+    has_files = any(service.release or service.secrets_version for service in spec.services)
+    return has_files or bool(spec.sirikata_url or spec.releases)
+
+
+def render(spec: ClusterSpec, services: Sequence[Service], secrets: Mapping[str, Mapping[str, str]]) -> bytes:
+    """The manifest for those services, which may include several versions of one.
+
+    `secrets`: the variables in each file of secrets, by its name.
+    """
+    wanted = []
+    for service in services:
+        content = history.content_of(spec, service)
+        if content is None:
+            continue
+        release = {
+            "service": service.id,
+            "id": service.release,
+            "index": content.index,
+            "archives": dict(content.archives),
+            "bytes": content.bytes,
+            "build": service.build,
+            "user": service.user or "root",
+            "nodes": [node_name(index) for index in spec.indexes if may_run(spec, service, index)],
+        }
+        wanted.append(release)
+
+    stored = history.stored(spec)
+    document = {
+        "releases": wanted,
+        "kept_releases": sorted({f"{release.service.id}/{release.service.release}" for release in stored}),
+        "kept_archives": sorted({sha256 for release in stored for sha256, _ in release.content.archives}),
+        "secrets": secrets,
+        # For cluster.adopt.
+        "history": [asdict(release) for release in spec.releases],
+        "sirikata": {
+            "url": spec.sirikata_url,
+            "sha256": spec.sirikata_sha256,
+            "previous": spec.sirikata_before_sha256,
+        },
+    }
+    return json.dumps(document, sort_keys=True).encode()
+
+
+def secrets_file(service: Service) -> str:
+    """The name of the file with a service's secrets on the nodes."""
+    return f"{service.id}.{service.secrets_version}"
+
+
+def sync_script() -> Script:
+    """Stage what the master's manifest lists, and prune the rest.  parse_failures() reads the output."""
+    return script("sh/heartbeat.sh", "releases/run.sh", program="releases.sync")
+
+
+def migrate_script() -> Script:
+    """Run the migration that standard input describes.  Prints its output."""
+    return script("sh/heartbeat.sh", "releases/run.sh", program="releases.migrate")
+
+
+def parse_failures(out: str) -> dict[str, Failure]:
+    """The failures of a node, by their subjects.  Raises ValueError if it has not reported any."""
+    return {subject: Failure(**failure) for subject, failure in json.loads(out).items()}

@@ -1,0 +1,48 @@
+"""The secret variables of a service: its named secrets, and the URL of its database."""
+
+import hashlib
+import hmac
+import json
+from collections.abc import Mapping, Sequence
+
+from ..errors import Problem, named
+from ..pacemaker.addresses import bracketed
+from ..spec.database import Database
+from ..spec.service import Service, database_of, ip_of
+
+
+def database_name(service: Service, server: Database) -> str:
+    """The database in a server that a service uses, whose owner has the same name."""
+    name = service.database.partition("/")[2]
+    if name:
+        return name
+    return server.id if server.id in server.databases or not server.databases else server.databases[0]
+
+
+def database_url(service: Service, server: Database, password: str) -> str:
+    """A URL without parameters, since each driver accepts other ones."""
+    name = database_name(service, server)
+    host = bracketed(ip_of(server.address))
+    return f"postgresql://{name}:{password}@{host}:{server.port}/{name}"
+
+
+def database_problems(service: Service, servers: Sequence[Database]) -> list[Problem]:
+    """The problem of a service whose server lacks the database that it names."""
+    for server in servers:
+        name = database_name(service, server)
+        if server.id == database_of(service) and name not in (server.databases or (server.id,)):
+            text = (
+                f"{named('database')} names {name!r}, which {server.id} does not have (known:"
+                f" {', '.join(server.databases)}). To add it: fab postgresql.add NAME {server.id}"
+                f" --database={name}"
+            )
+            return [Problem(service.id, "database", text)]
+    return []
+
+
+def version_of(variables: Mapping[str, str], key: bytes) -> str:
+    """A name for those values; empty if there are none.  Without the key, it reveals nothing of them."""
+    if not variables:
+        return ""
+    text = json.dumps(variables, sort_keys=True)
+    return hmac.new(key, text.encode(), hashlib.sha256).hexdigest()[:12]

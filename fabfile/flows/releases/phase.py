@@ -1,0 +1,138 @@
+"""The phase of releases: every node has the releases and secrets of its services, and Sirikata."""
+
+import hashlib
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from typing import Any
+
+from ...core.errors import ClusterError
+from ...core.look import Question
+from ...core.preview import Step
+from ...core.puppet.master import published_checksum
+from ...core.releases import history, manifest
+from ...core.services import requirements
+from ...core.spec.capabilities import may_run
+from ...core.spec.cluster import ClusterSpec
+from ...core.spec.node import MASTER_NAME, Node
+from ..phase import Phase
+from ..puppet import archives, host
+from ..session import Session
+from . import secrets, staging
+
+
+@dataclass(frozen=True, kw_only=True)
+class Facts:
+    """The state of releases and secrets.
+
+    rekeyed    the ids of the services whose secrets have other values now, such as the address of a database
+    published  whether the master has the present manifest
+    lacking    what each node has not staged
+    unknown    the ids of the services whose release or secrets are missing in the cluster's folder
+    """
+
+    rekeyed: Sequence[str] = ()
+    published: bool = True
+    lacking: Mapping[str, Collection[str]] = field(default_factory=dict)
+    unknown: Sequence[str] = ()
+
+
+def questions(session: Session, node: Node) -> list[Question[Any]]:
+    if not manifest.is_needed(session.spec):
+        return []
+    if node.role == "node":
+        return [_lacking(session.spec, node)]
+    return [published_checksum(session.spec, manifest.FILE)]
+
+
+def _lacking(spec: ClusterSpec, node: Node) -> Question[frozenset[str]]:
+    needs = [f"sirikata {spec.sirikata_sha256}"] if spec.sirikata_url else []
+    for service in spec.services:
+        if may_run(spec, service, node.index):
+            needs += requirements.staged(service)
+    return requirements.lacking(needs)
+
+
+def gather(session: Session) -> Facts:
+    spec = session.spec
+    if not manifest.is_needed(spec):
+        return Facts()
+
+    unknown = []
+    for service in spec.services:
+        lacks_release = service.release and history.content_of(spec, service) is None
+        if lacks_release or secrets.variables(session, service) is None:
+            unknown.append(service.id)
+    answers = session.ask(session.running(), lambda node: _lacking(spec, node))
+    checksum = hashlib.sha256(staging.render(session)).hexdigest()
+    return Facts(
+        rekeyed=[
+            service.id for service in spec.services if secrets.with_version(session, service) != service
+        ],
+        published=host.ask(session, published_checksum(spec, manifest.FILE)) == checksum,
+        lacking={
+            name: sorted(needs) for name, needs in answers.items() if not isinstance(needs, ClusterError)
+        },
+        unknown=unknown,
+    )
+
+
+def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
+    steps = [Step(service_id, "give up its unfinished deployment") for service_id in history.unsettled(spec)]
+    steps += [Step(service_id, "update its secrets") for service_id in facts.rekeyed]
+    if not facts.published:
+        steps.append(Step(spec.puppet_master or MASTER_NAME, "get the list of releases and secrets"))
+    for name, needs in facts.lacking.items():
+        steps += [Step(name, f"stage the {need}") for need in needs]
+    return steps
+
+
+def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
+    return [
+        f"the release or a secret of {service_id} is missing on this computer, so new nodes cannot run it."
+        f" To provide them: fab secrets.set {spec.name} SECRET, or fab service.deploy {spec.name}"
+        f" {service_id} SOURCE"
+        for service_id in facts.unknown
+    ]
+
+
+def update_specification(session: Session, steps: Sequence[Step] = ()) -> Session:
+    """Give up unfinished deployments, and give services the versions of their present secrets."""
+    spec = history.settle(session.spec, history.unsettled(session.spec), "interrupted")
+    services = tuple(secrets.with_version(session, service) for service in spec.services)
+    spec = replace(spec, services=services)
+    return session if spec == session.spec else session.save_spec(spec)
+
+
+def apply(session: Session, steps: Sequence[Step]) -> list[str]:
+    lacking = gather(session).lacking
+    changed = [f"gave up the deployment of {service_id}" for service_id in history.unsettled(session.spec)]
+    session = update_specification(session)
+    subjects = [manifest.SIRIKATA, *(service.id for service in session.spec.services)]
+    try:
+        staging.stage(session, "releases and secrets", subjects)
+    except ClusterError as error:
+        # Other services need not wait for this one.  The step remains, so `up` fails in the end.
+        session.report.warn(str(error))
+        return changed
+    archives.prune(session, host.find(session))
+    changed += [f"staged releases and secrets on {name}" for name, needs in lacking.items() if needs]
+    return changed or ["updated the list of releases and secrets"]
+
+
+def stage_before_joining(session: Session) -> list[str]:
+    """Stage what the specification names, and leave that unchanged.  The phase reports failures later."""
+    names = [name for name, needs in gather(session).lacking.items() if needs]
+    if not names:
+        return []
+    staging.stage(session, "releases and secrets", subjects=())
+    return [f"staged releases and secrets on {name}" for name in names]
+
+
+PHASE = Phase(
+    questions=questions,
+    gather=gather,
+    plan=plan,
+    apply=apply,
+    rehearse=update_specification,
+    warnings=warnings,
+)

@@ -1,0 +1,86 @@
+"""The secrets of a cluster in its folder, and the secret variables of its services."""
+
+from collections.abc import Iterable, Mapping
+from dataclasses import replace
+
+from ...core.releases import secrets
+from ...core.spec.service import DATABASE_URL, Service, database_of
+from ...effects import keys
+from ...effects.store import log
+from ..facts import postgresql
+from ..session import Session
+
+_PREFIX = "secret-"
+_KEY = "versions_key"
+# Shorter values would be found in any text.
+_SHORTEST = 4
+
+# Values that replace the stored ones, by name, until they are saved.
+Unsaved = Mapping[str, str]
+
+
+def names(session: Session) -> list[str]:
+    """The names of the cluster's secrets."""
+    return session.store.secret_names(_PREFIX)
+
+
+def value(session: Session, name: str) -> str | None:
+    stored = session.store.secret(_PREFIX + name)
+    return None if stored is None else stored.decode()
+
+
+def save(session: Session, values: Unsaved) -> None:
+    for name, text in values.items():
+        session.store.save_secret(_PREFIX + name, text.encode())
+
+
+def forget(session: Session, name: str) -> None:
+    session.store.forget_secret(_PREFIX + name)
+
+
+def variables(session: Session, service: Service, unsaved: Unsaved | None = None) -> dict[str, str] | None:
+    """The secret variables of a service; None if the cluster's folder lacks one of them."""
+    values = {}
+    for name in service.secrets:
+        text = (unsaved or {}).get(name) or value(session, name)
+        if text is None:
+            return None
+        values[name] = text
+    for server in session.spec.databases:
+        if server.id == database_of(service):
+            password = postgresql.passwords(session, server).get(secrets.database_name(service, server))
+            if password is None:
+                return None
+            values[DATABASE_URL] = secrets.database_url(service, server, password)
+    log.conceal(values.values())
+    return values
+
+
+def with_version(session: Session, service: Service, unsaved: Unsaved | None = None) -> Service:
+    """The service with the version of its present secrets; unchanged if one of them is unknown here."""
+    values = variables(session, service, unsaved)
+    if values is None:
+        return service
+    return replace(service, secrets_version=secrets.version_of(values, _key(session) if values else b""))
+
+
+def _key(session: Session) -> bytes:
+    key = session.store.secret(_KEY)
+    if key is None:
+        key = keys.token()
+        session.store.save_secret(_KEY, key)
+    return key
+
+
+def masked(session: Session, text: str, services: Iterable[Service], unsaved: Unsaved | None = None) -> str:
+    """The output of a program without the secrets of those services."""
+    hidden = set()
+    for service in services:
+        for text_of_secret in (variables(session, service, unsaved) or {}).values():
+            hidden.update(text_of_secret.splitlines())
+    for server in session.spec.databases:
+        hidden.update(postgresql.passwords(session, server).values())
+    for line in sorted(hidden, key=len, reverse=True):
+        if len(line) >= _SHORTEST:
+            text = text.replace(line, "…")
+    return text

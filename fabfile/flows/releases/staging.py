@@ -1,0 +1,145 @@
+"""Staging: the Puppet master gets archives and the manifest, and every node fetches what that lists."""
+
+import json
+from collections.abc import Collection, Sequence
+
+from ...core.errors import ClusterError, NodeError, NodeFailures, UsageError
+from ...core.pacemaker.cib import agent_parameters
+from ...core.releases import manifest
+from ...core.releases.manifest import Failure
+from ...core.spec.node import Node
+from ...core.spec.release import Release
+from ...core.spec.service import Service
+from ..puppet import archives, host, programs
+from ..puppet import master as puppet_master
+from ..session import Session
+from . import secrets
+
+# Seconds without a heartbeat after which a node counts as lost.
+_SILENCE = 30
+
+
+def render(
+    session: Session, candidates: Sequence[Service] = (), unsaved: secrets.Unsaved | None = None
+) -> bytes:
+    """The manifest for the services of the specification, and for new versions with unsaved secrets."""
+    files = {}
+    versions = [(service, None) for service in session.spec.services]
+    for service, values in [*versions, *((candidate, unsaved) for candidate in candidates)]:
+        variables = secrets.variables(session, service, values)
+        if variables and secrets.with_version(session, service, values) == service:
+            files[manifest.secrets_file(service)] = variables
+    return manifest.render(session.spec, [*session.spec.services, *candidates], files)
+
+
+def publish(
+    session: Session, candidates: Sequence[Service] = (), unsaved: secrets.Unsaved | None = None
+) -> None:
+    """Give the master the archives and the manifest.  Raises ClusterError if it does not run."""
+    archives.supply(session, host.find(session))
+    puppet_master.publish(session, manifest.FILE, render(session, candidates, unsaved))
+
+
+def synchronize(session: Session, nodes: Sequence[Node]) -> dict[str, dict[str, Failure] | NodeError]:
+    """Let nodes stage what the manifest lists.  Returns each node's failures, or why it does not respond."""
+
+    def fetch(node: Node) -> dict[str, Failure] | NodeError:
+        try:
+            result = session.remote.sudo(node, manifest.sync_script(), check=False, timeout=_SILENCE)
+        except NodeError as error:
+            session.remote.forget(node)
+            return error
+        try:
+            return manifest.parse_failures(result.out)
+        except ValueError:
+            raise NodeError(node.name, "cannot fetch releases", result.last_words) from None
+
+    return session.remote.fan_out(nodes, "fetch releases", fetch)
+
+
+def stage(
+    session: Session,
+    title: str,
+    subjects: Collection[str],
+    candidates: Sequence[Service] = (),
+    unsaved: secrets.Unsaved | None = None,
+) -> list[Node]:
+    """Publish the manifest, and let all running nodes stage it.  Returns the nodes that have.
+
+    A lost node catches up when it is back.  Raises NodeFailures if a node fails to stage one of the
+    `subjects`, UsageError if that is only for lack of space.
+    """
+    programs.install_programs(session)
+    publish(session, candidates, unsaved)
+    nodes = session.running()
+    with session.report.step(f"stage {title}"):
+        answers = synchronize(session, nodes)
+
+    staged = []
+    errors: dict[str, ClusterError] = {}
+    failures: list[Failure] = []
+    for node in nodes:
+        answer = answers[node.name]
+        if isinstance(answer, NodeError):
+            session.report.warn(f"{answer}. It catches up when it is back")
+        elif own := [failure for subject, failure in answer.items() if subject in subjects]:
+            failures += own
+            errors[node.name] = NodeError(node.name, "\n".join(failure.reason for failure in own))
+        else:
+            staged.append(node)
+
+    if failures and all(failure.no_space for failure in failures):
+        raise UsageError(
+            [f"{error}. Free some space there, then run this again" for error in errors.values()]
+        )
+    if errors:
+        raise NodeFailures(f"stage {title}", errors, [node.name for node in staged])
+    if not staged:
+        raise ClusterError(
+            f"no node of {session.spec.name!r} responds. To repair it: fab up {session.spec.name}"
+        )
+    return staged
+
+
+def prune(session: Session) -> None:
+    """Delete the releases and secrets that the specification does not name, everywhere.
+
+    The command has its result by now, so a failure is only a warning.
+    """
+    try:
+        publish(session)
+        archives.prune(session, host.find(session))
+        synchronize(session, session.running())
+    except ClusterError as error:
+        session.report.warn(f"old releases and secrets stay on the machines for now: {error}")
+
+
+def migrate(session: Session, node: Node, service: Service, deployment: str) -> None:
+    """Run a service's migration on a node that has staged it, once for each `deployment`.
+
+    Raises ClusterError with its output.
+    """
+    request = {
+        "service": service.id,
+        "parameters": {**agent_parameters(service), "CRM_meta_on_node": node.name},
+        "script": service.migrate,
+        "deployment": deployment,
+    }
+    with session.report.step(f"migrate {service.id} on {node.name}"):
+        stdin = json.dumps(request).encode()
+        result = session.remote.sudo(
+            node, manifest.migrate_script(), stdin=stdin, check=False, timeout=_SILENCE
+        )
+        output = secrets.masked(session, result.out.strip() or result.err.strip(), [service])
+        if not result.ok:
+            lines = [f"  {line}" for line in output.splitlines()]
+            raise ClusterError(
+                "\n".join([f"the migration of {service.id} {result.ending} on {node.name}", *lines])
+            )
+        for line in output.splitlines():
+            session.report.node(node.name, line)
+
+
+def deployment_name(release: Release) -> str:
+    """Tells a deployment from every other one, also of an earlier service with the same id."""
+    return f"{release.number} {release.time}"

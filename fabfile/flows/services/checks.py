@@ -1,0 +1,27 @@
+"""The checks of services that need no node."""
+
+from ...core.errors import UsageError
+from ...core.services.capacity import wish_problems
+from ...core.spec.capabilities import holders
+from ...core.spec.service import Service, shell_problems, validate
+from ...effects.store import log
+from ..session import Session
+
+
+def check(session: Session, *wanted: Service, keep_others: bool = True) -> list[Service]:
+    """Raise UsageError with every problem that is visible without a node; returns the services to keep."""
+    log.conceal(value for service in wanted for _, value in service.env)
+    ids = {service.id for service in wanted}
+    others = [known for known in session.spec.services if keep_others and known.id not in ids]
+    capable_nodes = holders(session.spec)
+    indexes = session.spec.indexes
+
+    problems = []
+    for service in wanted:
+        problems += validate(service, indexes, capable_nodes)
+    for service in wanted:
+        problems += shell_problems(service, session.spec.service(service.id))
+    problems += wish_problems([*others, *wanted], indexes, capable_nodes, session.spec.database_ids)
+    if problems:
+        raise UsageError(problems)
+    return others

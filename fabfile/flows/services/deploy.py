@@ -1,0 +1,218 @@
+"""Deploy a new release of a service, list its releases, and return to an earlier one."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
+from typing import Any
+
+from ...core.errors import ClusterError, NotFound, Problem, UsageError, named
+from ...core.pacemaker.views import ServiceView
+from ...core.preview import Step
+from ...core.releases import history
+from ...core.services import change, rolling
+from ...core.services.difference import Changed, differing
+from ...core.spec.release import Release
+from ...core.spec.service import Service
+from ...effects import changes, keys
+from ..facts import pacemaker
+from ..pacemaker import quorum, settling
+from ..releases import secrets, staging
+from ..session import Session
+from . import delivery, hosts, running, views
+from .checks import check
+from .delivery import Delivery
+
+
+@dataclass(frozen=True, kw_only=True)
+class Deployed:
+    """A service after a deployment or a rollback.
+
+    number   that of its current release
+    changed  whether the command had anything to do
+    """
+
+    service: ServiceView
+    number: int
+    changed: bool
+
+
+@dataclass(frozen=True, kw_only=True)
+class ReleaseView:
+    """A release of a service.
+
+    id      its folder on the nodes, which the service finds in SIRIKATA_RELEASE
+    status  current, pending, superseded, rolled back, failed or interrupted
+    time    when it was deployed, in UTC
+    """
+
+    number: int
+    id: str
+    status: str
+    time: str
+    source: str
+    files: int
+    bytes: int
+
+
+def releases(session: Session, service_id: str) -> list[ReleaseView]:
+    """The releases of a service, oldest first.  Raises NotFound."""
+    found = history.of(session.spec, service_id)
+    if not found:
+        _saved(session, service_id)
+    return [
+        ReleaseView(
+            number=release.number,
+            id=release.service.release,
+            status=release.status,
+            time=release.time,
+            source=release.service.source,
+            files=release.content.files,
+            bytes=release.content.bytes,
+        )
+        for release in found
+    ]
+
+
+def with_changes(session: Session, service_id: str, source: str, settings: Mapping[str, Any]) -> Service:
+    """A service with another source and other settings, checked.  Variables and secrets are added."""
+    saved = _saved(session, service_id)
+    if unknown := settings.keys() - set(history.SETTINGS):
+        raise UsageError(f"a deployment cannot change {', '.join(sorted(unknown))}: use service.apply")
+    if not source:
+        raise UsageError(
+            Problem("", "source", "the path of the source is empty; for the current folder, use '.'")
+        )
+    wanted = replace(saved, source=source, **settings)
+    variables = tuple((dict(saved.env) | dict(wanted.env)).items())
+    wanted = replace(wanted, env=variables, secrets=tuple(dict.fromkeys((*saved.secrets, *wanted.secrets))))
+    check(session, wanted)
+    return wanted
+
+
+def deploy(session: Session, service_id: str, source: str, settings: Mapping[str, Any]) -> Deployed:
+    """Stage a source everywhere, migrate, and switch to it; or return to the last good release.
+
+    May be interrupted and repeated.  Raises UsageError before anything has switched, ClusterError after a
+    return, with the reason and the log.
+    """
+    wanted = with_changes(session, service_id, source, settings)
+    return update(session, delivery.prepare(session, [wanted]))
+
+
+def update(session: Session, prepared: Delivery) -> Deployed:
+    """Like deploy(), for one service that was prepared."""
+    [wanted] = prepared.services
+    saved = _saved(session, wanted.id)
+    nodes = session.running()
+    hosts.look(session, nodes, [wanted])
+    present = _require_switchable(session, wanted.id)
+
+    is_unfinished = wanted.id in rolling.unfinished(pacemaker.cib(session, nodes))
+    is_unfinished |= wanted.id in history.unsettled(session.spec)
+    is_lost = history.content_of(session.spec, wanted) is None
+    # The same files from another place are no change.
+    differences = {*differing(saved, wanted), *differing(present, wanted)} - {"source"}
+    if not (differences or is_unfinished or is_lost):
+        changes.begin()
+        return _result(session, wanted.id, changed=False)
+
+    delivery.require_possible(session, prepared)
+    hosts.check_hosts(session, nodes, [wanted])
+    changes.begin(*delivery.steps(session, prepared), _switch_step(saved, wanted))
+    session = delivery.stage(session, prepared)
+    with delivery.giving_up_on_error(session, prepared.ids):
+        delivery.switch_all(session, prepared)
+    session = delivery.save(session, prepared, proven=True)
+    staging.prune(session)
+    return _result(session, wanted.id, changed=True)
+
+
+def rollback(session: Session, service_id: str, number: int | None = None) -> Deployed:
+    """Return to the previous good release with its settings, or to that of a number.  No migration runs.
+
+    Otherwise like deploy().
+    """
+    saved = _saved(session, service_id)
+    release = _earlier(session, service_id, number)
+    if release.status == "current":
+        changes.begin()
+        return _result(session, service_id, changed=False)
+    wanted = secrets.with_version(session, history.with_settings(saved, release.service))
+    if lacking := [name for name in wanted.secrets if secrets.value(session, name) is None]:
+        text = f"release {release.number} needs the secret {lacking[0]}. To set it: fab secrets.set"
+        raise UsageError(Problem(service_id, "", f"{text} {session.spec.name} {lacking[0]}"))
+    check(session, wanted)
+    _require_switchable(session, service_id)
+    prepared = Delivery([wanted])
+    delivery.require_possible(session, prepared)
+
+    changes.begin(_switch_step(saved, wanted))
+    session = delivery.stage(session, prepared)
+    with delivery.giving_up_on_error(session, prepared.ids):
+        delivery.switch_all(session, prepared)
+    activated = history.activate(session.spec, release, former="rolled back")
+    session = delivery.save(replace(session, spec=activated), prepared, proven=True)
+    staging.prune(session)
+    return _result(session, service_id, changed=True)
+
+
+def migrate(session: Session, service_id: str) -> None:
+    """Run the migration of a service's current release again.  Raises UsageError if it has none."""
+    service = _saved(session, service_id)
+    if not service.migrate:
+        remedy = f"fab service.deploy {session.spec.name} {service_id} SOURCE --migrate=SCRIPT"
+        raise UsageError(Problem(service_id, "", f"has no migration. To set one: {remedy}"))
+    delivery.require_possible(session, Delivery([service]))
+    changes.begin(Step(service_id, f"migrate: {service.migrate}"))
+    nodes = staging.stage(session, service_id, [service_id])
+    staging.migrate(session, delivery.migration_node(session, service, nodes), service, keys.mark())
+
+
+def _saved(session: Session, service_id: str) -> Service:
+    """The service in the specification.  Raises NotFound, or UsageError if only the cluster has it."""
+    service = views.definition(session, service_id)
+    if session.spec.service(service_id) is None:
+        raise UsageError(
+            f"{service_id} was added from another computer. To make it known here, apply the output of: fab"
+            f" service.export {session.spec.name}"
+        )
+    return service
+
+
+def _require_switchable(session: Session, service_id: str) -> Service:
+    """The service as the cluster has it.  Raises ClusterError if Pacemaker would not restart it."""
+    name = session.spec.name
+    settling.require_free(session, quorum.require(session), [service_id])
+    present = pacemaker.services(session, session.running()).get(service_id)
+    if present is None:
+        raise ClusterError(f"the cluster does not know {service_id}. To add it again: fab up {name}")
+    if service_id in change.halted(pacemaker.cib(session, session.running())):
+        raise ClusterError(
+            f"a command has stopped {service_id}. To start it: fab service.restart {name} {service_id}"
+        )
+    return present
+
+
+def _earlier(session: Session, service_id: str, number: int | None) -> Release:
+    """The release to return to.  Raises UsageError if there is none."""
+    listing = f"To list them: fab service.releases {session.spec.name} {service_id}"
+    if number is None:
+        if release := history.previous(session.spec, service_id):
+            return release
+        raise UsageError(Problem(service_id, "", f"has no earlier release that ran well. {listing}"))
+    for release in history.of(session.spec, service_id):
+        if release.number == number and release.status in ("current", *history.GOOD):
+            return release
+    raise NotFound(
+        Problem(service_id, "to", f"{named('to')}: no release {number} that ran well is kept. {listing}")
+    )
+
+
+def _switch_step(saved: Service, wanted: Service) -> Step:
+    action = "restart its copies one at a time" if wanted.copies else "restart"
+    return Step(wanted.id, action, tuple(Changed(before=saved, after=wanted).lines()))
+
+
+def _result(session: Session, service_id: str, *, changed: bool) -> Deployed:
+    current = history.with_status(session.spec, service_id, "current")
+    view = running.require_running(session, quorum.require(session), service_id)
+    return Deployed(service=view, number=current.number if current else 0, changed=changed)

@@ -1,0 +1,123 @@
+"""Set, list and remove the secrets of a cluster; a change restarts the services that use it."""
+
+from dataclasses import dataclass
+
+from ...core import limits
+from ...core.errors import NotFound, Problem, UsageError, named, shown
+from ...core.preview import Step
+from ...core.report import listed
+from ...core.services import change
+from ...core.spec.service import Service
+from ...core.spec.service_checks import secret_names
+from ...effects import changes, keys
+from ...effects.files.text import SECRET, expanded, read_secret
+from ...effects.store import log
+from ..facts import pacemaker
+from ..pacemaker import quorum, settling
+from ..releases import secrets, staging
+from ..session import Session
+from . import delivery, running
+from .delivery import Delivery
+
+
+@dataclass(frozen=True)
+class SecretView:
+    """The name of a secret, and the ids of the services that use it."""
+
+    name: str
+    services: tuple[str, ...]
+
+
+def overview(session: Session) -> list[SecretView]:
+    """The secrets of a cluster, without their values."""
+    return [
+        SecretView(name, tuple(service.id for service in _users(session, name)))
+        for name in secrets.names(session)
+    ]
+
+
+def set_secret(session: Session, name: str, value: str = "", file: str = "") -> list[str] | None:
+    """Save a secret: that `value`, else the text of a `file`, else the variable of that name.
+
+    Returns the ids of the restarted services; None if it had this value.  If one of them fails, the secret
+    and all services return to the former value, and this raises ClusterError.
+    """
+    value = _checked_value(name, value, file)
+    log.conceal([value])
+    unsaved = {name: value}
+    users = [secrets.with_version(session, service, unsaved) for service in _users(session, name)]
+    if not users or not any(node.running for node in session.members()):
+        is_same = secrets.value(session, name) == value
+        changes.begin(*([] if is_same else [Step(name, "save its value")]))
+        delivery.save(session, Delivery(users, secrets=unsaved), proven=False)
+        return None if is_same else []
+
+    settling.require_free(session, quorum.require(session), [service.id for service in users])
+    cib = pacemaker.cib(session, session.running())
+    present = pacemaker.services(session, session.running())
+    outdated = [
+        service for service in users if service.id in present and _is_outdated(session, service, present)
+    ]
+    if not outdated and secrets.value(session, name) == value:
+        changes.begin()
+        return None
+
+    halted = change.halted(cib)
+    restarted = Delivery([service for service in outdated if service.id not in halted], secrets=unsaved)
+    delivery.require_possible(session, restarted)
+    changes.begin(
+        Step(name, "save its value"), *(Step(service_id, "restart") for service_id in restarted.ids)
+    )
+    with delivery.giving_up_on_error(session, restarted.ids):
+        staging.stage(session, name, restarted.ids, users, unsaved)
+        delivery.switch_all(session, restarted)
+    session = delivery.save(session, Delivery(users, secrets=unsaved), proven=False)
+    if stopped := [service for service in outdated if service.id in halted]:
+        running.put(session, stopped, keep_stopped=halted)
+    staging.prune(session)
+    return restarted.ids
+
+
+def _is_outdated(session: Session, service: Service, present: dict[str, Service]) -> bool:
+    """Whether the cluster or the specification has another version of a service's secrets."""
+    return (
+        service not in session.spec.services or present[service.id].secrets_version != service.secrets_version
+    )
+
+
+def remove(session: Session, name: str) -> None:
+    """Delete a secret.  Raises NotFound, or UsageError while a service uses it."""
+    known = secrets.names(session)
+    if name not in known:
+        raise NotFound(f"no secret {shown(name)} in {session.spec.name!r} (known: {listed(known) or 'none'})")
+    if users := [service.id for service in _users(session, name)]:
+        raise UsageError(f"{name} is used by {listed(users)}: change or remove these services first")
+    changes.begin(Step(name, "delete it"))
+    secrets.forget(session, name)
+
+
+def _users(session: Session, name: str) -> list[Service]:
+    return [service for service in session.spec.services if name in service.secrets]
+
+
+def _checked_value(name: str, value: str, file: str) -> str:
+    """Raises UsageError if the name or the value cannot be those of an environment variable."""
+    if predicates := secret_names((name,)):
+        raise UsageError([Problem("", "key", f"{named('key')} {predicate}") for predicate in predicates])
+    if file and not value:
+        # Editors end the last line.
+        value = (
+            read_secret(str(expanded(file)))
+            .decode(errors="surrogateescape")
+            .removesuffix("\n")
+            .removesuffix("\r")
+        )
+    value = value or keys.of_environment(name)
+    if not value:
+        text = f"the variable {name} is not set, or is empty. Export it, or add {named('file')}"
+        raise UsageError(Problem("", "file", text))
+    if "\0" in value or not limits.is_utf8(value) or len(value.encode()) > SECRET:
+        raise UsageError(
+            f"{name} must be UTF-8 text of at most {SECRET} bytes, without NUL. Encode it with base64"
+        )
+    return value

@@ -1,0 +1,197 @@
+"""Switch a running service to other settings or another release; its copies one node at a time."""
+
+import time
+import xml.etree.ElementTree as ET
+from collections.abc import Callable, Collection, Sequence
+from functools import partial
+from typing import TypeVar
+
+from ...core.errors import ClusterError, NodeError
+from ...core.look import Question
+from ...core.pacemaker.constraints import ready_attribute
+from ...core.pacemaker.formation import forget_script
+from ...core.pacemaker.reasons import ENDED
+from ...core.pacemaker.status import STATUS_COMMAND
+from ...core.services import change, rolling
+from ...core.services.rolling import Activity, Parameters
+from ...core.spec.service import Service
+from ...effects.waiting import wait_until
+from ..facts import pacemaker
+from ..pacemaker import configuration, member, settling
+from ..session import Session
+from . import addresses, running
+
+T = TypeVar("T")
+
+_POLL = 0.1  # seconds
+# Seconds for the cluster to fence a lost node and to elect a coordinator, or to move an address.
+_RECOVERY_TIMEOUT = 90
+_ATTEMPTS = 3
+_XML = Question(f"{STATUS_COMMAND} --include=operations", lambda result: result.out)
+
+
+class DidNotStayUp(ClusterError):
+    """The service has failed with its new settings; `node`: where, or empty if it did not start anywhere."""
+
+    def __init__(self, node: str, reason: str) -> None:
+        super().__init__(reason)
+        self.node = node
+
+
+def forward(session: Session, target: Service) -> None:
+    """Switch to the target, and wait until each copy is ready and stays up.
+
+    Raises DidNotStayUp at the first failure, which leaves the remaining copies as they are.
+    """
+    began = look(session, target)
+    watched: set[str] = set()
+
+    def watch(nodes: Sequence[str], before: Activity) -> None:
+        watched.update(nodes)
+        _await_start(session, target, nodes, before, watched, began)
+
+    _roll(session, target, began, watch)
+
+
+def back(session: Session, target: Service) -> None:
+    """Switch to settings that are known to work, from any state.  The caller checks the result."""
+
+    def settle(nodes: Sequence[str], before: Activity) -> None:
+        running.abort_starts(session, [target.id])
+        seconds = settling.seconds_for([target])
+        status = _surviving(session, partial(configuration.until, session, seconds=seconds))
+        # Failures of the other release would keep the service off its nodes.
+        if any(count.resource == target.id for count in status.fail_counts):
+            _surviving(session, lambda: member.run(session, session.running(), forget_script([target.id])))
+            _surviving(session, partial(configuration.until, session, seconds=seconds))
+
+    _roll(session, target, look(session, target), settle)
+
+
+def _roll(
+    session: Session, target: Service, now: Activity, wait: Callable[[Sequence[str], Activity], None]
+) -> None:
+    """Change the parameters, and call `wait` with the nodes on which a start is due, and the state before."""
+    cib = _surviving(session, lambda: pacemaker.cib(session, session.running()))
+    waiting = rolling.outdated(cib, target, now.status.online)
+    serving = [node for node in waiting if node in now.starts]
+    idle = [node for node in waiting if node not in serving]
+
+    if not (target.copies and now.starts):
+        _configure(session, target, {})
+        if waiting:
+            wait(list(waiting), now)
+        return
+
+    # Nodes that serve nothing lose nothing, and those that are offline never start with old parameters.
+    waiting = {node: waiting[node] for node in serving}
+    if not waiting:
+        _configure(session, target, {})
+        if idle:
+            wait([], now)
+    while waiting:
+        # The copy with the address is the last, so that a broken release never reaches clients.
+        node = min(waiting, key=lambda name: (name == now.holder, name))
+        if node == now.holder and len(now.starts) > 1:
+            now = _move_address(session, target, node)
+        del waiting[node]
+        _configure(session, target, waiting)
+        wait([node], now)
+        now = look(session, target)
+
+
+def _configure(session: Session, target: Service, waiting: Parameters) -> None:
+    def edit(cib: ET.Element) -> None:
+        change.put(cib, [target], session.members(), addresses.agent(session))
+        rolling.hold_back(cib, target.id, waiting)
+
+    _surviving(session, partial(configuration.change, session, edit, seconds=0))
+
+
+def _move_address(session: Session, target: Service, node: str) -> Activity:
+    """Move the address to another ready copy.  The next monitor of this copy would mark it as ready again."""
+
+    def has_moved() -> Activity | None:
+        now = look(session, target)
+        return now if now.holder not in ("", node) else None
+
+    unmark = f"attrd_updater --name={ready_attribute(target.id)} --node={node} --delete"
+    with session.report.step(f"move the address of {target.id} off {node}"):
+        _surviving(session, lambda: member.run(session, session.running(), unmark))
+        return wait_until(has_moved, timeout=target.monitor + 10, poll=_POLL) or look(session, target)
+
+
+def _await_start(
+    session: Session,
+    target: Service,
+    nodes: Sequence[str],
+    before: Activity,
+    watched: Collection[str],
+    began: Activity,
+) -> None:
+    """Wait until the service has started again on one of those nodes, and has stayed up.
+
+    Raises DidNotStayUp for each failure on a `watched` node since the switch `began`.
+    """
+    if not nodes:
+        return
+    first_seen: dict[tuple[str, str], float] = {}
+
+    def has_stayed_up() -> bool:
+        now = look(session, target)
+        for failure in now.failures - began.failures:
+            if failure.node in watched:
+                reason = "it exited" if failure.operation == ENDED else failure.reason
+                raise DidNotStayUp(failure.node, reason)
+        if not set(nodes).intersection(now.status.online):
+            session.report.warn(f"{', '.join(nodes)} was lost. It catches up when it is back")
+            return True
+
+        starts = {
+            (node, start) for node, start in now.starts.items() if node in nodes
+        } - before.starts.items()
+        for node, _ in first_seen.keys() - starts:
+            if node in now.status.online:
+                raise DidNotStayUp(node, "it exited")
+        for start in starts:
+            first_seen.setdefault(start, time.monotonic())
+        return any(time.monotonic() - first_seen[start] >= target.min_uptime for start in starts)
+
+    place = f" on {nodes[0]}" if len(nodes) == 1 else ""
+    seconds = settling.seconds_for([target]) + target.min_uptime
+    with session.report.step(f"restart {target.id}{place}"):
+        if not wait_until(has_stayed_up, timeout=seconds, poll=_POLL, longest=0.3):
+            raise DidNotStayUp("", f"it did not start within {seconds} s")
+
+
+def look(session: Session, service: Service) -> Activity:
+    """The service now.  Raises ClusterError if the cluster stays without quorum or coordinator."""
+
+    def ask() -> Activity | None:
+        views = {}
+        session.known.answers = {}
+        for name, xml in session.answers(session.running(), _XML).items():
+            try:
+                views[name] = rolling.activity(xml, service)
+            except ClusterError:
+                continue
+        # The coordinator knows first.
+        return next((view for name, view in views.items() if view.status.coordinator == name), None)
+
+    now = wait_until(ask, timeout=_RECOVERY_TIMEOUT, poll=0.5)
+    if now is None:
+        raise ClusterError(
+            f"{session.spec.name!r} has lost its quorum. To repair it: fab up {session.spec.name}"
+        )
+    return now
+
+
+def _surviving(session: Session, action: Callable[[], T]) -> T:
+    """The result of an action that may be repeated, on another member if the first one is lost."""
+    for _ in range(_ATTEMPTS - 1):
+        try:
+            return action()
+        except NodeError as error:
+            session.report.warn(f"{error}. Trying again")
+            session.clear_cache()
+    return action()

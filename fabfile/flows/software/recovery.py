@@ -1,0 +1,30 @@
+"""Recover software, releases and secrets from the Puppet master, for a cluster whose files are lost here."""
+
+import json
+from dataclasses import replace
+
+from ...core import schema
+from ...core.puppet.master import SOFTWARE, read_script
+from ...core.releases import manifest
+from ...core.spec.cluster import ClusterSpec
+from ...core.spec.release import Release
+from ...core.spec.software import Software
+from ..puppet import host
+from ..releases import secrets
+from ..session import Session
+
+
+def recover(session: Session, spec: ClusterSpec) -> ClusterSpec:
+    """The specification with the master's software and releases; saves the secrets of its services.
+
+    Without them, the next `up` would uninstall packages and prune archives.  Raises ClusterError.
+    """
+    master = host.find(session)
+    software = json.loads(master.sudo(read_script(spec, SOFTWARE)).out or "{}")
+    listed = json.loads(master.sudo(read_script(spec, f"files/{manifest.FILE}")).out or "{}")
+
+    for service in spec.services:
+        variables = listed.get("secrets", {}).get(manifest.secrets_file(service), {})
+        secrets.save(session, {name: variables[name] for name in service.secrets if name in variables})
+    releases = tuple(schema.instance(Release, release) for release in listed.get("history", ()))
+    return replace(spec, software=schema.instance(Software, software), releases=releases)
