@@ -78,7 +78,7 @@ def test_writes_continue_while_it_shrinks_to_three_nodes(db: Running) -> None:
 def test_it_restarts_while_a_machine_is_terminated(db: Running) -> None:
     with writing(db) as writer:
         db.cluster.ok("cluster.nodes.terminate", "--index=3")
-        db.cluster.machine(0).said(f"patronictl -c {failures.ETC}/patroni restart --force db")
+        db.cluster.machine(0).said(f"patronictl -c {failures.ETC}/patroni restart --force db node0 node2")
         writer.query("insert into counter values (1) on conflict do nothing", patience=60)
         assert "node3 joined etcd" in db.cluster.ok("up").err
 

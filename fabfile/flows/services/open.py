@@ -46,7 +46,7 @@ def _url(host: str, port: int) -> str:
 def _locate(session: Session, service_id: str) -> tuple[str, int, Node]:
     view = views.find(session, service_id)
     service = views.definition(session, service_id)
-    node = next((node for node in session.members() if node.name == view.node), None)
+    node = next((node for node in session.members() if node.name in view.node.split()), None)
     if node is None or not view.running:
         status = f"fab service.status {session.spec.name} {service_id}"
         raise ClusterError(f"{service_id} does not run. To see why: {status}")
