@@ -7,12 +7,14 @@ time, printed) choose them; `CAMPAIGN_FIRST` (1) skips the rounds before it.
 import os
 import random
 import time
+from pathlib import Path
 
 import pytest
 
-from ..integration.database import Running, added
-from ..integration.lab import Cluster, eventually
+from ..integration.database import Running, added, url_in
+from ..integration.lab import Cluster, Home, eventually, machine
 from ..integration.writer import Writer
+from ..releases.checkout import check_out
 from .overlaps import FAULTS, RECOVERIES, Round, happens
 from .servers import Server, servers_of
 
@@ -76,7 +78,7 @@ def play(db: Running, servers: list[Server], number: int, acknowledged: set[int]
 
     acknowledged.update(writer.acknowledged)
     happens(lambda: len(contents(servers)) == 1, within=60)
-    assert missing_rows(servers, acknowledged) == {}
+    assert missing_rows(servers, acknowledged) == {}, "nodes lack acknowledged rows"
     assert len(contents(servers)) == 1
     overlapped = under_way and struck
     print(
@@ -86,15 +88,30 @@ def play(db: Running, servers: list[Server], number: int, acknowledged: set[int]
     return overlapped
 
 
-def play_all(db: Running) -> None:
+def play_all(db: Running, numbers: range) -> None:
     Writer(db.url).query("create table if not exists ballast (n integer)", patience=30)
     servers = servers_of(db)
     acknowledged: set[int] = set()
-    overlaps = [play(db, servers, number, acknowledged) for number in range(FIRST, ROUNDS + 1)]
+    overlaps = [play(db, servers, number, acknowledged) for number in numbers]
     print(f"the faults overlapped in {sum(overlaps)} of {len(overlaps)} rounds")
     assert sum(overlaps) >= 0.75 * len(overlaps)
 
 
 def test_every_node_has_every_acknowledged_row(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
     with added(cluster) as db, capsys.disabled():
-        play_all(db)
+        play_all(db, range(FIRST, ROUNDS + 1))
+
+
+def test_these_rounds_catch_the_agent_before_patroni(
+    home: Home, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    earlier = Cluster(check_out("ee0970c", home, tmp_path / "earlier"), "earlier")
+    earlier.ok("up")
+    # Users of that release had to bring their own proxy.
+    assert machine("archive", earlier.id).exit == 0
+    db = Running(earlier, url_in(earlier.ok("postgresql.add", "db").out))
+    lone_promotions = range(1, 61, len(RECOVERIES))
+    with capsys.disabled(), pytest.raises(AssertionError, match="nodes lack acknowledged rows") as caught:
+        play_all(db, lone_promotions)
+    with capsys.disabled():
+        print(caught.value)

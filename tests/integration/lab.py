@@ -98,6 +98,11 @@ class Home:
     environment: dict[str, str] = field(default_factory=dict)
 
     @property
+    def folder(self) -> Path:
+        """The folder of the fabfile."""
+        return ROOT
+
+    @property
     def env(self) -> dict[str, str]:
         return {**os.environ, "SIRIKATA_CLUSTER_HOME": str(self.path), "COLUMNS": "120", **self.environment}
 
@@ -119,7 +124,7 @@ class Home:
         wherever this runs."""
         return subprocess.Popen(
             ["env", "--default-signal=INT", str(FAB), *arguments],
-            cwd=ROOT,
+            cwd=self.folder,
             env=self.env,
             text=True,
             stdout=subprocess.PIPE,

@@ -199,6 +199,24 @@ def test_a_built_program_from_a_url_gets_a_secret_that_is_nowhere_else(
     assert "worker" not in cluster.machine(1).said("ls /etc/sirikata-cluster/secrets")
 
 
+@pytest.mark.parametrize("task", ["service.deploy", "service.rollback"])
+def test_a_broken_release_does_not_survive_an_interruption(web: Guestbook, tmp_path: Path, task: str) -> None:
+    cluster = web.cluster
+    (tmp_path / "run").write_text("exec sleep infinity")
+    cluster.ok("service.add", "single", "/bin/sh run", f"--source={tmp_path}", "--min-uptime=5")
+    (tmp_path / "run").write_text("sleep 2")
+    with cluster.home.start("service.deploy", cluster.name, "single", str(tmp_path)) as process:
+        assert any(line.startswith("restart single") for line in process.stderr)
+        process.kill()
+
+    done = cluster.fab(task, "single", *([str(tmp_path)] if task == "service.deploy" else []))
+    assert done.exit == (1 if task == "service.deploy" else 0), done
+    assert json.loads(cluster.ok("service.releases", "single", "--json").out)[0]["status"] == "current"
+    [node] = cluster.runs_on("single")
+    cluster.machine(node).said("pgrep -f '^sleep infinity'")
+    cluster.ok("service.remove", "single")
+
+
 def test_a_services_file_deploys_the_source_beside_it(web: Guestbook) -> None:
     web.edit()
     file = web.folder.parent / "services.yaml"

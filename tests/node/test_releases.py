@@ -89,3 +89,12 @@ def test_a_simulated_removal_names_everything_that_would_change() -> None:
         "Reading package lists...\nRemv pacemaker [3.0]\nRemv python3:amd64 [3.13]\nInst other (1 Debian)\n"
     )
     assert packages.removed_with(simulation) == {"pacemaker", "python3", "other"}
+
+
+def test_the_reason_of_a_failure_has_no_secrets(root: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    (root / "SECRETS").mkdir()
+    (root / "SECRETS/web.1").write_text(
+        '{"KEY": "line one\\nline two", "DATABASE_URL": "postgresql://db:hunter2@a/db"}'
+    )
+    monkeypatch.setenv("OCF_RESKEY_secrets_version", "1")
+    assert Service("web").masked("bad line one | line two, password hunter2") == "bad ... | ..., password ..."

@@ -17,6 +17,10 @@ class Checkout(Home):
 
     sources: Path = ROOT
 
+    @property
+    def folder(self) -> Path:
+        return self.sources
+
     def fab(self, *arguments: str, timeout: float = 900) -> Done:
         environment = self.env
         environment.pop("PYTHONDONTWRITEBYTECODE", None)  # else only one of two checkouts may have bytecode

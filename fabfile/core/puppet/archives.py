@@ -35,14 +35,10 @@ def subjects(spec: ClusterSpec) -> dict[str, str]:
 
 
 def remedies(spec: ClusterSpec) -> dict[str, str]:
-    """The archives that the cluster cannot run without, each with the command that provides it again."""
+    """The archives that no node can be set up without, each with the command that provides it again."""
     name = spec.name
     commands = {spec.sirikata_sha256: f"fab sirikata.sync {name} ARCHIVE"}
     commands[spec.software.code_sha256] = f"fab puppet.code {name} FOLDER"
-    for service in spec.services:
-        if content := history.content_of(spec, service):
-            for sha256, _ in content.archives:
-                commands[sha256] = f"fab service.deploy {name} {service.id} SOURCE"
     for kept in spec.software.files:
         for entry in kept.entries:
             commands[entry.content] = f"fab cluster.nodes.put {name} SRC {kept.path} --keep"

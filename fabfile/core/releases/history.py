@@ -50,7 +50,7 @@ def previous(spec: ClusterSpec, service_id: str) -> Release | None:
 
 def content_of(spec: ClusterSpec, service: Service) -> Content | None:
     """The files of a service's release; None if it has none, or if another computer has deployed it."""
-    for release in stored(spec):
+    for release in reversed(stored(spec)):
         if (release.service.id, release.service.release) == (service.id, service.release):
             return release.content
     return None
@@ -102,6 +102,10 @@ def activate(spec: ClusterSpec, release: Release, *, former: Status) -> ClusterS
     current = with_status(spec, release.service.id, "current")
     if current:
         spec = _update(spec, current, status=former if current.proven else "failed")
+    # A rollback leaves those in between, too.
+    for later in of(spec, release.service.id):
+        if later.number > release.number and later.status == "superseded":
+            spec = _update(spec, later, status=former)
     return _update(spec, release, status="current")
 
 

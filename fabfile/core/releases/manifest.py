@@ -13,7 +13,7 @@ from . import history
 
 # Its name among the private files of the cluster on the Puppet master.
 FILE = "releases.json"
-# The subject of a node's failure to install Sirikata.  Other subjects are ids of services.
+# The subject of a node's failure to install Sirikata.  Other subjects are releases.
 SIRIKATA = "Sirikata archive"
 
 
@@ -31,10 +31,12 @@ def is_needed(spec: ClusterSpec) -> bool:
     return has_files or bool(spec.sirikata_url or spec.releases)
 
 
-def render(spec: ClusterSpec, services: Sequence[Service], secrets: Mapping[str, Mapping[str, str]]) -> bytes:
+def render(
+    spec: ClusterSpec, services: Sequence[Service], secrets: Mapping[str, Mapping[str, str]], key: str
+) -> bytes:
     """The manifest for those services, which may include several versions of one.
 
-    `secrets`: the variables in each file of secrets, by its name.
+    `secrets`: the variables in each file of secrets, by its name; `key`: that of their versions.
     """
     wanted = []
     for service in services:
@@ -60,6 +62,7 @@ def render(spec: ClusterSpec, services: Sequence[Service], secrets: Mapping[str,
         "kept_archives": sorted({sha256 for release in stored for sha256, _ in release.content.archives}),
         "secrets": secrets,
         # For cluster.adopt.
+        "key": key,
         "history": [asdict(release) for release in spec.releases],
         "sirikata": {
             "url": spec.sirikata_url,
@@ -68,6 +71,11 @@ def render(spec: ClusterSpec, services: Sequence[Service], secrets: Mapping[str,
         },
     }
     return json.dumps(document, sort_keys=True).encode()
+
+
+def subject(service: Service) -> str:
+    """The subject of a node's failure to stage a service's release."""
+    return f"{service.id}/{service.release}"
 
 
 def secrets_file(service: Service) -> str:

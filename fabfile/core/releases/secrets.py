@@ -3,6 +3,7 @@
 import hashlib
 import hmac
 import json
+import re
 from collections.abc import Mapping, Sequence
 
 from ..errors import Problem, named
@@ -23,7 +24,10 @@ def database_url(service: Service, server: Database, password: str) -> str:
     """A URL without parameters, since each driver accepts other ones."""
     name = database_name(service, server)
     host = bracketed(ip_of(server.address))
-    return f"postgresql://{name}:{password}@{host}:{server.port}/{name}"
+    escaped = re.sub(
+        rb"[^\w.~-]", lambda byte: b"%%%02X" % byte[0][0], password.encode()
+    ).decode()  # RFC 3986
+    return f"postgresql://{name}:{escaped}@{host}:{server.port}/{name}"
 
 
 def database_problems(service: Service, servers: Sequence[Database]) -> list[Problem]:

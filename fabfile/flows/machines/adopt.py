@@ -14,6 +14,7 @@ from ...core.report import Report
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node, master
 from ...core.spec.quorum_device import OWN
+from ...core.spec.service import database_of
 from ...core.templates import script
 from ...effects import changes, keys
 from ...effects.files.text import whole
@@ -26,6 +27,7 @@ from ...effects.store.store import Store
 from ..facts import corosync, pacemaker
 from ..nodes import credentials
 from ..pacemaker import member
+from ..puppet import host, ownership
 from ..session import Session, reading
 from ..software import recovery
 from . import contact
@@ -79,7 +81,9 @@ def _updated_spec(store: Store, region: str, cluster_id: str) -> ClusterSpec:
     if not any(node.foreign and node.id not in keyed for node in provider.nodes()):
         return known  # which may have options that the tags, written at the launch, lack
     ec2 = replace(tagged.ec2, pem=known.ec2.pem)
-    untagged = {name: getattr(known, name) for name in ("services", "types", "software", "releases")}
+    untagged = {
+        name: getattr(known, name) for name in ("services", "databases", "types", "software", "releases")
+    }
     return replace(tagged, ec2=ec2, **untagged)
 
 
@@ -171,10 +175,16 @@ def _fetch(session: Session, machines: Sequence[Node]) -> list[str]:
         config_version=config_version(conf), certified=tuple(sorted(node.id for node in machines))
     )
     spec = with_device(session, machines, quorum_device(conf))
+    for service in list(services.values()):
+        if service.database and database_of(service) not in spec.database_ids:
+            session.report.warn(f"{service.id} is not adopted, since its database is not known here")
+            del services[service.id]
     spec = replace(spec, types=types, services=tuple(services.values()))
     if master(machines) or not spec.own_master:
-        spec = recovery.recover(session, spec)
-    store.save_spec(spec)
+        store.save_spec(recovery.recover(session, spec))
+        ownership.take(session, host.find(session))
+    else:
+        store.save_spec(spec)
     # Saved last, since its presence means that everything was fetched.
     key = member.run(session, nodes, "od -An -v -tx1 /etc/corosync/authkey")
     store.save_secret("authkey", bytes.fromhex("".join(key.split())))

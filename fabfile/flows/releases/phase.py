@@ -107,7 +107,7 @@ def apply(session: Session, steps: Sequence[Step]) -> list[str]:
     lacking = gather(session).lacking
     changed = [f"gave up the deployment of {service_id}" for service_id in history.unsettled(session.spec)]
     session = update_specification(session)
-    subjects = [manifest.SIRIKATA, *(service.id for service in session.spec.services)]
+    subjects = [manifest.SIRIKATA, *map(manifest.subject, session.spec.services)]
     try:
         staging.stage(session, "releases and secrets", subjects)
     except ClusterError as error:

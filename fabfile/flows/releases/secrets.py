@@ -61,15 +61,18 @@ def with_version(session: Session, service: Service, unsaved: Unsaved | None = N
     values = variables(session, service, unsaved)
     if values is None:
         return service
-    return replace(service, secrets_version=secrets.version_of(values, _key(session) if values else b""))
+    return replace(service, secrets_version=secrets.version_of(values, key(session) if values else b""))
 
 
-def _key(session: Session) -> bytes:
-    key = session.store.secret(_KEY)
-    if key is None:
-        key = keys.token()
-        session.store.save_secret(_KEY, key)
-    return key
+def key(session: Session) -> bytes:
+    """The key of the versions of secrets, which is generated once."""
+    if session.store.secret(_KEY) is None:
+        save_key(session, keys.token())
+    return session.store.secret(_KEY) or b""
+
+
+def save_key(session: Session, content: bytes) -> None:
+    session.store.save_secret(_KEY, content)
 
 
 def masked(session: Session, text: str, services: Iterable[Service], unsaved: Unsaved | None = None) -> str:

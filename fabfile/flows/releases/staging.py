@@ -10,7 +10,7 @@ from ...core.releases.manifest import Failure
 from ...core.spec.node import Node
 from ...core.spec.release import Release
 from ...core.spec.service import Service
-from ..puppet import archives, host, programs
+from ..puppet import archives, host, ownership, programs
 from ..puppet import master as puppet_master
 from ..session import Session
 from . import secrets
@@ -29,14 +29,17 @@ def render(
         variables = secrets.variables(session, service, values)
         if variables and secrets.with_version(session, service, values) == service:
             files[manifest.secrets_file(service)] = variables
-    return manifest.render(session.spec, [*session.spec.services, *candidates], files)
+    key = secrets.key(session).decode() if files else ""
+    return manifest.render(session.spec, [*session.spec.services, *candidates], files, key)
 
 
 def publish(
     session: Session, candidates: Sequence[Service] = (), unsaved: secrets.Unsaved | None = None
 ) -> None:
     """Give the master the archives and the manifest.  Raises ClusterError if it does not run."""
-    archives.supply(session, host.find(session))
+    master = host.find(session)
+    ownership.require(session, master)
+    archives.supply(session, master)
     puppet_master.publish(session, manifest.FILE, render(session, candidates, unsaved))
 
 
@@ -114,7 +117,9 @@ def prune(session: Session) -> None:
         session.report.warn(f"old releases and secrets stay on the machines for now: {error}")
 
 
-def migrate(session: Session, node: Node, service: Service, deployment: str) -> None:
+def migrate(
+    session: Session, node: Node, service: Service, deployment: str, unsaved: secrets.Unsaved | None = None
+) -> None:
     """Run a service's migration on a node that has staged it, once for each `deployment`.
 
     Raises ClusterError with its output.
@@ -130,7 +135,7 @@ def migrate(session: Session, node: Node, service: Service, deployment: str) -> 
         result = session.remote.sudo(
             node, manifest.migrate_script(), stdin=stdin, check=False, timeout=_SILENCE
         )
-        output = secrets.masked(session, result.out.strip() or result.err.strip(), [service])
+        output = secrets.masked(session, result.out.strip() or result.err.strip(), [service], unsaved)
         if not result.ok:
             lines = [f"  {line}" for line in output.splitlines()]
             raise ClusterError(

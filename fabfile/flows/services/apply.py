@@ -6,8 +6,7 @@ from pathlib import Path
 
 from ...core.errors import ClusterError, NodeError, UsageError
 from ...core.pacemaker.status import RUNNING, ClusterStatus
-from ...core.releases import history
-from ...core.releases.updates import postponed
+from ...core.releases import history, updates
 from ...core.services import file as service_file
 from ...core.services import rolling
 from ...core.services.change import foreign, halted, id_problems
@@ -84,6 +83,8 @@ def apply(
     if problems := id_problems([service.id for service in wanted], xml):
         raise UsageError(problems)
     differences = plan(wanted, present, session.spec.services, halted=halted(xml), keep_others=keep_others)
+    if problems := updates.problems(differences):
+        raise UsageError(problems)
     check_hosts(session, nodes, _with_new_requirements(differences))
     if compare:
         show(differences)
@@ -107,7 +108,7 @@ def apply(
     show(differences)
     before = session
     session = delivery.stage(session, prepared)
-    now, switched = postponed(differences, session.spec, rolling.unfinished(xml))
+    now, switched = updates.postponed(differences, session.spec, rolling.unfinished(xml))
     if not now.empty:
         session, status = _change(session, now, present)
     elif session.spec.services != now.wanted:

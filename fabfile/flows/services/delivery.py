@@ -161,11 +161,12 @@ def stage(session: Session, delivery: Delivery) -> Session:
     if not delivery.services:
         return session
     session = record(session, delivery)
+    subjects = [manifest.subject(service) for service in delivery.services]
 
     with giving_up_on_error(session, delivery.ids):
         try:
             nodes = staging.stage(
-                session, listed(delivery.ids), delivery.ids, delivery.services, delivery.secrets
+                session, listed(delivery.ids), subjects, delivery.services, delivery.secrets
             )
         except NodeFailures as error:
             raise ClusterError(f"{error}\nNo service was changed") from error
@@ -175,7 +176,7 @@ def stage(session: Session, delivery: Delivery) -> Session:
             is_new = service.id in delivery.contents and _has_new_release(session, service)
             if pending and is_new and service.migrate:
                 node = migration_node(session, service, nodes)
-                staging.migrate(session, node, service, staging.deployment_name(pending))
+                staging.migrate(session, node, service, staging.deployment_name(pending), delivery.secrets)
     return session
 
 

@@ -7,7 +7,7 @@ from typing import Any
 from ...core.errors import ClusterError, NotFound, Problem, UsageError, named
 from ...core.pacemaker.views import ServiceView
 from ...core.preview import Step
-from ...core.releases import history
+from ...core.releases import history, manifest
 from ...core.services import change, rolling
 from ...core.services.difference import Changed, differing
 from ...core.spec.release import Release
@@ -17,7 +17,7 @@ from ..facts import pacemaker
 from ..pacemaker import quorum, settling
 from ..releases import secrets, staging
 from ..session import Session
-from . import delivery, hosts, running, views
+from . import delivery, hosts, running, switch, views
 from .checks import check
 from .delivery import Delivery
 
@@ -106,9 +106,9 @@ def update(session: Session, prepared: Delivery) -> Deployed:
     hosts.look(session, nodes, [wanted])
     present = _require_switchable(session, wanted.id)
 
-    is_unfinished = wanted.id in rolling.unfinished(pacemaker.cib(session, nodes))
-    is_unfinished |= wanted.id in history.unsettled(session.spec)
-    is_lost = history.content_of(session.spec, wanted) is None
+    is_unfinished = _is_unfinished(session, wanted.id)
+    content = history.content_of(session.spec, wanted)
+    is_lost = content is None or not all(session.store.archive(sha256) for sha256, _ in content.archives)
     # The same files from another place are no change.
     differences = {*differing(saved, wanted), *differing(present, wanted)} - {"source"}
     if not (differences or is_unfinished or is_lost):
@@ -132,8 +132,11 @@ def rollback(session: Session, service_id: str, number: int | None = None) -> De
     Otherwise like deploy().
     """
     saved = _saved(session, service_id)
+    current = history.with_status(session.spec, service_id, "current")
+    if current and number in (None, current.number) and _is_unfinished(session, service_id):
+        return _give_up(session, saved)
     release = _earlier(session, service_id, number)
-    if release.status == "current":
+    if release == current:
         changes.begin()
         return _result(session, service_id, changed=False)
     wanted = secrets.with_version(session, history.with_settings(saved, release.service))
@@ -155,6 +158,23 @@ def rollback(session: Session, service_id: str, number: int | None = None) -> De
     return _result(session, service_id, changed=True)
 
 
+def _is_unfinished(session: Session, service_id: str) -> bool:
+    """Whether a deployment of a service was interrupted."""
+    mixed = rolling.unfinished(pacemaker.cib(session, session.running()))
+    return service_id in mixed or history.with_status(session.spec, service_id, "pending") is not None
+
+
+def _give_up(session: Session, saved: Service) -> Deployed:
+    """Return from an interrupted deployment to the current release, which is the last good one."""
+    _require_switchable(session, saved.id)
+    changes.begin(Step(saved.id, "give up its unfinished deployment"))
+    with session.report.step(f"return {saved.id} to its current release"):
+        switch.back(session, saved)
+    session = session.save_spec(history.settle(session.spec, [saved.id], "interrupted"))
+    staging.prune(session)
+    return _result(session, saved.id, changed=True)
+
+
 def migrate(session: Session, service_id: str) -> None:
     """Run the migration of a service's current release again.  Raises UsageError if it has none."""
     service = _saved(session, service_id)
@@ -163,7 +183,7 @@ def migrate(session: Session, service_id: str) -> None:
         raise UsageError(Problem(service_id, "", f"has no migration. To set one: {remedy}"))
     delivery.require_possible(session, Delivery([service]))
     changes.begin(Step(service_id, f"migrate: {service.migrate}"))
-    nodes = staging.stage(session, service_id, [service_id])
+    nodes = staging.stage(session, service_id, [manifest.subject(service)])
     staging.migrate(session, delivery.migration_node(session, service, nodes), service, keys.mark())
 
 

@@ -69,7 +69,7 @@ def set_secret(session: Session, name: str, value: str = "", file: str = "") -> 
         Step(name, "save its value"), *(Step(service_id, "restart") for service_id in restarted.ids)
     )
     with delivery.giving_up_on_error(session, restarted.ids):
-        staging.stage(session, name, restarted.ids, users, unsaved)
+        staging.stage(session, name, (), users, unsaved)
         delivery.switch_all(session, restarted)
     session = delivery.save(session, Delivery(users, secrets=unsaved), proven=False)
     if stopped := [service for service in outdated if service.id in halted]:

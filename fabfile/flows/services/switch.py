@@ -8,6 +8,7 @@ from typing import TypeVar
 
 from ...core.errors import ClusterError, NodeError
 from ...core.look import Question
+from ...core.pacemaker.cib import agent_parameters
 from ...core.pacemaker.constraints import ready_attribute
 from ...core.pacemaker.formation import forget_script
 from ...core.pacemaker.reasons import ENDED
@@ -44,6 +45,12 @@ def forward(session: Session, target: Service) -> None:
     Raises DidNotStayUp at the first failure, which leaves the remaining copies as they are.
     """
     began = look(session, target)
+    saved = session.spec.service(target.id)
+    if saved and _was_begun(session, saved, target, began):
+        # Nobody has seen whether those copies have stayed up.
+        with session.report.step(f"undo the interrupted change of {target.id}"):
+            back(session, saved)
+        began = look(session, target)
     watched: set[str] = set()
 
     def watch(nodes: Sequence[str], before: Activity) -> None:
@@ -51,6 +58,14 @@ def forward(session: Session, target: Service) -> None:
         _await_start(session, target, nodes, before, watched, began)
 
     _roll(session, target, began, watch)
+
+
+def _was_begun(session: Session, saved: Service, target: Service, now: Activity) -> bool:
+    """Whether a node has the target's parameters, although they were never saved."""
+    if agent_parameters(saved) == agent_parameters(target):
+        return False
+    cib = _surviving(session, lambda: pacemaker.cib(session, session.running()))
+    return len(rolling.outdated(cib, target, now.status.online)) < len(now.status.online)
 
 
 def back(session: Session, target: Service) -> None:

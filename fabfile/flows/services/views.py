@@ -9,6 +9,7 @@ from ...core.spec.database import Database
 from ...core.spec.service import Service
 from ...effects.waiting import wait_until
 from ..facts import pacemaker
+from ..releases import secrets
 from ..session import Session
 from . import logs
 
@@ -54,7 +55,8 @@ def find(session: Session, service_id: str, *, wait: float = 0) -> ServiceView:
     if view.running or service is None or explained:
         return view
     lines = [line for line in logs.read(session, service, LAST_LOOK) if line.source != "systemd"]
-    last = tuple(f"{line.node} wrote: {line.text}" for line in lines[-LAST_WORDS:])
+    texts = [f"{line.node} wrote: {line.text}" for line in lines[-LAST_WORDS:]]
+    last = tuple(secrets.masked(session, text, [service]) for text in texts)
     return replace(view, reasons=view.reasons + last)
 
 

@@ -26,5 +26,7 @@ def recover(session: Session, spec: ClusterSpec) -> ClusterSpec:
     for service in spec.services:
         variables = listed.get("secrets", {}).get(manifest.secrets_file(service), {})
         secrets.save(session, {name: variables[name] for name in service.secrets if name in variables})
+    if listed.get("key"):
+        secrets.save_key(session, listed["key"].encode())
     releases = tuple(schema.instance(Release, release) for release in listed.get("history", ()))
     return replace(spec, software=schema.instance(Software, software), releases=releases)

@@ -79,3 +79,12 @@ def test_a_service_keeps_its_place_with_the_settings_of_another_release() -> Non
     assert history.with_settings(now, then) == service(
         command="/bin/old", on=2, address="10.0.3.50", release="a"
     )
+
+
+def test_the_release_that_ran_last_is_kept_however_old_it_is() -> None:
+    cluster = after(*"abcde")
+    cluster = history.activate(cluster, cluster.releases[0], former="rolled back")
+    assert history.previous(cluster, "web") is None
+    cluster = history.begin(replace(cluster, services=(version("f"),)), version("f"), CONTENT, "")
+    cluster = history.settle(cluster, ["web"], "failed")
+    assert history.previous(cluster, "web").service.release == "a"

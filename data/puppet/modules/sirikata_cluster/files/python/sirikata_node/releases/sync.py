@@ -50,7 +50,8 @@ def synchronize(manifest: dict[str, Any], node: str) -> dict[str, dict[str, obje
             if node in release["nodes"] and tree.stage(release):
                 arrived.add(release["service"])
         except (Rejected, OSError) as error:
-            failures[release["service"]] = {"reason": str(error), "no_space": isinstance(error, tree.NoSpace)}
+            subject = f"{release['service']}/{release['id']}"
+            failures[subject] = {"reason": str(error), "no_space": isinstance(error, tree.NoSpace)}
 
     if manifest["sirikata"]["url"]:
         try:

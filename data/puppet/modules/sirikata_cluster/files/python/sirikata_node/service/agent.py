@@ -59,7 +59,7 @@ def _abandon_start(
     """Report the reason, then stop the unit, which may take the rest of the time."""
     # A busy machine's journal is slow, and without it there is no reason.
     last_lines = output.last_lines(timeout=2 + deadline.remaining() / 4)
-    _report(f"{reason}: {last_lines}" if last_lines else reason)
+    _report(service.masked(f"{reason}: {last_lines}" if last_lines else reason))
 
     if unit.stop(kill_after=deadline.margin / 2):
         _remove_files(service)
@@ -111,7 +111,7 @@ def _check_health(service: Service, deadline: Deadline) -> None:
         if not failure:
             return
         if attempt == HEALTH_ATTEMPTS or deadline.remaining() <= HEALTH_PAUSE:
-            raise ocf.Failed(f"the service is not healthy: {failure}")
+            raise ocf.Failed(service.masked(f"the service is not healthy: {failure}"))
         time.sleep(HEALTH_PAUSE)
 
 

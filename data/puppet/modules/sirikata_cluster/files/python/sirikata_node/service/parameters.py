@@ -12,6 +12,7 @@ from ..releases import layout
 from . import words
 
 DEFAULTS = {"user": "root", "stop_signal": "TERM", "stop_timeout": "20", "start_timeout": "60"}
+SHORTEST_SECRET = 4  # a shorter one would be found in any text
 # As in fabfile/core/spec/placeholders.py.
 PLACEHOLDER = re.compile(r"(?<![A-Za-z0-9_$])(?<!\$\{)(PIDFILE|FQDN|NODE|ADDRESS|WORKDIR)(?![A-Za-z0-9_])")
 
@@ -108,6 +109,19 @@ class Service:
                 raise Invalid(f"env: word {number} is not NAME=VALUE")
             variables[name] = self._fill("env", value)
         return variables
+
+    def masked(self, text: str) -> str:
+        """A text without its secrets.  Pacemaker stores the reason of a failure, and shows it to anybody."""
+        try:
+            secrets = self._secrets()
+        except Missing:
+            return text
+        hidden = [line for value in secrets.values() for line in value.splitlines()]
+        hidden += re.findall(r"://[^:/]*:([^@]+)@", secrets.get("DATABASE_URL", ""))
+        for secret in sorted(hidden, key=len, reverse=True):
+            if len(secret) >= SHORTEST_SECRET:
+                text = text.replace(secret, "...")
+        return text
 
     def _secrets(self) -> dict[str, str]:
         if not self.secrets_file:
