@@ -21,6 +21,8 @@ from .settings import DURABLE
 _LOW_SPACE = 0.1
 _MOST_ETCD_MEMBERS = 5
 _FATAL = re.compile(r"(?:FATAL|PANIC): +(.*)")
+# The fatal error after it names only the file that includes this one.
+_FAULTY_LINE = re.compile(r'LOG: +(.* in file ".*" line \d+.*)')
 # The last line of a traceback, or an error, of Patroni and of the programs that it runs.
 _ERROR = re.compile(r"(?:\w+Error|ERROR|error): (\S.*)")
 # What clients are told while a server starts or stops, which never is the cause.
@@ -152,12 +154,18 @@ def last_error(log: Sequence[str]) -> str:
     """PostgreSQL's last fatal error since it last started to stream, or else Patroni's last error."""
     fatal = ""
     other = ""
+    faulty_line = ""
     for line in log:
         if "started streaming WAL" in line or "ready to accept connections" in line:
             other = ""
             fatal = ""
+        elif match := _FAULTY_LINE.search(line):
+            faulty_line = match[1]
         elif match := _FATAL.search(line):
-            if not match[1].startswith(_CONSEQUENCES):
+            if match[1].endswith("contains errors"):
+                fatal = faulty_line or match[1]
+                faulty_line = ""
+            elif not match[1].startswith(_CONSEQUENCES):
                 fatal = match[1]
         elif match := _ERROR.search(line):
             other = match[1]

@@ -147,9 +147,22 @@ def _clone_standby(session: Session, database: Database, view: DatabaseView) -> 
                 session.report.warn(
                     f"writes wait until the only standby, {node.name}, is cloned in its place"
                 )
-            facts.run(session, database, node, "convert/reclone.sh")
-            _await_streaming(session, database, node.name)
+            _reclone(session, database, node, view.primary)
     return node.name
+
+
+def _reclone(session: Session, database: Database, node: Node, primary: str) -> None:
+    """Clone a standby in its place.
+
+    The primary's unit would give up its role as soon as no majority has a copy, and then nothing could be
+    cloned.  So it pauses, and after a failure it stays paused.
+    """
+    [server] = _nodes(session, [primary])
+    unit = f"sirikata-postgresql@{database.id}.service"
+    session.remote.sudo(server, f"systemctl stop {unit}")
+    facts.run(session, database, node, "convert/reclone.sh")
+    _await_streaming(session, database, node.name)
+    session.remote.sudo(server, f"systemctl start {unit}")
 
 
 def _hand_over(session: Session, database: Database, roles: Handover) -> None:

@@ -103,6 +103,10 @@ def test_without_a_primary_each_copy_says_what_it_does() -> None:
         ),
         (["FATAL:  no route", "LOG:  started streaming WAL from primary"], ""),
         (["ERROR:  division by zero"], ""),
+        (
+            ['LOG:  syntax error in file "typo.conf" line 1', 'FATAL:  file "main.conf" contains errors'],
+            'syntax error in file "typo.conf" line 1',
+        ),
         (["ERROR: failed", "OSError: [Errno 28] No space left"], "[Errno 28] No space left"),
     ],
 )
