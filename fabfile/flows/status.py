@@ -17,10 +17,9 @@ from ..core.spec.absence import absent_master, described
 from ..core.spec.node import Node, master, members
 from ..effects.waiting import wait_until
 from . import inventory
-from .facts import pacemaker
+from .facts import pacemaker, requirements
 from .facts.corosync import links, quorum_device
 from .nodes import elsewhere
-from .services import hosts
 from .session import Session
 
 POLL = 1.0  # seconds between two checks of a cluster that is not ready
@@ -123,7 +122,7 @@ def status(session: Session) -> Status:
     lost = _lost_nodes(session, machines)
     running = [node for node in nodes if node.running]
     # First, since it asks for Pacemaker's status in the same command.
-    shortcomings = [] if running and session.key_problem() else hosts.shortcomings(session, running)
+    shortcomings = [] if running and session.key_problem() else requirements.shortcomings(session, running)
     look = pacemaker.look(session, nodes)
     cluster = look.found
     problems = [*look.problems, *_machine_problems(session, machines, lost), *shortcomings]

@@ -18,6 +18,8 @@ _KNOWN = {"have-watchdog", "dc-version", "cluster-infrastructure", "cluster-name
 _KNOWN |= {*UNFENCED, "maintenance-mode", "stop-all-resources"}
 # The prefix of option sets in which services store their own notes.
 _NOTES = "sirikata."
+# The suffix of options in which the agents of Redis and MySQL note where the promoted copy runs.
+_AGENT_NOTES = "_REPL_INFO"
 # Parts that no command of this tool writes.
 _OTHERS = ("fencing-topology", "acls", "alerts", "tags")
 
@@ -82,7 +84,9 @@ def _options(root: ET.Element, section: str) -> Iterator[ET.Element]:
         found = ET.Element(options.tag, options.attrib)
         for pair in options.iterfind("nvpair"):
             name = pair.get("name", "")
-            if name not in _KNOWN and _OWN.get(name) != pair.get("value", ""):
+            if name in _KNOWN or name.endswith(_AGENT_NOTES):
+                continue
+            if _OWN.get(name) != pair.get("value", ""):
                 found.append(pair)
         if len(found):
             yield found

@@ -1,19 +1,16 @@
 """Nodes that can run a service: each is checked for the program, user and folder before a change."""
 
 from collections.abc import Mapping, Sequence
-from functools import partial
 from typing import Any, TypeVar
 
 from ...core.errors import ClusterError, NodeFailures, Problem, UsageError
 from ...core.look import Question
-from ...core.puppet import software
 from ...core.services import requirements
 from ...core.services.requirements import lack
-from ...core.spec.capabilities import may_run, workdir
 from ...core.spec.node import Node
-from ...core.spec.placeholders import values
 from ...core.spec.service import Service, release_folder
 from ..facts import pacemaker
+from ..facts.requirements import needs_on
 from ..session import Session
 from . import addresses, agents
 
@@ -28,7 +25,7 @@ def look(
     def lacking(node: Node) -> Question[frozenset[str]]:
         needs: set[str] = set()
         for service in services:
-            needs.update(_needs(session, service, node))
+            needs.update(needs_on(session, service, node))
         return requirements.lacking(needs)
 
     questions: list[Question[Any]] = [pacemaker.STATUS, pacemaker.CIB]
@@ -43,7 +40,7 @@ def check_hosts(session: Session, nodes: Sequence[Node], services: Sequence[Serv
     answers = look(session, nodes, services)
     relevant = {}
     for node in nodes:
-        if any(_needs(session, service, node) for service in services):
+        if any(needs_on(session, service, node) for service in services):
             relevant[node.name] = answers[node.name]
     missing = answered(session, relevant, "check the nodes for the command")
 
@@ -51,7 +48,7 @@ def check_hosts(session: Session, nodes: Sequence[Node], services: Sequence[Serv
     for service in services:
         lacks_by_node = {}
         for node in nodes:
-            needs = _needs(session, service, node)
+            needs = needs_on(session, service, node)
             if needs and node.name in missing:
                 unmet = [need for need in needs if need in missing[node.name]]
                 unmet = [need for need in unmet if not requirements.comes_with_release(need, service)]
@@ -81,40 +78,8 @@ def check_staged(session: Session, nodes: Sequence[Node], services: Sequence[Ser
 
 
 def _needs_in_release(session: Session, service: Service, node: Node) -> dict[str, str]:
-    needs = _needs(session, service, node)
+    needs = needs_on(session, service, node)
     return {need: field for need, field in needs.items() if f"{release_folder(service)}/" in need}
-
-
-def question(session: Session, node: Node) -> Question[frozenset[str]]:
-    """What a node lacks for the services and the software of the specification."""
-    needs = {need for service in session.spec.services for need in _needs(session, service, node)}
-    if digest := software.digest(session.spec):
-        needs.add(f"software {digest}")
-    return requirements.lacking(needs)
-
-
-def shortcomings(session: Session, nodes: Sequence[Node]) -> list[str]:
-    """Why services could not run on some of those nodes, as sentences.  Silent nodes are left out."""
-    spec = session.spec
-    if not (spec.services or spec.software):
-        return []
-    answers = session.ask(nodes, partial(question, session), pacemaker.STATUS, pacemaker.CIB)
-    repair = f". To repair it: fab up {spec.name}"
-
-    lines = []
-    for node in nodes:
-        missing = answers[node.name]
-        if isinstance(missing, ClusterError) or not missing:
-            continue
-        if any(need.startswith("software ") for need in missing):
-            lines.append(f"{node.name} has {lack('software')}, which services may need{repair}")
-        for service in spec.services:
-            needs = _needs(session, service, node)
-            unmet = [need for need in needs if need in missing and needs[need] != "cpu"]
-            if unmet:
-                remedy = repair if unmet[0] in requirements.staged(service) else ""
-                lines.append(f"{service.id} cannot run on {node.name}, which has {lack(unmet[0])}{remedy}")
-    return lines
 
 
 def _check_service(
@@ -142,14 +107,6 @@ def _check_service(
     for name, text in unlimited.items():
         session.report.warn(f"{service.id}: {name} has {text}")
     return []
-
-
-def _needs(session: Session, service: Service, node: Node) -> dict[str, str]:
-    """The requirements of a service on a node; none if it may not run there."""
-    if not may_run(session.spec, service, node.index):
-        return {}
-    filled = values(service, node, session.spec.name, workdir(session.spec, node.index))
-    return requirements.needs(service, filled)
 
 
 def answered(session: Session, answers: Mapping[str, T | ClusterError], action: str) -> dict[str, T]:

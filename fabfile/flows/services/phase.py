@@ -17,12 +17,12 @@ from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ...core.spec.relations import in_start_order, needed, needed_by
 from ...core.spec.service import Service
-from ..facts import pacemaker
+from ..facts import pacemaker, requirements
 from ..machines import kept
 from ..pacemaker import configuration, quorum, settling
 from ..phase import Phase
 from ..session import Session
-from . import addresses, hosts, running, switch
+from . import addresses, running, switch
 
 
 @dataclass(frozen=True)
@@ -44,7 +44,7 @@ def questions(session: Session, node: Node) -> list[Question[Any]]:
     asked = pacemaker.questions(session, node)
     # For the status at the end of `up`.
     if node.role == "node" and (session.spec.services or session.spec.software):
-        asked.append(hosts.question(session, node))
+        asked.append(requirements.question(session, node))
     return asked
 
 

@@ -58,6 +58,11 @@ def test_constraints_and_options_of_other_tools_are_named() -> None:
     ]
 
 
+def test_what_the_agent_of_a_service_notes_is_not_foreign() -> None:
+    note = "<nvpair id='note' name='cache_REPL_INFO' value='node1'/>"
+    assert foreign(configuration(options=note)) == []
+
+
 def test_constraints_that_bind_a_service_are_those_against_its_new_node() -> None:
     found = configuration(BAN + PREFER + MOVING)
     assert against(found, "web", "node0") == ["cli-prefer-web"]
