@@ -11,7 +11,13 @@ INSTALLED = Question(f"test -x {LAUNCH} && test -e {_UNIT}", lambda done: done.o
 
 
 def install_programs(session: Session) -> list[str]:
-    """Run Puppet if a running node lacks the package.  Returns the changes."""
-    if False in session.ask(session.running(), INSTALLED).values():
-        return provision.provision(session)
-    return []
+    """Run Puppet if a running node lacks the package.  Returns the changes.
+
+    A dead node does not prevent that: it gets the package from its next Puppet run.
+    """
+    nodes = session.running()
+    installed = session.answers(nodes, INSTALLED)
+    if all(installed.values()):
+        return []
+    silent = [node.name for node in nodes if node.name not in installed]
+    return provision.provision(session, skipped=silent)

@@ -1,6 +1,6 @@
 """Provision booted machines by their Puppet master; new local machines have most of its files already."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 
 from ...core.errors import ClusterError
 from ...core.files.transfer import Placed
@@ -15,10 +15,13 @@ from . import agents, host
 from . import master as puppet_master
 
 
-def provision(session: Session) -> list[str]:
-    """Configure the master, then run the agents that have something to do.  Returns the changes."""
+def provision(session: Session, skipped: Collection[str] = ()) -> list[str]:
+    """Configure the master, then run the agents that have something to do.  Returns the changes.
+
+    `skipped`: the names of nodes whose agents do not run now.
+    """
     changed = configure(session)
-    changed += apply(session, session.living())
+    changed += apply(session, session.living(), skipped)
     return changed
 
 
@@ -28,7 +31,7 @@ def configure(session: Session) -> list[str]:
     return [] if result.unchanged else [f"configured the Puppet master ({len(result.changed)} files)"]
 
 
-def apply(session: Session, machines: Sequence[Node]) -> list[str]:
+def apply(session: Session, machines: Sequence[Node], skipped: Collection[str] = ()) -> list[str]:
     """Run agents with something to do, with certificates that the master accepts.  Returns the changes."""
     nodes = [node for node in machines if node.role == "node"]
     server = master(machines)
@@ -47,7 +50,7 @@ def apply(session: Session, machines: Sequence[Node]) -> list[str]:
     reset = reset_certificates_script()
     session.remote.fan_out(stale, "reset certificates", lambda node: session.remote.sudo(node, reset))
 
-    due = agents.due(session, nodes)
+    due = agents.due(session, [node for node in nodes if node.name not in skipped])
     runs = agents.run(session, due, new_master=new_master) if due else {}
     session.store.update_state(certified=tuple(sorted(node.id for node in machines)))
     return [
