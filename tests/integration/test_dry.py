@@ -73,7 +73,6 @@ REFUSED |= {"postgresql.backup", "postgresql.check-backup", "postgresql.restore"
 REFUSED |= {"postgresql.convert", "postgresql.restart", "postgresql.rotate-password"}
 REFUSED |= {"postgresql.promote", "postgresql.remove", "postgresql.status", "postgresql.switch"}
 REFUSED |= {
-    "secrets.remove",
     "service.open",
     "service.status",
     "sirikata.cdn",

@@ -48,8 +48,8 @@ def set_secret(session: Session, name: str, value: str = "", file: str = "") -> 
     users = [secrets.with_version(session, service, unsaved) for service in _users(session, name)]
     if not users or not any(node.running for node in session.members()):
         is_same = secrets.value(session, name) == value
-        changes.begin(*([] if is_same else [Step(name, "save its value")]))
         delivery.save(session, Delivery(users, secrets=unsaved), proven=False)
+        changes.begin(*([] if is_same else [Step(name, "save its value")]))
         return None if is_same else []
 
     settling.require_free(session, quorum.require(session), [service.id for service in users])
@@ -92,8 +92,8 @@ def remove(session: Session, name: str) -> None:
         raise NotFound(f"no secret {shown(name)} in {session.spec.name!r} (known: {listed(known) or 'none'})")
     if users := [service.id for service in _users(session, name)]:
         raise UsageError(f"{name} is used by {listed(users)}: change or remove these services first")
-    changes.begin(Step(name, "delete it"))
     secrets.forget(session, name)
+    changes.begin(Step(name, "delete it"))
 
 
 def _users(session: Session, name: str) -> list[Service]:
