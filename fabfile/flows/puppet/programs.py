@@ -15,9 +15,8 @@ def install_programs(session: Session) -> list[str]:
 
     A dead node does not prevent that: it gets the package from its next Puppet run.
     """
-    nodes = session.running()
-    installed = session.answers(nodes, INSTALLED)
+    installed = session.answers(session.running(), INSTALLED)
     if all(installed.values()):
         return []
-    silent = [node.name for node in nodes if node.name not in installed]
+    silent = [node.name for node in session.members() if node.name not in installed]
     return provision.provision(session, skipped=silent)
