@@ -114,7 +114,7 @@ def replaced(cluster: OwnCluster, own: Rig, definition: str) -> None:
         in cluster.fab("adhoc.replace", "2", "debian@spare:22").err
     )
     assert machine("off", MACHINES, "db3").exit == 0
-    assert "node 2 is debian@spare" in cluster.ok("adhoc.replace", "2", "debian@spare:22").out
+    assert "node 2 will be debian@spare" in cluster.ok("adhoc.replace", "2", "debian@spare:22").out
     cluster.hosts = ("db1", "gate", "spare")
     assert "3 of 3 hosts have a fence device" in cluster.ok("adhoc.fence", f"--file={definition}").out
     done = cluster.ok("up", timeout=600)
