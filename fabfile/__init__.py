@@ -23,6 +23,7 @@ from .tasks import (
     fencing,
     local,
     machines,
+    operators,
     postgresql,
     puppet,
     resources,
@@ -64,6 +65,7 @@ cluster_tasks.add_collection(Collection.from_module(machines, name="nodes"))
 cluster_tasks.add_collection(corosync.members)
 
 ns = Collection(up.up, up.down, adhoc, cluster_tasks, corosync, corosync.quorum, ec2, fencing, local)
+ns.add_collection(Collection.from_module(operators))
 ns.add_collection(Collection.from_module(postgresql))
 ns.add_collection(Collection.from_module(puppet))
 ns.add_collection(Collection.from_module(resources, name="resource"))

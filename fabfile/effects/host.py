@@ -151,6 +151,16 @@ def replace_by(command: Sequence[str]) -> None:
     os.execvp(command[0], list(command))
 
 
+def name() -> str:
+    return socket.gethostname()
+
+
+def process_description() -> str:
+    """This process for other people: `alice@laptop, process 4711`."""
+    user = os.environ.get("SUDO_USER") or os.environ.get("USER") or f"user {os.getuid()}"
+    return f"{user}@{name()}, process {os.getpid()}"
+
+
 def processors() -> int:
     return len(os.sched_getaffinity(0)) if sys.platform == "linux" else os.cpu_count() or 1
 

@@ -9,6 +9,7 @@ from ..core.lazy import loader
 
 if TYPE_CHECKING:
     from . import adhoc as adhoc
+    from . import adopt as adopt
     from . import audit as audit
     from . import cluster as cluster
     from . import corosync as corosync
@@ -30,6 +31,7 @@ if TYPE_CHECKING:
     from . import sirikata as sirikata
     from . import software as software
     from . import status as status
+    from . import team as team
     from . import up as up
     from . import watch as watch
 

@@ -285,7 +285,13 @@ class Session:
         previous = {name: getattr(self.spec, name) for name in independent}
         if replace(spec, **previous) == self.spec:
             return replace(self, spec=spec)
-        return _open(spec, self.store, self.report, self.remote.access.options)
+        return self.reopen(spec)
+
+    def reopen(self, spec: ClusterSpec) -> "Session":
+        """A session with that specification, which knows nothing of the machines yet."""
+        session = _open(spec, self.store, self.report, self.remote.access.options)
+        session.remote.guard = self.remote.guard
+        return session
 
 
 def _unanswered(wanted: _Questions, cache: _Answers) -> _Questions:
@@ -311,6 +317,11 @@ def reading(name: str, report: Report, options: SshOptions | None = None) -> Ses
     """Open a cluster to look at it.  Raises NotFound or StoreError."""
     store = Store(name)
     return _open(store.spec(), store, report, options)
+
+
+def unsaved(spec: ClusterSpec, report: Report, options: SshOptions | None = None) -> Session:
+    """Open a specification that this home does not have."""
+    return _open(spec, Store(spec.name), report, options)
 
 
 def _open(spec: ClusterSpec, store: Store, report: Report, options: SshOptions | None) -> Session:
@@ -354,25 +365,31 @@ def destroyed(name: str, report: Report) -> bool:
 
 
 @contextmanager
-def locked(name: str, command: str) -> Iterator[Store]:
+def locked(name: str, command: str, wait: float = 0) -> Iterator[Store]:
     """The files of a cluster, created or not, locked against changes by other processes."""
     store = Store(name)
-    with lock(name, command):
+    with lock(name, command, wait):
         yield store
 
 
 @contextmanager
 def changing(
-    name: str, report: Report, command: str, options: SshOptions | None = None, *, ending: bool = False
+    name: str,
+    report: Report,
+    command: str,
+    options: SshOptions | None = None,
+    *,
+    ending: bool = False,
+    wait: float = 0,
 ) -> Iterator[Session]:
     """Open a cluster to change it, locked against other processes.  Raises NotFound or StoreError.
 
     `ending`: the cluster is being removed, so a missing setting of the environment, such as a region, does
-    not matter.
+    not matter.  `wait`: seconds to wait for the lock.
     """
     if not Store(name).exists:
         Store(name).spec()  # reports it, and leaves no lock behind
-    with locked(name, command) as store:
+    with locked(name, command, wait) as store:
         session = _open(store.spec(), store, report, options)
         if not ending:
             pinned = session.provider.pinned()

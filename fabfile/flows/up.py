@@ -23,6 +23,7 @@ from .releases import phase as releases
 from .services import network
 from .services import phase as services
 from .session import Session
+from .team import operators
 
 # A phase can disturb an earlier one: after a database has installed packages, Puppet has to run again.
 _PASSES = 2
@@ -43,6 +44,7 @@ def phases(spec: ClusterSpec, timeout: float | None = None) -> list[Phase[Any]]:
     needs_puppet = spec.types or spec.databases or spec.software or manifest.is_needed(spec)
     return [
         machines.phase(timeout),
+        operators.PHASE,
         access.PHASE,
         membership.phase(early=[] if needs_puppet else resources),
         names.PHASE,

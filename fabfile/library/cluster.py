@@ -42,6 +42,7 @@ if TYPE_CHECKING:
     from ..core.services.difference import Plan
     from ..core.services.logs import LogLine
     from ..core.sirikata.presets import Planned
+    from ..core.spec.operators import Operator
     from ..core.spec.software import Kind as NeedKind
     from ..core.spec.software import Need
     from ..effects.ssh.connection import Connection
@@ -69,12 +70,21 @@ class Cluster:
 
     `report` receives the progress; the default is silent.  `config` is Fabric's configuration for the
     connections (`c.config` of a task).  The cluster's files are in the folder of SIRIKATA_CLUSTER_HOME.
+    `lock_wait`: seconds to wait while another process changes it; by default SIRIKATA_CLUSTER_LOCK_WAIT, or 0.
     Every method raises NotFound for a cluster that was not created, StoreError while another process changes
     it, and NodeError or NodeFailures for nodes that fail.
     """
 
-    def __init__(self, name: str, *, report: Report | None = None, config: "Config | None" = None) -> None:
+    def __init__(
+        self,
+        name: str,
+        *,
+        report: Report | None = None,
+        config: "Config | None" = None,
+        lock_wait: float | None = None,
+    ) -> None:
         self.name = name
+        self.lock_wait = lock_wait
         self.report = report or Silent()
         self.options = ssh_options(config)
 
@@ -95,8 +105,9 @@ class Cluster:
     @contextmanager
     def _change(self, task: str, *, ending: bool = False) -> "Iterator[Session]":
         """Open the cluster to change it, locked against other processes.  `ending`: see flows/session.py."""
-        changing = flows.session.changing
-        with changing(self.name, self.report, task, options=self.options, ending=ending) as session:
+        wait = flows.team.lock.lock_wait() if self.lock_wait is None else self.lock_wait
+        opened = flows.session.changing(self.name, self.report, task, self.options, ending=ending, wait=wait)
+        with opened as unshared, flows.team.lock.held(unshared, task, wait) as session:
             yield session
         changes.begin()  # a dry run ends here if the flow had nothing to do
 
@@ -801,6 +812,34 @@ class Cluster:
         """Set a node's type, or `default` for none.  `redis` and `cdn` also run their service there."""
         return self._do("cluster.nodes.set-type", flows.sirikata.types.set_type, index, kind)
 
+    # Several operators
+
+    def adopt(
+        self, *, region: str = "", cluster_id: str = "", pem: str = "", hosts: Sequence[Host | str] = ()
+    ) -> list[str]:
+        """Fill this home from the machines of the cluster.  Returns the recovered parts.
+
+        They are found on this host, by their tags on EC2, or as `hosts`: one or more of your own.  `pem` is a
+        private key file that they accept.
+        """
+        with flows.session.locked(self.name, "cluster.adopt") as store:
+            described = flows.adopt.description(store, region=region, pem=pem, hosts=hosts)
+            recovered = flows.adopt.adopt(store, described, self.report, self.options, cluster_id)
+        changes.begin()
+        return recovered
+
+    def operators(self) -> "list[Operator]":
+        """The names and public keys of those who may log in to the machines."""
+        return flows.team.operators.overview(self._look())
+
+    def add_operator(self, operator: str, key: str) -> None:
+        """Let all machines accept a public key: the line of a .pub file, or the path of that file."""
+        self._do("operators.add", flows.team.operators.add, operator, key)
+
+    def remove_operator(self, operator: str) -> None:
+        """Revoke the key of an operator on all machines."""
+        self._do("operators.remove", flows.team.operators.remove, operator)
+
     # Existing hosts
 
     def define_adhoc(
@@ -842,18 +881,6 @@ class Cluster:
         with self._launch("ec2.puppet-master-boot") as session:
             machine, result = flows.ec2.boot_master(session)
             return flows.inventory.Inventory(session.spec, [machine]), result
-
-    def adopt(self, *, region: str = "", cluster_id: str = "", pem: str = "") -> list[str]:
-        """Recover a cluster whose files are lost or old, by its tags.  Returns the recovered parts.
-
-        `pem` is a private key file that its machines accept.
-        """
-        with flows.session.locked(self.name, "cluster.adopt") as store:
-            recovered = flows.machines.adopt.adopt(
-                store, self.report, region=region, cluster_id=cluster_id, pem=pem, options=self.options
-            )
-        changes.begin()
-        return recovered
 
     def import_instances(self, ids: Sequence[str], *, user: str = "", pem: str = "") -> list[Node]:
         """Import existing EC2 instances as the next nodes, in their order.

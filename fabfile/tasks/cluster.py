@@ -188,11 +188,13 @@ def roll(
         "region": "the cluster's AWS region",
         "id": "the cluster's id, if several clusters have that name",
         "pem": "a private key file that its machines accept",
+        "host": "for a cluster of your own hosts, one of them, as [user@]host[:port]",
     },
 )
-def adopt(c: Any, name: str, region: str = "", id: str = "", pem: str = "") -> None:
-    """Recover an EC2 cluster whose local files are lost or old."""
-    recovered = cluster_named(c, name).adopt(region=region, cluster_id=id, pem=pem)
+def adopt(c: Any, name: str, region: str = "", id: str = "", pem: str = "", host: str = "") -> None:
+    """Fetch a cluster's specification and keys from its machines."""
+    hosts = [host] if host else []
+    recovered = cluster_named(c, name).adopt(region=region, cluster_id=id, pem=pem, hosts=hosts)
     line(f"{name}: recovered {', '.join(recovered)}. Next: fab cluster.status {name}")
 
 

@@ -64,6 +64,12 @@ def receive_script(spec: ClusterSpec, sizes: Mapping[str, int]) -> str:
     )
 
 
+def send_script(spec: ClusterSpec, sha256: str, offset: int, size: int) -> str:
+    """Prints `size` bytes of an archive on a master, from `offset` on, in Base64."""
+    values = {"cluster": spec.name, "id": spec.id, "archive": sha256}
+    return script(*FOUND, "puppet/archive-send.sh", offset=offset, bytes=size, **values)
+
+
 def prune_script(spec: ClusterSpec, kept: Collection[str]) -> str:
     """Removes the cluster's archives from a master, except those with these checksums."""
     return script(*FOUND, "puppet/archive-prune.sh", cluster=spec.name, id=spec.id, kept=kept)

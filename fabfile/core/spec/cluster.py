@@ -18,6 +18,8 @@ from .ec2 import EC2_OPTIONS, Ec2Options, ec2_problems
 from .host import AdhocOptions, Host, adhoc_problems
 from .names import is_host, is_new_user
 from .node import node_name
+from .operators import Operator
+from .operators import problems as operator_problems
 from .options import Option, declared, option, value_problems
 from .relations import set_problems
 from .release import Release
@@ -63,6 +65,7 @@ class Specification:
     types      the nodes' types, by index; missing ones are `default`
     databases  its PostgreSQL servers
     software   the packages, users, files and Puppet code of its nodes
+    operators  whose keys its machines accept
     """
 
     name: str
@@ -103,6 +106,7 @@ class Specification:
         "how soon a silent node counts as lost: 'lan' (sooner) or 'cloud' (later)",
         unset="lan; on EC2, cloud",
         label="timing",
+        in_place=True,
         choices=PROFILES,
     )
     user: str = option(
@@ -162,6 +166,7 @@ class Specification:
     services: tuple[Service, ...] = ()
     databases: tuple[Database, ...] = ()
     software: Software = field(default_factory=Software)
+    operators: tuple[Operator, ...] = ()
 
 
 _GENERAL_OPTIONS: Final = declared(Specification)
@@ -179,6 +184,7 @@ class DurableState:
     removed  the indexes of nodes that were removed, which no other node gets
     sirikata_before_url, sirikata_before_sha256  the previous release of Sirikata, for a rollback
     releases  those of all services with a source, oldest first
+    revoked  the public keys of former operators, which no machine may accept
     """
 
     uid: str
@@ -186,6 +192,7 @@ class DurableState:
     sirikata_before_url: str = ""
     sirikata_before_sha256: str = ""
     releases: tuple[Release, ...] = ()
+    revoked: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -301,6 +308,7 @@ def validate(spec: ClusterSpec) -> list[Problem]:
     problems += set_problems(spec.services, spec.indexes, databases=spec.database_ids)
     problems += database.problems(spec.databases, {service.id for service in spec.services})
     problems += software_problems(spec.software)
+    problems += operator_problems(spec.operators)
 
     if spec.provider == "adhoc":
         problems += adhoc_problems(spec.adhoc, spec.size)

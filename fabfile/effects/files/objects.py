@@ -52,6 +52,12 @@ def write_objects(output: Path, objects: Mapping[str, Path], progress: Callable[
                 raise ClusterError(f"{path} changed while it was read. Run this again")
 
 
+def listing(path: Path) -> dict[str, int]:
+    """The size of each object in an archive that write_objects() has written."""
+    with tarfile.open(path, mode="r|gz") as tar:
+        return {member.name: member.size for member in tar}
+
+
 def write_entries(output: Path, folder: Path, entries: Sequence[Entry]) -> None:
     """Write an archive of entries of a folder, under their own names."""
     with _new_archive(output) as tar:

@@ -8,7 +8,7 @@ import codecs
 import threading
 import time
 from collections.abc import Callable, Iterator
-from contextlib import suppress
+from contextlib import contextmanager, suppress
 from itertools import chain
 
 import paramiko
@@ -157,3 +157,48 @@ def _reading(pieces: Iterator[bytes]) -> Callable[[int], bytes]:
         return piece
 
     return read
+
+
+class Conversation:
+    """A script that keeps running on a node, and answers in lines.  Methods raise ConnectionError."""
+
+    def __init__(self, channel: paramiko.Channel, call: Call, timeout: float) -> None:
+        self._channel = channel
+        self._answer = Answer(call.mark)
+        self._received = b""
+        with _as_connection_error():
+            channel.settimeout(timeout)
+            channel.exec_command(call.command)
+            channel.sendall(call.head)
+
+    @property
+    def is_open(self) -> bool:
+        return not (self._channel.closed or self._channel.eof_received)
+
+    def send(self, content: bytes) -> None:
+        with _as_connection_error():
+            self._channel.sendall(content)
+
+    def read_line(self) -> str:
+        """The next line of the script's output; empty if it has ended."""
+        while b"\n" not in self._received and not self._answer.ended:
+            with _as_connection_error():
+                chunk = self._channel.recv(_CHUNK)
+            if not chunk or len(self._received) > _ANSWER:
+                return ""
+            self._received += self._answer.take(chunk)
+        line, _, self._received = self._received.partition(b"\n")
+        return line.decode(errors="replace")
+
+    def close(self) -> None:
+        """End the script's input."""
+        with suppress(ConnectionError), _as_connection_error():
+            self._channel.close()
+
+
+@contextmanager
+def _as_connection_error() -> Iterator[None]:
+    try:
+        yield
+    except (OSError, EOFError, paramiko.SSHException) as error:
+        raise ConnectionError(str(error) or type(error).__name__) from error

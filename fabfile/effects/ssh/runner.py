@@ -19,7 +19,7 @@ from ...core.ssh.answer import Call, OnOutput, OutputReader
 from ...core.templates import Script
 from .. import keys
 from . import connection as connections
-from .channel import Exchange, Overlong
+from .channel import Conversation, Exchange, Overlong
 from .config import CONNECT_TIMEOUT, of_node
 from .connection import Connection
 from .fan_out import ask, fan_out
@@ -40,6 +40,7 @@ class Remote:
     """Runs commands on the nodes of one cluster.
 
     changed  how many of them may have changed something, each counted at its start and at its end
+    guard    is called before each of those, and may refuse it by raising ClusterError
     """
 
     def __init__(
@@ -56,6 +57,7 @@ class Remote:
         self._echo = echo if access.options.echo else None
         self._checked = False
         self.changed = 0
+        self.guard: Callable[[Node], None] = lambda node: None
 
     def look(self, node: Node, scripts: Sequence[str], *, timeout: float) -> list[Result]:
         """The results of scripts that change nothing, run as root by one command.  Raises NodeError."""
@@ -116,6 +118,19 @@ class Remote:
     ) -> Result:
         """Run a `sh` script and let `reader` read its standard output; otherwise like `run` or `sudo`."""
         return self._change(node, Call(script, keys.mark(), root=sudo, seconds=limit, reader=reader))
+
+    def converse(self, node: Node, script: str, *, timeout: float) -> tuple[Conversation, str]:
+        """Start a `sh` script as root that keeps running.  Returns it, and its first line.
+
+        `timeout`: seconds for each answer.  Raises NodeError.
+        """
+        channel = self._channel(node)
+        try:
+            conversation = Conversation(channel, Call(script, keys.mark(), root=True), timeout)
+            return conversation, conversation.read_line()
+        except ConnectionError as error:
+            self.forget(node)
+            raise NodeError(node.name, f"the connection broke ({error})") from error
 
     def fan_out(self, nodes: Sequence[Node], action: str, function: Callable[[Node], T]) -> dict[str, T]:
         """`fan_out`, for which the private keys that were named are checked first: see check()."""
@@ -182,6 +197,7 @@ class Remote:
     def _change(
         self, node: Node, call: Call, timeout: float = COMMAND_TIMEOUT, *, check: bool = True
     ) -> Result:
+        self.guard(node)
         self.changed += 1
         try:
             return self._execute(node, call, timeout, check=check)

@@ -7,12 +7,13 @@ import tempfile
 from contextlib import suppress
 from pathlib import Path
 
-from ...core.errors import UsageError
+from ...core.errors import UsageError, shown
 from ...core.spec.cluster import name_problems
 from .. import changes
 from ..files.text import expanded
 
 HOME_VARIABLE = "SIRIKATA_CLUSTER_HOME"
+_WAIT_VARIABLE = "SIRIKATA_CLUSTER_LOCK_WAIT"
 
 
 def home() -> Path:
@@ -37,6 +38,14 @@ def own() -> Path:
     """SIRIKATA_CLUSTER_HOME, else the user's data directory."""
     chosen = os.environ.get(HOME_VARIABLE)
     return expanded(chosen).absolute() if chosen else _user_folder("XDG_DATA_HOME", ".local/share")
+
+
+def lock_wait() -> int:
+    """The seconds for which a command waits for a lock.  Raises UsageError if the variable is no number."""
+    text = os.environ.get(_WAIT_VARIABLE) or "0"
+    if not (text.isascii() and text.isdecimal() and len(text) < 10):
+        raise UsageError(f"{_WAIT_VARIABLE} must be a number of seconds, such as 600, got {shown(text)}")
+    return int(text)
 
 
 def log_path() -> Path:

@@ -9,24 +9,32 @@ from pathlib import Path
 from ...core.errors import StoreError
 from .. import changes
 from ..files.text import writing
+from ..waiting import wait_until
 from .files import private_folder
 from .home import own
 
 
 @contextmanager
-def lock(name: str, doing: str) -> Iterator[None]:
+def lock(name: str, doing: str, wait: float = 0) -> Iterator[None]:
     """Hold a cluster's lock; in a dry run, only see whether it is held.
 
-    Raises StoreError at once when another process holds it, and names that process with what it is doing.
+    Raises StoreError if another process holds it for `wait` seconds, and names it with what it is doing.
     """
     # Beside the clusters, not inside one: `destroy` removes the folder while it holds the lock.
     folder = own() / "locks"
     file = folder / f"{name}.lock"
     dry = changes.active()
-    with writing(file, StoreError):
-        held = None if dry else _lock(file)
-    busy = _alive(file) if dry else held is None
-    if busy:
+    held = None
+
+    def is_free() -> bool:
+        nonlocal held
+        if dry:
+            return not _alive(file)
+        with writing(file, StoreError):
+            held = _lock(file)
+        return held is not None
+
+    if not wait_until(is_free, timeout=wait):
         who = _holder(file) or "another process"
         raise StoreError(
             f"the cluster {name!r} is being changed by {who}. Wait until it has finished, then run this again"

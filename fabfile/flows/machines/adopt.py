@@ -1,4 +1,4 @@
-"""Adopt a cluster whose local files are lost or old, by its tags, with the keys on its machines."""
+"""Adopt a cluster on EC2 whose local files are lost or old, by its tags, with the keys on its machines."""
 
 from collections.abc import Sequence
 from contextlib import suppress
@@ -15,6 +15,7 @@ from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node, master
 from ...core.spec.quorum_device import OWN
 from ...core.spec.service import database_of
+from ...core.team.record import Record
 from ...core.templates import script
 from ...effects import changes, keys
 from ...effects.files.text import whole
@@ -27,9 +28,9 @@ from ...effects.store.store import Store
 from ..facts import corosync, pacemaker
 from ..nodes import credentials
 from ..pacemaker import member
-from ..puppet import host, ownership
 from ..session import Session, reading
 from ..software import recovery
+from ..team import discovery
 from . import contact
 
 
@@ -123,6 +124,8 @@ def _recover(session: Session) -> list[str]:
             contact.save_shown_keys(session, machines)
             session.store.update_state(keyed={node.id: node.host_pattern for node in machines})
         with session.report.step("keys and configuration"):
+            if record := discovery.on_machines(session, machines):
+                return _install(session, record, machines)
             return _fetch(session, machines)
     except ClusterError as error:
         name = session.spec.name
@@ -134,6 +137,16 @@ def _recover(session: Session) -> list[str]:
         )
         incomplete.exit_code = NodeFailures.exit_code_partly
         raise incomplete from error
+
+
+def _install(session: Session, record: Record, machines: Sequence[Node]) -> list[str]:
+    """Take the record, and the machines that an interrupted command has launched without recording them."""
+    session = discovery.install(session, record)
+    keyed = session.store.state().keyed
+    if unknown := [node for node in machines if node.id not in keyed]:
+        contact.save_shown_keys(session, unknown)
+        session.store.update_state(keyed=keyed | {node.id: node.host_pattern for node in unknown})
+    return discovery.recovered(session.spec)
 
 
 def with_device(session: Session, machines: Sequence[Node], address: str) -> ClusterSpec:
@@ -148,6 +161,7 @@ def with_device(session: Session, machines: Sequence[Node], address: str) -> Clu
 
 
 def _fetch(session: Session, machines: Sequence[Node]) -> list[str]:
+    """Rebuild the home of a cluster whose machines have no record, since an earlier version made it."""
     session.remote.check()
     changes.begin(
         *(Step(node.name, f"add a new key to those that {node.user} accepts") for node in machines),
@@ -182,7 +196,6 @@ def _fetch(session: Session, machines: Sequence[Node]) -> list[str]:
     spec = replace(spec, types=types, services=tuple(services.values()))
     if master(machines) or not spec.own_master:
         store.save_spec(recovery.recover(session, spec))
-        ownership.take(session, host.find(session))
     else:
         store.save_spec(spec)
     # Saved last, since its presence means that everything was fetched.

@@ -19,6 +19,7 @@ from ..fencing import stopped
 from ..nodes import credentials, elsewhere
 from ..puppet import master as puppet_master
 from ..session import Session
+from ..team import operators
 from . import contact, hosts
 
 _EC2_USER_DATA_LIMIT = 16384  # bytes, before encoding (EC2 User Guide, "Instance user data")
@@ -154,7 +155,7 @@ def _user_data(session: Session) -> UserData:
         return lambda role, names=(): ""
     login = Login(
         user=session.spec.user,
-        authorized_keys=[secrets["ssh_key.pub"]],
+        authorized_keys=[operator.key for operator in operators.overview(session)],
         host_key=secrets["bootstrap_key"],
         host_key_public=secrets["bootstrap_key.pub"],
     )

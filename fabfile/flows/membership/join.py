@@ -6,7 +6,7 @@ from typing import Any
 from ...core.errors import ClusterError
 from ...core.spec.node import Node
 from ...effects.ssh.fan_out import at_once
-from ..corosync import distribute, form, key, link
+from ..corosync import distribute, form, key, link, timing
 from ..facts import corosync
 from ..fencing import setup as fencing
 from ..phase import Phase
@@ -28,6 +28,7 @@ def make_members(session: Session, early: Sequence[Phase[Any]] = ()) -> list[str
     if moved := distribute.make_way(session, addresses):
         changed.append(f"corosync has outdated addresses of {', '.join(moved)}")
     changed += link.reconcile_link(session, addresses)
+    changed += timing.reconcile_timing(session, addresses)
 
     if joining := add.newcomers(nodes, addresses):
         return changed + _enlarge(session, nodes, joining)

@@ -7,6 +7,7 @@ from ...core.preview import Step
 from ...core.spec.node import Node
 from ...effects import changes, keys
 from ...effects.ssh.known_hosts import remove_host
+from ...effects.store.replica import Replica
 from ...effects.store.store import Store
 from ..session import Session
 
@@ -14,7 +15,9 @@ from ..session import Session
 def make(session: Session) -> dict[str, str]:
     """The secrets that new machines get, by their name in the store; missing ones are generated."""
     store = session.store
-    make_login_key(store)
+    # A second operator logs in with a key of its own, which the machines get as that of an operator.
+    if not (Replica(store, session.spec.provider).position.adopted and session.provider.users_keys):
+        make_login_key(store)
     _make_pair(store, "bootstrap_key", keys.bootstrap_host_key)
     for name, generate in (("token", keys.token), ("authkey", keys.authkey)):
         if store.secret(name) is None:

@@ -1,14 +1,17 @@
 """The archives of a cluster: kept here, and served to the nodes by the Puppet master."""
 
+import base64
 from collections.abc import Callable, Mapping
 from pathlib import Path
 
 from ...core.errors import ClusterError
 from ...core.look import Question
 from ...core.puppet import archives
+from ...core.releases import history
 from ...core.report import listed
 from ...core.spec.cluster import ClusterSpec
-from ...effects.files import archive
+from ...effects.files import archive, objects
+from ...effects.files.text import writing
 from ...effects.ssh.runner import COMMAND_TIMEOUT
 from ..session import Session
 from . import host
@@ -16,6 +19,8 @@ from .host import MasterHost
 
 # The assumed minimum speed of a connection in bytes per second: an upload gives no response until its end.
 SLOWEST = 100_000
+# The bytes of a download that one command prints.
+_PART = 8 << 20
 
 
 def sizes(spec: ClusterSpec) -> Question[dict[str, int]]:
@@ -84,6 +89,41 @@ def _send(session: Session, master: MasterHost, sources: Mapping[str, Path]) -> 
     master.sudo(
         archives.receive_script(session.spec, sizes), stdin=stream, timeout=COMMAND_TIMEOUT + total / SLOWEST
     )
+
+
+def retrieve(session: Session) -> None:
+    """Download the archives that another home has uploaded: a new master will need them.
+
+    Most commands work without them, so a failure is a warning.
+    """
+    subjects = archives.subjects(session.spec)
+    lacking = [sha256 for sha256 in subjects if session.store.archive(sha256) is None]
+    if not lacking or not session.store.state().certified:
+        return
+    try:
+        held = host.ask(session, sizes(session.spec))
+        for sha256 in lacking:
+            if sha256 in held:
+                with session.report.step(f"fetch {subjects[sha256]}"):
+                    _download(session, sha256, held[sha256])
+    except ClusterError as error:
+        names = list(dict.fromkeys(subjects[sha256] for sha256 in lacking))
+        session.report.warn(f"this home lacks the files of {listed(names)}: {error}")
+
+
+def _download(session: Session, sha256: str, size: int) -> None:
+    master = host.find(session)
+    with session.store.scratch() as scratch:
+        path = scratch / "archive"
+        with writing(path), path.open("wb") as file:
+            for offset in range(0, size, _PART):
+                result = master.look(archives.send_script(session.spec, sha256, offset, _PART))
+                file.write(base64.b64decode(result.out))
+        if archive.checksum(str(path)) != sha256:
+            raise ClusterError(f"the archive {sha256} on {master.name} is damaged")
+        releases = history.stored(session.spec)
+        is_release = any(sha256 in dict(release.content.archives) for release in releases)
+        session.store.adopt_archive(path, sha256, objects.listing(path) if is_release else None)
 
 
 def prune(session: Session, master: MasterHost) -> None:

@@ -12,7 +12,7 @@ from ...core.puppet.files import File, Layout, Secrets, checksums, digest, pack
 from ...core.templates import ROOT, script
 from ...effects import changes
 from ..session import Session
-from . import archives, host, ownership
+from . import archives, host
 from .host import MasterHost
 
 DATA = ROOT / "data" / "puppet"
@@ -63,7 +63,6 @@ def prepare(session: Session) -> MasterResult:
     machine = host.find(session)
     session.known.master.clear()
     with session.report.step("configure the Puppet master"):
-        ownership.require(session, machine)
         layout, certname, settings = _settings(session, machine)
         session.report.node(machine.name, "configuring the Puppet server")
         # Only the server may enter the folders of secrets.

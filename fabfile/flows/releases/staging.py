@@ -10,7 +10,7 @@ from ...core.releases.manifest import Failure
 from ...core.spec.node import Node
 from ...core.spec.release import Release
 from ...core.spec.service import Service
-from ..puppet import archives, host, ownership, programs
+from ..puppet import archives, host, programs
 from ..puppet import master as puppet_master
 from ..session import Session
 from . import secrets
@@ -38,7 +38,6 @@ def publish(
 ) -> None:
     """Give the master the archives and the manifest.  Raises ClusterError if it does not run."""
     master = host.find(session)
-    ownership.require(session, master)
     archives.supply(session, master)
     puppet_master.publish(session, manifest.FILE, render(session, candidates, unsaved))
 

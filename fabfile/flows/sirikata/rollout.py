@@ -15,7 +15,7 @@ from ...effects import changes
 from ..facts import pacemaker
 from ..nodes import commands
 from ..pacemaker import configuration, settling
-from ..puppet import archives, host, ownership
+from ..puppet import archives, host
 from ..releases import staging
 from ..services import move, views
 from ..session import Session
@@ -60,7 +60,6 @@ def roll_out(session: Session, release: Release) -> RolledOut:
 
     install_steps = (Step(name, f"install Sirikata {release.short}") for name in outdated_nodes)
     changes.begin(*install_steps, restart_steps)
-    ownership.require(wanted, master)
     archives.supply(wanted, master)
     wanted = wanted.save_spec(wanted.spec)
     if release != now or outdated_nodes:

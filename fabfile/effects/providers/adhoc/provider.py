@@ -54,11 +54,21 @@ class AdhocProvider(Provider):
             except UsageError as error:
                 unusable.add(path)
                 problems += [replace(problem, field="key") for problem in error.problems]
-        nodes = [_node(self.spec, index, "") for index in self.spec.indexes]
-        nodes = [node for node in nodes if node.key not in unusable]
+        nodes = [node for node in self.trusted_nodes() if node.key not in unusable]
 
-        # The host keys of the definition, else those of the user's known_hosts: no host is trusted on sight.
-        known_hosts, state = self._store.known_hosts, self._store.state()
+        state = self._store.state()
+        server = state.master_certname or self.spec.puppet_master
+        advice = {node.index: f"; {self.explain(node)}" for node in nodes} if state.taken else {}
+        self._checked = survey.check(self._remote(), self.spec, nodes, server, advice)
+        return [*problems, *self._checked.problems]
+
+    def trusted_nodes(self) -> list[Node]:
+        """The hosts as nodes, with the host keys of the definition, else those of the user's known_hosts.
+
+        No host is trusted on sight.
+        """
+        known_hosts = self._store.known_hosts
+        nodes = [_node(self.spec, index, "") for index in self.spec.indexes]
         for node in nodes:
             given = self.spec.hosts[node.index].host_key
             port = node.ssh_port if node.ssh_port != 22 else 0
@@ -66,11 +76,7 @@ class AdhocProvider(Provider):
                 remove_host(known_hosts, node.host_pattern)
             for key in keys:
                 set_key(known_hosts, node.host_pattern, key)
-
-        server = state.master_certname or self.spec.puppet_master
-        advice = {node.index: f"; {self.explain(node)}" for node in nodes} if state.taken else {}
-        self._checked = survey.check(self._remote(), self.spec, nodes, server, advice)
-        return [*problems, *self._checked.problems]
+        return nodes
 
     def launching(self, machines: Sequence[tuple[Role, int]]) -> list[Step]:
         steps = []

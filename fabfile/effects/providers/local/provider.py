@@ -22,7 +22,7 @@ from ....core.spec.cluster import THIS_MACHINE, ClusterSpec
 from ....core.spec.node import MASTER_INDEX, MASTER_NAME, Node, Role, State, machine_name, node_name
 from ....core.templates import ROOT
 from ... import changes, host
-from ...ssh.fan_out import fan_out
+from ...ssh.fan_out import at_once, fan_out
 from ..base import ROLES, Provider, UserData
 
 SCRIPT = ROOT / "data" / "local" / "machine"
@@ -286,6 +286,24 @@ def _node(spec: ClusterSpec, name: str, address: str, state: State) -> Node:
         role="master" if is_master else "node",
         user=spec.user,
     )
+
+
+def cluster_ids(name: str) -> list[str]:
+    """The ids of the clusters of that name that have machines on this host, of whichever home."""
+    if _unsupported() or host.root_problems():
+        return []
+    clusters = rows("clusters")
+    return [known for known, _, machines in clusters if known.rpartition("-")[0] == name and machines != "0"]
+
+
+def run_on_machines(cluster_id: str, script: str) -> list[str]:
+    """The output of a script that changes nothing, from each running machine of a cluster, without SSH."""
+    running = [name for name, _, state, *_ in rows("list", cluster_id) if state == "running"]
+
+    def run(name: str) -> str:
+        return _machine("exec", cluster_id, name, "sh", "-c", script, node=name).out
+
+    return at_once(running, run)
 
 
 def rows(*arguments: str) -> list[list[str]]:

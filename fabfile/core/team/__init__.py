@@ -1,0 +1,1 @@
+"""What the operators of a cluster share: its record, its lock and their keys."""

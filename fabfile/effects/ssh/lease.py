@@ -1,0 +1,211 @@
+"""A command's hold on the cluster's lock: a lease on each machine, which also carries the home's changes."""
+
+import threading
+import time
+from contextlib import suppress
+
+from ...core.errors import ClusterError, StoreError
+from ...core.spec.node import Node
+from ...core.team import lock, record
+from ...core.team.lock import Reply
+from ...core.team.record import Record
+from ..store.replica import Replica
+from .channel import Conversation
+from .fan_out import PATIENCE
+from .runner import Remote
+
+_TIMEOUT = 20.0  # seconds for a machine to answer
+
+
+class _Lease:
+    """The lock on one machine.  A thread of its own feeds it, so that a frozen machine delays nobody.
+
+    revision  that of the machine's record
+    refused   whether the machine could not save a record
+    """
+
+    def __init__(self, conversation: Conversation, revision: int) -> None:
+        self.conversation = conversation
+        self.revision = revision
+        self.refused = False
+        self.wake = threading.Event()
+        self._fed = time.time()
+
+    @property
+    def is_held(self) -> bool:
+        # The wall clock also counts the time for which this computer was suspended.
+        return self.conversation.is_open and time.time() - self._fed < lock.EXPIRY
+
+    def feed(self, latest: Record | None) -> bool:
+        """Send a record that the machine lacks, or else a sign of life.  Returns whether it saved one."""
+        self._fed = time.time()
+        if latest is None or latest.revision <= self.revision:
+            self.conversation.send(b"\n")
+            return False
+        content = record.encode(latest)
+        self.conversation.send(f"{latest.revision} {len(content)}\n".encode() + content)
+        if self.conversation.read_line() != "saved":
+            self.refused = True
+            raise ConnectionError("the record was not saved")
+        self.revision = latest.revision
+        return True
+
+
+class Leases:
+    """The leases of one command.  Every method may be called from any thread.
+
+    conflict  the changes of another home that a machine has revealed after start()
+    """
+
+    def __init__(self, replica: Replica, cluster_id: str, holder: str) -> None:
+        self.conflict: Record | None = None
+        self._replica = replica
+        self._cluster_id = cluster_id
+        self._holder = holder
+        self._leases: dict[str, _Lease] = {}
+        self._latest: Record | None = None
+        self._highest = 0
+        self._base = replica.position.revision
+        self._own = set(replica.position.sent)
+        self._sharing = False
+        self._closed = False
+        self._failure = ""
+        self._changed = threading.Condition()
+
+    def take(self, remote: Remote, node: Node) -> Reply:
+        """Take the lock on a machine, unless this command has it.  Raises NodeError."""
+        with self._changed:
+            lease = self._leases.get(node.id)
+            if lease and lease.is_held:
+                return Reply(locked=True, revision=lease.revision)
+
+        script = lock.lock_script(
+            self._cluster_id, node, home=self._replica.home, holder=self._holder, revision=self._base
+        )
+        conversation, line = remote.converse(node, script, timeout=_TIMEOUT)
+        reply = lock.parse(line)
+        with self._changed:
+            self._highest = max(self._highest, reply.revision)
+            if self._sharing:
+                self._note_conflict(reply)
+            if not reply.locked or self._closed:
+                conversation.close()
+                return reply
+            if lease:
+                lease.conversation.close()
+            # A damaged record does not count.
+            is_damaged = reply.revision > self._base and reply.record is None
+            lease = self._leases[node.id] = _Lease(conversation, 0 if is_damaged else reply.revision)
+        threading.Thread(target=self._keep, args=(lease,), daemon=True).start()
+        return reply
+
+    def _note_conflict(self, reply: Reply) -> None:
+        if reply.holder:
+            self._failure = f"{reply.holder} is changing the cluster, too"
+        elif reply.record and reply.revision not in self._own:
+            self._failure = f"{reply.record.author} has changed the cluster, which this home did not know"
+            self.conflict = lock.newest([reply, Reply(record=self.conflict)])
+
+    def start(self) -> None:
+        """From now on, send the files of the home whenever they change."""
+        with self._changed:
+            self._base = self._replica.position.revision
+            self._sharing = True
+            self._failure = ""
+            self._latest = None
+        self._wake()
+
+    def guard(self, remote: Remote, node: Node) -> None:
+        """Before a change of a machine: lock it, and share the home.  Raises ClusterError."""
+        self.take(remote, node)
+        if self._failure:
+            raise StoreError(f"{self._failure}. This command has stopped: run it again")
+        self._share()
+
+    def _share(self) -> None:
+        with self._changed:
+            before = self._latest
+            is_new = self._snapshot() is not before
+        if is_new:
+            self._wake()
+
+    def _wake(self) -> None:
+        with self._changed:
+            for lease in self._leases.values():
+                lease.wake.set()
+
+    def _snapshot(self) -> Record | None:
+        """The record of the home as it is now; None if it must not be shared."""
+        if not self._sharing or self._failure or self._closed or not self._leases:
+            return None
+        files = self._replica.read()
+        if record.SPEC not in files:  # destroyed
+            return None
+        if self._latest is not None and files == self._latest.files:
+            return self._latest
+
+        position = self._replica.position
+        is_shared = record.digest(files) == position.digest and self._highest <= position.revision
+        if self._latest is None and is_shared:
+            revision = position.revision
+        else:
+            revision = self._highest = self._replica.next_revision(self._highest)
+            self._own.add(revision)
+        self._latest = Record(revision=revision, author=self._holder, files=files)
+        return self._latest
+
+    def _keep(self, lease: _Lease) -> None:
+        try:
+            while lease.is_held:
+                lease.wake.clear()
+                latest = None
+                # A home that cannot be written makes the command fail where it matters.
+                with self._changed, suppress(ClusterError):
+                    latest = self._snapshot()
+                if lease.feed(latest) and latest:
+                    self._confirm(latest)
+                lease.wake.wait(lock.HEARTBEAT)
+        except ConnectionError:
+            pass  # guard() takes the lock again before the next change of this machine
+        finally:
+            lease.conversation.close()
+            with self._changed:
+                self._changed.notify_all()
+
+    def _confirm(self, saved: Record) -> None:
+        with self._changed, suppress(ClusterError):
+            self._changed.notify_all()
+            if not self._closed:
+                self._replica.confirm(saved)
+
+    def flush(self) -> bool:
+        """Wait until the machines have the files of the home.  Returns False if they could not save them."""
+        with self._changed:
+            latest = self._snapshot()
+            if latest is None:
+                return True
+            self._wake()
+            leases = list(self._leases.values())
+
+            def is_saved() -> bool:
+                return self._replica.position.revision >= latest.revision
+
+            def is_settled() -> bool:
+                return all(lease.revision >= latest.revision or not lease.is_held for lease in leases)
+
+            self._changed.wait_for(lambda: is_saved() or is_settled(), _TIMEOUT)
+            self._changed.wait_for(is_settled, PATIENCE)
+            if any(lease.revision >= latest.revision for lease in leases):
+                self._replica.confirm(latest)
+                return True
+            return not any(lease.is_held or lease.refused for lease in leases)
+
+    def release(self, *, for_good: bool = True) -> None:
+        """Give up the lock on all machines; `for_good`: also on those that answer later."""
+        with self._changed:
+            self._closed = for_good
+            leases = list(self._leases.values())
+            self._leases.clear()
+        for lease in leases:
+            lease.conversation.close()
+            lease.wake.set()

@@ -1,0 +1,156 @@
+"""Lock a cluster on its machines for a change, and keep the home in step with their record.
+
+The lock needs every machine that responds, but no majority: a cluster without quorum can be repaired.
+"""
+
+import time
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import contextmanager, suppress
+from datetime import UTC, datetime
+
+from ...core.errors import ClusterError, StoreError
+from ...core.look import Question
+from ...core.spec.node import Node
+from ...core.team import lock
+from ...core.team.lock import Reply
+from ...core.team.record import Record
+from ...effects import changes, host
+from ...effects.ssh.lease import Leases
+from ...effects.store.home import lock_wait as lock_wait
+from ...effects.store.replica import Replica
+from ...effects.waiting import wait_until
+from ..puppet import archives
+from ..session import Session
+
+# Seconds in which a competitor that lacks the first machine gives up the others.
+_TIE_TIMEOUT = 6.0
+
+
+@contextmanager
+def held(session: Session, task: str, wait: float = 0) -> Iterator[Session]:
+    """Hold the lock; the session has the changes of all colleagues.  A dry run only reads the record.
+
+    Raises StoreError, which names the holder, if the lock is not free within `wait` seconds.
+    """
+    replica = Replica(session.store, session.spec.provider)
+    if changes.active():
+        yield _update(session, replica, _when_free(session, lambda: _look(session, replica), wait))
+        return
+
+    holder = f"{host.process_description()} ({task}, {datetime.now(UTC):%Y-%m-%d %H:%M:%S} UTC)"
+    leases = Leases(replica, session.spec.id, holder)
+    try:
+        replies = _when_free(session, lambda: _take(session, leases), wait)
+        if (updated := _update(session, replica, replies)) is not session:
+            session = updated
+            # The colleague may have added or replaced machines.
+            replies = _when_free(session, lambda: _take(session, leases), wait)
+            session = _update(session, replica, replies)
+        leases.start()
+        remote = session.remote
+        remote.guard = lambda node: leases.guard(remote, node)
+        try:
+            archives.retrieve(session)
+            yield session
+        except KeyboardInterrupt:
+            raise
+        except BaseException:
+            _finish(session, replica, leases)
+            raise
+        _finish(session, replica, leases)
+    finally:
+        leases.release()
+
+
+def _targets(session: Session) -> list[Node]:
+    """The running nodes whose host keys are known; the Puppet master if there is none."""
+    keyed = session.store.state().keyed
+    if not keyed:
+        return []
+    try:
+        machines = [node for node in session.machines() if node.running and node.id in keyed]
+    except ClusterError:  # the command reports it, if it needs the machines
+        return []
+    return [node for node in machines if node.role == "node"] or machines
+
+
+def _take(session: Session, leases: Leases) -> list[Reply]:
+    """Take the lock on all machines that respond, or on none.  Returns their replies."""
+    nodes = _targets(session)
+    deadline = time.monotonic() + _TIE_TIMEOUT
+    records: list[Reply] = []
+    while nodes:
+        answers = session.remote.ask(nodes, lambda node: leases.take(session.remote, node))
+        replies = [reply for reply in answers.values() if isinstance(reply, Reply)]
+        records += [reply for reply in replies if reply.record]
+        if not any(reply.holder for reply in replies):
+            return replies + records
+        # Of two commands that start together, the one with the first machine wins.
+        if not replies[0].locked or time.monotonic() > deadline:
+            leases.release(for_good=False)
+            return replies
+    return []
+
+
+def _look(session: Session, replica: Replica) -> list[Reply]:
+    script = lock.read_script(home=replica.home, revision=replica.position.revision)
+    question = Question(script, lambda result: lock.parse(result.out))
+    nodes = _targets(session)
+    if not nodes:
+        return []
+    session.known.answers = {}
+    return list(session.answers(nodes, question).values())
+
+
+def _when_free(session: Session, attempt: Callable[[], list[Reply]], wait: float) -> list[Reply]:
+    """The replies of the first attempt that meets no other holder.  Raises StoreError after `wait` seconds."""
+    replies: list[Reply] = []
+    holders: list[str] = []
+
+    def is_free() -> bool:
+        if holders:
+            session.clear_cache()
+        replies[:] = attempt()
+        holder = next((reply.holder for reply in replies if reply.holder), None)
+        if holder and holder not in holders:
+            holders.append(holder)
+            if wait:
+                session.report.note(f"waiting up to {wait:g} s for the lock, which {holder} holds")
+        return holder is None
+
+    if not wait_until(is_free, timeout=wait, poll=1.0):
+        raise StoreError(lock.busy_message(session.spec.name, holders[-1]))
+    return replies
+
+
+def _update(session: Session, replica: Replica, replies: Sequence[Reply]) -> Session:
+    """Install the newest record if it is a colleague's; then the result is another session."""
+    record = lock.newest(replies)
+    if record is None or not replica.is_foreign(record):
+        return session
+    if replica.has_unshared_changes:
+        session.report.warn("the changes in this home that no machine has received are discarded")
+    _install(session, replica, record)
+    return session.reopen(session.store.spec())
+
+
+def _install(session: Session, replica: Replica, record: Record) -> None:
+    replica.install(record, session.spec)
+    session.report.note(f"{session.spec.name}: fetched the changes of {record.author}")
+
+
+def _finish(session: Session, replica: Replica, leases: Leases) -> None:
+    """Leave the final state of the home on the machines."""
+    if leases.conflict:
+        # Other machines may have this command's record by now, so the colleague's needs a higher revision.
+        _install(session, replica, leases.conflict)
+        leases.start()
+    is_saved = False
+    with suppress(ClusterError):
+        is_saved = leases.flush()
+    if not is_saved:
+        name = session.spec.name
+        session.report.warn(
+            f"no machine has saved this change for other operators; a disk may be full. To try again: fab up"
+            f" {name}"
+        )

@@ -1,0 +1,116 @@
+"""Add and revoke operators; and the phase in which all machines accept exactly their keys."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from typing import Any
+
+from ...core.errors import ClusterError, NotFound, UsageError, shown
+from ...core.look import Question
+from ...core.preview import Step
+from ...core.report import listed
+from ...core.spec import operators as specification
+from ...core.spec.cluster import ClusterSpec
+from ...core.spec.node import Node
+from ...core.spec.operators import CREATOR, Operator, public_key
+from ...core.team.operators import actions, keys_script, with_operators
+from ...effects import changes
+from ...effects.files.text import read_text
+from ..phase import Phase
+from ..session import Session
+
+# What each machine has to change, by its name.
+Facts = Mapping[str, Sequence[str]]
+
+
+def overview(session: Session) -> list[Operator]:
+    """The operators, after the creator if machines accept the key that its home has generated."""
+    key = _creator_key(session)
+    creator = [Operator(CREATOR, key)] if key and key not in session.spec.revoked else []
+    return [*creator, *session.spec.operators]
+
+
+def _creator_key(session: Session) -> str:
+    if session.spec.provider == "adhoc":
+        return ""
+    return public_key((session.store.secret("ssh_key.pub") or b"").decode())
+
+
+def add(session: Session, name: str, key: str) -> None:
+    """Let all machines accept a key: the line of a .pub file, or its path.  It replaces one of that name."""
+    operator = Operator(name, public_key(key) or public_key(read_text(key)))
+    others = [other for other in session.spec.operators if other.name != name]
+    if problems := specification.problems([*others, operator]):
+        raise UsageError(problems)
+    _change(session, with_operators(session.spec, [*others, operator]), Step(name, "accept its key"))
+
+
+def remove(session: Session, name: str) -> None:
+    """Revoke the key of an operator on all machines.  Raises NotFound, UsageError."""
+    spec = session.spec
+    known = [operator.name for operator in overview(session)]
+    if name not in known:
+        raise NotFound(f"no operator {shown(name)} in {spec.name!r} (known: {listed(known) or 'none'})")
+    if name != CREATOR:
+        wanted = with_operators(spec, [operator for operator in spec.operators if operator.name != name])
+    elif session.store.secret("ssh_key") is None:
+        wanted = replace(spec, revoked=(*spec.revoked, _creator_key(session)))
+    else:
+        raise UsageError(f"this home logs in with the key of the {CREATOR}. Revoke it from that of an operator")
+    _change(session, wanted, Step(name, "revoke its key"))
+
+
+def _change(session: Session, wanted: ClusterSpec, step: Step) -> None:
+    steps = [] if wanted == session.spec else [step]
+    session = session.save_spec(wanted)
+    changes.begin(*steps)
+    machines = [] if session.unused else session.living()
+    answers = _ask(session, [node for node in machines if node.running])
+    _correct(session, [node for node in machines if isinstance(answers.get(node.name), list)])
+    if missed := [node.name for node in machines if not isinstance(answers.get(node.name), list)]:
+        raise ClusterError(
+            f"the change is saved, but {listed(missed)} did not respond and may accept the former keys. To"
+            f" complete it: fab up {wanted.name}"
+        )
+
+
+def _question(spec: ClusterSpec, node: Node) -> Question[list[str]]:
+    return Question(keys_script(spec, node, "look"), lambda result: actions(spec, result.out))
+
+
+def _ask(session: Session, machines: Sequence[Node]) -> dict[str, list[str] | ClusterError]:
+    return session.ask(machines, lambda node: _question(session.spec, node))
+
+
+def _correct(session: Session, machines: Sequence[Node]) -> None:
+    def correct(node: Node) -> None:
+        session.remote.sudo(node, keys_script(session.spec, node, "apply"))
+
+    session.remote.fan_out(machines, "update the operators' keys", correct)
+
+
+def questions(session: Session, node: Node) -> list[Question[Any]]:
+    spec = session.spec
+    return [_question(spec, node)] if spec.operators or spec.revoked else []
+
+
+def gather(session: Session) -> Facts:
+    if not (session.spec.operators or session.spec.revoked):
+        return {}
+    answers = _ask(session, [node for node in session.living() if node.running])
+    return {
+        name: [f"check its keys, which failed: {answer}"] if isinstance(answer, ClusterError) else answer
+        for name, answer in answers.items()
+    }
+
+
+def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
+    return [Step(name, action) for name, differences in facts.items() for action in differences]
+
+
+def apply(session: Session, steps: Sequence[Step]) -> list[str]:
+    names = list(dict.fromkeys(step.subject for step in steps))
+    _correct(session, [node for node in session.living() if node.name in names])
+    return [f"updated the operators' keys on {listed(names)}"]
+
+
+PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply)
