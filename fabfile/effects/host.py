@@ -1,5 +1,6 @@
 """Run programs on this machine, as the user or as root."""
 
+import getpass
 import os
 import shutil
 import socket
@@ -149,6 +150,15 @@ def replace_by(command: Sequence[str]) -> None:
     sys.stdout.flush()
     sys.stderr.flush()
     os.execvp(command[0], list(command))
+
+
+def operator() -> str:
+    """Who runs this process, as USER@HOST; behind sudo, the user who has called that."""
+    try:
+        user = os.environ.get("SUDO_USER") or getpass.getuser()
+    except (KeyError, OSError):  # an account without a name, as in containers
+        user = str(os.getuid())
+    return f"{user}@{socket.gethostname()}"
 
 
 def processors() -> int:

@@ -9,6 +9,7 @@ from ..core.lazy import loader
 
 if TYPE_CHECKING:
     from . import adhoc as adhoc
+    from . import alerts as alerts
     from . import audit as audit
     from . import cluster as cluster
     from . import corosync as corosync

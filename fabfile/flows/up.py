@@ -10,6 +10,7 @@ from ..core.releases import manifest
 from ..core.spec.cluster import ClusterSpec
 from ..effects import changes
 from ..effects.waiting import wait_until
+from .alerts import phase as alerts
 from .fencing import phase as fencing
 from .machines import access, names
 from .machines import phase as machines
@@ -49,6 +50,7 @@ def phases(spec: ClusterSpec, timeout: float | None = None) -> list[Phase[Any]]:
         puppet.PHASE,
         votes.PHASE,
         fencing.PHASE,
+        alerts.PHASE,
         *resources,
     ]
 

@@ -4,7 +4,7 @@
 """
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
-from contextlib import AbstractContextManager, contextmanager
+from contextlib import AbstractContextManager, contextmanager, nullcontext
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, Unpack
 
 from fabric import Group, ThreadingGroup
@@ -29,6 +29,7 @@ if TYPE_CHECKING:
 
     from invoke.config import Config
 
+    from ..core.alerts.timeline import TimelineEvent
     from ..core.corosync.device import DeviceView
     from ..core.ec2.launch import PlannedLaunch
     from ..core.files.transfer import Moved
@@ -97,7 +98,8 @@ class Cluster:
         """Open the cluster to change it, locked against other processes.  `ending`: see flows/session.py."""
         changing = flows.session.changing
         with changing(self.name, self.report, task, options=self.options, ending=ending) as session:
-            yield session
+            with nullcontext() if ending else flows.alerts.history.recording(session, task):
+                yield session
         changes.begin()  # a dry run ends here if the flow had nothing to do
 
     @contextmanager
@@ -668,6 +670,19 @@ class Cluster:
     def remove_secret(self, name: str) -> None:
         """Delete a secret.  Raises UsageError while a service uses it."""
         self._do("secrets.remove", flows.services.secrets.remove, name)
+
+    # The timeline and alerts: the nodes record what happens, and report incidents
+
+    def timeline(self, since: float | None = None) -> "list[TimelineEvent]":
+        """The events of the last `since` seconds, or all that the nodes keep, oldest first.
+
+        One node that responds is enough; raises ClusterError without any.
+        """
+        return flows.alerts.timeline.read(self._look(), since)
+
+    def follow_timeline(self, since: float | None = None) -> "Iterator[TimelineEvent]":
+        """Like timeline(), and then each new event; never ends."""
+        return flows.alerts.timeline.follow(self._look(), since)
 
     # Software: what Puppet installs on every node, or on those of a type
 

@@ -43,7 +43,7 @@ def cluster_tags(spec: ClusterSpec, home: str = "") -> dict[str, str]:
     """The tags that all machines of a cluster share; `home`: which home launches or imports them."""
     document = asdict(spec)
     # These change after a launch, and are kept in the cluster itself.
-    for name in ("services", "types", "software", "releases"):
+    for name in ("services", "types", "software", "releases", "alerts", "heartbeat"):
         del document[name]
     # A space at the end of a value may be trimmed on the way; JSON can do without.
     text = json.dumps(document, separators=(",", ":")).replace(" ", "\\u0020")

@@ -13,6 +13,8 @@ from ..errors import Problem, UsageError, named, shown
 from . import database
 from . import link as links
 from . import quorum_device as devices
+from .alerts import Alert
+from .alerts import problems as alert_problems
 from .database import Database
 from .ec2 import EC2_OPTIONS, Ec2Options, ec2_problems
 from .host import AdhocOptions, Host, adhoc_problems
@@ -63,6 +65,8 @@ class Specification:
     types      the nodes' types, by index; missing ones are `default`
     databases  its PostgreSQL servers
     software   the packages, users, files and Puppet code of its nodes
+    alerts     the receivers of its alerts
+    heartbeat  the name of the secret with a URL that the cluster requests each minute
     """
 
     name: str
@@ -162,6 +166,8 @@ class Specification:
     services: tuple[Service, ...] = ()
     databases: tuple[Database, ...] = ()
     software: Software = field(default_factory=Software)
+    alerts: tuple[Alert, ...] = ()
+    heartbeat: str = ""
 
 
 _GENERAL_OPTIONS: Final = declared(Specification)
@@ -301,6 +307,7 @@ def validate(spec: ClusterSpec) -> list[Problem]:
     problems += set_problems(spec.services, spec.indexes, databases=spec.database_ids)
     problems += database.problems(spec.databases, {service.id for service in spec.services})
     problems += software_problems(spec.software)
+    problems += alert_problems(spec.alerts, spec.heartbeat)
 
     if spec.provider == "adhoc":
         problems += adhoc_problems(spec.adhoc, spec.size)

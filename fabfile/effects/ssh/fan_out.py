@@ -19,6 +19,8 @@ T = TypeVar("T")
 _PIECE = 1.0
 # Seconds that a node may be silent after others have answered a question; or as long again as they took.
 PATIENCE = 2.0
+# Seconds after which the next node is tried, too, where one node is enough.
+_HEAD_START = 0.7
 # Questions that nobody waits for any longer, by node, and what is said of it until its answer comes.
 _unanswered: "dict[Hashable, tuple[Future[Any], NodeError]]" = {}
 
@@ -94,6 +96,33 @@ def ask(
             except ClusterError as error:
                 answers[node.name] = error
     return answers
+
+
+def until_one_succeeds(nodes: Sequence[Node], function: Callable[[Node], object], *, timeout: float) -> bool:
+    """Call the function for the first node, and for the next one whenever a call fails or is slow.
+
+    Returns whether a call succeeded within `timeout` seconds.  Slow calls may end later, or never.
+    """
+
+    def attempt(node: Node, future: "Future[object]") -> None:
+        try:
+            future.set_result(function(node))
+        except BaseException as error:  # noqa: BLE001  # another node may succeed
+            future.set_exception(error)
+
+    untried = list(nodes)
+    running: set[Future[object]] = set()
+    deadline = time.monotonic() + timeout
+    while (untried or running) and (rest := deadline - time.monotonic()) > 0:
+        if untried:
+            future: Future[object] = Future()
+            running.add(future)
+            arguments = (attempt, untried.pop(0), future)
+            threading.Thread(target=copy_context().run, args=arguments, daemon=True).start()
+        done, running = wait(running, timeout=min(rest, _HEAD_START), return_when=FIRST_COMPLETED)
+        if any(finished.exception() is None for finished in done):
+            return True
+    return False
 
 
 def at_once(items: Sequence[S], function: Callable[[S], T], *, max_workers: int = 32) -> list[T]:

@@ -1,0 +1,1 @@
+"""The timeline of a cluster, and the settings of its alerts."""

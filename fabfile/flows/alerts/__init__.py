@@ -1,0 +1,12 @@
+"""The timeline of a cluster, and its alerts."""
+
+from typing import TYPE_CHECKING
+
+from ...core.lazy import loader
+
+if TYPE_CHECKING:
+    from . import history as history
+    from . import timeline as timeline
+
+
+__getattr__ = loader(__name__)

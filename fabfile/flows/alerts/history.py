@@ -1,0 +1,64 @@
+"""Record in the timeline who ran which command."""
+
+import json
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+
+from ...core.alerts import commands
+from ...core.errors import ClusterError, UsageError
+from ...core.spec.node import Node
+from ...core.templates import script
+from ...effects import changes, host, keys
+from ...effects.ssh.fan_out import until_one_succeeds
+from ..session import Session
+
+_TIMEOUT = 3.0  # seconds that a command waits at most, if its nodes do not respond
+
+
+@contextmanager
+def recording(session: Session, task: str) -> Iterator[None]:
+    """Record a command when the block ends, unless it was refused or interrupted.
+
+    Its arguments are left out, since they may contain secrets.
+    """
+    started = time.monotonic()
+    try:
+        yield
+    except UsageError:
+        raise
+    except ClusterError:
+        _record(session, task, started, failed=True)
+        raise
+    _record(session, task, started, failed=False)
+
+
+def _record(session: Session, task: str, started: float, *, failed: bool) -> None:
+    """One node passes the events on to the others.  No failure of this is one of the command."""
+    if changes.active():
+        return
+    with suppress(ClusterError, OSError):
+        nodes = _candidates(session)
+        if not nodes:
+            return
+        user = host.operator()
+        deployments = commands.deployments(session.spec, session.store.spec(), user)
+        mark = keys.mark()[:12]
+
+        def send(node: Node) -> None:
+            records = [commands.command(task, user, time.monotonic() - started, failed=failed), *deployments]
+            # With the same ids on every node, in case two of them succeed.
+            lines = [json.dumps({"id": f"{mark}{number}", **record}) for number, record in enumerate(records)]
+            stdin = "\n".join(lines).encode()
+            session.remote.sudo(node, script("alerts/record.sh"), stdin=stdin, timeout=_TIMEOUT)
+
+        until_one_succeeds(nodes, send, timeout=_TIMEOUT)
+
+
+def _candidates(session: Session) -> list[Node]:
+    """The running nodes that Puppet has set up; first the one that the command has just worked with."""
+    certified = session.store.state().certified
+    if not certified or session.key_problem():
+        return []
+    nodes = [node for node in session.members() if node.running and node.id in certified]
+    return sorted(nodes, key=lambda node: node.name != session.known.member)

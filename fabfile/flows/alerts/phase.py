@@ -1,0 +1,123 @@
+"""The phase of alerts: Pacemaker wakes the monitors of the nodes, and these know the receivers."""
+
+import time
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from ...core.alerts import monitor, settings
+from ...core.alerts.monitor import Monitor
+from ...core.look import Question
+from ...core.preview import Step
+from ...core.spec.cluster import ClusterSpec
+from ...core.spec.node import Node
+from ...core.templates import script
+from ...effects.store import log
+from ..facts import pacemaker
+from ..pacemaker import configuration
+from ..phase import Phase
+from ..releases import secrets
+from ..session import Session
+
+_AGENT = "let Pacemaker report to the timeline"
+_CONFIGURE = "update the receivers of alerts"
+
+
+@dataclass(frozen=True, kw_only=True)
+class Facts:
+    """The monitors, and what their settings are made of.
+
+    monitors   those of the nodes that respond, by name
+    secrets    the values of those that the receivers need and that this home has, by name
+    host       the address at which local nodes reach this host; empty for other nodes
+    has_agent  whether Pacemaker's configuration has the alert agent
+    """
+
+    monitors: Mapping[str, Monitor]
+    secrets: Mapping[str, str] = field(default_factory=dict, repr=False)
+    host: str = ""
+    has_agent: bool = True
+
+
+def questions(session: Session, node: Node) -> list[Question[Any]]:
+    if node.role != "node":
+        return []
+    return [monitor.question(), *pacemaker.questions(session, node)]
+
+
+def gather(session: Session) -> Facts:
+    nodes = session.running()
+    return Facts(
+        monitors=session.answers(nodes, monitor.question()),
+        secrets=stored_secrets(session, session.spec),
+        host=host_address(session),
+        has_agent=monitor.has_agent(pacemaker.cib(session, nodes)),
+    )
+
+
+def stored_secrets(session: Session, spec: ClusterSpec) -> dict[str, str]:
+    """The values of the secrets that the receivers of a specification need, as far as this home has them."""
+    known = secrets.names(session) if spec.alerts or spec.heartbeat else []
+    values = {}
+    for _, _, name in settings.needed_secrets(spec):
+        if name in known:
+            values[name] = secrets.value(session, name) or ""
+    log.conceal(values.values())
+    return values
+
+
+def host_address(session: Session) -> str:
+    """The address of this host in the network of a local cluster; empty if there is none."""
+    if session.spec.provider != "local":
+        return ""
+    for node in session.members():
+        if node.address:
+            return f"{node.address.rpartition('.')[0]}.1"
+    return ""
+
+
+def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
+    steps = [] if facts.has_agent else [Step(spec.name, _AGENT)]
+    # The nodes keep their receivers, and a missing secret does not stop a repair.
+    if settings.problems(spec, facts.secrets):
+        return steps
+    wanted = settings.digest(settings.render(spec, facts.secrets, facts.host))
+    return steps + [
+        Step(name, _CONFIGURE) for name, found in facts.monitors.items() if found.digest != wanted
+    ]
+
+
+def apply(session: Session, steps: Sequence[Step]) -> list[str]:
+    changed = []
+    if any(step.action == _CONFIGURE for step in steps):
+        configure(session)
+        changed.append("updated the receivers of alerts")
+    if any(step.action == _AGENT for step in steps):
+        configuration.change(session, monitor.put_agent, seconds=0)
+        changed.append("Pacemaker reports to the timeline")
+    return changed
+
+
+def configure(session: Session, unsaved: Mapping[str, str] | None = None) -> None:
+    """Give the settings to every node that responds; the others get them from these when they return."""
+    monitors = session.answers(session.running(), monitor.question())
+    values = {**stored_secrets(session, session.spec), **(unsaved or {})}
+    # The time also exceeds the serials of nodes that are off.
+    serial = max([int(time.time()), *(found.serial + 1 for found in monitors.values())])
+    content = f"{serial}\n{settings.render(session.spec, values, host_address(session))}".encode()
+
+    def write(node: Node) -> None:
+        session.remote.sudo(node, script("alerts/configure.sh"), stdin=content)
+
+    nodes = [node for node in session.running() if node.name in monitors]
+    session.remote.fan_out(nodes, _CONFIGURE, write)
+
+
+def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
+    texts = [f"the alerts were not updated: {problem}" for problem in settings.problems(spec, facts.secrets)]
+    return texts + [
+        f"no alerts arrive at {problem}" for problem in settings.reach_problems(spec, facts.secrets)
+    ]
+
+
+PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply, warnings=warnings)
