@@ -1,5 +1,6 @@
 """Run programs on this machine, as the user or as root."""
 
+import getpass
 import os
 import shutil
 import socket
@@ -157,8 +158,16 @@ def name() -> str:
 
 def process_description() -> str:
     """This process for other people: `alice@laptop, process 4711`."""
-    user = os.environ.get("SUDO_USER") or os.environ.get("USER") or f"user {os.getuid()}"
-    return f"{user}@{name()}, process {os.getpid()}"
+    return f"{operator()}, process {os.getpid()}"
+
+
+def operator() -> str:
+    """Who runs this process, as USER@HOST; behind sudo, the user who has called that."""
+    try:
+        user = os.environ.get("SUDO_USER") or getpass.getuser()
+    except (KeyError, OSError):  # an account without a name, as in containers
+        user = str(os.getuid())
+    return f"{user}@{socket.gethostname()}"
 
 
 def processors() -> int:

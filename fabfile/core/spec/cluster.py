@@ -13,6 +13,8 @@ from ..errors import Problem, UsageError, named, shown
 from . import database
 from . import link as links
 from . import quorum_device as devices
+from .alerts import Alert
+from .alerts import problems as alert_problems
 from .database import Database
 from .ec2 import EC2_OPTIONS, Ec2Options, ec2_problems
 from .host import AdhocOptions, Host, adhoc_problems
@@ -66,6 +68,8 @@ class Specification:
     databases  its PostgreSQL servers
     software   the packages, users, files and Puppet code of its nodes
     operators  whose keys its machines accept
+    alerts     the receivers of its alerts
+    heartbeat  the name of the secret with a URL that the cluster requests each minute
     """
 
     name: str
@@ -167,6 +171,8 @@ class Specification:
     databases: tuple[Database, ...] = ()
     software: Software = field(default_factory=Software)
     operators: tuple[Operator, ...] = ()
+    alerts: tuple[Alert, ...] = ()
+    heartbeat: str = ""
 
 
 _GENERAL_OPTIONS: Final = declared(Specification)
@@ -309,6 +315,7 @@ def validate(spec: ClusterSpec) -> list[Problem]:
     problems += database.problems(spec.databases, {service.id for service in spec.services})
     problems += software_problems(spec.software)
     problems += operator_problems(spec.operators)
+    problems += alert_problems(spec.alerts, spec.heartbeat)
 
     if spec.provider == "adhoc":
         problems += adhoc_problems(spec.adhoc, spec.size)
