@@ -18,6 +18,7 @@ from .core.lazy import loader
 from .tasks import (
     adhoc,
     cluster,
+    clusterfile,
     corosync,
     ec2,
     fencing,
@@ -41,7 +42,7 @@ if TYPE_CHECKING:
     from .core.spec.ec2 import Ec2Options
     from .core.spec.host import Host
     from .core.spec.service import Service
-    from .library import Cluster, clusters, preview
+    from .library import Cluster, clusters, preview, read_cluster_file
 
 # The one place of the version: packaging reads it from here.
 __version__ = "1.0.0"
@@ -50,6 +51,7 @@ __getattr__ = loader(
     __name__,
     {
         **dict.fromkeys(("Cluster", "Ec2Options", "Host", "Service", "clusters", "preview"), ".library"),
+        "read_cluster_file": ".library",
         **dict.fromkeys(("Preview", "Step"), ".core.preview"),
     },
 )
@@ -64,7 +66,8 @@ cluster_tasks = Collection.from_module(cluster)
 cluster_tasks.add_collection(Collection.from_module(machines, name="nodes"))
 cluster_tasks.add_collection(corosync.members)
 
-ns = Collection(up.up, up.down, adhoc, cluster_tasks, corosync, corosync.quorum, ec2, fencing, local)
+_top = (up.up, up.down, clusterfile.init, clusterfile.plan, clusterfile.schema)
+ns = Collection(*_top, adhoc, cluster_tasks, corosync, corosync.quorum, ec2, fencing, local)
 ns.add_collection(Collection.from_module(operators))
 ns.add_collection(Collection.from_module(postgresql))
 ns.add_collection(Collection.from_module(puppet))
@@ -106,6 +109,7 @@ __all__ = [
     "clusters",
     "ns",
     "preview",
+    "read_cluster_file",
     "reporter",
     "task",
 ]

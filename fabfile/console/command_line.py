@@ -2,7 +2,7 @@
 
 import difflib
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 from contextlib import contextmanager
 from itertools import pairwise, takewhile
 
@@ -42,6 +42,21 @@ def rewrite(program: Program) -> None:
         program.args.help.value = helped[0]
         typed.clear()
     join_parameters(typed)
+    omit_name(typed, tasks)
+
+
+def omit_name(typed: list[str], tasks: Collection[str]) -> None:
+    """Give `up --file=FILE` an empty name, since Invoke has no optional arguments."""
+    for place in reversed(range(len(typed))):
+        if typed[place].rpartition(".")[2] != "up" or typed[place] not in tasks:
+            continue
+        end = place + 1
+        while end < len(typed) and (typed[end].startswith("--") or typed[end - 1] == "--file"):
+            end += 1
+        flags = [word.partition("=")[0] for word in typed[place + 1 : end]]
+        has_name = "--name" in flags or (end < len(typed) and typed[end] not in tasks)
+        if "--file" in flags and not has_name:
+            typed.insert(place + 1, "")
 
 
 def is_group(program: Program, word: str) -> bool:

@@ -8,6 +8,7 @@ from ..core.spec.service_options import OPTIONS
 # Each command, and its effect.  A mistyped task is looked up here first.
 COMMON = {
     "up NAME [--size=N]": "create a cluster, or repair it",
+    "up --file=FILE": "make it match a cluster file; 'init' writes one",
     "cluster.status NAME": "show its nodes, services and problems",
     "service.add NAME ID COMMAND": "keep a command running on one of the nodes",
     "service.deploy NAME ID SOURCE": "switch it to a new release of your program",
@@ -18,7 +19,7 @@ COMMON = {
     "cluster.list": "list your clusters",
     "down NAME": "terminate the machines of a cluster",
 }
-COMMON_TASKS = [command.split()[0] for command in COMMON]
+COMMON_TASKS = list(dict.fromkeys(command.split()[0] for command in COMMON))
 
 _MORE = {
     "help TASK": "the arguments and options of a task",

@@ -17,7 +17,7 @@ from ..core.printable import printable
 # The command as the user typed it.
 command = "fab"
 # `fab` in a hint: followed by an option or a task.
-_HINT = re.compile(r"(?<![\w./-])fab (?=--|up\b|down\b|[a-z\d-]+\.[a-z])")
+_HINT = re.compile(r"(?<![\w./-])fab (?=--|up\b|down\b|init\b|plan\b|[a-z\d-]+\.[a-z])")
 
 
 class OutputError(Exception):

@@ -1,6 +1,7 @@
 """The changes that a command would make: its steps, as values."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
+from typing import Literal
 
 
 @dataclass(frozen=True)
@@ -10,11 +11,13 @@ class Step:
     subject  the changed object: a machine, a service, a cluster, a file
     action   an imperative: "terminate"
     details  more about it, a line each
+    effect   whether it restarts or deletes something of the user's
     """
 
     subject: str
     action: str
     details: tuple[str, ...] = ()
+    effect: Literal["", "restart", "delete"] = field(default="", compare=False)
 
 
 @dataclass(frozen=True)
@@ -33,3 +36,11 @@ class Preview:
             for step in self.steps
             for line in (f"{step.subject}: {step.action}", *(f"  {detail}" for detail in step.details))
         ]
+
+
+@dataclass(frozen=True, kw_only=True)
+class FilePlan(Preview):
+    """The steps that make a cluster match a file; `unmanaged`: what other tools have made, which stays."""
+
+    name: str
+    unmanaged: tuple[str, ...] = ()

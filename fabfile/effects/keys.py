@@ -61,6 +61,11 @@ def of_environment(name: str) -> str:
     return os.environ.get(name, "")
 
 
+def environment() -> dict[str, str]:
+    """All variables of the environment, any of which may be a secret."""
+    return dict(os.environ)
+
+
 def login_key() -> tuple[bytes, bytes]:
     """A new ed25519 key pair for the administrator: private key in OpenSSH's format, public line."""
     return _pair(ed25519.Ed25519PrivateKey.generate())

@@ -13,6 +13,7 @@ if TYPE_CHECKING:
     from . import alerts as alerts
     from . import audit as audit
     from . import cluster as cluster
+    from . import clusterfile as clusterfile
     from . import corosync as corosync
     from . import ec2 as ec2
     from . import fencing as fencing

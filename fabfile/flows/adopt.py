@@ -43,17 +43,23 @@ def description(store: Store, *, region: str, pem: str, hosts: Sequence[Host | s
         option = "region" if region else "pem"
         text = f"{store.name!r} exists here as {spec.id}, which is not on EC2: leave {named(option)} out"
         raise UsageError(Problem("", option, f"{text}; or set {HOME_VARIABLE} to another folder"))
-    return adhoc.with_hosts(spec, [replace(host, key=whole(pem)) for host in spec.adhoc.hosts]) if pem else spec
+    if not pem:
+        return spec
+    return adhoc.with_hosts(spec, [replace(host, key=whole(pem)) for host in spec.adhoc.hosts])
 
 
-def adopt(store: Store, described: ClusterSpec, report: Report, options: SshOptions, cluster_id: str) -> list[str]:
+def adopt(
+    store: Store, described: ClusterSpec, report: Report, options: SshOptions, cluster_id: str
+) -> list[str]:
     """Fill the home from the machines that `described` leads to.  Returns the recovered parts.
 
     Raises NotFound, and UsageError if this home has another cluster of that name.
     """
     if described.provider == "ec2":
         ec2 = described.ec2
-        return on_ec2.adopt(store, report, region=ec2.region, cluster_id=cluster_id, pem=ec2.pem, options=options)
+        return on_ec2.adopt(
+            store, report, region=ec2.region, cluster_id=cluster_id, pem=ec2.pem, options=options
+        )
 
     session = unsaved(described, report, options)
     known_id = store.spec().id if store.exists else ""

@@ -45,7 +45,7 @@ def plan(spec: ClusterSpec, request: Request) -> list[Step]:
     return steps
 
 
-def _check(session: Session, target: ClusterSpec, *, force: bool, shrink: bool) -> None:
+def check(session: Session, target: ClusterSpec, *, force: bool, shrink: bool) -> None:
     """Raise UsageError with every new value that the machines or their provider do not allow."""
     problems: list[str] = []
     problems += add.size_problems(session.spec, target.size, shrink=shrink, force=force)
@@ -63,7 +63,7 @@ def phase(request: Request, *, force: bool = False, shrink: bool = False) -> Pha
 
     def apply(session: Session, steps: Sequence[Step]) -> list[str]:
         target = request.apply_to(session.spec)
-        _check(session, target, force=force, shrink=shrink)
+        check(session, target, force=force, shrink=shrink)
 
         if _LIFETIME in request.stated:
             session = ec2.with_ttl(session, target.ec2.ttl)

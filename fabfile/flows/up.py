@@ -32,16 +32,18 @@ _PASSES = 2
 _SETTLE_TIMEOUT = 15.0
 
 
-def phases(spec: ClusterSpec, timeout: float | None = None) -> list[Phase[Any]]:
+def phases(
+    spec: ClusterSpec, timeout: float | None = None, *, with_services: bool = True
+) -> list[Phase[Any]]:
     """The phases, in order.  Each may rely on the results of those before it."""
     resources: list[Phase[Any]] = [
         capabilities.PHASE,
         network.PHASE,
         release.PHASE,
         databases.PHASE,
-        releases.PHASE,
-        services.PHASE,
     ]
+    if with_services:
+        resources += [releases.PHASE, services.PHASE]
     needs_puppet = spec.types or spec.databases or spec.software or manifest.is_needed(spec)
     return [
         machines.phase(timeout),
@@ -73,27 +75,36 @@ def bring_up(session: Session, first: Phase[Any] | None = None, *, timeout: floa
     outcome = Outcome(session, [])
     if first:
         _apply([first], outcome)
+    return finish(outcome, timeout)
 
+
+def finish(outcome: Outcome, timeout: float | None = None) -> Outcome:
+    """Apply all phases after the changes of an outcome, and report the result."""
     ordered = phases(outcome.session.spec, timeout)
-    for _ in range(_PASSES):
-        had_steps = _apply(ordered, outcome)
-        changes.begin()  # a dry run ends here
-        if not had_steps:
-            break
-    else:
-        _require_no_steps(_batched(outcome.session, ordered), ordered)
+    converge(ordered, outcome)
 
+    session = outcome.session
     for phase in ordered:
-        phase.warn(outcome.session)
+        phase.warn(session)
     session.report.note(f"{session.spec.name} is up: " + ("; ".join(outcome.changes) or "no changes"))
     return outcome
+
+
+def converge(ordered: Sequence[Phase[Any]], outcome: Outcome) -> None:
+    """Apply phases until none has a step left, and update the outcome.  A dry run ends here."""
+    for _ in range(_PASSES):
+        had_steps = _apply(ordered, outcome)
+        changes.begin()
+        if not had_steps:
+            return
+    _require_no_steps(batched(outcome.session, ordered), ordered)
 
 
 def _apply(ordered: Sequence[Phase[Any]], outcome: Outcome) -> bool:
     """Plan and apply each phase once, and update the outcome.  Returns whether any phase had a step."""
     had_steps = False
     for phase in ordered:
-        steps = phase.steps(_batched(outcome.session, ordered))
+        steps = phase.steps(batched(outcome.session, ordered))
         if not steps:
             continue
         had_steps = True
@@ -106,7 +117,7 @@ def _apply(ordered: Sequence[Phase[Any]], outcome: Outcome) -> bool:
     return had_steps
 
 
-def _batched(session: Session, ordered: Sequence[Phase[Any]]) -> Session:
+def batched(session: Session, ordered: Sequence[Phase[Any]]) -> Session:
     """The session that asks the questions of all phases as soon as it has to ask one."""
     return replace(session, batch=[phase.questions for phase in ordered])
 

@@ -18,12 +18,14 @@ if TYPE_CHECKING:
     from ..core.spec.host import Host as Host
     from ..core.spec.node import Node as Node
     from ..core.spec.service import Service as Service
+    from . import clusterfile as clusterfile
     from . import ec2 as ec2
     from . import local as local
     from . import sirikata as sirikata
     from .cluster import Cluster as Cluster
     from .cluster import clusters as clusters
     from .cluster import overview as overview
+    from .clusterfile import read_cluster_file as read_cluster_file
     from .previews import preview as preview
 
 __getattr__ = loader(
@@ -36,6 +38,7 @@ __getattr__ = loader(
         "Host": "..core.spec.host",
         "Node": "..core.spec.node",
         "Service": "..core.spec.service",
+        "read_cluster_file": ".clusterfile",
         "preview": ".previews",
     },
 )

@@ -10,7 +10,9 @@ from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, Unpack
 from fabric import Group, ThreadingGroup
 
 from .. import flows
+from ..core.errors import UsageError
 from ..core.pacemaker.rolling import Kind, Work
+from ..core.preview import FilePlan
 from ..core.report import Report, Silent
 from ..core.spec.cluster import DEFAULT_SIZE, ClusterSpec, ProviderName, new_spec, require_valid
 from ..core.spec.database import Database
@@ -23,6 +25,7 @@ from ..core.spec.service_options import takes
 from ..effects import changes
 from ..effects.ssh.options import ssh_options
 from .options import Options
+from .previews import preview
 
 if TYPE_CHECKING:
     from datetime import datetime
@@ -30,6 +33,7 @@ if TYPE_CHECKING:
     from invoke.config import Config
 
     from ..core.alerts.timeline import TimelineEvent
+    from ..core.clusterfile.read import ClusterFile
     from ..core.corosync.device import DeviceView
     from ..core.ec2.launch import PlannedLaunch
     from ..core.files.transfer import Moved
@@ -38,6 +42,7 @@ if TYPE_CHECKING:
     from ..core.pacemaker.views import ServiceView
     from ..core.postgresql.repository import BackupCheck, Repository
     from ..core.postgresql.status import DatabaseView
+    from ..core.preview import Step
     from ..core.puppet.runs import AgentRun
     from ..core.result import Result
     from ..core.services.difference import Plan
@@ -71,7 +76,7 @@ class Cluster:
 
     `report` receives the progress; the default is silent.  `config` is Fabric's configuration for the
     connections (`c.config` of a task).  The cluster's files are in the folder of SIRIKATA_CLUSTER_HOME.
-    `lock_wait`: seconds to wait while another process changes it; by default SIRIKATA_CLUSTER_LOCK_WAIT, or 0.
+    `lock_wait`: seconds to wait while another process changes it; by default SIRIKATA_CLUSTER_LOCK_WAIT.
     Every method raises NotFound for a cluster that was not created, StoreError while another process changes
     it, and NodeError or NodeFailures for nodes that fail.
     """
@@ -108,9 +113,12 @@ class Cluster:
         """Open the cluster to change it, locked against other processes.  `ending`: see flows/session.py."""
         wait = flows.team.lock.lock_wait() if self.lock_wait is None else self.lock_wait
         opened = flows.session.changing(self.name, self.report, task, self.options, ending=ending, wait=wait)
-        with opened as unshared, flows.team.lock.held(unshared, task, wait) as session:
-            with nullcontext() if ending else flows.alerts.history.recording(session, task):
-                yield session
+        with (
+            opened as unshared,
+            flows.team.lock.held(unshared, task, wait) as session,
+            nullcontext() if ending else flows.alerts.history.recording(session, task),
+        ):
+            yield session
         changes.begin()  # a dry run ends here if the flow had nothing to do
 
     @contextmanager
@@ -206,6 +214,68 @@ class Cluster:
             options = flows.options.phase(request, force=force, shrink=shrink)
             outcome = flows.up.bring_up(session, options)
             return flows.status.status(outcome.session)
+
+    # The cluster file
+
+    def apply(
+        self,
+        file: "ClusterFile",
+        *,
+        yes: bool = False,
+        delete_data: bool = False,
+        force: bool = False,
+        confirm: "Callable[[Sequence[Step]], bool]" = lambda steps: False,
+        added: "Callable[[DatabaseView, Mapping[str, str]], None]" = lambda found, passwords: None,
+    ) -> "Status":
+        """Make the cluster match the result of read_cluster_file(); create or adopt it if this home lacks it.
+
+        `yes`: allow the removal of nodes and services; otherwise `confirm` is asked.  `delete_data`: allow
+        that of databases.  `added` receives each new database with its passwords.  Raises UsageError with
+        every edit that cannot be applied.
+        """
+        consent = flows.clusterfile.apply.Consent(
+            yes=yes, confirm=confirm, delete_data=delete_data, force=force
+        )
+        self._open_for(file)
+        with self._launch("up", force=True) as session:
+            outcome = flows.clusterfile.apply.apply(session, file, consent, added)
+            return flows.status.status(outcome.session)
+
+    def plan(self, file: "ClusterFile") -> "FilePlan":
+        """The steps of apply(), from the file and the live cluster; changes nothing."""
+        unmanaged: list[str] = []
+
+        def compare() -> None:
+            self._open_for(file)
+            with self._change("plan") as session:
+                unmanaged.extend(flows.clusterfile.apply.preview(session, file))
+
+        return FilePlan(preview(compare).steps, name=self.name, unmanaged=tuple(unmanaged))
+
+    def _open_for(self, file: "ClusterFile") -> None:
+        """Let this home have the cluster of a file."""
+        if file.spec.name != self.name:
+            raise UsageError(f"{file.path} describes the cluster {file.spec.name!r}, not {self.name!r}")
+        if self.exists:
+            return
+        wanted = flows.clusterfile.apply.bare(file)
+        with flows.session.locked(self.name, "up") as store:
+            flows.adopt.adopt_if_present(store, wanted, self.report, self.options)
+        if not self.exists:
+            flows.machines.boot.require_host(wanted)
+            flows.clusterfile.apply.require_new(file)
+            self._define(wanted)
+
+    def export(self) -> str:
+        """The cluster as the text of a cluster file, without secrets."""
+        texts: list[str] = []
+
+        def write() -> None:
+            with self._change("cluster.export") as session:
+                texts.append(flows.clusterfile.text.export(session))
+
+        preview(write)  # which fetches the changes of colleagues
+        return texts[0]
 
     def terminate(self, *, delete_data: bool = False) -> list[Node]:
         """Terminate all machines.  The specification and the services' definitions stay.

@@ -13,7 +13,7 @@ from ..core.printable import printable_line
 from ..core.spec.ec2 import KEEP_QUORUM
 from . import accepts, cluster_named, options, show, task
 from .options import flags
-from .show.output import document, line, present, table
+from .show.output import document, line, present, table, text
 from .show.progress import reporter
 
 
@@ -196,6 +196,12 @@ def adopt(c: Any, name: str, region: str = "", id: str = "", pem: str = "", host
     hosts = [host] if host else []
     recovered = cluster_named(c, name).adopt(region=region, cluster_id=id, pem=pem, hosts=hosts)
     line(f"{name}: recovered {', '.join(recovered)}. Next: fab cluster.status {name}")
+
+
+@task
+def export(c: Any, name: str) -> None:
+    """Print a cluster as a cluster file, without secrets."""
+    text(cluster_named(c, name).export())
 
 
 @task(changes=True)

@@ -23,7 +23,9 @@ def list_operators(c: Any, name: str, json: bool = False) -> None:
     if json:
         document(operators)
     elif operators:
-        present(table(("operator", "key"), [(operator.name, fingerprint(operator.key)) for operator in operators]))
+        present(
+            table(("operator", "key"), [(operator.name, fingerprint(operator.key)) for operator in operators])
+        )
     else:
         line(f"no operators yet. To add one: fab operators.add {name} OPERATOR KEY.pub")
 

@@ -1,26 +1,51 @@
 """The whole cluster in one command: `up` and `down`."""
 
+from collections.abc import Mapping
 from contextlib import suppress
 from functools import partial
-from typing import Any
+from typing import TYPE_CHECKING, Any
 
-from ..core.errors import UsageError
-from . import accepts, cluster_named, options, show, task
+from .. import library
+from ..core.errors import Problem, UsageError, named
+from . import accepts, cluster_named, clusterfile, options, show, task
 from .options import flags
+
+if TYPE_CHECKING:
+    from ..core.clusterfile.read import ClusterFile
 
 
 @task(
     changes=True,
-    help={**flags.helps("up"), "yes": "confirm that nodes are removed if --size is smaller than the cluster"},
+    help={
+        **flags.helps("up"),
+        "file": "make the cluster match this cluster file, which also has its name",
+        "yes": "confirm that nodes and services are removed, by --size or by --file",
+        "delete_data": "confirm that databases which --file lacks are deleted",
+    },
     iterable=flags.repeatable("up"),
 )
-@accepts({**flags.defaults("up"), "force": False, "yes": False})
-def up(c: Any, name: str, *, force: bool, yes: bool, **arguments: Any) -> None:
+@accepts({**flags.defaults("up"), "force": False, "yes": False, "file": "", "delete_data": False})
+def up(c: Any, name: str, *, force: bool, yes: bool, file: str, delete_data: bool, **arguments: Any) -> None:
     """Create or repair a cluster; show its status.
 
     Boots, provisions and forms the cluster, and adds its missing services.  If you run it again, it
-    repairs only what is missing.
+    repairs only what is missing.  With --file, NAME may be left out.
     """
+    if file:
+        described = _read(file, arguments)
+        status = cluster_named(c, name or described.spec.name).apply(
+            described,
+            yes=yes,
+            delete_data=delete_data,
+            force=force,
+            confirm=clusterfile.confirm,
+            added=clusterfile.show_database,
+        )
+        show.clusters.status(status)
+        return
+    if delete_data:
+        raise UsageError(Problem("", "delete_data", f"{named('delete_data')} needs {named('file')}"))
+
     cluster = cluster_named(c, name)
     needs_provider = any(flag.option.provider and arguments[flag.parameter] for flag in flags.of_task("up"))
     if needs_provider and not arguments["provider"]:
@@ -29,6 +54,16 @@ def up(c: Any, name: str, *, force: bool, yes: bool, **arguments: Any) -> None:
                 arguments["provider"] = cluster.spec().provider
     request = options.parse.request("up", name, arguments, partial(options.defaults.with_ec2, c, only=True))
     show.clusters.status(cluster.bring_up(request.wanted, request.stated, force=force, shrink=yes))
+
+
+def _read(file: str, arguments: Mapping[str, Any]) -> "ClusterFile":
+    """The cluster of a file.  Raises UsageError with its problems, and with options beside it."""
+    typed = options.parse.Typed()
+    for flag in flags.of_task("up"):
+        if arguments[flag.parameter]:
+            typed.problem(flag.parameter, f"cannot be combined with {named('file')}: set it in the file")
+    typed.refuse(lambda: library.read_cluster_file(file))
+    return library.read_cluster_file(file)
 
 
 @task(changes=True, help={"delete_data": "delete its databases, too"})

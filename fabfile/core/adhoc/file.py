@@ -77,7 +77,7 @@ def read(name: str, text: str, defaults: Host) -> Definition:
     `name` is the file's name in messages.  Raises UsageError with every problem; the subject of each is the
     file and the line, and its fields are spelled as in the file.
     """
-    reader = _Reader(text)
+    reader = _Reader(_document(text))
     definition = reader.definition(defaults)
     if reader.found:
         raise UsageError(
@@ -85,6 +85,13 @@ def read(name: str, text: str, defaults: Host) -> Definition:
             for line, problem in sorted(reader.found, key=lambda found: found[0])
         )
     return definition
+
+
+def entries(document: Document, defaults: Host) -> tuple[Definition, list[tuple[int, str]]]:
+    """Like read(), for a part of another file.  Returns the hosts, and each problem with its line."""
+    reader = _Reader(document)
+    definition = reader.definition(defaults)
+    return definition, [(line, problem.spelled(_word)) for line, problem in reader.found]
 
 
 def _document(text: str) -> Document:
@@ -117,8 +124,8 @@ def _word(field: str) -> str:
 class _Reader:
     """Reads one file.  `found` are its problems so far, each with its line."""
 
-    def __init__(self, text: str) -> None:
-        self._document = _document(text)
+    def __init__(self, document: Document) -> None:
+        self._document = document
         self.found = [(line, Problem("", "", problem)) for line, problem in self._document.problems]
 
     def definition(self, defaults: Host) -> Definition:

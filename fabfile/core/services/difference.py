@@ -87,11 +87,14 @@ class Plan:
     def steps(self) -> list[Step]:
         steps = [Step(service.id, "add", tuple(described(service))) for service in self.added]
         for change in self.changed:
-            action = "change and restart" if change.restarts else "change"
-            steps.append(Step(change.after.id, action, tuple(change.lines())))
-        return steps + [
-            Step(service.id, f"stop and remove: {visible(service.command)}") for service in self.removed
-        ]
+            details = tuple(change.lines())
+            if change.restarts:
+                steps.append(Step(change.after.id, "change and restart", details, effect="restart"))
+            else:
+                steps.append(Step(change.after.id, "change", details))
+        for service in self.removed:
+            steps.append(Step(service.id, f"stop and remove: {visible(service.command)}", effect="delete"))
+        return steps
 
 
 def described(service: Service) -> list[str]:

@@ -60,22 +60,35 @@ def read(
     return services
 
 
+def entries(document: Document) -> tuple[list[Service], list[Problem]]:
+    """The unchecked services of a mapping by id, and the problems of their values' types."""
+    reader = _Reader(document)
+    return reader.by_id(document.value, ()), reader.problems
+
+
 def write(services: Sequence[Service], comments: Sequence[str] = ()) -> str:
     """The file of services, by id, without defaults: read() returns the same.  `comments`: its top lines."""
     parts = ["".join(f"# {' '.join(comment.split())}\n" for comment in comments)]
     for service in sorted(services, key=lambda service: service.id):
-        # Earlier versions stored words that read() would take for shell syntax: quotes protect them.
-        quoted: dict[str, Any] = {
-            name: words.join(words.split(getattr(service, name)))
-            for name, field in OPTIONS.items()
-            if field.option.split and words.shell_syntax(getattr(service, name))
-        }
-        given = plain(replace(service, **quoted))
-        value = given["command"] if list(given) == ["command"] else given
-        # YAML 1.1 reads `on` as a boolean, this tool and YAML 1.2 as a word.  No value can look like this: it
-        # has one line.
-        parts.append(dump({service.id: value}).replace("\n  'on': ", "\n  on: "))
+        parts.append(with_plain_on(dump({service.id: entry(service)})))
     return "\n".join(part for part in parts if part) if services else parts[0] + "{}\n"
+
+
+def entry(service: Service) -> Any:
+    """The value of a service in a file: its options, or its command if it has no other one."""
+    # Earlier versions stored words that read() would take for shell syntax: quotes protect them.
+    quoted: dict[str, Any] = {
+        name: words.join(words.split(getattr(service, name)))
+        for name, field in OPTIONS.items()
+        if field.option.split and words.shell_syntax(getattr(service, name))
+    }
+    given = plain(replace(service, **quoted))
+    return given["command"] if list(given) == ["command"] else given
+
+
+def with_plain_on(text: str) -> str:
+    """The result of dump() without quotes around the key `on`, which only YAML 1.1 reads as a boolean."""
+    return re.sub(r"(?m)^( +)'on': ", r"\1on: ", text)
 
 
 def plain(service: Service) -> dict[str, Any]:
@@ -122,12 +135,7 @@ class _Reader:
             )
             return []
         if isinstance(top, dict):
-            entries = [
-                (key, value, (*path, key))
-                for key, value in top.items()
-                if not (_is_shared(key, value) or (isinstance(value, dict) and DATABASE in value))
-            ]
-            return [self._service(*entry) for entry in entries]
+            return self.by_id(top, path)
         if isinstance(top, list) and all(isinstance(each, dict) for each in top):
             with suppress(ValueError):
                 return [self._service(*typed.pair(each), (*path, index)) for index, each in enumerate(top)]
@@ -136,6 +144,14 @@ class _Reader:
         elif not self._document.problems:
             self._add(path, "the file is empty. To run no services, write {}")
         return []
+
+    def by_id(self, section: Mapping[str, Any], path: Path) -> list[Service]:
+        services = []
+        for key, value in section.items():
+            is_database = isinstance(value, dict) and DATABASE in value
+            if not (is_database or _is_shared(key, value)):
+                services.append(self._service(key, value, (*path, key)))
+        return services
 
     def _service(self, service_id: str, value: Any, path: Path) -> Service:
         self._document.lines[service_id,] = self._document.line(path)

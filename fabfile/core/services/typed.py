@@ -36,7 +36,7 @@ _ALSO = {
     "memory": "mem_limit MemoryMax",
     "cpu": "cpus CPUQuota",
 }
-_TRUTH = {
+TRUTH = {
     **dict.fromkeys(("yes", "true", "on", "y", "1"), True),
     **dict.fromkeys(("no", "false", "off", "n", "0"), False),
 }
@@ -144,7 +144,7 @@ def _single(field: Field, given: Any) -> Any:
         return words.join(given)
     text: str = given.strip()
     if field.type is not str:
-        read: Mapping[Any, Callable[[str], Any]] = {int: _seconds, bool: lambda text: _TRUTH[text.lower()]}
+        read: Mapping[Any, Callable[[str], Any]] = {int: _seconds, bool: lambda text: TRUTH[text.lower()]}
         return read.get(field.type, place)(text)
     if text == field.option.unset and field.option.check(text):
         return field.default  # `the journal`, as the documentation has it

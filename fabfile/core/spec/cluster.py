@@ -44,7 +44,7 @@ _NAME = re.compile(r"[a-z]([a-z0-9-]{0,29}[a-z0-9])?")
 MAX_SIZE = 32
 DEFAULT_SIZE = 3
 # The limit of nodes: local ones have addresses in a network of 254.
-_MAX_INDEX = 239
+MAX_INDEX = 239
 
 # The word that stands for "this machine" as a Puppet master.
 THIS_MACHINE = "localhost"
@@ -304,9 +304,9 @@ def validate(spec: ClusterSpec) -> list[Problem]:
 
     # The remaining checks need a valid size.
     spec = replace(spec, size=min(max(spec.size, 1), MAX_SIZE))
-    if spec.indexes[-1] > _MAX_INDEX:
+    if spec.indexes[-1] > MAX_INDEX:
         text = (
-            f"the cluster has had {_MAX_INDEX + 1} nodes, and names of removed nodes are never used again."
+            f"the cluster has had {MAX_INDEX + 1} nodes, and names of removed nodes are never used again."
             f" Export its services (fab service.export {spec.name}), and create a new cluster"
         )
         problems.append(Problem("", "size", text))

@@ -44,7 +44,7 @@ class Request:
             elif option.in_place:
                 values[option.key] = value
             else:
-                problems.append(_fixed(option, existing, value))
+                problems.append(fixed_problem(option, existing, value))
         if problems:
             raise UsageError(problems)
         return with_options(existing, values)
@@ -100,7 +100,7 @@ def _option(key: str) -> Option:
     return CLUSTER_OPTIONS[key]
 
 
-def _fixed(option: Option, existing: Specification, value: Any) -> Problem:
+def fixed_problem(option: Option, existing: Specification, value: Any) -> Problem:
     """The problem of a new value that `up` cannot apply."""
     name = existing.name
     if option.command:

@@ -1,4 +1,4 @@
-"""The cluster's lock: flock(2) on each machine that responds, held by a script as long as its caller lives."""
+"""The cluster's lock: flock(2) on each machine that responds, held by a script while its caller lives."""
 
 from collections.abc import Iterable
 from dataclasses import dataclass

@@ -34,7 +34,9 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
     steps = []
     for name, status in facts.statuses.items():
         if status.active and outdated(facts.conf, tie_breaker=status.tie_breaker):
-            steps.append(Step(name, "restart corosync, whose tie-breaking rule is outdated"))
+            steps.append(
+                Step(name, "restart corosync, whose tie-breaking rule is outdated", effect="restart")
+            )
     if facts.device and len(facts.device.voting) != spec.size:
         steps.append(Step(spec.name, f"set up a quorum device {described(spec)}"))
     return steps

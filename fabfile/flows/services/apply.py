@@ -74,9 +74,22 @@ def apply(
         for problem in shell_problems(service):
             session.report.warn(str(problem))
 
+    session.running()  # without nodes, no source is read
+    prepared = delivery.prepare(session, addresses.chosen(session, wanted))
+    return apply_prepared(session, prepared, keep_others=keep_others, compare=compare, show=show)
+
+
+def apply_prepared(
+    session: Session,
+    prepared: delivery.Delivery,
+    *,
+    keep_others: bool = False,
+    compare: bool = False,
+    show: Callable[[Plan], None] = lambda plan: None,
+) -> Plan:
+    """Like apply(), with checked services whose sources and secrets were read."""
     # The differences, and whether the nodes can run what is new
     nodes = session.running()
-    prepared = delivery.prepare(session, addresses.chosen(session, wanted))
     wanted = prepared.services
     xml = pacemaker.cib(session, nodes)
     present = pacemaker.parsed(session, xml, session.members())

@@ -53,15 +53,18 @@ class Delivery:
         return [service.id for service in self.services]
 
 
-def prepare(session: Session, services: Sequence[Service]) -> Delivery:
-    """Read the sources and secrets of valid services.  Raises UsageError with every problem."""
+def prepare(session: Session, services: Sequence[Service], *, renew_secrets: bool = False) -> Delivery:
+    """Read the sources and secrets of valid services.  Raises UsageError with every problem.
+
+    `renew_secrets`: variables of the environment also replace the secrets that the cluster has.
+    """
     problems: list[Problem] = []
     unsaved: dict[str, str] = {}
     contents = {}
     prepared = []
     for service in services:
         problems += database_problems(service, session.spec.databases)
-        problems += _take_secrets(session, service, unsaved)
+        problems += _take_secrets(session, service, unsaved, renew=renew_secrets)
         service = replace(service, release="")
         if service.source:
             if not is_url(service.source):
@@ -80,14 +83,16 @@ def prepare(session: Session, services: Sequence[Service]) -> Delivery:
     return Delivery(prepared, contents, unsaved)
 
 
-def _take_secrets(session: Session, service: Service, unsaved: dict[str, str]) -> list[Problem]:
+def _take_secrets(
+    session: Session, service: Service, unsaved: dict[str, str], *, renew: bool
+) -> list[Problem]:
     """Add the secrets that the cluster lacks, from the environment.  Returns the problems of missing ones."""
     problems = []
     for name in service.secrets:
         stored = secrets.value(session, name)
         offered = keys.of_environment(name)
         command = f"fab secrets.set {session.spec.name} {name}"
-        if stored is None and offered and limits.is_utf8(offered):
+        if (stored is None or renew) and offered not in ("", stored) and limits.is_utf8(offered):
             unsaved[name] = offered
         elif stored is None:
             text = f"{named('secrets')} names {name}, which is unknown. Export that variable, or: {command}"

@@ -103,7 +103,7 @@ def _look(session: Session, replica: Replica) -> list[Reply]:
 
 
 def _when_free(session: Session, attempt: Callable[[], list[Reply]], wait: float) -> list[Reply]:
-    """The replies of the first attempt that meets no other holder.  Raises StoreError after `wait` seconds."""
+    """The replies of the first attempt that meets no holder.  Raises StoreError after `wait` seconds."""
     replies: list[Reply] = []
     holders: list[str] = []
 

@@ -55,7 +55,7 @@ def remove(session: Session, name: str) -> None:
     elif session.store.secret("ssh_key") is None:
         wanted = replace(spec, revoked=(*spec.revoked, _creator_key(session)))
     else:
-        raise UsageError(f"this home logs in with the key of the {CREATOR}. Revoke it from that of an operator")
+        raise UsageError(f"this home logs in with the key of the {CREATOR}. Revoke it from another home")
     _change(session, wanted, Step(name, "revoke its key"))
 
 

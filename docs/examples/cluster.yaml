@@ -1,0 +1,19 @@
+name: guestbook
+size: 3
+
+packages: [gunicorn, python3-flask, python3-psycopg2]
+users: [guestbook]
+
+services:
+  db:
+    postgresql:
+      address: ${DB_ADDRESS:-auto}
+  web:
+    source: ./guestbook
+    command: /usr/bin/gunicorn --bind :8000 app:app
+    user: guestbook
+    database: db
+    migrate: python3 migrate.py
+    ready: http://localhost:8000/health
+    copies: all
+    address: ${WEB_ADDRESS:-auto}

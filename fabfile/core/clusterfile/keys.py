@@ -1,0 +1,48 @@
+"""The keys of a cluster file.  Those of options follow from their declarations."""
+
+from collections.abc import Mapping
+from dataclasses import fields
+from typing import Final
+
+from ..spec.alerts import Alert
+from ..spec.cluster import CLUSTER_OPTIONS
+from ..spec.options import Option
+from ..spec.software import Kind
+
+
+def word(field: str) -> str:
+    """The key that sets a field."""
+    return field.replace("_", "-")
+
+
+def _options(section: str) -> dict[str, Option]:
+    return {word(option.name): option for option in CLUSTER_OPTIONS.values() if option.section == section}
+
+
+OPTIONS: Final[Mapping[str, Option]] = _options("")
+EC2_OPTIONS: Final[Mapping[str, Option]] = _options("ec2")
+NEEDS: Final[Mapping[str, Kind]] = {"packages": "package", "users": "user", "classes": "class"}
+# The other keys at the top, each with its description.
+SECTIONS: Final[Mapping[str, str]] = {
+    "name": "the cluster's name: lower-case letters, digits, dashes",
+    "ec2": "the options of machines on EC2",
+    "hosts": "your own hosts, each as [user@]host[:port] or with its settings",
+    "defaults": "the settings of all hosts that do not set them",
+    "node-types": "the type of a node, by its index",
+    "operators": "the public SSH key of each operator, or the path of its file, by name",
+    "packages": "Debian packages of the nodes",
+    "users": "system users of the nodes",
+    "classes": "Puppet classes of the nodes",
+    "puppet-code": "the folder with your Puppet modules and Hiera data",
+    "files": "files and folders that the nodes keep",
+    "services": "the services and databases, by id",
+    "alerts": "the receivers of alerts, by id",
+    "heartbeat": "the name of the secret with a URL that the cluster requests each minute",
+}
+TOP: Final = ("name", *OPTIONS, *(key for key in SECTIONS if key != "name"))
+NEED_KEYS: Final = ("name", "type")
+FILE_KEYS: Final = ("path", "source", "sudo", "type")
+# The keys of a receiver, each with whether it is a list.
+ALERT_KEYS: Final[Mapping[str, bool]] = {
+    field.name: field.default == () for field in fields(Alert) if field.name != "id"
+}

@@ -1,0 +1,119 @@
+"""The JSON Schema (draft 7) of a cluster file, from the declarations that read() follows."""
+
+from collections.abc import Mapping
+from typing import Any
+
+from ..adhoc import file as hosts_file
+from ..postgresql import file as database_file
+from ..services.file import DATABASE
+from ..spec.alerts import FORMATS
+from ..spec.ec2 import KEEP_QUORUM
+from ..spec.options import Option
+from ..spec.service import Ids, Variables
+from ..spec.service_options import OPTIONS, WORDS, Field
+from . import keys
+
+Schema = dict[str, Any]
+
+_TEXT: Schema = {"type": "string"}
+_SCALAR: Schema = {"type": ["string", "number", "boolean"]}
+_VARIABLE: Schema = {"type": "string", "pattern": r"\$"}
+_TEXTS: Schema = {"type": ["array", "string"], "items": _TEXT}
+_SWITCH: Schema = {"anyOf": [{"type": "boolean"}, {"enum": ["yes", "no", "on", "off"]}, _VARIABLE]}
+_INTEGER: Schema = {"anyOf": [{"type": "integer"}, _VARIABLE]}
+_PAIRS: Schema = {"type": "object", "additionalProperties": _SCALAR}
+
+
+def schema() -> Schema:
+    """The schema.  It has the documented spellings; the tool accepts more, and checks more."""
+    need = _object({"name": _TEXT, "type": _TEXT}, required=("name",)) | {"type": ["object", "string"]}
+    file = {"path": _TEXT, "source": _TEXT, "sudo": _SWITCH, "type": _TEXT}
+    alert = {key: _TEXTS if is_list else _TEXT for key, is_list in keys.ALERT_KEYS.items()}
+    sections: dict[str, Schema] = {
+        "name": _TEXT,
+        "ec2": _object({key: _option(option) for key, option in keys.EC2_OPTIONS.items()}),
+        "hosts": {"type": ["array", "string", "object"], "items": _host() | {"type": ["object", "string"]}},
+        "defaults": _host(),
+        "node-types": {"type": "object", "additionalProperties": _TEXT},
+        "operators": {"type": "object", "additionalProperties": _TEXT},
+        **{key: {"type": ["array", "string"], "items": need} for key in keys.NEEDS},
+        "puppet-code": _TEXT,
+        "files": {
+            "type": ["array", "object"],
+            "items": _object(file, required=("path", "source")),
+            "additionalProperties": _object(file, required=("source",)) | {"type": ["object", "string"]},
+        },
+        "services": {"type": ["object", "null"], "additionalProperties": _service()},
+        "alerts": {"type": "object", "additionalProperties": _object(alert | {"format": _choice(FORMATS)})},
+        "heartbeat": _TEXT,
+    }
+    properties = {key: _option(option) for key, option in keys.OPTIONS.items()}
+    properties |= {key: {"description": text, **sections[key]} for key, text in keys.SECTIONS.items()}
+    return {
+        "$schema": "http://json-schema.org/draft-07/schema#",
+        "title": "A cluster of sirikata-cluster",
+        **_object({key: properties[key] for key in keys.TOP}, required=("name",)),
+    }
+
+
+def _object(properties: Mapping[str, Schema], required: tuple[str, ...] = ()) -> Schema:
+    return {
+        "type": "object",
+        "properties": dict(properties),
+        "patternProperties": {"^x-": {}},
+        "additionalProperties": False,
+        **({"required": list(required)} if required else {}),
+    }
+
+
+def _choice(choices: tuple[str, ...]) -> Schema:
+    return {"anyOf": [{"enum": list(choices)}, _VARIABLE]}
+
+
+def _option(option: Option) -> Schema:
+    if option.choices:
+        kind = _choice(option.choices)
+    elif option.name == "spot":
+        kind = {"anyOf": [*_SWITCH["anyOf"], {"const": KEEP_QUORUM}]}
+    elif option.name == "tags":
+        kind = _TEXTS | _PAIRS | {"type": ["array", "string", "object"]}
+    elif option.is_list:
+        kind = _TEXTS
+    else:
+        kind = {bool: _SWITCH, int: _INTEGER}.get(option.type, _SCALAR)
+    default = option.unset or ("" if option.is_list else option.default)
+    return {"description": f"{option.help} (default: {default})" if default else option.help, **kind}
+
+
+def _host() -> Schema:
+    kinds = {"port": _INTEGER, "capabilities": _TEXTS, "jump": _TEXTS, "fence": _PAIRS}
+    return _object({key: kinds.get(key, _TEXT) for key in hosts_file.WORDS})
+
+
+def _service() -> Schema:
+    options = {word: _field(OPTIONS[name]) for name, word in WORDS.items()}
+    kinds = {"settings": _PAIRS, "conf": _PAIRS, "port": _INTEGER}
+    database = {
+        key: kinds.get(key, _TEXT if text.endswith(("a text", "auto")) else _TEXTS)
+        for key, text in database_file.ALL_KEYS.items()
+    }
+    options[DATABASE] = _object(database) | {
+        "type": ["object", "null"],
+        "description": "makes this entry a PostgreSQL server with a copy on every node",
+    }
+    return _object(options) | {
+        "type": ["object", "string"],
+        "anyOf": [{"required": ["command"]}, {"required": [DATABASE]}],
+    }
+
+
+def _field(field: Field) -> Schema:
+    kind = _SCALAR
+    if field.type == Variables:
+        kind = _PAIRS | {"type": ["object", "array"]}
+    elif field.type == Ids or field.option.split:
+        kind = _TEXTS
+    elif field.type is bool:
+        kind = _SWITCH
+    default = f" (default: {field.shown_default})" if field.shown_default else ""
+    return {"description": field.option.help + default, **kind}

@@ -1,0 +1,112 @@
+"""Variables in the values of a cluster file, as in "Interpolation" of the Compose Specification.
+
+Unlike there, a variable that is not set is an error.
+"""
+
+import re
+from collections.abc import Mapping
+from typing import Any
+
+from ..errors import shown
+from ..files.yaml import Document, Path
+
+_NAME = r"[A-Za-z_][A-Za-z0-9_]*"
+_PLAIN = re.compile(rf"\$({_NAME})")
+_BRACED = re.compile(rf"({_NAME})(?:(:?[-?+])(.*))?", re.DOTALL)
+_DEEPEST = 10  # defaults within defaults
+
+
+def substitute(document: Document, environment: Mapping[str, str]) -> set[Path]:
+    """Replace the variables in all values of a document, once; its `problems` get the errors.
+
+    Returns the paths of the values with errors.
+    """
+    failed = set()
+
+    def walk(value: Any, path: Path) -> Any:
+        if isinstance(value, dict):
+            return {key: walk(item, (*path, key)) for key, item in value.items()}
+        if isinstance(value, list):
+            return [walk(item, (*path, index)) for index, item in enumerate(value)]
+        if not isinstance(value, str):
+            return value
+        errors: list[str] = []
+        text = expand(value, environment, errors)
+        for error in errors:
+            failed.add(path)
+            document.problems.append((document.line(path), error))
+        return text
+
+    document.value = walk(document.value, ())
+    return failed
+
+
+def expand(text: str, environment: Mapping[str, str], errors: list[str], depth: int = 0) -> str:
+    """The text with the values of its variables; `errors` gets a sentence for each one that has none."""
+    parts = []
+    position = 0
+    while (start := text.find("$", position)) >= 0:
+        parts.append(text[position:start])
+        if text.startswith("${", start):
+            position = _closing(text, start) + 1
+            if not position or depth >= _DEEPEST:
+                errors.append("'${' lacks its '}', or is nested too deeply. For a dollar sign, write $$")
+                return "".join(parts)
+            parts.append(_value(text[start + 2 : position - 1], environment, errors, depth))
+        elif plain := _PLAIN.match(text, start):
+            position = plain.end()
+            parts.append(_value(plain[1], environment, errors, depth))
+        else:
+            position = start + (2 if text.startswith("$$", start) else 1)
+            parts.append("$")
+    return "".join(parts) + text[position:]
+
+
+def _closing(text: str, start: int) -> int:
+    """The position of the brace that closes the variable at `start`; -1 if there is none."""
+    depth = 0
+    for token in re.compile(r"\$\$|\$\{|\}").finditer(text, start):
+        if token[0] == "${":
+            depth += 1
+        elif token[0] == "}":
+            depth -= 1
+        if depth == 0:
+            return token.start()
+    return -1
+
+
+def _value(expression: str, environment: Mapping[str, str], errors: list[str], depth: int) -> str:
+    """The value of what stands between the braces of a variable."""
+    match = _BRACED.fullmatch(expression)
+    if match is None:
+        forms = "${NAME} or ${NAME:-default}; for a dollar sign, write $$"
+        errors.append(f"{shown('${' + expression + '}')} is not a variable: use {forms}")
+        return ""
+    name = match[1]
+    operator = match[2] or ""
+    argument = match[3] or ""
+    value = environment.get(name)
+    if operator.startswith(":") and not value:
+        value = None
+
+    if operator.endswith("+"):
+        return "" if value is None else expand(argument, environment, errors, depth + 1)
+    if value is not None:
+        return value
+    if operator.endswith("-"):
+        return expand(argument, environment, errors, depth + 1)
+    if argument:
+        errors.append(f"the variable {name} is not set: {argument}")
+    else:
+        remedy = f"Export it, or write ${{{name}:-default}}; for a variable on the nodes, write $${{{name}}}"
+        errors.append(f"the variable {name} is not set. {remedy}")
+    return ""
+
+
+def escape(value: Any) -> Any:
+    """Mappings, lists and texts from which substitute() makes this value."""
+    if isinstance(value, dict):
+        return {key: escape(item) for key, item in value.items()}
+    if isinstance(value, list):
+        return [escape(item) for item in value]
+    return value.replace("$", "$$") if isinstance(value, str) else value

@@ -1,0 +1,103 @@
+"""Write a specification as a cluster file, without defaults, state and secrets."""
+
+from collections.abc import Callable, Iterable, Sequence
+from dataclasses import fields, replace
+from typing import Any
+
+from ..files.yaml import dump
+from ..postgresql import file as database_file
+from ..puppet.software import SERVED
+from ..services import file as service_file
+from ..spec.cluster import ClusterSpec, new_spec
+from ..spec.host import Host
+from ..spec.options import Option
+from ..spec.service_checks import is_url
+from ..spec.software import KeptFile
+from ..spec.types import DEFAULT
+from . import keys
+from .variables import escape
+
+# Returns a path as the file has it.
+Relative = Callable[[str], str]
+
+
+def write(spec: ClusterSpec, relative: Relative = str, comments: Sequence[str] = ()) -> str:
+    """The file from which read() returns the same cluster.  `comments`: its top lines."""
+    if spec.sirikata_url.startswith(SERVED):
+        comments = [*comments, "Its Sirikata archive is not part of this file: see fab sirikata.sync."]
+        spec = replace(spec, sirikata_url="", sirikata_sha256="")
+    if spec.ec2.pem:
+        spec = replace(spec, ec2=replace(spec.ec2, pem=relative(spec.ec2.pem)))
+
+    general = {"name": spec.name, "provider": spec.provider, **_options(spec, keys.OPTIONS.values())}
+    sections = {
+        "ec2": _options(spec, keys.EC2_OPTIONS.values()),
+        "hosts": [_host(host, relative) for host in spec.adhoc.hosts],
+        "node-types": {index: kind for index, kind in enumerate(spec.types) if kind != DEFAULT},
+        "operators": {operator.name: operator.key for operator in spec.operators},
+        **_needs(spec),
+        "puppet-code": spec.software.code and relative(spec.software.code),
+        "files": [_file(kept, relative) for kept in spec.software.files],
+        "services": _services(spec, relative),
+        "alerts": {alert.id: _set_fields(alert, without="id") for alert in spec.alerts},
+        "heartbeat": spec.heartbeat,
+    }
+    parts = ["".join(f"# {' '.join(comment.split())}\n" for comment in comments) + dump(escape(general))]
+    parts += [dump({key: escape(value)}) for key, value in sections.items() if value]
+    return service_file.with_plain_on("\n".join(parts))
+
+
+def _options(spec: ClusterSpec, options: Iterable[Option]) -> dict[str, Any]:
+    defaults = new_spec(spec.name, spec.provider)
+    values = {}
+    for option in options:
+        value = option.value_in(spec)
+        is_set = value != option.value_in(defaults)
+        if option.key == "size":
+            is_set = spec.provider != "adhoc"
+        if is_set and option.applies_to(spec.provider):
+            values[keys.word(option.name)] = list(value) if option.is_list else value
+    return values
+
+
+def _set_fields(record: Any, *, without: str) -> dict[str, Any]:
+    """The fields of a dataclass that are not empty, by their keys."""
+    values = {}
+    for field in fields(record):
+        value = getattr(record, field.name)
+        if value and field.name != without:
+            values[keys.word(field.name)] = list(value) if isinstance(value, tuple) else value
+    return values
+
+
+def _host(host: Host, relative: Relative) -> Any:
+    entry = _set_fields(replace(host, key=host.key and relative(host.key)), without="fence")
+    if host.fence:
+        files = {name: relative(path) for name, path in host.fence.files.items()}
+        device = {"agent": host.fence.agent, **host.fence.parameters, **files}
+        entry["fence"] = {keys.word(name): value for name, value in device.items()}
+    is_short = entry.keys() <= {"host", "user", "port"} and ":" not in host.host
+    return str(host) if is_short else entry
+
+
+def _needs(spec: ClusterSpec) -> dict[str, list[Any]]:
+    sections: dict[str, list[Any]] = {}
+    for key, kind in keys.NEEDS.items():
+        needs = sorted(need for need in spec.software.needs if need.kind == kind)
+        sections[key] = [{"name": need.name, "type": need.type} if need.type else need.name for need in needs]
+    return sections
+
+
+def _file(kept: KeptFile, relative: Relative) -> dict[str, Any]:
+    return _set_fields(replace(kept, source=relative(kept.source)), without="entries")
+
+
+def _services(spec: ClusterSpec, relative: Relative) -> dict[str, Any]:
+    section = {}
+    for database in spec.databases:
+        section[database.id] = database_file.entry(database, database_file.ALL_KEYS)
+    for service in sorted(spec.services, key=lambda service: service.id):
+        if service.source and not is_url(service.source):
+            service = replace(service, source=relative(service.source))
+        section[service.id] = service_file.entry(service)
+    return section

@@ -1,0 +1,91 @@
+"""Cluster files as text: read one, export a cluster, and write a first one."""
+
+import json
+import shlex
+from dataclasses import replace
+from pathlib import Path
+
+from ...core.clusterfile import read, schema, write
+from ...core.clusterfile.read import ClusterFile
+from ...core.clusterfile.sections import Surroundings
+from ...core.errors import ClusterError, Problem, UsageError, named
+from ...core.preview import Step
+from ...core.services.change import halted
+from ...core.spec.cluster import name_problems
+from ...core.templates import render
+from ...effects import changes, keys
+from ...effects.files import text as files
+from ...effects.store import log
+from ..facts import pacemaker
+from ..session import Session
+from . import compare
+
+SCHEMA = "cluster.schema.json"
+
+
+def load(path: str) -> ClusterFile:
+    """The cluster of a file, with the variables of this process.  Raises UsageError with every problem."""
+    text = files.read_text(path)
+    folder = str(Path(files.whole(path)).parent)
+    surroundings = Surroundings(
+        environment=keys.environment(),
+        absolute=lambda inner: files.whole(inner, folder),
+        read=files.read_text,
+    )
+    file = read.read(path, text, surroundings)
+    log.conceal(value for service in file.spec.services for _, value in service.env)
+    return file
+
+
+def export(session: Session) -> str:
+    """The file of a cluster, with the services as Pacemaker has them.  Paths are relative to this folder."""
+    spec = session.spec
+    comments = [f"The cluster {spec.name}. To apply changes: fab up --file=FILE"]
+    nodes = [] if session.unused else [node for node in session.members() if node.running]
+    if nodes:
+        try:
+            cib = pacemaker.cib(session, nodes)
+        except ClusterError as error:
+            session.report.warn(f"the file has the services as they were saved, since {error}")
+        else:
+            present = pacemaker.parsed(session, cib, session.members())
+            services = {service.id: service for service in spec.services} | present
+            spec = replace(spec, services=tuple(services.values()))
+            stopped = sorted(halted(cib))
+            comments += [f"{service_id} was stopped; applying this file starts it." for service_id in stopped]
+            comments += [f"Not part of this file: {text}" for text in compare.unmanaged(session, cib)]
+    return write.write(spec, _relative, comments)
+
+
+def _relative(path: str) -> str:
+    """A path below this folder as a relative one."""
+    try:
+        inner = Path(path).relative_to(Path.cwd())
+    except ValueError:
+        return path
+    return f"./{inner}" if inner.parts else "."
+
+
+def schema_text() -> str:
+    return json.dumps(schema.schema(), indent=1) + "\n"
+
+
+def init(path: str, name: str) -> list[str]:
+    """Write an example of a cluster file, and its schema beside it.  Returns their paths.
+
+    Raises UsageError if the file exists.
+    """
+    file = files.path_of(path, "file", "the file")
+    problems = name_problems(name)
+    if file.exists():
+        problems.append(Problem("", "file", f"{path} exists: delete it, or choose another {named('file')}"))
+    if problems:
+        raise UsageError(problems)
+
+    beside = file.with_name(SCHEMA)
+    changes.begin(Step(path, "write an example of a cluster"), Step(str(beside), "write its schema"))
+    example = render("clusterfile/cluster.yaml.j2", name=name, path=shlex.quote(path), schema=SCHEMA)
+    for target, content in ((beside, schema_text()), (file, example)):
+        with files.writing(target, UsageError):
+            target.write_text(content, encoding="utf-8")
+    return [path, str(beside)]

@@ -1,0 +1,26 @@
+"""Cluster files, apart from any cluster."""
+
+from typing import TYPE_CHECKING
+
+from .. import flows
+
+if TYPE_CHECKING:
+    from ..core.clusterfile.read import ClusterFile
+
+
+def read_cluster_file(path: str) -> "ClusterFile":
+    """The contents of a cluster file, for Cluster.apply() and Cluster.plan(); `spec.name` names its cluster.
+
+    Raises UsageError with every problem, each with its line.
+    """
+    return flows.clusterfile.text.load(path)
+
+
+def init(path: str, name: str) -> list[str]:
+    """Write an example of a cluster file, and its schema.  Returns their paths.  Raises UsageError."""
+    return flows.clusterfile.text.init(path, name)
+
+
+def schema() -> str:
+    """The JSON Schema of cluster files."""
+    return flows.clusterfile.text.schema_text()

@@ -1,0 +1,98 @@
+"""The cluster file: write one, and compare it with its cluster.  `up --file` applies it."""
+
+import shlex
+import sys
+from collections.abc import Mapping, Sequence
+from typing import TYPE_CHECKING, Any
+
+from invoke.exceptions import Exit
+
+from .. import library
+from ..console import streams
+from ..core.preview import Step
+from ..core.printable import plural
+from . import cluster_named, show, task
+from .show.output import document, line, text
+
+if TYPE_CHECKING:
+    from ..core.postgresql.status import DatabaseView
+
+FILE = "cluster.yaml"
+# The exit code of `plan --check` for a cluster that differs from its file.
+DIFFERS = 4
+
+
+@task(
+    changes=True, help={"name": "the cluster's name (default: demo)", "file": f"the file (default: {FILE})"}
+)
+def init(c: Any, name: str = "demo", file: str = FILE) -> None:
+    """Write a short cluster file to start from, and its schema."""
+    written = library.clusterfile.init(file, name)
+    line(f"wrote {' and '.join(written)}. Next: fab up --file={shlex.quote(file)}")
+
+
+@task(
+    help={
+        "file": f"the cluster file (default: {FILE})",
+        "check": f"exit with {DIFFERS} if anything differs",
+    }
+)
+def plan(c: Any, file: str = FILE, json: bool = False, check: bool = False) -> None:
+    """Show what 'up --file' would change in the live cluster."""
+    described = library.read_cluster_file(file)
+    found = cluster_named(c, described.spec.name).plan(described)
+    if json:
+        document(
+            {
+                "name": found.name,
+                "differs": not found.empty,
+                "steps": found.steps,
+                "unmanaged": found.unmanaged,
+            }
+        )
+    else:
+        for step_line in _lines(found.steps):
+            line(step_line)
+        for phrase in found.unmanaged:
+            line(f"created by other tools, and left as it is: {phrase}")
+        line(f"{found.name}: {_summary(found.steps)}")
+    if check and not found.empty:
+        raise Exit(code=DIFFERS)
+
+
+def _lines(steps: Sequence[Step]) -> list[str]:
+    lines = []
+    for step in steps:
+        mark = f" [{step.effect}]" if step.effect else ""
+        lines.append(f"{step.subject}: {step.action}{mark}")
+        lines += [f"  {detail}" for detail in step.details]
+    return lines
+
+
+def _summary(steps: Sequence[Step]) -> str:
+    if not steps:
+        return "no changes"
+    effects = [step.effect for step in steps]
+    counts = f"{plural(effects.count('restart'), 'restart')}, {plural(effects.count('delete'), 'deletion')}"
+    return f"{plural(len(steps), 'step')}, with {counts}"
+
+
+@task
+def schema(c: Any) -> None:
+    """Print the JSON Schema of cluster files, for editors."""
+    text(library.clusterfile.schema())
+
+
+def confirm(steps: Sequence[Step]) -> bool:
+    """Ask the user at a terminal whether these steps may be taken."""
+    if not (sys.stdin and sys.stdin.isatty() and sys.stderr.isatty()):
+        return False
+    for step_line in _lines(steps):
+        streams.err(step_line)
+    streams.err("Type yes to go on:")
+    return sys.stdin.readline().strip().lower() in ("y", "yes")
+
+
+def show_database(view: "DatabaseView", passwords: Mapping[str, str]) -> None:
+    """Show a new database; its passwords only on a terminal, since the output of CI is kept."""
+    show.postgresql.added(view, passwords if sys.stdout.isatty() else {})
