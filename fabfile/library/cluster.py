@@ -263,7 +263,7 @@ class Cluster:
             flows.adopt.adopt_if_present(store, wanted, self.report, self.options)
         if not self.exists:
             flows.machines.boot.require_host(wanted)
-            flows.clusterfile.apply.require_new(file)
+            preview(lambda: flows.clusterfile.apply.require_new(file, Silent()))
             self._define(wanted)
 
     def export(self) -> str:

@@ -5,7 +5,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from ...core.clusterfile import plan
-from ...core.clusterfile.edits import Edits, edits, unset
+from ...core.clusterfile.edits import Edits, unset
 from ...core.clusterfile.read import ClusterFile
 from ...core.corosync.device import OFF, device_problems
 from ...core.errors import Problem, UsageError, named
@@ -13,7 +13,7 @@ from ...core.postgresql import options as database_options
 from ...core.postgresql.status import DatabaseView
 from ...core.preview import Step
 from ...core.releases import history
-from ...core.report import listed
+from ...core.report import Report, listed
 from ...core.spec.capabilities import by_name
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.database import Database
@@ -31,7 +31,7 @@ from ..releases import secrets
 from ..services import addresses
 from ..services import apply as services
 from ..services.checks import check
-from ..session import Session
+from ..session import Session, unsaved
 from ..software import change, needs
 from . import compare
 from .compare import Comparison
@@ -64,9 +64,9 @@ def bare(file: ClusterFile) -> ClusterSpec:
     return replace(file.spec, **{name: getattr(empty, name) for name in later})
 
 
-def require_new(file: ClusterFile) -> None:
-    """Raise UsageError with the problems of a file for a cluster that does not exist yet."""
-    edits(bare(file), file)
+def require_new(file: ClusterFile, report: Report) -> None:
+    """In a dry run, raise UsageError with the problems of a file for a cluster that does not exist yet."""
+    compare.compare(unsaved(bare(file), report), file)
     try:
         cluster.check_new(bare(file))
     except UsageError as error:
