@@ -42,6 +42,7 @@ class Options(TypedDict, total=False):
 GROUPS = {
     "": "Up and down",
     "adhoc": "Your own hosts",
+    "alerts": "Alerts",
     "classes": "Puppet classes",
     "cluster": "Clusters and their nodes",
     "corosync": "Corosync",

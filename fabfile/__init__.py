@@ -17,6 +17,7 @@ from .core.errors import ClusterError, NodeError, NodeFailures, NotFound, Prefli
 from .core.lazy import loader
 from .tasks import (
     adhoc,
+    alerts,
     cluster,
     corosync,
     ec2,
@@ -37,6 +38,7 @@ from .tasks.show.progress import reporter
 
 if TYPE_CHECKING:
     from .core.preview import Preview, Step
+    from .core.spec.alerts import Alert
     from .core.spec.ec2 import Ec2Options
     from .core.spec.host import Host
     from .core.spec.service import Service
@@ -50,6 +52,7 @@ __getattr__ = loader(
     {
         **dict.fromkeys(("Cluster", "Ec2Options", "Host", "Service", "clusters", "preview"), ".library"),
         **dict.fromkeys(("Preview", "Step"), ".core.preview"),
+        "Alert": ".core.spec.alerts",
     },
 )
 
@@ -64,6 +67,7 @@ cluster_tasks.add_collection(Collection.from_module(machines, name="nodes"))
 cluster_tasks.add_collection(corosync.members)
 
 ns = Collection(up.up, up.down, adhoc, cluster_tasks, corosync, corosync.quorum, ec2, fencing, local)
+ns.add_collection(Collection.from_module(alerts))
 ns.add_collection(Collection.from_module(postgresql))
 ns.add_collection(Collection.from_module(puppet))
 ns.add_collection(Collection.from_module(resources, name="resource"))
@@ -88,6 +92,7 @@ service = _module("service", vars(services))
 apply = _module("apply", {"apply": services.apply, "export": services.export})
 
 __all__ = [
+    "Alert",
     "Cluster",
     "ClusterError",
     "Ec2Options",

@@ -11,6 +11,7 @@ if TYPE_CHECKING:
     from . import adhoc as adhoc
     from . import alerts as alerts
     from . import audit as audit
+    from . import checkup as checkup
     from . import cluster as cluster
     from . import corosync as corosync
     from . import ec2 as ec2

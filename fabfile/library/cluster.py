@@ -43,9 +43,12 @@ if TYPE_CHECKING:
     from ..core.services.difference import Plan
     from ..core.services.logs import LogLine
     from ..core.sirikata.presets import Planned
+    from ..core.spec.alerts import Alert
     from ..core.spec.software import Kind as NeedKind
     from ..core.spec.software import Need
     from ..effects.ssh.connection import Connection
+    from ..flows.alerts.views import ReceiverView, Trial
+    from ..flows.checkup import Checked
     from ..flows.corosync.distribute import Distribution, MemberView
     from ..flows.fencing.drill import Drill
     from ..flows.fencing.views import FencingStatus
@@ -97,9 +100,11 @@ class Cluster:
     def _change(self, task: str, *, ending: bool = False) -> "Iterator[Session]":
         """Open the cluster to change it, locked against other processes.  `ending`: see flows/session.py."""
         changing = flows.session.changing
-        with changing(self.name, self.report, task, options=self.options, ending=ending) as session:
-            with nullcontext() if ending else flows.alerts.history.recording(session, task):
-                yield session
+        with (
+            changing(self.name, self.report, task, options=self.options, ending=ending) as session,
+            nullcontext() if ending else flows.alerts.history.recording(session, task),
+        ):
+            yield session
         changes.begin()  # a dry run ends here if the flow had nothing to do
 
     @contextmanager
@@ -683,6 +688,35 @@ class Cluster:
     def follow_timeline(self, since: float | None = None) -> "Iterator[TimelineEvent]":
         """Like timeline(), and then each new event; never ends."""
         return flows.alerts.timeline.follow(self._look(), since)
+
+    def check(self, *, wait: float | None = None) -> "Checked":
+        """The status, with every problem that would raise an alert; `wait` as for status()."""
+        session = self._look()
+        found = flows.status.status(session) if wait is None else flows.status.wait_ready(session, wait)
+        return flows.checkup.check(session, found)
+
+    def alerts(self) -> "list[ReceiverView]":
+        """The receivers of alerts and the heartbeat, with the messages that wait for them."""
+        return flows.alerts.views.overview(self._look())
+
+    def add_alert(self, alert: "Alert", *, overwrite: bool = False) -> bool:
+        """Send alerts to a receiver.  Its `webhook` or `smtp` may be a URL, which is then saved as a secret.
+
+        `overwrite`: it may replace another receiver with its id.  Returns whether anything changed.
+        """
+        return self._do("alerts.add", flows.alerts.receivers.add, alert, overwrite=overwrite)
+
+    def set_heartbeat(self, url: str) -> bool:
+        """Request a URL, or that in a secret, each minute with quorum.  Returns whether anything changed."""
+        return self._do("alerts.add", flows.alerts.receivers.set_heartbeat, url)
+
+    def test_alerts(self, receiver_id: str = "") -> "list[Trial]":
+        """Let a node send a test message to every receiver, or to one, and the others connect to it."""
+        return flows.alerts.views.try_out(self._look(), receiver_id)
+
+    def remove_alert(self, receiver_id: str) -> None:
+        """Remove a receiver, or `heartbeat`.  Raises NotFound."""
+        self._do("alerts.remove", flows.alerts.receivers.remove, receiver_id)
 
     # Software: what Puppet installs on every node, or on those of a type
 

@@ -8,6 +8,7 @@ from invoke.exceptions import Exit
 
 from .. import library
 from ..console import streams
+from ..core.alerts.periods import seconds_of
 from ..core.errors import named, shown
 from ..core.printable import printable_line
 from ..core.spec.ec2 import KEEP_QUORUM
@@ -86,19 +87,46 @@ def show_cluster(c: Any, name: str, json: bool = False) -> None:
     help={
         "watch": "refresh the output every second, until interrupted",
         "wait": "wait up to this many seconds until all nodes and services run; else exit with 1",
+        "check": "exit with 1 on any problem that raises an alert, such as a lost node or a full disk",
     }
 )
-def status(c: Any, name: str, json: bool = False, watch: bool = False, wait: str = "") -> None:
+def status(
+    c: Any, name: str, json: bool = False, watch: bool = False, wait: str = "", check: bool = False
+) -> None:
     """Show nodes, quorum, services and problems."""
     typed, cluster = options.parse.Typed(), cluster_named(c, name)
     seconds = typed.number(wait, "wait", least=0) if wait else None
     if watch and wait:
         typed.problem("watch", f"and {named('wait')} cannot be combined: leave one of them out")
+    if watch and check:
+        typed.problem("watch", f"and {named('check')} cannot be combined: leave one of them out")
     typed.refuse(cluster.spec)
     if watch:
         show.clusters.watch(cluster.watch())
+    elif check:
+        checked = cluster.check(wait=seconds)
+        show.clusters.status(checked.status, as_json=json, verdict=seconds is not None)
+        show.alerts.verdict(checked)
     else:
         show.clusters.status(cluster.status(wait=seconds), as_json=json, verdict=seconds is not None)
+
+
+@task(
+    help={
+        "since": "only the events of this last period: 90s, 30m, 1h or 7d (default: all)",
+        "follow": "keep printing new events, until interrupted; with --json, one object on each line",
+    }
+)
+def timeline(c: Any, name: str, since: str = "", follow: bool = False, json: bool = False) -> None:
+    """List what has happened: lost nodes, failures, moves, deployments, commands and alerts."""
+    cluster = cluster_named(c, name)
+    typed = options.parse.Typed()
+    seconds = typed.value(lambda: seconds_of(since, "since"), instead=None) if since else None
+    typed.refuse(cluster.spec)
+    if follow:
+        show.alerts.follow(cluster.follow_timeline(seconds), as_json=json)
+    else:
+        show.alerts.timeline(cluster.timeline(seconds), as_json=json)
 
 
 @task(

@@ -25,11 +25,8 @@ def list_secrets(c: Any, name: str, json: bool = False) -> None:
     if json:
         document(found)
     elif found:
-        present(
-            table(
-                ("secret", "used by"), [(secret.name, " ".join(secret.services) or "-") for secret in found]
-            )
-        )
+        rows = [(secret.name, " ".join(secret.services) or "-") for secret in found]
+        present(table(("secret", "used by"), rows, {"alerts": [" ".join(secret.alerts) for secret in found]}))
     else:
         line(f"no secrets yet. To save one: fab secrets.set {name} KEY")
 

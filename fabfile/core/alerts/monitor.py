@@ -1,4 +1,4 @@
-"""The monitor of a node, sirikata-events.service: its state, and the alert agent by which Pacemaker wakes it."""
+"""The monitor of a node, sirikata-events.service: its state, and the alert agent that wakes it."""
 
 import json
 import xml.etree.ElementTree as ET
@@ -63,6 +63,7 @@ class Danger:
     """A quiet danger that a node finds; `node` is the one that it concerns."""
 
     kind: str
+    subject: str
     node: str
     text: str
 

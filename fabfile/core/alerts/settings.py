@@ -1,11 +1,11 @@
-"""The settings of the alerts on the nodes, with the values of their secrets: sirikata_node/events/settings.py."""
+"""The receivers as the nodes get them, with the values of secrets: sirikata_node/events/settings.py."""
 
 import hashlib
 import json
 from collections.abc import Mapping
 
 from ..errors import Problem, named
-from ..spec.alerts import HEARTBEAT
+from ..spec.alerts import HEARTBEAT, is_secret_name
 from ..spec.cluster import ClusterSpec
 from . import urls
 
@@ -30,7 +30,7 @@ def needed_secrets(spec: ClusterSpec) -> list[tuple[str, str, str]]:
     """Like url_secrets(), with the secrets of commands."""
     found = url_secrets(spec)
     for alert in spec.alerts:
-        found += [(alert.id, "secrets", name) for name in alert.secrets]
+        found += [(alert.id, "secrets", name) for name in alert.secrets if is_secret_name(name)]
     return found
 
 
@@ -39,10 +39,10 @@ def problems(spec: ClusterSpec, secrets: Secrets) -> list[Problem]:
     found = []
     for receiver, field, name in needed_secrets(spec):
         if name not in secrets:
-            text = f"{named(field)} names the unknown secret {name}. To save it: fab secrets.set {spec.name} {name}"
-            found.append(Problem(receiver, field, text))
-        elif field != "secrets":
-            found += urls.problems(receiver, field, secrets[name])
+            text = f"{named(field)} names the unknown secret {name}. To save it: fab secrets.set {spec.name}"
+            found.append(Problem(receiver, field, f"{text} {name}"))
+        elif field != "secrets" and (text := urls.form_problem(field, secrets[name])):
+            found.append(Problem(receiver, field, f"{named(field)} is not valid: {text}"))
     return found
 
 

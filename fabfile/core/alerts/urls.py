@@ -4,7 +4,6 @@ import ipaddress
 import re
 from dataclasses import dataclass
 
-from ..errors import Problem, named
 from ..spec.cluster import ClusterSpec
 
 # RFC 3986, section 3.
@@ -49,18 +48,17 @@ def server(url: str) -> Server | None:
     return Server(match["scheme"], match["host"], port)
 
 
-def problems(subject: str, field: str, url: str) -> list[Problem]:
-    """Why a text cannot be the URL of `webhook`, `heartbeat` or `smtp`."""
+def form_problem(field: str, url: str) -> str:
+    """Why a text cannot be the URL of `webhook`, `heartbeat` or `smtp`; empty if it can."""
     schemes = ("smtp", "smtps") if field == "smtp" else ("http", "https")
     found = server(url)
     if found and found.scheme in schemes:
-        return []
-    form = f"{schemes[0]}://[USER:PASSWORD@]HOST[:PORT]" + ("" if field == "smtp" else "[/PATH]")
-    text = (
-        f"{named(field)} needs a URL of the form {form}, or with {schemes[1]}://. Write special characters"
-        " of a password like %40"
+        return ""
+    path = "" if field == "smtp" else "[/PATH]"
+    return (
+        f"the URL must have the form {schemes[0]}://[USER:PASSWORD@]HOST[:PORT]{path}, or start with"
+        f" {schemes[1]}://. Write special characters of a password like %40"
     )
-    return [Problem(subject, field, text)]
 
 
 def unreachable(spec: ClusterSpec, url: str) -> str:

@@ -167,7 +167,7 @@ def fencing_problems(spec: ClusterSpec, found: ClusterStatus) -> list[str]:
             f" {name}; to keep it: fab fencing.on {name}"
         )
     elif not spec.fencing:
-        problems.append(f"fencing is off. To enable it: fab fencing.on {name}")
+        problems.append(turned_off(name))
     elif not found.fenced:
         problems.append(
             "fencing is off, so a service may run twice after a failure. To see why: fab fencing.status"
@@ -186,6 +186,11 @@ def fencing_problems(spec: ClusterSpec, found: ClusterStatus) -> list[str]:
             loss = f", so no services are recovered if {target} fails" if target else ""
             problems.append(f"the fence device {device.removeprefix('_')} does not work now{loss}. {step}")
     return problems
+
+
+def turned_off(name: str) -> str:
+    """The problem of a cluster whose user has turned fencing off."""
+    return f"fencing is off. To enable it: fab fencing.on {name}"
 
 
 def _unclean(spec: ClusterSpec, found: ClusterStatus, name: str) -> str:

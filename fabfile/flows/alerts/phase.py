@@ -2,7 +2,7 @@
 
 import time
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ...core.alerts import monitor, settings
@@ -46,12 +46,16 @@ def questions(session: Session, node: Node) -> list[Question[Any]]:
 
 
 def gather(session: Session) -> Facts:
-    nodes = session.running()
+    has_agent = monitor.has_agent(pacemaker.cib(session, session.running()))
+    return replace(gather_settings(session), has_agent=has_agent)
+
+
+def gather_settings(session: Session) -> Facts:
+    """The facts that do not need Pacemaker."""
     return Facts(
-        monitors=session.answers(nodes, monitor.question()),
+        monitors=session.answers(session.running(), monitor.question()),
         secrets=stored_secrets(session, session.spec),
         host=host_address(session),
-        has_agent=monitor.has_agent(pacemaker.cib(session, nodes)),
     )
 
 
@@ -98,10 +102,10 @@ def apply(session: Session, steps: Sequence[Step]) -> list[str]:
     return changed
 
 
-def configure(session: Session, unsaved: Mapping[str, str] | None = None) -> None:
+def configure(session: Session) -> None:
     """Give the settings to every node that responds; the others get them from these when they return."""
     monitors = session.answers(session.running(), monitor.question())
-    values = {**stored_secrets(session, session.spec), **(unsaved or {})}
+    values = stored_secrets(session, session.spec)
     # The time also exceeds the serials of nodes that are off.
     serial = max([int(time.time()), *(found.serial + 1 for found in monitors.values())])
     content = f"{serial}\n{settings.render(session.spec, values, host_address(session))}".encode()

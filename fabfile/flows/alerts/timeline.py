@@ -16,7 +16,7 @@ _RECENT = 500
 
 
 def read(session: Session, since: float | None = None) -> list[TimelineEvent]:
-    """The events of the last `since` seconds, or all, oldest first.  Raises ClusterError if no node has any."""
+    """The events of the last `since` seconds, or all, oldest first.  Raises ClusterError without a node."""
     _require_valid(since)
     return _ask(session, timeline.question(since))
 

@@ -7,11 +7,13 @@ from ...core.errors import NotFound, Problem, UsageError, named, shown
 from ...core.preview import Step
 from ...core.report import listed
 from ...core.services import change
+from ...core.spec import alerts
 from ...core.spec.service import Service
 from ...core.spec.service_checks import secret_names
 from ...effects import changes, keys
 from ...effects.files.text import SECRET, expanded, read_secret
 from ...effects.store import log
+from ..alerts import receivers
 from ..facts import pacemaker
 from ..pacemaker import quorum, settling
 from ..releases import secrets, staging
@@ -22,16 +24,17 @@ from .delivery import Delivery
 
 @dataclass(frozen=True)
 class SecretView:
-    """The name of a secret, and the ids of the services that use it."""
+    """The name of a secret, and the ids of the services and of the receivers of alerts that use it."""
 
     name: str
     services: tuple[str, ...]
+    alerts: tuple[str, ...] = ()
 
 
 def overview(session: Session) -> list[SecretView]:
     """The secrets of a cluster, without their values."""
     return [
-        SecretView(name, tuple(service.id for service in _users(session, name)))
+        SecretView(name, tuple(service.id for service in _users(session, name)), _receivers(session, name))
         for name in secrets.names(session)
     ]
 
@@ -44,6 +47,16 @@ def set_secret(session: Session, name: str, value: str = "", file: str = "") -> 
     """
     value = _checked_value(name, value, file)
     log.conceal([value])
+    steps = receivers.check_secret(session, name, value)
+    if secrets.value(session, name) != value:
+        changes.announce(*steps)
+    restarted = _save(session, name, value)
+    if steps:
+        receivers.update(session.reload())
+    return restarted
+
+
+def _save(session: Session, name: str, value: str) -> list[str] | None:
     unsaved = {name: value}
     users = [secrets.with_version(session, service, unsaved) for service in _users(session, name)]
     if not users or not any(node.running for node in session.members()):
@@ -92,12 +105,21 @@ def remove(session: Session, name: str) -> None:
         raise NotFound(f"no secret {shown(name)} in {session.spec.name!r} (known: {listed(known) or 'none'})")
     if users := [service.id for service in _users(session, name)]:
         raise UsageError(f"{name} is used by {listed(users)}: change or remove these services first")
+    if receiver_ids := _receivers(session, name):
+        command = f"fab alerts.remove {session.spec.name} {receiver_ids[0]}"
+        raise UsageError(
+            f"{name} is used for alerts to {listed(receiver_ids)}. To remove a receiver: {command}"
+        )
     secrets.forget(session, name)
     changes.begin(Step(name, "delete it"))
 
 
 def _users(session: Session, name: str) -> list[Service]:
     return [service for service in session.spec.services if name in service.secrets]
+
+
+def _receivers(session: Session, name: str) -> tuple[str, ...]:
+    return tuple(alerts.users(session.spec.alerts, session.spec.heartbeat, name))
 
 
 def _checked_value(name: str, value: str, file: str) -> str:

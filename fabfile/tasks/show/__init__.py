@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from ...core.lazy import loader
 
 if TYPE_CHECKING:
+    from . import alerts as alerts
     from . import clusters as clusters
     from . import corosync as corosync
     from . import dry_run as dry_run

@@ -10,7 +10,7 @@ class sirikata_cluster::programs {
     ensure => directory,
   }
 
-  ['install-daemon', 'service-ended', 'tools/membership'].each |String $source| {
+  ['event-agent', 'install-daemon', 'service-ended', 'tools/membership'].each |String $source| {
     $name = $source.split('/')[-1]
     file { "${folder}/${name}":
       mode    => '0755',

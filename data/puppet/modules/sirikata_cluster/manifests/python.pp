@@ -13,6 +13,7 @@ class sirikata_cluster::python {
   $everywhere = {
     "${folder}/launch"         => undef,
     "${folder}/corosync-files" => 'corosync_files',
+    "${folder}/events"         => 'events.monitor',
     "${folder}/names"          => 'sirikata.names',
     "${folder}/run"            => 'sirikata.run',
     "${folder}/servermap"      => 'sirikata.servermap',

@@ -22,6 +22,11 @@ def member_addresses() -> list[str]:
     return _configured(r"ring\d+_addr")
 
 
+def member_names() -> list[str]:
+    """The names of all members."""
+    return _configured("name")
+
+
 def address_of(node: str) -> str:
     """The first address of a member; empty if it is unknown."""
     for section in re.findall(r"\{([^{}]*)\}", read_text(CONFIGURATION)):

@@ -12,6 +12,7 @@ from http import HTTPStatus
 from typing import Any, TypeVar
 from urllib.parse import urlsplit
 
+from ..events import spool
 from . import etcd
 from .https import Unavailable
 from .server import Server
@@ -82,6 +83,7 @@ def switch_over(database: str, candidate: str) -> None:
             raise Unavailable(f"{candidate} has not become a synchronous standby")
 
     def hand_over() -> None:
+        spool.notify(f"switchover {database} {server.node}")  # so that it raises no alert
         request = {"leader": server.node, "candidate": candidate}
         status, text = server.ask("POST", "/switchover", request, timeout=_TIMEOUT)
         # Patroni stops waiting after 20 s, while the switchover continues.

@@ -1,0 +1,54 @@
+"""The rules about the quiet dangers that the nodes report: probes.py."""
+
+from .review import Danger, Review
+from .state import Incident
+
+# The seconds that each kind has to last: standbys reconnect after a switchover, and archives are retried.
+_GRACE = {"disk": 0, "backup": 0, "standby": 120, "archive": 120}
+# The seconds for which it has to be gone, longer than the pause between two checks.
+_CALM = 30
+_RESOLUTIONS = {
+    "disk": "the disks of {0} have room again",
+    "backup": "{0} has a recent backup again",
+    "standby": "the standby of {0} on {1} streams again",
+    "archive": "{0} archives its WAL again",
+}
+
+
+def report(review: Review) -> None:
+    """Open and resolve the incidents of dangers."""
+    present = set()
+    for node_report in review.reports.values():
+        for danger in node_report.dangers or ():
+            key = f"{danger.kind} {danger.subject}"
+            present.add(key)
+            if _counts(review, danger) and review.persists(key, _GRACE.get(danger.kind, 0)):
+                review.announce(danger.kind, danger.subject, "warning", danger.text)
+
+    for key, incident in list(review.state.incidents.items()):
+        if incident.kind not in _RESOLUTIONS or key in present:
+            continue
+        names = incident.subject.split()
+        known = {*review.status.nodes, *review.status.resources}
+        if gone := [name for name in names if name not in known]:
+            review.resolve(incident.kind, incident.subject, f"{gone[0]} was removed")
+        elif _is_watched(review, incident) and review.persists(f"calm {key}", _CALM):
+            review.resolve(incident.kind, incident.subject, _RESOLUTIONS[incident.kind].format(*names))
+
+
+def _counts(review: Review, danger: Danger) -> bool:
+    """A node that is offline or in standby is not expected to have a standby."""
+    node = review.status.nodes.get(danger.node)
+    if node is None or not node.online:
+        return False
+    if danger.kind == "disk":
+        return True
+    database = review.status.resources.get(danger.subject.split()[0])
+    return database is not None and database.wanted and not node.held
+
+
+def _is_watched(review: Review, incident: Incident) -> bool:
+    """Whether the node that would report a danger is there: silence resolves nothing."""
+    name = incident.subject.split()[0]
+    watchers = (name,) if incident.kind == "disk" else review.status.resources[name].nodes
+    return any(node in review.reports and review.reports[node].dangers is not None for node in watchers)

@@ -1,0 +1,160 @@
+"""Finds the quiet dangers of this node: full disks, and those of the databases whose primary is here.
+
+events.probes   prints them as JSON
+"""
+
+import fcntl
+import json
+import os
+import sys
+import time
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from dataclasses import asdict
+from typing import Any
+
+from .. import corosync
+from ..commands import one_line, run
+from ..files import read_text
+from .review import Danger
+
+_DATABASES = "/etc/sirikata-cluster/postgresql"
+_FOLDERS = ("/", "/var/lib/pacemaker", "/var/lib/postgresql", "/var/lib/sirikata", "/var/log", "/opt")
+_AS_POSTGRES = ("setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", "--reset-env")
+_TIMEOUT = 8  # seconds for each program
+# The limits at which postgresql.status warns.
+_FULL = 0.9
+_OVERDUE = 36 * 3600  # seconds
+# Seconds between two looks at a repository, which may cost requests to S3; fewer while it has a problem.
+_BACKUP_INTERVAL = 600
+_BACKUP_RETRY = 60
+# A base backup counts as a standby on its way.
+_QUERY = """select json_build_object(
+  'standbys', (select coalesce(json_agg(application_name), '[]') from pg_stat_replication),
+  'copying', exists (select from pg_stat_replication where state = 'backup'),
+  'unarchived', (select last_failed_time > coalesce(last_archived_time, '-infinity') from pg_stat_archiver))
+where not pg_is_in_recovery()"""
+
+
+def disk_dangers(node: str, usage: Mapping[str, float]) -> list[Danger]:
+    """`usage` has the used part of each file system, by a folder in it."""
+    full = [f"{folder} is {used:.0%} full" for folder, used in usage.items() if used >= _FULL]
+    return [Danger("disk", node, node, f"a disk of {node} is nearly full: {', '.join(full)}")] if full else []
+
+
+def server_dangers(database: str, node: str, nodes: Sequence[str], server: Mapping[str, Any]) -> list[Danger]:
+    """`server` is the result of _QUERY on the primary, `node`."""
+    dangers = []
+    for other in nodes:
+        if other != node and other not in server["standbys"] and not server["copying"]:
+            text = f"{database} has no standby on {other}"
+            dangers.append(Danger("standby", f"{database} {other}", other, text))
+    if server["unarchived"]:
+        text = f"{database} cannot archive its WAL, so its backups lack the latest writes"
+        dangers.append(Danger("archive", database, node, text))
+    return dangers
+
+
+def backup_problem(database: str, info: str, now: float) -> str:
+    """What is wrong with the backups, by the JSON of `pgbackrest info`; empty if nothing is."""
+    try:
+        [stanza] = json.loads(info)
+        ends = [backup["timestamp"]["stop"] for backup in stanza["backup"]]
+        message = one_line(stanza["status"]["message"])
+    except (ValueError, KeyError, TypeError):
+        return f"the backups of {database} cannot be read"
+    if not ends:
+        return f"{database} has no backup ({message})"
+    age = now - max(ends)
+    return f"the last backup of {database} is {age // 3600:.0f} hours old" if age > _OVERDUE else ""
+
+
+class Probes:
+    """The checks.  What cannot be checked keeps its last result."""
+
+    def __init__(self) -> None:
+        self._servers: dict[str, list[Danger]] = {}
+        self._backups: dict[str, tuple[float, str]] = {}
+
+    def dangers(self, node: str) -> list[Danger]:
+        folders = [*_FOLDERS, read_text("/etc/sirikata-cluster/workdir").strip()]
+        dangers = []
+        for database in _databases():
+            lines = read_text(f"{_DATABASES}/{database}").splitlines()
+            values = dict(line.split("=", 1) for line in lines if "=" in line)
+            data = f"/var/lib/postgresql/{values.get('version')}/{database}"
+            folders += [data, f"{data}/pg_wal"]
+            if os.path.exists(f"{data}/postmaster.pid") and not os.path.exists(f"{data}/standby.signal"):
+                dangers += self._of_primary(database, node, values)
+            else:
+                self._servers.pop(database, None)
+                self._backups.pop(database, None)
+        return disk_dangers(node, _usage(folders)) + dangers
+
+    def _of_primary(self, database: str, node: str, values: Mapping[str, str]) -> list[Danger]:
+        psql = f"/usr/lib/postgresql/{values['version']}/bin/psql"
+        connection = f"port={values['port']} dbname=postgres"
+        result = run(*_AS_POSTGRES, psql, "-XAtqc", _QUERY, connection, timeout=_TIMEOUT, cwd="/")
+        with suppress(ValueError):
+            self._servers[database] = server_dangers(
+                database, node, corosync.member_names(), json.loads(result.out)
+            )
+        dangers = list(self._servers.get(database, ()))
+
+        configuration = f"/etc/postgresql/{values['version']}/{database}/pgbackrest.conf"
+        if os.path.exists(configuration) and (problem := self._backup_problem(database, configuration)):
+            dangers.append(Danger("backup", database, node, problem))
+        return dangers
+
+    def _backup_problem(self, database: str, configuration: str) -> str:
+        due, problem = self._backups.get(database, (0, ""))
+        if time.monotonic() < due or _is_backing_up(database):
+            return problem
+        command = ("pgbackrest", f"--config={configuration}", f"--stanza={database}", "info", "--output=json")
+        result = run(*_AS_POSTGRES, *command, timeout=_TIMEOUT, cwd="/")
+        problem = backup_problem(database, result.out, time.time())
+        self._backups[database] = (
+            time.monotonic() + (_BACKUP_RETRY if problem else _BACKUP_INTERVAL),
+            problem,
+        )
+        return problem
+
+
+def _databases() -> list[str]:
+    try:
+        return sorted(name for name in os.listdir(_DATABASES) if name.isalnum())
+    except FileNotFoundError:
+        return []
+
+
+def _is_backing_up(database: str) -> bool:
+    """Whether dbadmin/program.py holds its lock."""
+    try:
+        with open(f"/run/sirikata-backups-{database}.lock", "rb") as lock:
+            fcntl.flock(lock, fcntl.LOCK_SH | fcntl.LOCK_NB)
+    except BlockingIOError:
+        return True
+    except FileNotFoundError:
+        pass
+    return False
+
+
+def _usage(folders: Sequence[str]) -> dict[str, float]:
+    """As df(1) counts it; each file system once."""
+    usage = {}
+    seen = set()
+    for folder in folders:
+        with suppress(OSError, ZeroDivisionError):
+            device = os.stat(folder).st_dev
+            blocks = os.statvfs(folder)
+            used = blocks.f_blocks - blocks.f_bfree
+            if device not in seen:
+                usage[folder] = used / (used + blocks.f_bavail)
+            seen.add(device)
+    return usage
+
+
+def main(arguments: list[str]) -> int:
+    dangers = Probes().dangers(corosync.own_name() or os.uname().nodename)
+    json.dump([asdict(danger) for danger in dangers], sys.stdout)
+    return 0

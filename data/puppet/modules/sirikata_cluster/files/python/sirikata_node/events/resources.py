@@ -1,0 +1,223 @@
+"""The rules about services, databases, addresses and fence devices: their moves, failures and outages."""
+
+from .review import Event, Review
+from .state import Place
+from .status import Failure, Resource
+
+# All in seconds.
+_RECENT = 10  # the age of a notice that belongs to a change in the status
+_STAYED_UP = 2  # before a message says that it runs again
+_LONGEST_WAIT = 8
+_QUIET = 60  # without failures before one failure is resolved
+_QUIET_AFTER_MANY = 5 * 60
+_MEMORY = 10 * 60  # failures with shorter pauses between them are one crash loop
+_OUTAGE = 90  # longer than Pacemaker's pause in a crash loop
+_SWITCHOVER = 3 * 60
+# A crash loop must not push everything else out of the timeline.
+_RECORDED_FAILURES = 10
+
+_NOUNS = {"device": "the fence device ", "address": "the address "}
+
+
+def title(name: str, kind: str) -> str:
+    """A resource in a sentence."""
+    if kind in _NOUNS:
+        return _NOUNS[kind] + name.removeprefix("address.").removeprefix("_")
+    return name
+
+
+def follow(review: Review) -> None:
+    """Update the places, and count the new failures."""
+    state = review.state
+    resources = review.status.resources
+    for name in state.places.keys() - resources.keys():
+        place = state.places.pop(name)
+        _stop(review, name, place)
+        for kind in ("failure", "outage"):
+            review.resolve(kind, name, f"{title(name, place.kind)} was removed")
+
+    for name, resource in resources.items():
+        state.places.setdefault(name, Place(resource.kind)).kind = resource.kind
+    for failure in _new_failures(review):
+        _count(review, failure.resource, failure.node, failure.reason)
+        place = state.places[failure.resource]
+        place.recovering = True
+        _record(
+            review,
+            place,
+            Event(
+                place.failed_at,
+                "service-failed",
+                failure.resource,
+                "warning",
+                failure.node,
+                detail=failure.reason,
+            ),
+        )
+    for name, resource in resources.items():
+        _follow_resource(review, name, resource)
+
+
+def baseline(review: Review) -> None:
+    """Note where the resources are, without events: they did not start now."""
+    for name, resource in review.status.resources.items():
+        node = resource.nodes[0] if resource.nodes else ""
+        review.state.places[name] = Place(resource.kind, bool(node), review.now, node)
+
+
+def _new_failures(review: Review) -> list[Failure]:
+    """Known failures are remembered for a while, since a new coordinator lists them anew."""
+    seen = review.state.failures
+    listed = {failure.key for failure in review.status.failures}
+    for key in seen.keys() - listed:
+        if review.now - seen[key] > _MEMORY:
+            del seen[key]
+
+    new = []
+    for failure in review.status.failures:
+        if failure.key not in seen and failure.resource in review.status.resources:
+            new.append(failure)
+        seen.setdefault(failure.key, review.now)
+    return new
+
+
+def _count(review: Review, name: str, node: str, reason: str) -> None:
+    place = review.state.places[name]
+    if review.now - place.failed_at > _MEMORY and not review.is_open("failure", name):
+        place.failures = 0
+    place.failures += 1
+    place.failed_at = review.noticed(f"failed {name} {node}", within=_RECENT)
+    place.failed_on = node
+    place.reason = reason
+    if not review.is_open("failure", name):
+        place.unreported = place.unreported or place.failed_at
+
+
+def _record(review: Review, place: Place, event: Event) -> None:
+    is_looping = place.failures > _RECORDED_FAILURES and review.is_open("failure", event.subject)
+    is_routine = place.kind in _NOUNS and event.severity == "info"
+    if not (is_looping or is_routine):
+        review.events.append(event)
+
+
+def _follow_resource(review: Review, name: str, resource: Resource) -> None:
+    place = review.state.places[name]
+    if not resource.nodes:
+        place.running = False
+        if not resource.wanted:
+            _stop(review, name, place)
+        return
+
+    former = place.node
+    node = former if former in resource.nodes else resource.nodes[0]
+    if place.recovering and place.failed_on in resource.nodes:
+        node = place.failed_on
+    if node != former or place.recovering or not place.running:
+        place.since = review.noticed(f"started {name} {node}", within=_RECENT)
+
+    if former and node != former and resource.kind == "database":
+        _change_primary(review, name, former, node)
+    elif former and node != former and resource.kind != "copies":
+        _record(review, place, Event(place.since, "service-moved", name, node=node, former=former))
+    elif place.recovering or not former:
+        _record(review, place, Event(place.since, "service-started", name, node=node))
+    place.running = True
+    place.node = node
+    place.recovering = False
+
+
+def _stop(review: Review, name: str, place: Place) -> None:
+    if place.node:
+        _record(review, place, Event(review.now, "service-stopped", name, node=place.node))
+    place.node = ""
+
+
+def _change_primary(review: Review, name: str, former: str, node: str) -> None:
+    place = review.state.places[name]
+    member = review.state.members.get(former)
+    was_requested = review.now - review.notices.get(f"switchover {name} {former}", 0) <= _SWITCHOVER
+    if member is None or member.status == "left" or was_requested or review.status.nodes[former].held:
+        review.events.append(Event(place.since, "database-switchover", name, node=node, former=former))
+        return
+    review.events.append(Event(place.since, "database-failover", name, "warning", node, former))
+    if member.status == "online" and not member.lost_at and not place.unreported:
+        _count(review, name, former, "Patroni has elected another primary")
+
+
+def report(review: Review) -> None:
+    """Open and resolve the incidents of resources."""
+    for name, resource in review.status.resources.items():
+        _report_failure(review, name, resource)
+        _report_outage(review, name, resource)
+
+
+def _report_failure(review: Review, name: str, resource: Resource) -> None:
+    place = review.state.places[name]
+    subject = title(name, place.kind)
+    if place.unreported:
+        member = review.state.members.get(place.failed_on)
+        has_stayed_up = place.running and review.now - max(place.since, place.failed_at) >= _STAYED_UP
+        if member is None or member.status == "lost":
+            place.unreported = 0  # the message about its node says it all
+        elif has_stayed_up or review.now - place.unreported >= _LONGEST_WAIT:
+            severity = "warning" if has_stayed_up else "critical"
+            down = [] if has_stayed_up else [name]
+            review.announce("failure", name, severity, _failure(review, name, has_stayed_up), down)
+            place.unreported = 0
+        return
+
+    quiet = _QUIET if place.failures <= 1 else _QUIET_AFTER_MANY
+    if not resource.wanted and not place.running:
+        review.resolve("failure", name, f"{subject} was stopped")
+    elif place.running and review.now - place.failed_at >= quiet:
+        count = "" if place.failures <= 1 else f", after {place.failures} failures"
+        text = f"{subject} runs on {place.node} and has not failed for {quiet} s{count}"
+        review.resolve("failure", name, text)
+
+
+def _failure(review: Review, name: str, has_stayed_up: bool) -> str:
+    """For example: web failed on node1 (its process ended); it runs on node1 after 0.5 s"""
+    place = review.state.places[name]
+    often = "" if place.failures <= 1 else f" {place.failures} times, last"
+    text = f"{title(name, place.kind)} failed{often} on {place.failed_on} ({place.reason})"
+    if not has_stayed_up:
+        return f"{text}; it {'keeps restarting' if place.running else 'does not run'}"
+    if place.kind in ("database", "promotable"):
+        return f"{text}; it has its primary on {place.node}"
+    started = review.notices.get(f"started {name} {place.node}", 0)
+    delay = f" after {started - place.failed_at:.1f} s" if started > place.failed_at else ""
+    return f"{text}; it runs on {place.node}{delay}"
+
+
+def _report_outage(review: Review, name: str, resource: Resource) -> None:
+    place = review.state.places[name]
+    subject = title(name, place.kind)
+    if place.running:
+        if review.is_open("outage", name) and review.persists(f"runs {name}", _STAYED_UP):
+            review.resolve("outage", name, f"{subject} runs on {place.node} again")
+    elif not resource.wanted:
+        review.resolve("outage", name, f"{subject} was stopped")
+    elif not _is_explained(review, name, resource) and review.persists(f"outage {name}", _OUTAGE):
+        lack = "has had no primary" if place.kind in ("database", "promotable") else "has not run"
+        review.announce("outage", name, "critical", f"{subject} {lack} for {_OUTAGE} s", [name])
+
+
+def _is_explained(review: Review, name: str, resource: Resource) -> bool:
+    """Whether the receivers know that a resource does not run, or planned work may be the reason."""
+    incidents = review.state.incidents.values()
+    if any(name in incident.down for incident in incidents):
+        return True
+    if review.is_open("failure", name):
+        return False
+    # An address stops with its services, and has nothing to add to their messages.
+    if resource.starting or resource.kind == "address":
+        return True
+
+    nodes = review.status.nodes.values()
+    # The device that fences a node cannot run on that node.
+    if resource.kind == "device" and sum(node.online for node in nodes) == 1:
+        return True
+    for node, member in review.state.members.items():
+        if member.status == "left" and not review.is_open("node", node):
+            return True
+    return any(node.held for node in nodes)

@@ -1,0 +1,53 @@
+"""The receivers of alerts, from a file of two lines: a serial number, and JSON with their secrets."""
+
+import json
+from dataclasses import dataclass, field
+
+from .. import files
+from .state import instance
+
+PATH = "/etc/sirikata-cluster/alerts"
+
+
+@dataclass(frozen=True)
+class Receiver:
+    """A receiver, as in fabfile/core/spec/alerts.py; `kind` is webhook, mail, command or heartbeat."""
+
+    id: str
+    kind: str
+    url: str = field(default="", repr=False)
+    format: str = "json"
+    mail: list[str] = field(default_factory=list)
+    sender: str = ""
+    command: str = ""
+    variables: dict[str, str] = field(default_factory=dict, repr=False)
+
+
+@dataclass(frozen=True)
+class Settings:
+    """The content of the file.  The highest `serial` counts, so a node that was off gets the present ones."""
+
+    text: str = field(default="", repr=False)
+    serial: int = 0
+    receivers: tuple[Receiver, ...] = ()
+    heartbeat: Receiver | None = None
+
+
+def parse(text: str) -> Settings:
+    """The settings in a text; none if it is damaged."""
+    try:
+        serial, document = text.splitlines()
+        values = json.loads(document)
+        receivers = tuple(instance(Receiver, receiver) for receiver in values["receivers"])
+        heartbeat = Receiver("heartbeat", "heartbeat", values["heartbeat"]) if values["heartbeat"] else None
+        return Settings(text, int(serial), receivers, heartbeat)
+    except (ValueError, KeyError, TypeError, AttributeError):
+        return Settings()
+
+
+def read() -> Settings:
+    return parse(files.read_text(PATH))
+
+
+def write(settings: Settings) -> None:
+    files.replace(PATH, settings.text.encode(), 0o600)

@@ -1,0 +1,202 @@
+"""Pacemaker's status, from the XML of crm_mon(8)."""
+
+import os
+import re
+from dataclasses import dataclass
+from datetime import datetime, timezone
+from xml.etree import ElementTree
+from xml.etree.ElementTree import Element
+
+from ..commands import one_line, run
+
+_TIMEOUT = 5  # seconds
+_RUNNING = ("Started", "Promoted", "Unpromoted")
+# OCF_ERR_INSTALLED.  A node that lacks a release refuses a start with it, and then fetches the release.
+_NOT_INSTALLED = "5"
+
+
+@dataclass(frozen=True)
+class Node:
+    """A node.
+
+    joining  it is a member of Corosync, but the coordinator has not admitted it yet
+    clean    if it is offline: it has shut down in due form
+    held     it is in standby, or is shutting down
+    """
+
+    online: bool = True
+    joining: bool = False
+    clean: bool = False
+    held: bool = False
+
+
+@dataclass(frozen=True)
+class Resource:
+    """A resource with all of its copies.
+
+    kind      service, copies, promotable, database, address or device
+    nodes     where it runs; of a database or a promotable service, only the primary
+    wanted    Pacemaker manages it, and it is supposed to run
+    starting  a start or a promotion is in progress
+    """
+
+    kind: str = "service"
+    nodes: tuple[str, ...] = ()
+    wanted: bool = True
+    starting: bool = False
+
+
+@dataclass(frozen=True)
+class Failure:
+    """A failed operation; `key` tells it from earlier ones."""
+
+    key: str
+    resource: str
+    node: str
+    reason: str
+
+
+@dataclass(frozen=True)
+class Fencing:
+    """An attempt to fence a node.
+
+    result     success, failed or pending
+    time       of its end, in seconds since 1970
+    requested  by a person, and not by Pacemaker
+    """
+
+    node: str
+    result: str
+    time: float = 0
+    requested: bool = False
+
+
+@dataclass(frozen=True)
+class Status:
+    """The cluster; `coordinator` is empty during an election, when the rest is not reliable."""
+
+    nodes: dict[str, Node]
+    resources: dict[str, Resource]
+    coordinator: str
+    quorate: bool = True
+    fencing: bool = True
+    failures: tuple[Failure, ...] = ()
+    fencings: tuple[Fencing, ...] = ()
+
+
+def read() -> Status | None:
+    """The status; None if Pacemaker does not answer on this node."""
+    environment = {"PATH": os.environ.get("PATH", os.defpath), "TZ": "UTC0", "LC_ALL": "C"}
+    result = run("crm_mon", "--output-as=xml", timeout=_TIMEOUT, env=environment)
+    return parse(result.out) if result.ok else None
+
+
+def parse(xml: str) -> Status | None:
+    """The output of crm_mon; None if it has no status."""
+    try:
+        root = ElementTree.fromstring(xml)
+    except ElementTree.ParseError:
+        return None
+    coordinator = root.find("summary/current_dc")
+    options = root.find("summary/cluster_options")
+    if coordinator is None or options is None:
+        return None
+
+    members = [node for node in root.iterfind("nodes/node") if node.get("type") != "remote"]
+    present = set()
+    for node in root.iterfind("nodes/node"):
+        if _yes(node, "online") and not _yes(node, "unclean"):
+            present.add(node.get("name", ""))
+
+    copies: dict[str, list[Element]] = {}
+    kinds = {}
+    for top in root.iterfind("resources/*"):
+        for element in top.iter("resource"):
+            name = _without_instance(element.get("id", ""))
+            if not _yes(element, "orphaned"):
+                copies.setdefault(name, []).append(element)
+                kinds[name] = _kind(top, element)
+
+    failures = [failure for failure in root.iterfind("failures/failure") if _counts(failure)]
+    return Status(
+        nodes={node.get("name", ""): _node(node) for node in members},
+        resources={name: _resource(kinds[name], copies[name], present, options) for name in copies},
+        coordinator=coordinator.get("name", "") if _yes(coordinator, "present") else "",
+        quorate=_yes(coordinator, "with_quorum"),
+        fencing=_yes(options, "stonith-enabled"),
+        failures=tuple(map(_failure, failures)),
+        fencings=tuple(map(_fencing, root.iterfind("fence_history/fence_event[@action!='on']"))),
+    )
+
+
+def _yes(element: Element, name: str) -> bool:
+    return element.get(name) == "true"
+
+
+def _without_instance(resource: str) -> str:
+    return re.sub(r":\d+$", "", resource)
+
+
+def _node(element: Element) -> Node:
+    is_unclean = _yes(element, "unclean")
+    is_joining = _yes(element, "pending") and not is_unclean
+    return Node(
+        online=_yes(element, "online") and not is_unclean and not is_joining,
+        joining=is_joining,
+        clean=not (is_unclean or is_joining or _yes(element, "expected_up")),
+        held=_yes(element, "shutdown") or (_yes(element, "standby") and not is_joining),
+    )
+
+
+def _kind(top: Element, element: Element) -> str:
+    agent = element.get("resource_agent", "")
+    if agent.startswith("stonith:"):
+        return "device"
+    if element.get("id", "").startswith("address."):
+        return "address"
+    if _yes(top, "multi_state"):
+        return "database" if agent.endswith(("sirikata:patroni", "sirikata:postgresql")) else "promotable"
+    return "service" if top.tag in ("resource", "group") else "copies"
+
+
+def _resource(kind: str, copies: list[Element], present: set[str], options: Element) -> Resource:
+    roles = ("Promoted",) if kind in ("database", "promotable") else _RUNNING
+    nodes = []
+    for copy in copies:
+        is_changing = copy.get("pending", "") in ("Starting", "Stopping", "Promoting", "Demoting")
+        if copy.get("role") in roles and not _yes(copy, "failed") and not is_changing:
+            nodes += [node.get("name", "") for node in copy.iterfind("node")]
+
+    is_halted = _yes(options, "stop-all-resources") or copies[0].get("target_role", "").lower() == "stopped"
+    # A resource that could not be stopped is unmanaged, too, although nobody has asked for that.
+    is_managed = any(_yes(copy, "managed") or _yes(copy, "blocked") for copy in copies)
+    is_needed = kind != "device" or _yes(options, "stonith-enabled")
+    return Resource(
+        kind=kind,
+        nodes=tuple(sorted(present.intersection(nodes))),
+        wanted=is_managed and is_needed and not is_halted,
+        starting=any(copy.get("pending") in ("Starting", "Promoting") for copy in copies),
+    )
+
+
+def _counts(failure: Element) -> bool:
+    return failure.get("exitcode") != _NOT_INSTALLED
+
+
+def _failure(element: Element) -> Failure:
+    # web_monitor_10000: the resource's id may itself contain underscores.
+    resource = element.get("op_key", "").rsplit("_", 2)[0]
+    key = " ".join(element.get(name, "") for name in ("op_key", "node", "call", "last-rc-change"))
+    reason = element.get("exitreason") or f"{element.get('task')}: {element.get('exitstatus')}"
+    if element.get("task") == "asyncmon":  # service-ended has reported it, and cannot give a reason
+        reason = "its process ended"
+    return Failure(key, _without_instance(resource), element.get("node", ""), one_line(reason)[:200])
+
+
+def _fencing(element: Element) -> Fencing:
+    time = 0.0
+    if match := re.match(r"(\d+-\d+-\d+ \d+:\d+:\d+)(\.\d+)?", element.get("completed", "")):
+        moment = datetime.fromisoformat(match[1]).replace(tzinfo=timezone.utc)
+        time = moment.timestamp() + float(match[2] or 0)
+    is_requested = not element.get("client", "").startswith("pacemaker-controld")
+    return Fencing(element.get("target", ""), element.get("status", ""), time, is_requested)

@@ -1,0 +1,127 @@
+"""List the receivers of alerts, and test them."""
+
+import shlex
+from dataclasses import dataclass
+
+from ...core.alerts import monitor, settings, urls
+from ...core.errors import ClusterError, UsageError
+from ...core.preview import Step
+from ...core.spec.alerts import HEARTBEAT, Alert
+from ...core.spec.node import Node
+from ...effects import changes
+from ..session import Session
+from . import phase, receivers
+
+_TIMEOUT = 45  # seconds; a delivery gives up after 30
+
+
+@dataclass(frozen=True, kw_only=True)
+class ReceiverView:
+    """A receiver, or the heartbeat.
+
+    kind     webhook, mail, command or heartbeat
+    target   the server, the addresses or the command; never a secret
+    secrets  the names of those that it uses
+    waiting  the number of messages that it has not accepted yet; None if no node responds
+    error    why the last attempt failed
+    """
+
+    id: str
+    kind: str
+    target: str
+    secrets: tuple[str, ...]
+    waiting: int | None = None
+    error: str = ""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Trial:
+    """The test of a receiver: `sender` has sent the message; `errors` has the nodes that failed, by name."""
+
+    id: str
+    sender: str
+    errors: dict[str, str]
+
+
+def overview(session: Session) -> list[ReceiverView]:
+    """The receivers, also while no node runs."""
+    spec = session.spec
+    if not receivers.ids(spec):
+        return []
+    nodes = [] if session.unused else [node for node in session.members() if node.running]
+    monitors = session.answers(nodes, monitor.question())
+    shared = monitor.latest(monitors)
+    values = phase.stored_secrets(session, spec)
+
+    def view(receiver_id: str, kind: str, target: str, secrets: tuple[str, ...]) -> ReceiverView:
+        waiting = sum(message.receiver == receiver_id for message in shared.outbox)
+        return ReceiverView(
+            id=receiver_id,
+            kind=kind,
+            target=target,
+            secrets=secrets,
+            waiting=waiting if monitors else None,
+            error=shared.errors.get(receiver_id, ""),
+        )
+
+    views = [view(alert.id, alert.kind, _target(alert, values), alert.secret_names) for alert in spec.alerts]
+    if spec.heartbeat:
+        views.append(view(HEARTBEAT, HEARTBEAT, _server(spec.heartbeat, values), (spec.heartbeat,)))
+    return views
+
+
+def _target(alert: Alert, values: settings.Secrets) -> str:
+    if alert.webhook:
+        return f"{_server(alert.webhook, values)} ({alert.format or 'json'})"
+    if alert.mail:
+        return f"{', '.join(alert.mail)} by {_server(alert.smtp, values)}"
+    return alert.command
+
+
+def _server(secret: str, values: settings.Secrets) -> str:
+    return str(urls.server(values.get(secret, "")) or "an unknown server")
+
+
+def try_out(session: Session, receiver_id: str = "") -> list[Trial]:
+    """Test every receiver, or one.  Any node may become the sender, so the others connect to it, too.
+
+    Raises UsageError if there is no such receiver, ClusterError if the nodes have other receivers.
+    """
+    spec = session.spec
+    if receiver_id:
+        receivers.require_known(spec, receiver_id)
+    ids = [receiver_id] if receiver_id else receivers.ids(spec)
+    if not ids:
+        raise UsageError(
+            f"{spec.name!r} has no receivers. To add one: fab alerts.add {spec.name} --webhook=URL"
+        )
+    nodes = session.running()
+    changes.begin(*(Step(tested, "send a test message") for tested in ids))
+
+    facts = phase.gather_settings(session)
+    if problems := settings.problems(spec, facts.secrets):
+        raise UsageError(problems)
+    installed = all(found.installed for found in facts.monitors.values())
+    if phase.plan(spec, facts) or not (facts.monitors and installed):
+        raise ClusterError(f"the nodes do not have these receivers yet. To update them: fab up {spec.name}")
+    sender = monitor.latest(facts.monitors).sender
+    if sender not in facts.monitors:
+        sender = next(iter(facts.monitors))
+
+    def attempt(node: Node) -> dict[str, str]:
+        action = "test" if node.name == sender else "connect"
+        scripts = [f"{monitor.LAUNCH} events.send {action} {shlex.quote(tested)}" for tested in ids]
+        results = session.remote.look(node, scripts, timeout=_TIMEOUT)
+        return {
+            tested: result.last_words or result.ending
+            for tested, result in zip(ids, results, strict=True)
+            if not result.ok
+        }
+
+    responding = [node for node in nodes if node.name in facts.monitors]
+    outcomes = session.remote.fan_out(responding, "test the receivers", attempt)
+    trials = []
+    for tested in ids:
+        errors = {name: failed[tested] for name, failed in outcomes.items() if tested in failed}
+        trials.append(Trial(id=tested, sender=sender, errors=errors))
+    return trials

@@ -1,0 +1,77 @@
+"""Check a cluster for everything that raises an alert, as it is now and without any grace period."""
+
+from collections.abc import Collection, Mapping
+from dataclasses import dataclass
+
+from ..core.alerts import monitor
+from ..core.alerts.monitor import Danger, Monitor
+from ..core.errors import ClusterError
+from ..core.fencing.configuration import turned_off
+from ..core.spec.cluster import ClusterSpec
+from .session import Session
+from .status import Status
+
+_HELD = ("standby", "maintenance")
+
+
+@dataclass(frozen=True)
+class Checked:
+    """The status of a cluster, and its problems; none if all is well."""
+
+    status: Status
+    problems: list[str]
+
+
+def check(session: Session, status: Status) -> Checked:
+    """Add the nodes' own checks to a status."""
+    spec = session.spec
+    nodes = [] if session.key_problem() else [node for node in session.members() if node.running]
+    monitors = {}
+    for name, answer in session.ask(nodes, monitor.question(), monitor.DANGERS).items():
+        if isinstance(answer, Monitor):  # the status names the others
+            monitors[name] = answer
+    equipped = [node for node in nodes if node.name in monitors and monitors[node.name].installed]
+    dangers = session.ask(equipped, monitor.DANGERS)
+
+    active = [node.name for node in status.nodes if node.member == "online"]
+    problems = status_problems(spec, status)
+    problems += danger_problems(spec, dangers, active)
+    problems += monitor_problems(spec, monitors)
+    return Checked(status, list(dict.fromkeys(problems)))
+
+
+def status_problems(spec: ClusterSpec, status: Status) -> list[str]:
+    """The problems of a status, without what the user has asked for: standby, maintenance, no fencing."""
+    chosen = {f"{node.name} is in {node.member}" for node in status.nodes if node.member in _HELD}
+    chosen.add(turned_off(spec.name))
+    found = [*status.missing, *status.failures, *status.problems]
+    return [problem for problem in found if problem not in chosen]
+
+
+def danger_problems(
+    spec: ClusterSpec, dangers: Mapping[str, list[Danger] | ClusterError], active: Collection[str]
+) -> list[str]:
+    """The dangers that the nodes find; only `active` nodes are expected to have a standby."""
+    problems = []
+    for name, answer in dangers.items():
+        if isinstance(answer, ClusterError):
+            problems.append(f"the disks and databases of {name} cannot be checked: {answer}")
+            continue
+        for danger in answer:
+            if danger.kind == "disk":
+                problems.append(danger.text)
+            elif danger.kind != "standby" or danger.node in active:
+                database = danger.subject.split()[0]
+                problems.append(f"{danger.text}. To see why: fab postgresql.status {spec.name} {database}")
+    return problems
+
+
+def monitor_problems(spec: ClusterSpec, monitors: Mapping[str, Monitor]) -> list[str]:
+    """Why the next incident might not reach the receivers."""
+    problems = []
+    for name, found in monitors.items():
+        if not found.running:
+            problems.append(f"the monitor of {name} does not run. To start it: fab up {spec.name}")
+    for receiver, error in monitor.latest(monitors).errors.items():
+        problems.append(f"{receiver} gets no messages: {error}. To try it: fab alerts.test {spec.name}")
+    return problems
