@@ -17,6 +17,7 @@ from .core.errors import ClusterError, NodeError, NodeFailures, NotFound, Prefli
 from .core.lazy import loader
 from .tasks import (
     adhoc,
+    alerts,
     cluster,
     clusterfile,
     corosync,
@@ -39,6 +40,7 @@ from .tasks.show.progress import reporter
 
 if TYPE_CHECKING:
     from .core.preview import Preview, Step
+    from .core.spec.alerts import Alert
     from .core.spec.ec2 import Ec2Options
     from .core.spec.host import Host
     from .core.spec.service import Service
@@ -53,6 +55,7 @@ __getattr__ = loader(
         **dict.fromkeys(("Cluster", "Ec2Options", "Host", "Service", "clusters", "preview"), ".library"),
         "read_cluster_file": ".library",
         **dict.fromkeys(("Preview", "Step"), ".core.preview"),
+        "Alert": ".core.spec.alerts",
     },
 )
 
@@ -68,6 +71,7 @@ cluster_tasks.add_collection(corosync.members)
 
 _top = (up.up, up.down, clusterfile.init, clusterfile.plan, clusterfile.schema)
 ns = Collection(*_top, adhoc, cluster_tasks, corosync, corosync.quorum, ec2, fencing, local)
+ns.add_collection(Collection.from_module(alerts))
 ns.add_collection(Collection.from_module(operators))
 ns.add_collection(Collection.from_module(postgresql))
 ns.add_collection(Collection.from_module(puppet))
@@ -93,6 +97,7 @@ service = _module("service", vars(services))
 apply = _module("apply", {"apply": services.apply, "export": services.export})
 
 __all__ = [
+    "Alert",
     "Cluster",
     "ClusterError",
     "Ec2Options",
