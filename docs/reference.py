@@ -40,7 +40,7 @@ class Options(TypedDict, total=False):
 '''
 # The headings, by the first word of the tasks' names.
 GROUPS = {
-    "": "Up and down",
+    "": "Up and down, and the cluster file",
     "adhoc": "Your own hosts",
     "alerts": "Alerts",
     "classes": "Puppet classes",
@@ -50,6 +50,7 @@ GROUPS = {
     "fencing": "Fencing",
     "files": "Kept files",
     "local": "Local machines",
+    "operators": "Operators",
     "packages": "Packages",
     "postgresql": "PostgreSQL",
     "puppet": "Puppet",

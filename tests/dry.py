@@ -14,6 +14,7 @@ from fabfile.tasks.show import dry_run
 # Each task as it is typed for the cluster {name}.  Those before it in its row make what it needs, in the same
 # dry run.
 _SERVICE = "service.add {name} web /bin/sleep&1d"
+_KEY = "ssh-ed25519&AAAAC3NzaC1lZDI1NTE5AAAAIGz0Qe3S8oYc0m3yVq1P0lq9b7Jm3b5cO8mP1rT2uV4w"
 ROWS: dict[str, str] = {
     "adhoc.create": "adhoc.create other --host=192.0.2.7",
     "adhoc.fence": "adhoc.fence {name} --file=/dev/null",
@@ -29,6 +30,7 @@ ROWS: dict[str, str] = {
     "cluster.adopt": "cluster.adopt other",
     "cluster.create": "cluster.create other 2 own key --region=us-east-1",
     "cluster.destroy": "cluster.nodes.terminate {name} cluster.destroy {name}",
+    "cluster.export": "cluster.export {name}",
     "cluster.list": "cluster.list",
     "cluster.maintenance": "cluster.maintenance {name} on",
     "cluster.members.address-list": "cluster.members.address-list {name}",
@@ -78,14 +80,19 @@ ROWS: dict[str, str] = {
     "fencing.test": "fencing.test {name} 1",
     "files.list": "files.list {name}",
     "files.remove": "cluster.nodes.put {name} README.md /etc/dry --keep files.remove {name} /etc/dry",
+    "init": "init --file={folder}/cluster.yaml",
     "local.create": "local.create other 2",
     "local.image": "local.image",
     "local.list": "local.list",
     "local.prepare": "local.prepare",
     "local.purge": "local.purge {id}",
+    "operators.add": f"operators.add {{name}} alice {_KEY}",
+    "operators.list": "operators.list {name}",
+    "operators.remove": f"operators.add {{name}} alice {_KEY} operators.remove {{name}} alice",
     "packages.add": "packages.add {name} hello",
     "packages.list": "packages.list {name}",
     "packages.remove": "packages.add {name} hello packages.remove {name} hello",
+    "plan": "plan --file=docs/examples/cluster.yaml",
     "postgresql.add": "postgresql.add {name} db",
     "postgresql.backup": "postgresql.backup {name} db --to=/srv/backups",
     "postgresql.check-backup": "postgresql.check-backup {name} db",
@@ -102,6 +109,7 @@ ROWS: dict[str, str] = {
     "puppet.master.config": "puppet.master.config {name}",
     "puppet.update": "puppet.update {name}",
     "quorum.device": "quorum.device {name}",
+    "schema": "schema",
     "secrets.list": "secrets.list {name}",
     "secrets.remove": "secrets.set {name} HOME secrets.remove {name} HOME",
     "secrets.set": "secrets.set {name} HOME",

@@ -136,7 +136,7 @@ DOORS = {
     "threads": (
         {"concurrent.futures", "threading"},
         # A report and lines are written to from every thread, and so hold a lock.
-        {f"effects/ssh/{module}.py" for module in ("channel", "connection", "fan_out")}
+        {f"effects/ssh/{module}.py" for module in ("channel", "connection", "fan_out", "lease")}
         | {"effects/waiting.py", "tasks/show/progress.py", "tasks/show/lines.py"}
         # What a thread raises.
         | {"console/hooks.py"},

@@ -6,8 +6,8 @@ find its results; the copy is deleted in the end.
 
 import shutil
 from collections import defaultdict
-from collections.abc import Callable, Iterable, Mapping, Sequence
-from contextlib import suppress
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from pathlib import Path
 from typing import TypeVar
@@ -78,6 +78,16 @@ def announce(*steps: Step) -> None:
     """Steps that come next, and change nothing but the home."""
     if run := current():
         run.steps += steps
+
+
+@contextmanager
+def unannounced() -> Iterator[None]:
+    """Leave the steps that the block announces out of a dry run."""
+    run = current()
+    before = list(run.steps) if run else []
+    yield
+    if run:
+        run.steps = before
 
 
 def begin(*steps: Step | Callable[[], Iterable[Step]]) -> None:

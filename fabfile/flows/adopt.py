@@ -5,10 +5,12 @@ from contextlib import suppress
 from dataclasses import replace
 
 from ..core.errors import NodeFailures, NotFound, Problem, UsageError, named
+from ..core.preview import Step
 from ..core.report import Report
 from ..core.spec.cluster import ClusterSpec, new_spec, require_valid
 from ..core.spec.host import Host
 from ..core.team.record import Record
+from ..effects import changes
 from ..effects.files.text import whole
 from ..effects.providers.local import provider as local
 from ..effects.ssh.options import SshOptions
@@ -77,6 +79,7 @@ def adopt(
             f" {named('id')} out, and set {HOME_VARIABLE} to an empty folder"
         )
         raise UsageError(Problem("", "id", text))
+    changes.announce(Step(store.name, f"fetch the specification, the state and the keys of {found_id}"))
     session = discovery.install(session, record)
     return [f"the specification of {found_id}", *discovery.recovered(session.spec)]
 
@@ -84,7 +87,8 @@ def adopt(
 def adopt_if_present(store: Store, described: ClusterSpec, report: Report, options: SshOptions) -> None:
     """Like adopt(), for a home that lacks the cluster; if it has no machines, this does nothing."""
     if described.provider == "ec2":
-        with suppress(NotFound):
+        # The adoption is no difference between the cluster and its file.
+        with suppress(NotFound), changes.unannounced():
             report.note(f"adopted {', '.join(adopt(store, described, report, options, ''))}")
         return
 

@@ -59,6 +59,8 @@ def matches(key: str, example: Example) -> bool:
 HOSTS = f"manual-{os.getpid()}"
 
 _CLONE_PYTHON = f"PYTHONPATH={ROOT} {sys.executable}"
+# Other runs of the tests may have a cluster of that name on this host.
+_DEMO_ID = "$(fab cluster.show demo | grep -om1 'demo-[0-9a-f]*')"
 _REMOVE_SERVICES = "fab service.remove-all demo"
 _REMOVE_DATABASE = "fab postgresql.remove demo db --delete-data"
 _BUILD_STAND_IN = f"""{_CLONE_PYTHON} -c '
@@ -85,6 +87,8 @@ PLANS = (
     Plan("fencing", undo="fab cluster.status demo --wait=300"),
     Plan("local-network", undo="true"),
     Plan("cli", undo="true"),
+    Plan("cluster-file", undo="true"),
+    Plan("teams", values={"cluster.adopt demo": f"cluster.adopt demo --id={_DEMO_ID}"}, undo="true"),
     Plan(
         "services",
         values={"read -rs PASSWORD": "read -rs PASSWORD <<<secret"},

@@ -4,7 +4,6 @@ from collections.abc import Sequence
 
 from ...core.errors import ClusterError, NodeFailures, Problem, UsageError, named
 from ...core.look import Question
-from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ...core.team import lock
@@ -60,7 +59,6 @@ def on_this_host(name: str, cluster_id: str = "") -> Record | None:
 def install(session: Session, record: Record) -> Session:
     """Make this home a replica of the record; the session has this computer's paths of keys."""
     spec = spec_of(record)
-    changes.announce(Step(spec.name, f"fetch the specification, the state and the keys of {spec.id}"))
     Replica(session.store, spec.provider).install(record, session.spec)
     session = session.reopen(session.store.spec())
     if not changes.active():

@@ -1,0 +1,248 @@
+"""An edit of any field is a step of the plan, or refused with the way to do it: never ignored."""
+
+from dataclasses import fields, replace
+from typing import Any
+
+import pytest
+
+from fabfile.core.clusterfile import keys, plan
+from fabfile.core.clusterfile.edits import edits
+from fabfile.core.errors import UsageError
+from fabfile.core.postgresql import file as database_file
+from fabfile.core.services import difference
+from fabfile.core.spec.cluster import ClusterSpec
+from fabfile.core.spec.host import Host
+from fabfile.core.spec.service_options import WORDS
+
+from .files import KEY, OTHER_KEY, parsed
+
+Content = dict[str, Any]
+LOCAL: Content = {"name": "demo"}
+EC2: Content = {"name": "demo", "provider": "ec2"}
+CHECKSUM = "0" * 64
+
+
+def saved(content: Content) -> ClusterSpec:
+    """The specification after that file was applied."""
+    file = parsed(content)
+    return edits(replace(file.spec, databases=()), file).final
+
+
+def outcome(before: Content, after: Content) -> str:
+    """`applied` or `refused`; empty if the edit has no effect."""
+    existing = saved(before)
+    file = parsed(after)
+    try:
+        edited = edits(existing, file)
+    except UsageError as error:
+        assert all(problem.startswith("cluster.yaml:") for problem in error.problems)
+        return "refused"
+
+    known = {database.id: database for database in existing.databases}
+    present = {service.id: service for service in existing.services}
+    steps = plan.setting_steps(existing, edited) + plan.removal_steps(existing, edited)
+    steps += plan.software_steps("demo", existing.software, file.spec.software)
+    steps += difference.plan(file.spec.services, present, existing.services).steps()
+    for database in edited.databases:
+        steps += plan.database_steps(known.get(database.id), database, is_lost=False)
+    return "applied" if steps else ""
+
+
+def assert_edit(before: Content, after: Content, there: str, back: str = "") -> None:
+    assert outcome(before, after) == there
+    assert outcome(after, before) == (back or there)
+    assert outcome(after, after) == ""
+
+
+# For each key: a value, and the outcome.
+OPTIONS: dict[str, tuple[Any, str]] = {
+    "size": (5, "applied"),
+    "provider": ("ec2", "refused"),
+    "suite": ("bookworm", "refused"),
+    "puppet-master": ("puppet.example.org", "refused"),
+    "profile": ("cloud", "applied"),
+    "user": ("operator", "refused"),
+    "sirikata-url": ("https://example.org/s.tar.bz2", "refused"),
+    "sirikata-sha256": (CHECKSUM, "refused"),
+    "fencing": (False, "applied"),
+    "quorum-device": ("own", "applied"),
+    "link": ("own", "applied"),
+    "outbound": (True, "applied"),
+    "metrics": (True, "applied"),
+}
+
+
+@pytest.mark.parametrize("key", keys.OPTIONS)
+def test_an_option(key: str) -> None:
+    value, expected = OPTIONS[key]
+    after = LOCAL | {key: value}
+    if key.startswith("sirikata"):
+        after |= {name: OPTIONS[name][0] for name in ("sirikata-url", "sirikata-sha256")}
+    assert_edit(LOCAL, after, expected)
+
+
+EC2_OPTIONS: dict[str, Any] = {
+    "keypair": "key",
+    "instance-type": "m5.large",
+    "group": "web",
+    "ami": "ami-01234567",
+    "subnets": ["subnet-01234567"],
+    "spot": True,
+    "types": ["m5.large"],
+    "max-price": "0.1",
+    "address": "private",
+    "instance-profile": "nodes",
+    "zones": "one",
+    "disk": 20,
+    "tags": ["a=b"],
+    "ttl": "8h",
+}
+
+
+@pytest.mark.parametrize("key", [key for key in keys.EC2_OPTIONS if key not in ("region", "pem")])
+def test_an_option_of_ec2(key: str) -> None:
+    shared = {"spot": True} if key == "max-price" else {}
+    expected = "applied" if key in ("instance-profile", "ttl") else "refused"
+    assert_edit(EC2 | {"ec2": shared}, EC2 | {"ec2": shared | {key: EC2_OPTIONS[key]}}, expected)
+
+
+def test_the_region_stays_unless_the_file_names_another_one() -> None:
+    there = EC2 | {"ec2": {"region": "eu-west-1"}}
+    assert outcome(there, EC2) == ""
+    assert outcome(there, EC2 | {"ec2": {"region": "us-east-1"}}) == "refused"
+
+
+def test_the_paths_of_private_keys_are_saved_without_a_step() -> None:
+    assert edits(saved(EC2), parsed(EC2 | {"ec2": {"pem": "key"}})).grown.ec2.pem == "/repo/key"
+    before, after = (LOCAL | {"hosts": [{"host": "a", "key": key}]} for key in ("old", "new"))
+    assert edits(saved(before), parsed(after)).grown.adhoc.hosts[0].key == "/repo/new"
+    assert outcome(before, after) == ""
+
+
+HOST: dict[str, Any] = {
+    "host": "c",
+    "user": "debian",
+    "port": 2222,
+    "jump": "gate",
+    "address": "10.0.0.2",
+    "host-key": KEY,
+    "workdir": "/srv/work",
+    "capabilities": ["ssd"],
+    "fence": {"agent": "fence_ipmilan"},
+}
+
+
+@pytest.mark.parametrize("key", [keys.word(field.name) for field in fields(Host) if field.name != "key"])
+def test_a_setting_of_a_host(key: str) -> None:
+    after = LOCAL | {"hosts": ["a", {"host": "b", key: HOST[key]}]}
+    assert_edit(LOCAL | {"hosts": ["a", "b"]}, after, "refused" if key == "address" else "applied")
+
+
+def test_hosts_are_matched_by_name_and_the_puppet_master_stays() -> None:
+    before = LOCAL | {"hosts": ["a", "b", "c"]}
+    edited = edits(saved(before), parsed(LOCAL | {"hosts": ["d", "c", "a"]}))
+    assert edited.leaving == [1]
+    assert {index: host.host for index, host in edited.final.hosts.items()} == {0: "a", 2: "c", 3: "d"}
+    assert outcome(before, LOCAL | {"hosts": ["b", "c"]}) == "refused"
+
+
+SECTIONS: dict[str, Any] = {
+    "node-types": {0: "web"},
+    "operators": {"alice": KEY},
+    "packages": ["curl"],
+    "users": ["app"],
+    "classes": ["motd"],
+    "files": {"/etc/motd": "motd"},
+    "services": {"web": "/bin/true"},
+    "alerts": {"ops": {"webhook": "URL"}},
+    "heartbeat": "URL",
+}
+# The name selects the cluster; Puppet code is compared by its content, on a cluster.
+ELSEWHERE = ("name", "puppet-code", "ec2", "hosts", "defaults")
+
+
+@pytest.mark.parametrize("key", [key for key in keys.SECTIONS if key not in ELSEWHERE])
+def test_a_section(key: str) -> None:
+    assert_edit(LOCAL, LOCAL | {key: SECTIONS[key]}, "applied")
+
+
+def test_a_replaced_key_of_an_operator_is_revoked() -> None:
+    edited = edits(
+        saved(LOCAL | {"operators": {"al": KEY}}), parsed(LOCAL | {"operators": {"al": OTHER_KEY}})
+    )
+    assert edited.grown.revoked == (KEY,)
+
+
+SERVICE: dict[str, Any] = {
+    **dict.fromkeys(("command", "cwd", "pidfile", "ready", "health", "log", "data"), "/srv/other"),
+    **dict.fromkeys(("monitor", "start-timeout", "stop-timeout", "min-uptime", "on"), 2),
+    **dict.fromkeys(("after", "with", "apart-from"), "other"),
+    **dict.fromkeys(("build", "migrate", "user", "source"), "make"),
+    "env": {"A": "b"},
+    "failover": False,
+    "address": "10.0.0.9",
+    "copies": "all",
+    "stop-signal": "INT",
+    "memory": "1G",
+    "cpu": "1",
+    "database": "db",
+    "secret": "TOKEN",
+}
+_NEEDED = {"data": {"on": 0, "failover": False}, "failover": {"on": 0}}
+
+
+@pytest.mark.parametrize("key", WORDS.values())
+def test_an_option_of_a_service(key: str) -> None:
+    others = {"other": "/bin/true", "db": {"postgresql": {}}}
+    web = {"command": "/bin/true", "source": "app", **_NEEDED.get(key, {})}
+    before, after = (
+        LOCAL | {"services": others | {"web": entry}} for entry in (web, web | {key: SERVICE[key]})
+    )
+    assert_edit(before, after, "applied")
+
+
+# For each key: a value, the outcome, and that of the way back.
+DATABASE: dict[str, tuple[Any, str, str]] = {
+    "databases": (["db", "shop"], "applied", "refused"),
+    "roles": (["reader"], "applied", "refused"),
+    "clients": (["10.0.0.0/8"], "applied", "applied"),
+    "settings": ({"work_mem": "8MB"}, "applied", "applied"),
+    "address": ("10.0.0.8", "refused", "refused"),
+    "port": (5433, "applied", "applied"),
+    "locale": ("en_US.UTF-8", "refused", "refused"),
+    "backup": ("/srv/backups", "applied", "refused"),
+    "conf": ({"a.conf": "work_mem = 8MB"}, "applied", "applied"),
+}
+
+
+@pytest.mark.parametrize("key", database_file.ALL_KEYS)
+def test_an_option_of_a_database(key: str) -> None:
+    value, there, back = DATABASE[key]
+    entries = ({"address": "10.0.0.9"}, {"address": "10.0.0.9", key: value})
+    before, after = (LOCAL | {"services": {"db": {"postgresql": entry}}} for entry in entries)
+    assert_edit(before, after, there, back)
+
+
+@pytest.mark.parametrize(
+    ("text", "problem"),
+    [
+        ("size: 2\nservices: {db: {postgresql: {}}}", "3: db: a database needs 3 nodes"),
+        ("services:\n  web:\n    command: /bin/true\n    on: 3", "5: web: no node 3"),
+        ("node-types:\n  3: web", "3: there is no node 3"),
+        ("packages: [{name: curl, type: web}]", "2: no node has the type 'web'"),
+        ("suite: bookworm", "2: the cluster 'demo' exists with suite 'trixie'"),
+    ],
+)
+def test_a_file_is_checked_against_the_nodes_that_remain(text: str, problem: str) -> None:
+    with pytest.raises(UsageError, match=problem):
+        edits(saved(LOCAL | {"size": 4}), parsed(f"name: demo\n{text}"))
+
+
+def test_steps_that_delete_or_restart_are_marked() -> None:
+    before = saved(LOCAL | {"size": 4, "services": {"db": {"postgresql": {}}, "a": "/bin/a", "b": "/bin/b"}})
+    file = parsed(LOCAL | {"services": {"a": "/bin/other"}})
+    present = {service.id: service for service in before.services}
+    steps = difference.plan(file.spec.services, present, before.services).steps()
+    steps += plan.removal_steps(before, edits(before, file))
+    effects = {step.subject: step.effect for step in steps}
+    assert effects == {"a": "restart", "b": "delete", "db": "delete", "node3": "delete"}

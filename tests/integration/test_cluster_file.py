@@ -1,0 +1,252 @@
+"""The example of the README as one file: on every provider, for several operators."""
+
+import json
+import os
+import signal
+import subprocess
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from fabfile.core.team import lock
+
+from . import test_ec2
+from .checkout import NAME, Checkout, checkout, deploy_from_an_empty_home
+from .guestbook import ask
+from .lab import Home, call, eventually, machine
+
+pytestmark = pytest.mark.usefixtures("real_machines")
+cloud = test_ec2.cloud
+
+JOB = "  job: /usr/bin/sleep infinity\n"
+
+
+@pytest.fixture(scope="module")
+def alice(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Checkout]:
+    folder = tmp_path_factory.mktemp("local")
+    made = checkout(Home(folder / "home"), folder)
+    try:
+        made.up()
+        yield made
+    finally:
+        if (made.home.path / "clusters" / NAME).exists():
+            machine("purge", made.cluster.id)
+
+
+@pytest.fixture(scope="module")
+def bob(alice: Checkout) -> Checkout:
+    return deploy_from_an_empty_home(alice)
+
+
+def test_the_application_runs_and_its_plan_is_empty(alice: Checkout) -> None:
+    url = alice.cluster.ok("service.open", "web", "--print").out.strip()
+    assert ask(url, b"first") == {"id": 1}
+    assert "no changes" in alice.up().err
+
+
+def test_the_export_has_no_secrets_and_an_empty_plan(alice: Checkout) -> None:
+    carol = alice.colleague("carol")
+    carol.file.write_text(alice.cluster.ok("cluster.export").out)
+    passwords = json.loads((alice.home.path / "clusters" / NAME / "secrets/postgresql-db.json").read_text())
+    assert not any(password in carol.file.read_text() for password in passwords.values())
+    assert carol.steps() == []
+    assert not carol.home.path.exists()
+
+
+def test_a_second_operator_needs_only_the_repository(alice: Checkout, bob: Checkout) -> None:
+    assert bob.page() == {"greeting": "Hello", "entries": ["first"]}
+    assert bob.cluster.id == alice.cluster.id
+    assert alice.cluster.machine(1).said(f"stat -c '%a %U' {lock.FOLDER}") == "700 root"
+
+
+def test_a_stale_home_neither_undoes_nor_removes_a_change_unasked(alice: Checkout, bob: Checkout) -> None:
+    bob.cluster.ok("service.add", "job", "/usr/bin/sleep infinity")
+    alice.cluster.ok("fencing.on")
+    assert alice.service_ids() >= {"job"}
+
+    refused = alice.fab("up")
+    assert (refused.exit, "job" in refused.err, "--yes" in refused.err) == (2, True, True)
+    alice.up("--yes")
+    assert "job" not in bob.cluster.machine(0).said("crm_resource --list-raw")
+
+
+def test_data_are_deleted_only_with_their_own_option(alice: Checkout) -> None:
+    empty = alice.colleague("empty")
+    empty.file.write_text(f"name: {NAME}\n")
+    assert {"db", "web"} <= {step["subject"] for step in empty.steps() if step["effect"] == "delete"}
+    refused = empty.fab("up", "--yes")
+    assert (refused.exit, "--delete-data" in refused.err) == (2, True)
+    assert alice.steps() == []
+
+
+def test_changes_by_hand_are_in_the_plan_and_are_undone(alice: Checkout) -> None:
+    alice.file.write_text(alice.file.read_text() + JOB)
+    alice.up()
+    node = alice.cluster.machine(0)
+    node.said("crm_resource --resource job --set-parameter user --parameter-value nobody")
+    node.said(
+        "crm_attribute --name stonith-enabled --update false; crm_resource --resource job --ban -N node2"
+    )
+    actions = {(step["subject"], step["action"]) for step in alice.steps()}
+    assert actions == {("job", "change and restart"), (NAME, "enable fencing")}
+    assert "cli-ban-job-on-node2" in alice.fab("plan").out
+
+    alice.edit(JOB, "")
+    alice.up("--yes")
+    assert alice.steps() == []
+
+
+def test_options_software_and_secrets_change_in_one_command(alice: Checkout, tmp_path: Path) -> None:
+    assert call(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", str(tmp_path / "id")]).exit == 0
+    key = (tmp_path / "id.pub").read_text().split()[1]
+    manifests = alice.folder / "puppet/modules/note/manifests"
+    manifests.mkdir(parents=True)
+    (manifests / "init.pp").write_text("class note { file { '/etc/note': content => 'class' } }")
+    (alice.folder / "motd").write_text("file")
+    before = alice.file.read_text()
+    alice.edit("python3-flask,", "python3-flask, hello,")
+    alice.edit(
+        "services:\n",
+        f"profile: cloud\nnode-types: {{1: batch}}\noperators: {{ci: {tmp_path}/id.pub}}\npuppet-code: puppet\n"
+        "classes: [note]\nfiles: [{path: /etc/greeting, source: motd, sudo: true}]\nservices:\n"
+        "  job: {command: /usr/bin/sleep infinity, on: 'capability:batch', secret: TOKEN}\n",
+    )
+    alice.edit("    postgresql:\n", "    postgresql:\n      settings: {max_connections: 120}\n")
+    first, second = (replace(alice, home=Home(alice.home.path, {"TOKEN": token})) for token in ("one", "two"))
+    first.up()
+    assert first.steps() == alice.steps() == []
+
+    node = alice.cluster.machine(1)
+    variable = "tr '\\0' '\\n' </proc/$(pgrep -xf '/usr/bin/sleep infinity')/environ | grep ^TOKEN="
+    assert node.said(f"cat /etc/note /etc/greeting; hello; {variable}") == "classfileHello, world!\nTOKEN=one"
+    assert node.said("corosync-cmapctl -g runtime.config.totem.token").endswith("= 3650")
+    assert node.said("cd /; runuser -u postgres -- psql -Atc 'show max_connections'") == "120"
+    assert key in node.said("cat /home/admin/.ssh/authorized_keys")
+    assert [(step["subject"], step["effect"]) for step in second.steps()] == [("job", "restart")]
+    second.up()
+    assert node.said(variable) == "TOKEN=two"
+
+    alice.file.write_text(before)
+    alice.up("--yes")
+    assert alice.steps() == []
+    assert node.said("corosync-cmapctl -g runtime.config.totem.token").endswith("= 1100")
+    assert key not in node.said("cat /home/admin/.ssh/authorized_keys")
+    assert node.sudo("test -e /usr/bin/hello").exit
+
+
+def holding(operator: Checkout) -> "subprocess.Popen[str]":
+    """Start a deployment whose build waits for a file, and wait until it has come that far."""
+    nodes = [operator.cluster.machine(index) for index in range(3)]
+    for node in nodes:
+        node.said("rm -f /tmp/building /tmp/go")
+    build = f"touch /tmp/building; until [ -e /tmp/go ]; do sleep 0.2; done # {os.urandom(4).hex()}"
+    arguments = (
+        "job",
+        "/usr/bin/sleep infinity",
+        f"--source={operator.folder}/guestbook",
+        f"--build={build}",
+    )
+    process = operator.home.start("service.add", NAME, *arguments)
+    eventually(lambda: nodes[0].sudo("test -e /tmp/building").exit == 0, within=60, what="the build runs")
+    return process
+
+
+def let_builds_end(operator: Checkout) -> None:
+    for index in range(3):
+        operator.cluster.machine(index).said("touch /tmp/go")
+
+
+def test_two_changes_at_once_follow_each_other(alice: Checkout, bob: Checkout) -> None:
+    patient = Home(alice.home.path, {"SIRIKATA_CLUSTER_LOCK_WAIT": "900"})
+    with holding(bob) as first:
+        refused = alice.cluster.fab("service.add", "other", "/usr/bin/sleep 1d")
+        assert (refused.exit, f"process {first.pid} (service.add" in refused.err) == (1, True)
+        with patient.start("service.add", NAME, "other", "/usr/bin/sleep 1d") as second:
+            assert second.stderr
+            assert "waiting up to 900 s" in second.stderr.readline()
+            let_builds_end(bob)
+            for process in (first, second):
+                _, err = process.communicate()
+                assert process.returncode == 0, err
+    assert "no changes" in bob.cluster.ok("up").err
+    assert bob.service_ids() >= {"job", "other"}
+    alice.up("--yes")
+
+
+def test_of_two_commands_that_start_together_both_take_effect(alice: Checkout, bob: Checkout) -> None:
+    homes = [Home(operator.home.path, {"SIRIKATA_CLUSTER_LOCK_WAIT": "900"}) for operator in (alice, bob)]
+    for name in ("a", "b", "c"):
+        commands = [
+            replace(home, environment=home.environment | {f"{name}{number}": "value"}).start(
+                "secrets.set", NAME, f"{name}{number}"
+            )
+            for number, home in enumerate(homes)
+        ]
+        for process in commands:
+            _, err = process.communicate()
+            assert process.returncode == 0, err
+    alice.cluster.ok("cluster.adopt")
+    names = {secret["name"] for secret in json.loads(alice.cluster.ok("secrets.list", "--json").out)}
+    assert names >= {"a0", "a1", "b0", "b1", "c0", "c1"}
+
+
+@pytest.mark.parametrize("fate", [signal.SIGKILL, signal.SIGSTOP], ids=["killed", "frozen"])
+def test_a_dead_holder_loses_the_lock_within_a_minute(alice: Checkout, bob: Checkout, fate: int) -> None:
+    with holding(bob) as process:
+        process.send_signal(fate)
+        let_builds_end(bob)
+        replace(alice, home=Home(alice.home.path, {"SIRIKATA_CLUSTER_LOCK_WAIT": "60"})).up("--yes")
+        process.send_signal(signal.SIGCONT)
+        process.communicate()
+        assert process.returncode != 0
+    assert alice.steps() == bob.steps() == []
+
+
+def test_a_cluster_without_quorum_is_repaired_from_an_empty_home(alice: Checkout) -> None:
+    for index in (1, 2):
+        assert machine("off", alice.cluster.id, f"node{index}").exit == 0
+    dave = alice.colleague("dave")
+    dave.up()
+    assert dave.page()["entries"] == ["first"]
+
+
+def test_the_size_follows_the_file_and_a_stale_home_learns_of_it(alice: Checkout, bob: Checkout) -> None:
+    bob.edit("size: 3", "size: 4")
+    bob.up()
+    assert "4 of 4 nodes online" in alice.cluster.ok("up").out
+    assert "node3" in alice.fab("up").err
+    assert "3 of 3 nodes online" in alice.up("--yes").out
+
+
+def test_the_file_rebuilds_a_cluster_that_has_lost_all_machines(alice: Checkout) -> None:
+    alice.cluster.ok("down", "--delete-data")
+    alice.up()
+    assert alice.page()["entries"] == []
+    assert alice.steps() == []
+    alice.cluster.ok("down", "--delete-data")
+
+
+def test_the_same_file_works_on_ec2(cloud: test_ec2.Cloud, tmp_path: Path) -> None:
+    cloud.home.ok("ec2.security-create", NAME, "ec2.profile-create", NAME)
+    for name in ("bob", "eve"):
+        assert (
+            call(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", str(tmp_path / f"id_{name}")]).exit
+            == 0
+        )
+    provider = f"ec2: {{group: {NAME}, instance-profile: {NAME}-nodes}}\n"
+    operators = f"operators: {{bob: {tmp_path}/id_bob.pub, eve: {tmp_path}/id_eve.pub}}\n"
+    alice = checkout(cloud.home, tmp_path, provider + operators)
+    alice.up()
+    bob = deploy_from_an_empty_home(alice, SIRIKATA_CLUSTER_PEMFILE=str(tmp_path / "id_bob"))
+    assert not (bob.home.path / "clusters" / NAME / "secrets/ssh_key").exists()
+
+    eve = alice.colleague("eve", SIRIKATA_CLUSTER_PEMFILE=str(tmp_path / "id_eve"))
+    eve.cluster.ok("cluster.adopt")
+    bob.cluster.ok("operators.remove", "eve")
+    assert eve.cluster.fab("cluster.nodes.run", "true").exit == 1
+
+    bob.cluster.ok("cluster.nodes.replace", "2", timeout=3000)
+    assert "no changes" in alice.cluster.ok("up").err
+    bob.cluster.ok("down", "--delete-data")
