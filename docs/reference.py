@@ -49,6 +49,7 @@ GROUPS = {
     "fencing": "Fencing",
     "files": "Kept files",
     "local": "Local machines",
+    "metrics": "Metrics",
     "packages": "Packages",
     "postgresql": "PostgreSQL",
     "puppet": "Puppet",

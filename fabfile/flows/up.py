@@ -15,6 +15,7 @@ from .machines import access, names
 from .machines import phase as machines
 from .membership import phase as membership
 from .membership import release, votes
+from .metrics import phase as metrics
 from .pacemaker import capabilities
 from .phase import Phase
 from .postgresql import phase as databases
@@ -50,6 +51,7 @@ def phases(spec: ClusterSpec, timeout: float | None = None) -> list[Phase[Any]]:
         votes.PHASE,
         fencing.PHASE,
         *resources,
+        metrics.PHASE,
     ]
 
 

@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from ..core.spec.service import Service as Service
     from . import ec2 as ec2
     from . import local as local
+    from . import metrics as metrics
     from . import sirikata as sirikata
     from .cluster import Cluster as Cluster
     from .cluster import clusters as clusters

@@ -156,6 +156,12 @@ class Specification:
         provider="local",
         in_place=True,
     )
+    metrics: bool = option(
+        False,
+        "run Prometheus exporters for the nodes, the cluster and its databases",
+        tasks=("up",),
+        in_place=True,
+    )
     ec2: Ec2Options = field(default_factory=Ec2Options)
     adhoc: AdhocOptions = field(default_factory=AdhocOptions)
     types: tuple[str, ...] = ()

@@ -22,6 +22,7 @@ from ...effects import changes, keys
 from ...effects.store import log
 from ..facts import backups, pacemaker
 from ..facts import postgresql as facts
+from ..metrics.switch import follow_databases
 from ..pacemaker import quorum, settling
 from ..services import addresses
 from ..session import Session
@@ -72,6 +73,7 @@ def add(
     if known and view.primary:
         primary = next(node for node in nodes if node.name == view.primary)
         facts.run(session, database, primary, "sql.sh", stdin=copies.statements(session, database))
+    follow_databases(session)
     passwords = stored | made if is_new else made
     return view, {role: password for role, password in passwords.items() if role != REPLICATOR}
 

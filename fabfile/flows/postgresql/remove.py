@@ -10,6 +10,7 @@ from ...effects import changes
 from ..facts import backups, patroni
 from ..facts import postgresql as facts
 from ..machines import etcd
+from ..metrics.switch import follow_databases
 from ..pacemaker import configuration, quorum, settling
 from ..services import addresses
 from ..session import Session
@@ -60,3 +61,4 @@ def remove(session: Session, database_id: str, *, delete_data: bool = False) -> 
     session.store.forget_secret(facts.secret(database))
     session.store.forget_secret(facts.key_of(database))
     session.store.forget_secret(patroni.server_secret(database))
+    follow_databases(session)

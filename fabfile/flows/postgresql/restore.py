@@ -15,6 +15,7 @@ from ..facts import backups, pacemaker, patroni
 from ..facts import postgresql as facts
 from ..facts.backups import PendingRestore
 from ..machines.backups import back_up, require_clean, restore_beside, stop
+from ..metrics.switch import follow_databases
 from ..pacemaker import quorum, settling
 from ..session import Session
 from . import add, conversion, copies, servers, views
@@ -54,6 +55,7 @@ def restore(
         changes.begin(Step(database.id, f"restore it to {when}"))
         _retarget(session, source, moment, pending.node if pending else "")
     copies.ensure(session.clear_cache(), database)
+    follow_databases(session)  # the restored state may lack the exporter's role
     return facts.view(session.clear_cache(), database), {}
 
 

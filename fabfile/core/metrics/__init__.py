@@ -1,0 +1,1 @@
+"""Metrics: the Prometheus exporters of the nodes, and the configuration that scrapes them."""

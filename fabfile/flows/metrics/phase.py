@@ -1,0 +1,135 @@
+"""The phase of metrics: every node runs the exporters of the specification, and no others."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Any
+
+from ...core.errors import ClusterError, Problem, UsageError
+from ...core.look import Question
+from ...core.metrics import exporters, state
+from ...core.metrics.state import State
+from ...core.postgresql.files import packed
+from ...core.preview import Step
+from ...core.report import listed
+from ...core.spec.cluster import ClusterSpec
+from ...core.spec.database import Database
+from ...core.spec.node import Node
+from ..phase import Phase
+from ..session import Session
+
+_INSTALL_TIMEOUT = 900  # seconds; apt may wait ten minutes for a lock
+
+
+@dataclass(frozen=True, kw_only=True)
+class Facts:
+    """The exporters of a cluster.
+
+    nodes     the state of each node that responds, by name
+    silent    why the other running nodes do not respond, by name
+    roleless  the node of the primary of each database that lacks the exporter's role, by its id
+    """
+
+    nodes: Mapping[str, State] = field(default_factory=dict)
+    silent: Mapping[str, ClusterError] = field(default_factory=dict)
+    roleless: Mapping[str, str] = field(default_factory=dict)
+
+
+def _scraped_databases(spec: ClusterSpec) -> Sequence[Database]:
+    return spec.databases if spec.metrics else ()
+
+
+def questions(session: Session, node: Node) -> list[Question[Any]]:
+    if node.role != "node":
+        return []
+    roles = [state.lacks_role(database) for database in _scraped_databases(session.spec)]
+    return [state.question(exporters.wanted(session.spec), node.address), *roles]
+
+
+def gather(session: Session) -> Facts:
+    running = session.running()
+    wanted = exporters.wanted(session.spec)
+    roles = {database.id: state.lacks_role(database) for database in _scraped_databases(session.spec)}
+    answers = session.ask(running, lambda node: state.question(wanted, node.address), *roles.values())
+
+    roleless = {}
+    for database_id, question in roles.items():
+        for name, lacks_role in session.answers(running, question).items():
+            if lacks_role:
+                roleless[database_id] = name
+    return Facts(
+        nodes={name: answer for name, answer in answers.items() if isinstance(answer, State)},
+        silent={name: answer for name, answer in answers.items() if isinstance(answer, ClusterError)},
+        roleless=roleless,
+    )
+
+
+def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
+    wanted = exporters.wanted(spec)
+    steps = [Step(database_id, f"create the role {exporters.USER}") for database_id in facts.roleless]
+    for name, node in facts.nodes.items():
+        if missing := node.missing(wanted):
+            steps.append(Step(name, "install exporters", tuple(missing)))
+        if surplus := node.surplus(wanted):
+            steps.append(Step(name, "remove exporters", tuple(surplus)))
+        if idle := node.idle(wanted):
+            details = [f"{exporter.name} on {exporter.endpoint(node.address)}" for exporter in idle]
+            steps.append(Step(name, "start exporters", tuple(details)))
+    return steps
+
+
+def require_room(spec: ClusterSpec, facts: Facts) -> None:
+    """Raise UsageError with everything that is in the way of the exporters."""
+    problems = exporters.problems(spec)
+    for exporter in exporters.wanted(spec):
+        if busy := [name for name, node in facts.nodes.items() if node.is_blocked(exporter)]:
+            text = (
+                f"port {exporter.port}, which the exporter {exporter.name} needs, is in use on"
+                f" {listed(busy)}. Stop the program that has it, then: fab metrics.on {spec.name}; or do"
+                f" without metrics: fab metrics.off {spec.name}"
+            )
+            problems.append(Problem("", "", text))
+    if problems:
+        raise UsageError(problems)
+
+
+def rehearse(session: Session, steps: Sequence[Step]) -> None:
+    require_room(session.spec, gather(session))
+
+
+def apply(session: Session, steps: Sequence[Step]) -> list[str]:
+    spec = session.spec
+    facts = gather(session)
+    require_room(spec, facts)
+    running = {node.name: node for node in session.running()}
+
+    changed = []
+    for database in spec.databases:
+        if database.id in facts.roleless:
+            session.remote.sudo(running[facts.roleless[database.id]], state.role_script(database))
+            changed.append(f"{database.id} has the role {exporters.USER}")
+
+    names = [name for name in facts.nodes if any(step.subject == name for step in steps)]
+    if names:
+        action = "set up the exporters" if spec.metrics else "remove the exporters"
+        nodes = [running[name] for name in names]
+        with session.report.step(action):
+            session.remote.fan_out(nodes, action, lambda node: _update(session, node, facts.nodes[node.name]))
+        changed.append(f"{'set up' if spec.metrics else 'removed'} the exporters on {listed(names)}")
+    return changed
+
+
+def _update(session: Session, node: Node, present: State) -> None:
+    """Give a node the exporters of the specification."""
+    wanted = exporters.wanted(session.spec)
+    if missing := present.missing(wanted):
+        session.report.node(node.name, f"installing {', '.join(missing)}")
+        # The user ids of your own hosts are yours.
+        install = state.install_script(missing, reserve_postgres=session.spec.provider != "adhoc")
+        session.remote.sudo(node, install, timeout=_INSTALL_TIMEOUT)
+
+    idle = present.idle(wanted)
+    switch = state.switch_script([exporter.unit for exporter in idle], present.surplus(wanted))
+    session.remote.sudo(node, switch, stdin=packed(exporters.files(idle, node.address)))
+
+
+PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply, rehearse=rehearse)

@@ -1,0 +1,57 @@
+"""Switch metrics on and off, and let the exporters follow a change of the databases."""
+
+from dataclasses import replace
+
+from ...core.errors import ClusterError, NodeFailures
+from ...core.preview import Step
+from ...core.spec.options import as_text
+from ...effects import changes
+from ...effects.providers import is_ec2
+from ..nodes import commands
+from ..session import Session
+from . import phase
+
+
+def switch(session: Session, *, on: bool) -> None:
+    """Save the option `metrics`, and apply it to the running nodes.  May be interrupted and repeated.
+
+    Raises UsageError, before anything is saved, if something is in the way of the exporters; NodeFailures
+    with the nodes that should run and do not respond, after the others have changed.
+    """
+    spec = replace(session.spec, metrics=on)
+    is_running = any(node.running for node in session.members())
+    facts = phase.gather(replace(session, spec=spec)) if is_running else phase.Facts()
+    phase.require_room(spec, facts)
+    steps = phase.plan(spec, facts)
+
+    is_new = spec != session.spec
+    if is_new:
+        changes.announce(Step(spec.name, f"save the option metrics: {as_text(on)}"))
+        session = session.save_spec(spec)
+    changes.begin(*steps)
+    if not is_running:
+        session.report.note(f"no node is running. To apply it: fab up {spec.name}")
+        return
+
+    if is_ec2(session.provider):
+        session.provider.retag()  # so that `cluster.adopt` recovers the option
+    chosen = commands.choose(session)
+    if steps:
+        phase.apply(session, steps)
+    if failures := {**chosen.absent, **facts.silent}:
+        error = NodeFailures("metrics.on" if on else "metrics.off", failures, list(facts.nodes))
+        error.add_note(f"the option is saved. To apply it to the remaining nodes: fab up {spec.name}")
+        raise error
+
+
+def follow_databases(session: Session) -> None:
+    """Adapt the exporters to a database that has changed.
+
+    A failure is only a warning: the database is complete, and its new passwords have yet to be shown.
+    """
+    if not session.spec.metrics or not any(node.running for node in session.members()):
+        return
+    try:
+        phase.PHASE.run(session)
+    except ClusterError as error:
+        session.report.warn(f"the exporters are not up to date (fab up {session.spec.name} repeats it): {error}")

@@ -1,0 +1,160 @@
+"""Exporters on real machines of Debian 12 and 13, scraped by a real Prometheus with the shipped rules."""
+
+import json
+import re
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+import yaml
+
+from . import prometheus
+from .lab import Cluster, Home, eventually
+from .prometheus import Prometheus, fetch
+
+PORTS = (9100, 9187, 9664)
+FENCE_AGENT = "/usr/sbin/fence_sirikata_local"
+
+
+@pytest.fixture(scope="module", params=["trixie", "bookworm"])
+def cluster(request: pytest.FixtureRequest, home: Home) -> Cluster:
+    """Three nodes.  Each test builds on those before it."""
+    name = f"metrics-{request.param}"
+    home.ok("up", name, f"--suite={request.param}", timeout=1800)
+    return Cluster(home, name)
+
+
+@pytest.fixture
+def server(cluster: Cluster, tmp_path: Path) -> Iterator[Prometheus]:
+    """A Prometheus that has scraped each exporter, and evaluated the rules."""
+    configuration = cluster.ok("metrics.config").out
+    with prometheus.running(tmp_path, configuration, cluster.home.ok("metrics.rules").out) as running:
+        eventually(lambda: running.values("up") == [1] * 9, within=30, what="all exporters are scraped")
+        online = 'sirikata:node_status{status="online"}'
+        eventually(lambda: running.values(online) == [1] * 3, within=30, what="the rules see three nodes")
+        yield running
+
+
+def exporters(cluster: Cluster, index: int) -> list[str]:
+    """Where exporters listen on a node."""
+    sockets = cluster.machine(index).said("ss -Hltnp").splitlines()
+    return sorted(line.split()[3] for line in sockets if "prometheus" in line)
+
+
+def address(cluster: Cluster, index: int) -> str:
+    return cluster.machine(index).said("hostname -I").split()[0]
+
+
+def plan_of_up(cluster: Cluster) -> str:
+    return cluster.home.ok("--dry", "up", cluster.name).out
+
+
+def test_a_port_in_use_is_refused_and_nothing_changes(cluster: Cluster) -> None:
+    node = cluster.machine(1)
+    node.said("systemd-run --unit=holder python3 -m http.server 9100")
+    eventually(lambda: ":9100" in node.said("ss -Hltn"), within=10, what="the port is in use")
+    done = cluster.fab("metrics.on")
+    node.said("systemctl stop holder")
+    assert done.exit == 2
+    assert "port 9100, which the exporter node needs, is in use on node1" in done.err
+    assert cluster.fab("metrics.config").exit == 2
+    assert cluster.machine(0).sudo("test -e /usr/bin/prometheus-node-exporter").exit == 1
+
+
+def test_an_interrupted_installation_is_completed_and_exporters_listen_only_on_the_cluster_address(
+    cluster: Cluster,
+) -> None:
+    node = cluster.machine(2)
+    with cluster.home.start("metrics.on", cluster.name) as command:
+        unpacked = "test -e /usr/bin/prometheus-node-exporter"
+        eventually(lambda: node.sudo(unpacked).exit == 0, within=60, what="a package is unpacked")
+        command.kill()
+        command.communicate()
+    cluster.ok("cluster.nodes.reboot", "2")
+    cluster.await_online()
+    assert exporters(cluster, 2) == []
+
+    cluster.ok("up")
+    for index in range(3):
+        assert exporters(cluster, index) == [f"{address(cluster, index)}:{port}" for port in (9100, 9664)]
+        assert "Started" not in cluster.machine(index).said("journalctl --quiet --unit='prometheus*'")
+    assert "nothing to do" in plan_of_up(cluster)
+
+
+def test_a_new_database_gets_an_exporter_that_is_no_superuser(cluster: Cluster) -> None:
+    cluster.ok("postgresql.add", "db")
+    for index in range(3):
+        assert "\npg_up 1\n" in fetch(f"http://{address(cluster, index)}:9187/metrics")
+    query = "select rolsuper, rolpassword is null from pg_authid where rolname = 'prometheus'"
+    assert cluster.machine(0).said(f'cd / && runuser -u postgres -- psql -Atc "{query}"') == "f|t"
+
+
+def test_a_replaced_node_gets_its_exporters_and_the_same_user_ids(cluster: Cluster) -> None:
+    cluster.ok("cluster.nodes.replace", "2", timeout=1800)
+    assert exporters(cluster, 2) == [f"{address(cluster, 2)}:{port}" for port in PORTS]
+    assert len({cluster.machine(index).said("id -u postgres") for index in range(3)}) == 1
+    assert len(json.loads(cluster.ok("metrics.config", "--json").out)) == 9
+    assert "nothing to do" in plan_of_up(cluster)
+
+
+def test_a_healthy_cluster_has_every_metric_of_the_rules_and_no_alert(cluster: Cluster, server: Prometheus) -> None:
+    groups = yaml.safe_load(cluster.home.ok("metrics.rules").out)["groups"]
+    expressions = " ".join(rule["expr"] for group in groups for rule in group["rules"])
+    names = set(re.findall(r"([\w:]+)\{", expressions))
+    assert [name for name in sorted(names) if not server.values(name)] == []
+    assert server.values("ha_cluster_scrape_success") == [1] * 6
+
+    # The disks and the memory are those of this host.
+    own = {"DiskNearlyFull", "MemoryNearlyFull"}
+    eventually(lambda: server.alerts("pending", "firing").keys() <= own, within=20, what="no alert is pending")
+    assert not server.alerts("firing")
+
+
+def test_faults_fire_alerts_and_up_repairs_the_exporters(cluster: Cluster, server: Prometheus) -> None:
+    def await_alerts(*names: str) -> dict[str, str]:
+        eventually(lambda: server.alerts("firing").keys() >= set(names), within=180, what=f"{names} fire")
+        return server.alerts("firing")
+
+    cluster.ok("service.add", "job", "/bin/sh -c 'while test ! -e /run/broken; do sleep 1; done'")
+    for index in range(3):
+        cluster.machine(index).said("touch /run/broken")
+    cluster.machine(0).said("systemctl stop sirikata-exporter-postgresql-db")
+    cluster.machine(1).said("mount -t tmpfs -o size=1m small /srv && fallocate -l 1000k /srv/filler")
+    alerts = await_alerts("ServiceFailing", "ExporterDown", "DiskNearlyFull")
+    assert alerts["ExporterDown"] == f"Prometheus cannot scrape sirikata-postgresql on node0 of {cluster.name}"
+    cluster.ok("service.remove", "job")
+    cluster.machine(1).said("umount /srv")
+
+    for index in range(3):
+        cluster.machine(index).said(f"chmod -x {FENCE_AGENT}")
+    cluster.ok("cluster.nodes.power-off", "2")
+    alerts = await_alerts("NodeOffline", "NodeNotFenced", "DatabaseStandbyMissing")
+    assert alerts["NodeOffline"] == f"node2 of {cluster.name} is offline"
+
+    cluster.ok("cluster.nodes.power-off", "1")
+    await_alerts("ClusterWithoutQuorum")
+
+    cluster.ok("up", timeout=1800)
+    eventually(lambda: server.values("up") == [1] * 9, within=30, what="all exporters are back")
+    eventually(lambda: server.alerts("firing").keys() <= {"DiskNearlyFull"}, within=60, what="all is resolved")
+
+
+def test_a_removed_database_loses_its_exporter(cluster: Cluster) -> None:
+    cluster.ok("postgresql.remove", "db", "--delete-data")
+    assert exporters(cluster, 0) == [f"{address(cluster, 0)}:{port}" for port in (9100, 9664)]
+
+
+def test_off_reaches_a_node_that_was_off_by_the_next_up(cluster: Cluster) -> None:
+    cluster.ok("cluster.nodes.power-off", "2")
+    assert "node2 is skipped" in cluster.ok("metrics.off").err
+    assert exporters(cluster, 0) == []
+    cluster.ok("up")
+    assert exporters(cluster, 2) == []
+    assert "nothing to do" in plan_of_up(cluster)
+
+
+def test_the_option_of_up_does_the_same(cluster: Cluster) -> None:
+    cluster.ok("up", "--metrics")
+    assert len(exporters(cluster, 1)) == 2
+    cluster.ok("up", "--no-metrics")
+    assert exporters(cluster, 1) == []
