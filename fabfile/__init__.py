@@ -19,10 +19,12 @@ from .tasks import (
     adhoc,
     cluster,
     corosync,
+    dashboard,
     ec2,
     fencing,
     local,
     machines,
+    metrics,
     postgresql,
     puppet,
     resources,
@@ -62,8 +64,10 @@ def __dir__() -> list[str]:
 cluster_tasks = Collection.from_module(cluster)
 cluster_tasks.add_collection(Collection.from_module(machines, name="nodes"))
 cluster_tasks.add_collection(corosync.members)
+cluster_tasks.add_task(dashboard.dashboard)
 
 ns = Collection(up.up, up.down, adhoc, cluster_tasks, corosync, corosync.quorum, ec2, fencing, local)
+ns.add_collection(Collection.from_module(metrics))
 ns.add_collection(Collection.from_module(postgresql))
 ns.add_collection(Collection.from_module(puppet))
 ns.add_collection(Collection.from_module(resources, name="resource"))

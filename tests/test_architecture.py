@@ -138,10 +138,13 @@ DOORS = {
         # A report and lines are written to from every thread, and so hold a lock.
         {f"effects/ssh/{module}.py" for module in ("channel", "connection", "fan_out")}
         | {"effects/waiting.py", "tasks/show/progress.py", "tasks/show/lines.py"}
+        # The dashboard's queries and its server run beside each other.
+        | {"effects/feed.py", "effects/web.py"}
         # What a thread raises.
         | {"console/hooks.py"},
     ),
     "clouds": ({"boto3", "botocore"}, {f"effects/providers/ec2/{module}.py" for module in ("api", "errors")}),
+    "serving pages": ({"flask", "werkzeug", "werkzeug.serving"}, {"effects/web.py"}),
     "programs": ({"subprocess"}, {"effects/host.py"}),
     "randomness": (
         {"secrets", "random", "uuid"},

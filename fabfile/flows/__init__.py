@@ -12,12 +12,14 @@ if TYPE_CHECKING:
     from . import audit as audit
     from . import cluster as cluster
     from . import corosync as corosync
+    from . import dashboard as dashboard
     from . import ec2 as ec2
     from . import fencing as fencing
     from . import inventory as inventory
     from . import local as local
     from . import machines as machines
     from . import membership as membership
+    from . import metrics as metrics
     from . import nodes as nodes
     from . import options as options
     from . import overview as overview

@@ -32,6 +32,7 @@ if TYPE_CHECKING:
     from ..core.corosync.device import DeviceView
     from ..core.ec2.launch import PlannedLaunch
     from ..core.files.transfer import Moved
+    from ..core.metrics.scrape import Target
     from ..core.pacemaker.metadata import Metadata
     from ..core.pacemaker.status import FenceEvent
     from ..core.pacemaker.views import ServiceView
@@ -45,6 +46,7 @@ if TYPE_CHECKING:
     from ..core.spec.software import Kind as NeedKind
     from ..core.spec.software import Need
     from ..effects.ssh.connection import Connection
+    from ..effects.web import Site
     from ..flows.corosync.distribute import Distribution, MemberView
     from ..flows.fencing.drill import Drill
     from ..flows.fencing.views import FencingStatus
@@ -763,6 +765,31 @@ class Cluster:
         """Stop a database, and delete its copies.  Raises UsageError without `delete_data`."""
         remove = flows.postgresql.remove.remove
         self._do("postgresql.remove", remove, database_id, delete_data=delete_data)
+
+    # Metrics and the dashboard
+
+    def metrics_on(self) -> None:
+        """Run Prometheus exporters on every node.  Raises UsageError if other programs have their ports."""
+        self._do("metrics.on", flows.metrics.switch.switch, on=True)
+
+    def metrics_off(self) -> None:
+        """Stop the exporters; their packages stay."""
+        self._do("metrics.off", flows.metrics.switch.switch, on=False)
+
+    def metrics_targets(self) -> "list[Target]":
+        """Each exporter of each node, with its labels.  Raises UsageError while metrics are off."""
+        return flows.metrics.scrape.targets(self._look())
+
+    def metrics_config(self) -> str:
+        """The same as the section `scrape_configs` of prometheus.yml."""
+        return flows.metrics.scrape.configuration(self._look())
+
+    def dashboard(self, *, port: int = 0) -> "AbstractContextManager[Site]":
+        """Serve a live, read-only page of the cluster on 127.0.0.1, until the context ends.
+
+        `port`: 0 for any free one.  Raises UsageError if it cannot be used.
+        """
+        return flows.dashboard.serve.serve(self._look(), port)
 
     # Sirikata: its archive on every node, its services by presets
 

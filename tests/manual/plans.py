@@ -67,6 +67,8 @@ from tests.sirikata.pack import lay_out
 lay_out(Path("BUILD"))'"""
 _BUILD_PROGRAM = r"""mkdir build &&
 printf '#!/bin/sh\ncd /srv/app && exec python3 -m http.server 8080\n' >build/serve && chmod +x build/serve"""
+_INSTALL_PROMETHEUS = f"{_CLONE_PYTHON} -m tests.integration.prometheus"
+_UNTIL_CTRL_C = "BROWSER=true timeout --preserve-status -s INT 10 sirikata-cluster cluster.dashboard demo"
 _TERMINATE_NODE1 = """python -c '
 import boto3
 from sirikata_cluster import Cluster
@@ -85,6 +87,8 @@ PLANS = (
     Plan("fencing", undo="fab cluster.status demo --wait=300"),
     Plan("local-network", undo="true"),
     Plan("cli", undo="true"),
+    Plan("dashboard", values={"fab cluster.dashboard demo": _UNTIL_CTRL_C}, undo="true"),
+    Plan("metrics", before={"promtool": _INSTALL_PROMETHEUS}, undo="true"),
     Plan(
         "services",
         values={"read -rs PASSWORD": "read -rs PASSWORD <<<secret"},

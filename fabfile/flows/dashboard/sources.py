@@ -1,0 +1,174 @@
+"""The queries behind the dashboard.  Each repeats at its own pace, so that a slow one delays no other."""
+
+import time
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import partial
+
+from ...core.alerts import timeline
+from ...core.alerts.timeline import TimelineEvent
+from ...core.corosync.status import MemberStatus
+from ...core.errors import ClusterError, NodeFailures
+from ...core.postgresql.status import DatabaseView
+from ...core.printable import bounded
+from ...core.services.logs import LogLine, merged
+from ...core.spec.cluster import ClusterSpec
+from ...core.spec.node import Node, members
+from ...effects.feed import Feed, Reading
+from ..facts import corosync, postgresql
+from ..postgresql import views as databases
+from ..releases import secrets
+from ..services import logs, views
+from ..session import Known, Session
+from ..status import Status, status
+from . import membership
+
+# Seconds between two queries.
+_MEMBERSHIP_EVERY = 0.75
+_STATUS_EVERY = 2.0
+_DETAILS_EVERY = 3.0
+_BACKUPS_EVERY = 30.0
+
+_MEMBERSHIP_TIMEOUT = 5.0  # seconds
+_LOG_LINES = 200
+_LOG_LINE_LENGTH = 2000  # characters
+_EVENTS = 200
+
+
+@dataclass(frozen=True, kw_only=True)
+class Snapshot:
+    """Everything that the page shows.
+
+    status     corrected by what Corosync already knows
+    databases  their servers, by id
+    backups    the same with their backups and all warnings, which take longer to read
+    log_id     the service or database whose `log` this is; empty: the cluster has none
+    """
+
+    spec: ClusterSpec
+    status: Reading[Status]
+    databases: Reading[Mapping[str, DatabaseView]] = field(default_factory=Reading)
+    backups: Reading[Mapping[str, DatabaseView]] = field(default_factory=Reading)
+    timeline: Reading[Sequence[TimelineEvent]] = field(default_factory=Reading)
+    log_id: str = ""
+    log: Reading[Sequence[LogLine]] = field(default_factory=Reading)
+
+    @property
+    def log_ids(self) -> list[str]:
+        """The services and databases whose logs can be shown."""
+        return log_ids(self.spec)
+
+
+def log_ids(spec: ClusterSpec) -> list[str]:
+    return [*(service.id for service in spec.services), *spec.database_ids]
+
+
+class Sources:
+    """The latest facts about a cluster.  Nodes are queried only while snapshots are taken."""
+
+    def __init__(self, session: Session) -> None:
+        # The query of the status keeps these two current for all others.
+        self._session = session
+        self._machines: Sequence[Node] = ()
+
+        self._status = Feed(self._query_status, every=_STATUS_EVERY)
+        self._databases = Feed(self._query_databases, every=_DETAILS_EVERY)
+        self._backups = Feed(self._query_backups, every=_BACKUPS_EVERY)
+        self._timeline = Feed(self._query_timeline, every=_DETAILS_EVERY)
+        self._memberships: dict[Node, Feed[MemberStatus]] = {}
+        self._logs: dict[str, Feed[Sequence[LogLine]]] = {}
+        self._members: tuple[int, ...] = ()
+
+    def snapshot(self, log_id: str) -> Snapshot:
+        """The latest facts, at once; with the log of that service or database, or else of the first."""
+        reading = self._status.read()
+        spec = self._session.spec
+        if reading.value is None:
+            return Snapshot(spec=spec, status=reading)
+
+        if view := self._read_membership():
+            reading = replace(reading, value=membership.corrected(reading.value, view))
+        snapshot = Snapshot(
+            spec=spec,
+            status=reading,
+            databases=self._databases.read(),
+            backups=self._backups.read(),
+            timeline=self._timeline.read(),
+        )
+
+        known = log_ids(spec)
+        if not known:
+            return snapshot
+        if log_id not in known:
+            log_id = known[0]
+        log = self._logs.setdefault(log_id, Feed(partial(self._query_log, log_id), every=_DETAILS_EVERY))
+        return replace(snapshot, log_id=log_id, log=log.read())
+
+    def _read_membership(self) -> MemberStatus | None:
+        """The membership that Corosync reports now.  If it has changed, everything else is queried again."""
+        readings = []
+        for node in members(self._machines):
+            if node.running:
+                feed = Feed(partial(self._query_membership, node), every=_MEMBERSHIP_EVERY)
+                readings.append(self._memberships.setdefault(node, feed).read())
+
+        view = membership.decisive(readings, time.time())
+        if view and view.members != self._members:
+            self._members = view.members
+            self._status.expire()
+            self._databases.expire()
+            self._backups.expire()
+            self._timeline.expire()
+        return view
+
+    def _query_status(self) -> Status:
+        # Other commands may have changed the specification.
+        session = replace(self._session.reload(), known=Known())
+        if session.spec.databases != self._session.spec.databases:
+            self._backups.expire()
+        self._machines = session.machines()
+        self._session = session
+        return status(session)
+
+    def _fresh_session(self) -> Session:
+        """A session without earlier answers, which does not ask the provider for the machines again."""
+        return replace(self._session, known=Known(machines=self._machines))
+
+    def _query_membership(self, node: Node) -> MemberStatus:
+        [result] = self._session.remote.look(node, [corosync.STATUS.script], timeout=_MEMBERSHIP_TIMEOUT)
+        return corosync.STATUS.answer(node.name, result)
+
+    def _query_databases(self) -> Mapping[str, DatabaseView]:
+        session = self._fresh_session()
+        return {database.id: postgresql.view(session, database) for database in session.spec.databases}
+
+    def _query_backups(self) -> Mapping[str, DatabaseView]:
+        session = self._fresh_session()
+        return {database_id: databases.status(session, database_id) for database_id in session.spec.database_ids}
+
+    def _query_timeline(self) -> Sequence[TimelineEvent]:
+        session = self._fresh_session()
+        answers = session.answers(session.running(), timeline.question(last=_EVENTS))
+        if not answers:
+            raise ClusterError("no node responds")
+        copies = [events for events in answers.values() if events is not None]
+        if not copies:
+            raise ClusterError(f"the nodes keep no timeline yet. To start it: fab up {session.spec.name}")
+        return timeline.merged(copies)[-_EVENTS:]
+
+    def _query_log(self, log_id: str) -> Sequence[LogLine]:
+        session = self._fresh_session()
+        owner = views.service_or_database(session, log_id)
+        try:
+            lines = logs.complete(session, owner, _LOG_LINES)
+        except NodeFailures as error:
+            if not error.results:
+                raise
+            lines = merged([line for of_node in error.results.values() for line in of_node])
+
+        # A page is seen by more eyes than a terminal.
+        text = secrets.masked(session, "\n".join(line.text for line in lines), session.spec.services)
+        masked = text.split("\n") if lines else []
+        return [
+            replace(line, text=bounded(shown, _LOG_LINE_LENGTH)) for line, shown in zip(lines, masked, strict=True)
+        ]

@@ -1,0 +1,56 @@
+"""A feed never makes its reader wait, and keeps its last value."""
+
+from queue import Queue
+
+from fabfile.core.errors import ClusterError
+from fabfile.effects.feed import Feed, Reading
+from fabfile.effects.waiting import wait_until
+
+
+class Query:
+    """A query that waits until the test gives it an answer."""
+
+    def __init__(self) -> None:
+        self.answers: Queue[str | ClusterError] = Queue()
+        self.calls = 0
+
+    def __call__(self) -> str:
+        self.calls += 1
+        answer = self.answers.get()
+        if isinstance(answer, ClusterError):
+            raise answer
+        return answer
+
+
+def test_a_slow_query_runs_once_while_readers_go_on() -> None:
+    query = Query()
+    feed = Feed(query, every=0)
+    assert [feed.read() for _ in range(5)] == [Reading()] * 5
+    assert wait_until(lambda: query.calls, timeout=30, poll=0.01) == 1
+
+
+def test_a_failure_keeps_the_last_value_and_its_time_until_the_next_success() -> None:
+    query = Query()
+    feed = Feed(query, every=0)
+    query.answers.put("first")
+    assert wait_until(lambda: feed.read().value, timeout=30, poll=0.01)
+    first = feed.read()
+
+    query.answers.put(ClusterError("no route"))
+    assert wait_until(lambda: feed.read().error, timeout=30, poll=0.01)
+    assert feed.read() == Reading("first", first.time, "no route")
+
+    query.answers.put("second")
+    assert wait_until(lambda: feed.read().value == "second", timeout=30, poll=0.01)
+    assert feed.read().error == ""
+
+
+def test_a_query_is_repeated_early_only_after_its_value_has_expired() -> None:
+    query = Query()
+    feed = Feed(query, every=3600)
+    query.answers.put("first")
+    query.answers.put("second")
+    assert wait_until(lambda: feed.read().value, timeout=30, poll=0.01) == "first"
+    assert query.calls == 1
+    feed.expire()
+    assert wait_until(lambda: feed.read().value == "second", timeout=30, poll=0.01)

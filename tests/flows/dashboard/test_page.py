@@ -1,0 +1,124 @@
+"""What the dashboard says of a snapshot."""
+
+from dataclasses import replace
+from typing import Any
+
+import pytest
+
+from fabfile.core.postgresql.repository import Backup
+from fabfile.core.postgresql.status import CopyView, DatabaseView
+from fabfile.core.services.logs import LogLine
+from fabfile.core.spec.database import Database
+from fabfile.core.spec.release import Content, Release
+from fabfile.effects.feed import Reading
+from fabfile.flows.dashboard.page import update
+from fabfile.flows.dashboard.sources import Snapshot
+from tests import builders
+from tests.flows.test_status import WHOLE, node, service
+
+NOW = 1_800_000_000.0
+HEALTHY = Snapshot(spec=builders.spec(), status=Reading(WHOLE, NOW))
+DATABASE = DatabaseView(
+    id="db",
+    state="running",
+    primary="node0",
+    address="198.18.0.100",
+    port=5432,
+    databases=("db",),
+    copies=(
+        CopyView(node="node0", state="primary"),
+        CopyView(node="node1", state="streaming", behind=2_500_000, seconds=1.25, replay=0),
+    ),
+)
+
+
+def shown(snapshot: Snapshot) -> dict[str, Any]:
+    return update(snapshot, NOW)
+
+
+def with_status(**fields: Any) -> Snapshot:
+    return replace(HEALTHY, status=Reading(replace(WHOLE, **fields), NOW))
+
+
+def with_database(view: DatabaseView) -> Snapshot:
+    spec = builders.spec(databases=(Database(id="db", address=view.address, backup="/srv/backups"),))
+    reading = Reading({"db": view}, NOW)
+    return replace(HEALTHY, spec=spec, databases=reading, backups=reading)
+
+
+@pytest.mark.parametrize(
+    ("snapshot", "verdict"),
+    [
+        (HEALTHY, "healthy"),
+        (with_database(DATABASE), "healthy"),
+        (with_status(nodes=[node(0), node(1, "lost")]), "degraded"),
+        (with_status(problems=["fencing is off"]), "degraded"),
+        (with_database(replace(DATABASE, copies=(CopyView(node="node0", state="stopped"),))), "degraded"),
+        (with_database(replace(DATABASE, warnings=("the last backup is 40 hours old",))), "degraded"),
+        (with_status(quorate=False), "down"),
+        (with_status(quorate=None, online=None), "unknown"),
+    ],
+)
+def test_the_verdict_is_healthy_only_if_nothing_needs_attention(snapshot: Snapshot, verdict: str) -> None:
+    assert shown(snapshot)["verdict"] == verdict
+
+
+@pytest.mark.parametrize(
+    ("status", "words"),
+    [
+        (Reading(), ""),
+        (Reading(WHOLE, NOW - 5), ""),
+        (Reading(WHOLE, NOW - 11), "waiting for an answer"),
+        (Reading(WHOLE, NOW - 1, "EC2 does not respond"), "EC2 does not respond"),
+        (Reading(error="no cluster"), "cannot be queried: no cluster"),
+        (Reading(replace(WHOLE, quorate=None, online=None), NOW), "No node responds"),
+    ],
+)
+def test_data_that_is_old_or_missing_is_said_to_be(status: Reading[Any], words: str) -> None:
+    stale = shown(replace(HEALTHY, status=status))["stale"]
+    assert words in stale
+    assert bool(stale) == bool(words)
+
+
+def test_a_section_whose_query_hangs_is_stale_by_itself() -> None:
+    page = shown(replace(with_database(DATABASE), databases=Reading({"db": DATABASE}, NOW - 60)))
+    assert "Stale since" in page["sections"]["databases"]
+    assert page["stale"] == ""
+
+
+def test_a_database_has_its_lag_and_its_backups() -> None:
+    backup = Backup(label="F", time="2027-01-15T02:00:00+00:00", full=True, size=1, stored=1, timeline=1, end=1)
+    html = shown(with_database(replace(DATABASE, backups=(backup,))))["sections"]["databases"]
+    assert "2.5 MB, 1.2&nbsp;s" in html
+    assert "1 in /srv/backups" in html
+
+
+def test_every_text_from_a_node_stays_text() -> None:
+    text = "\"'><img src=x>\u202e\x1b"
+    copy = CopyView(node=text, state=text, error=text)
+    release = Release(
+        number=1,
+        time="2027-01-15 02:00:00",
+        status="current",
+        service=builders.service(text, source=text, release=text),
+        content=Content(index="", archives=(), files=1, bytes=1),
+    )
+    status = replace(
+        WHOLE,
+        coordinator=text,
+        nodes=[replace(node(0, text), name=text, reason=text)],
+        services=[replace(service(text, text, reasons=(text,)), node=text, command=text)],
+        problems=[text],
+    )
+    snapshot = with_database(replace(DATABASE, copies=(copy,), risk=text, warnings=(text,)))
+    snapshot = replace(
+        snapshot,
+        spec=replace(snapshot.spec, releases=(release,)),
+        status=Reading(status, NOW),
+        timeline=Reading(error=text),
+        log_id="db",
+        log=Reading([LogLine(node=text, when=NOW, text=text)], NOW, text),
+    )
+    for name, html in shown(snapshot)["sections"].items():
+        assert "&lt;img src=x&gt;\\u202e\\x1b" in html, name
+        assert not [part for part in ("<img", "\"'", "\u202e", "\x1b") if part in html], name
