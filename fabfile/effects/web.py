@@ -66,7 +66,9 @@ def serve(views: Mapping[str, View], static: Path, port: int) -> Iterator[Site]:
     # Werkzeug would print and exit if it could not bind a socket itself.
     with _listen(port) as listener:
         port = listener.getsockname()[1]
-        server = make_server(LOOPBACK, port, app, threaded=True, request_handler=_Handler, fd=listener.fileno())
+        server = make_server(
+            LOOPBACK, port, app, threaded=True, request_handler=_Handler, fd=listener.fileno()
+        )
     thread = threading.Thread(target=server.serve_forever, args=(_SHUTDOWN_POLL,), daemon=True)
     thread.start()
     try:

@@ -13,3 +13,4 @@ class Options(TypedDict, total=False):
     sirikata_sha256: str
     link: str
     outbound: bool
+    metrics: bool

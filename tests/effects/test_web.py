@@ -32,7 +32,8 @@ def request(site: web.Site, path: str, method: str = "GET", **headers: str) -> t
 
 
 @pytest.mark.parametrize(
-    ("path", "body"), [("/TOKEN/", "page"), ("/TOKEN/echo?a=b", '{"a":"b"}\n'), ("/TOKEN/static/style.css", "p {}")]
+    ("path", "body"),
+    [("/TOKEN/", "page"), ("/TOKEN/echo?a=b", '{"a":"b"}\n'), ("/TOKEN/static/style.css", "p {}")],
 )
 def test_the_token_admits_to_views_and_files(site: web.Site, path: str, body: str) -> None:
     response, text = request(site, path)
@@ -42,7 +43,9 @@ def test_the_token_admits_to_views_and_files(site: web.Site, path: str, body: st
     assert response.headers["Cache-Control"] == "no-store"
 
 
-@pytest.mark.parametrize("path", ["/", "/echo", "/static/style.css", "/TOKENx/", "/x/TOKEN/", "/%C3%A4/", "*"])
+@pytest.mark.parametrize(
+    "path", ["/", "/echo", "/static/style.css", "/TOKENx/", "/x/TOKEN/", "/%C3%A4/", "*"]
+)
 def test_nothing_is_served_without_the_token(site: web.Site, path: str) -> None:
     response, text = request(site, path)
     assert response.status == 403

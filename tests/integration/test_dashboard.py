@@ -1,4 +1,4 @@
-"""The dashboard of a real cluster in Chromium.  DASHBOARD_SCREENSHOTS names a folder that gets screenshots."""
+"""The dashboard of a real cluster in Chromium.  DASHBOARD_SCREENSHOTS names a folder for screenshots."""
 
 import os
 import re
@@ -25,7 +25,12 @@ from .programs import require
 
 MARKUP = "<img src=x onerror=\"document.title='ran'\"><script>document.title='ran'</script>"
 # Otherwise Chromium calls its maker.
-OFFLINE = ["--disable-background-networking", "--disable-component-update", "--disable-quic", "--disable-sync"]
+OFFLINE = [
+    "--disable-background-networking",
+    "--disable-component-update",
+    "--disable-quic",
+    "--disable-sync",
+]
 # Resolves, with the time in seconds, when a node is no longer shown as online.
 AWAIT_LOSS = """name => new Promise(resolve => new MutationObserver(() => {
     if (document.querySelector(`[data-node=${name}]`).dataset.member !== "online") resolve(Date.now() / 1000);
@@ -109,7 +114,9 @@ def test_it_listens_on_loopback_and_needs_its_token(dashboard: Dashboard, browse
 
 
 @pytest.mark.parametrize("role", ["member", "coordinator"])
-def test_a_lost_node_is_shown_within_three_seconds(cluster: Cluster, page: Page, role: str, table: list[Row]) -> None:
+def test_a_lost_node_is_shown_within_three_seconds(
+    cluster: Cluster, page: Page, role: str, table: list[Row]
+) -> None:
     status = cluster.status()
     others = [node["name"] for node in status["nodes"] if node["name"] != status["coordinator"]]
     victim = status["coordinator"] if role == "coordinator" else others[0]
@@ -130,7 +137,9 @@ def test_a_lost_node_is_shown_within_three_seconds(cluster: Cluster, page: Page,
 
     log = witness.said(f"journalctl --unit=corosync --since=@{cut_at:.0f} --output=short-unix")
     known_at = next(float(line.split()[0]) for line in log.splitlines() if "Members left" in line)
-    table.append((f"dashboard: a lost {role} is shown", shown_at - known_at, "after Corosync's new membership"))
+    table.append(
+        (f"dashboard: a lost {role} is shown", shown_at - known_at, "after Corosync's new membership")
+    )
     assert shown_at - known_at < 3
 
     cluster.ok("up")
@@ -138,7 +147,9 @@ def test_a_lost_node_is_shown_within_three_seconds(cluster: Cluster, page: Page,
     expect(page.locator("#verdict")).to_have_text("healthy", timeout=300_000)
 
 
-def test_it_shows_every_part_in_both_colour_schemes_and_in_a_narrow_window(cluster: Cluster, page: Page) -> None:
+def test_it_shows_every_part_in_both_colour_schemes_and_in_a_narrow_window(
+    cluster: Cluster, page: Page
+) -> None:
     url = cluster.ok("service.open", "web", "--print").out.strip()
     for path in ("", "news.html", "favicon.ico"):
         call(["curl", "--noproxy", "*", "-s", f"{url}/{path}"])
@@ -166,7 +177,7 @@ def test_it_shows_every_part_in_both_colour_schemes_and_in_a_narrow_window(clust
 def test_text_from_nodes_stays_text_and_secrets_are_masked(cluster: Cluster, page: Page) -> None:
     secret = "correct-horse-battery"
     Home(cluster.home.path, {"KEY": secret}).ok("secrets.set", cluster.name, "KEY")
-    command = "/bin/sh -c 'echo \"$TEXT\"; echo \"the key is $KEY\"; exec sleep 1d # <b>bold</b>'"
+    command = '/bin/sh -c \'echo "$TEXT"; echo "the key is $KEY"; exec sleep 1d # <b>bold</b>\''
     cluster.ok("service.add", "noisy", command, f"--env=TEXT={MARKUP}", "--secret=KEY")
 
     page.get_by_role("link", name="noisy").click()

@@ -97,7 +97,9 @@ def test_a_replaced_node_gets_its_exporters_and_the_same_user_ids(cluster: Clust
     assert "nothing to do" in plan_of_up(cluster)
 
 
-def test_a_healthy_cluster_has_every_metric_of_the_rules_and_no_alert(cluster: Cluster, server: Prometheus) -> None:
+def test_a_healthy_cluster_has_every_metric_of_the_rules_and_no_alert(
+    cluster: Cluster, server: Prometheus
+) -> None:
     groups = yaml.safe_load(cluster.home.ok("metrics.rules").out)["groups"]
     expressions = " ".join(rule["expr"] for group in groups for rule in group["rules"])
     names = set(re.findall(r"([\w:]+)\{", expressions))
@@ -106,7 +108,9 @@ def test_a_healthy_cluster_has_every_metric_of_the_rules_and_no_alert(cluster: C
 
     # The disks and the memory are those of this host.
     own = {"DiskNearlyFull", "MemoryNearlyFull"}
-    eventually(lambda: server.alerts("pending", "firing").keys() <= own, within=20, what="no alert is pending")
+    eventually(
+        lambda: server.alerts("pending", "firing").keys() <= own, within=20, what="no alert is pending"
+    )
     assert not server.alerts("firing")
 
 
@@ -121,7 +125,9 @@ def test_faults_fire_alerts_and_up_repairs_the_exporters(cluster: Cluster, serve
     cluster.machine(0).said("systemctl stop sirikata-exporter-postgresql-db")
     cluster.machine(1).said("mount -t tmpfs -o size=1m small /srv && fallocate -l 1000k /srv/filler")
     alerts = await_alerts("ServiceFailing", "ExporterDown", "DiskNearlyFull")
-    assert alerts["ExporterDown"] == f"Prometheus cannot scrape sirikata-postgresql on node0 of {cluster.name}"
+    assert (
+        alerts["ExporterDown"] == f"Prometheus cannot scrape sirikata-postgresql on node0 of {cluster.name}"
+    )
     cluster.ok("service.remove", "job")
     cluster.machine(1).said("umount /srv")
 
@@ -136,7 +142,9 @@ def test_faults_fire_alerts_and_up_repairs_the_exporters(cluster: Cluster, serve
 
     cluster.ok("up", timeout=1800)
     eventually(lambda: server.values("up") == [1] * 9, within=30, what="all exporters are back")
-    eventually(lambda: server.alerts("firing").keys() <= {"DiskNearlyFull"}, within=60, what="all is resolved")
+    eventually(
+        lambda: server.alerts("firing").keys() <= {"DiskNearlyFull"}, within=60, what="all is resolved"
+    )
 
 
 def test_a_removed_database_loses_its_exporter(cluster: Cluster) -> None:

@@ -31,16 +31,28 @@ def resource(labels: str) -> str:
 
 CASES: dict[str, tuple[Series, list[str]]] = {
     "nothing is wrong": ({member("online"): "1x20", **SERVERS, STANDBY: "0x20"}, []),
-    "no quorum": ({"ha_cluster_corosync_quorate{}": "0x20", member("online"): "0x20"}, ["ClusterWithoutQuorum"]),
+    "no quorum": (
+        {"ha_cluster_corosync_quorate{}": "0x20", member("online"): "0x20"},
+        ["ClusterWithoutQuorum"],
+    ),
     "no node answers": ({"up{}": "0x20", "ha_cluster_corosync_quorate{}": "_"}, ["ClusterWithoutQuorum"]),
     "a node is offline": ({member("online"): "1x5 0x15"}, ["NodeOffline"]),
     "a roll reboots a node": ({member("online"): "1x5 0x15", member("standby"): "0x4 1 0x15"}, []),
     "fencing fails": ({member("unclean"): "1x20"}, ["NodeNotFenced"]),
     "fencing is off": ({"ha_cluster_pacemaker_stonith_enabled{}": "0x20"}, ["FencingOff"]),
-    "a fence device is stopped": ({resource('agent="stonith:fence_x",resource="f"'): "0x20"}, ["FenceDeviceDown"]),
-    "a service is stopped": ({resource('agent="ocf:sirikata:service",resource="web"'): "0x20"}, ["ServiceDown"]),
+    "a fence device is stopped": (
+        {resource('agent="stonith:fence_x",resource="f"'): "0x20"},
+        ["FenceDeviceDown"],
+    ),
+    "a service is stopped": (
+        {resource('agent="ocf:sirikata:service",resource="web"'): "0x20"},
+        ["ServiceDown"],
+    ),
     "one copy runs": (
-        {resource('resource="web",role="stopped"'): "0x20", resource('resource="web",role="started"'): "1x20"},
+        {
+            resource('resource="web",role="stopped"'): "0x20",
+            resource('resource="web",role="started"'): "1x20",
+        },
         [],
     ),
     "a service keeps failing": (

@@ -43,7 +43,9 @@ def test_every_rule_has_a_severity_and_names_its_cluster(fab: Fab) -> None:
         assert "$labels.cluster" in alert["annotations"]["summary"]
 
 
-@pytest.mark.parametrize(("port", "words"), [("http", "must be an integer"), ("65536", "must be from 1 to 65535")])
+@pytest.mark.parametrize(
+    ("port", "words"), [("http", "must be an integer"), ("65536", "must be from 1 to 65535")]
+)
 def test_the_dashboard_refuses_what_is_not_a_port(fab: Fab, port: str, words: str) -> None:
     done = fab("cluster.dashboard", "demo", f"--port={port}")
     assert (done.returncode, done.stdout) == (2, "")

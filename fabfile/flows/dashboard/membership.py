@@ -36,7 +36,9 @@ def corrected(status: Status, view: MemberStatus) -> Status:
     if status.online is None:
         return status
     # Corosync's ids are the indexes plus one: Node.node_id.
-    lost = {node.name for node in status.nodes if node.member in _JOINED and node.index + 1 not in view.members}
+    lost = {
+        node.name for node in status.nodes if node.member in _JOINED and node.index + 1 not in view.members
+    }
     if not lost:
         return status
 

@@ -127,5 +127,7 @@ def _environment() -> Environment:
         lstrip_blocks=True,
         auto_reload=False,
     )
-    environment.filters.update(tone=_tone, moment=_moment, seconds=_seconds, size=decimal, bracketed=bracketed)
+    environment.filters.update(
+        tone=_tone, moment=_moment, seconds=_seconds, size=decimal, bracketed=bracketed
+    )
     return environment

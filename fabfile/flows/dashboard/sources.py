@@ -144,7 +144,9 @@ class Sources:
 
     def _query_backups(self) -> Mapping[str, DatabaseView]:
         session = self._fresh_session()
-        return {database_id: databases.status(session, database_id) for database_id in session.spec.database_ids}
+        return {
+            database_id: databases.status(session, database_id) for database_id in session.spec.database_ids
+        }
 
     def _query_timeline(self) -> Sequence[TimelineEvent]:
         session = self._fresh_session()
@@ -170,5 +172,6 @@ class Sources:
         text = secrets.masked(session, "\n".join(line.text for line in lines), session.spec.services)
         masked = text.split("\n") if lines else []
         return [
-            replace(line, text=bounded(shown, _LOG_LINE_LENGTH)) for line, shown in zip(lines, masked, strict=True)
+            replace(line, text=bounded(shown, _LOG_LINE_LENGTH))
+            for line, shown in zip(lines, masked, strict=True)
         ]

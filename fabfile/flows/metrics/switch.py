@@ -54,4 +54,6 @@ def follow_databases(session: Session) -> None:
     try:
         phase.PHASE.run(session)
     except ClusterError as error:
-        session.report.warn(f"the exporters are not up to date (fab up {session.spec.name} repeats it): {error}")
+        session.report.warn(
+            f"the exporters are not up to date (fab up {session.spec.name} repeats it): {error}"
+        )

@@ -41,7 +41,9 @@ def test_every_exporter_listens_on_the_nodes_address_alone(address: str, host: s
         ((replace(DB, port=9664, roles=("prometheus",)),), ["port 9664", "db: its role 'prometheus'"]),
     ],
 )
-def test_databases_in_the_way_of_exporters_are_problems(databases: tuple[Database, ...], words: list[str]) -> None:
+def test_databases_in_the_way_of_exporters_are_problems(
+    databases: tuple[Database, ...], words: list[str]
+) -> None:
     problems = exporters.problems(spec(metrics=True, databases=databases))
     assert len(problems) == len(words)
     assert all(word in problem for word, problem in zip(words, problems, strict=True))

@@ -87,7 +87,9 @@ def test_a_section_whose_query_hangs_is_stale_by_itself() -> None:
 
 
 def test_a_database_has_its_lag_and_its_backups() -> None:
-    backup = Backup(label="F", time="2027-01-15T02:00:00+00:00", full=True, size=1, stored=1, timeline=1, end=1)
+    backup = Backup(
+        label="F", time="2027-01-15T02:00:00+00:00", full=True, size=1, stored=1, timeline=1, end=1
+    )
     html = shown(with_database(replace(DATABASE, backups=(backup,))))["sections"]["databases"]
     assert "2.5 MB, 1.2&nbsp;s" in html
     assert "1 in /srv/backups" in html

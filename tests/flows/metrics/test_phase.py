@@ -43,7 +43,11 @@ def complete(of: ClusterSpec) -> State:
         (ON, complete(WITH_DATABASE), {"remove exporters": 1}),
         (OFF, complete(WITH_DATABASE), {"remove exporters": 3}),
         (ON, replace(complete(ON), address="198.18.1.10"), {"start exporters": 2}),
-        (ON, replace(complete(ON), running=frozenset({"sirikata-exporter-node.service"})), {"start exporters": 1}),
+        (
+            ON,
+            replace(complete(ON), running=frozenset({"sirikata-exporter-node.service"})),
+            {"start exporters": 1},
+        ),
     ],
 )
 def test_a_node_gets_what_it_lacks_and_loses_what_is_not_wanted(
