@@ -17,9 +17,8 @@ for package in $packages; do
 done
 # shellcheck disable=SC2086  # a list
 must /usr/local/lib/sirikata-cluster/install-packages $packages
-# shellcheck disable=SC2086
-must systemctl disable $packages
 for package in $packages; do
+  must systemctl disable "$(own_unit "$package")"
   file=$(guard "$package")
   rm "$file"
   rmdir "${file%/*}" 2>/dev/null || :

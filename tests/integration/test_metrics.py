@@ -38,7 +38,7 @@ def server(cluster: Cluster, tmp_path: Path) -> Iterator[Prometheus]:
 def exporters(cluster: Cluster, index: int) -> list[str]:
     """Where exporters listen on a node."""
     sockets = cluster.machine(index).said("ss -Hltnp").splitlines()
-    return sorted(line.split()[3] for line in sockets if "prometheus" in line)
+    return sorted(line.split()[3] for line in sockets if re.search("prometheus|ha_cluster", line))
 
 
 def address(cluster: Cluster, index: int) -> str:
@@ -77,7 +77,7 @@ def test_an_interrupted_installation_is_completed_and_exporters_listen_only_on_t
     cluster.ok("up")
     for index in range(3):
         assert exporters(cluster, index) == [f"{address(cluster, index)}:{port}" for port in (9100, 9664)]
-        assert "Started" not in cluster.machine(index).said("journalctl --quiet --unit='prometheus*'")
+        assert "Started" not in cluster.machine(index).said("journalctl --quiet --unit='prometheus*' --unit='ha_*'")
     assert "nothing to do" in plan_of_up(cluster)
 
 

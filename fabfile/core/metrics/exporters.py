@@ -1,7 +1,4 @@
-"""The Prometheus exporters that a node runs: their Debian packages, ports and systemd units.
-
-Man pages: prometheus-node-exporter(1), prometheus-hacluster-exporter(1), prometheus-postgres-exporter(1).
-"""
+"""The Prometheus exporters that a node runs: their Debian packages, ports and systemd units."""
 
 from collections.abc import Sequence
 from dataclasses import dataclass
@@ -20,7 +17,6 @@ Kind = Literal["node", "cluster", "postgresql"]
 USER = "prometheus"
 UNITS = "/etc/systemd/system"
 
-# Each package has a program and a unit of its name.
 _PACKAGES: dict[Kind, str] = {
     "node": "prometheus-node-exporter",
     "cluster": "prometheus-hacluster-exporter",

@@ -87,7 +87,7 @@ def _verdict(snapshot: Snapshot) -> str:
         return "down"
     servers = (snapshot.databases.value or {}).values()
     backups = (snapshot.backups.value or {}).values()
-    if status.missing or status.problems or status.holds:
+    if status.missing or status.problems or status.holds or snapshot.dangers.value:
         return "degraded"
     if any(view.behind or not view.complete for view in servers) or any(view.warnings for view in backups):
         return "degraded"

@@ -8,13 +8,14 @@ from functools import partial
 from ...core.alerts import timeline
 from ...core.alerts.timeline import TimelineEvent
 from ...core.corosync.status import MemberStatus
-from ...core.errors import ClusterError, NodeFailures
+from ...core.errors import ClusterError
 from ...core.postgresql.status import DatabaseView
 from ...core.printable import bounded
 from ...core.services.logs import LogLine, merged
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node, members
 from ...effects.feed import Feed, Reading
+from .. import checkup
 from ..facts import corosync, postgresql
 from ..postgresql import views as databases
 from ..releases import secrets
@@ -27,7 +28,7 @@ from . import membership
 _MEMBERSHIP_EVERY = 0.75
 _STATUS_EVERY = 2.0
 _DETAILS_EVERY = 3.0
-_BACKUPS_EVERY = 30.0
+_CHECKS_EVERY = 30.0
 
 _MEMBERSHIP_TIMEOUT = 5.0  # seconds
 _LOG_LINES = 200
@@ -42,6 +43,7 @@ class Snapshot:
     status     corrected by what Corosync already knows
     databases  their servers, by id
     backups    the same with their backups and all warnings, which take longer to read
+    dangers    what `cluster.status --check` finds beyond the status, such as a nearly full disk
     log_id     the service or database whose `log` this is; empty: the cluster has none
     """
 
@@ -49,6 +51,7 @@ class Snapshot:
     status: Reading[Status]
     databases: Reading[Mapping[str, DatabaseView]] = field(default_factory=Reading)
     backups: Reading[Mapping[str, DatabaseView]] = field(default_factory=Reading)
+    dangers: Reading[Sequence[str]] = field(default_factory=Reading)
     timeline: Reading[Sequence[TimelineEvent]] = field(default_factory=Reading)
     log_id: str = ""
     log: Reading[Sequence[LogLine]] = field(default_factory=Reading)
@@ -73,7 +76,8 @@ class Sources:
 
         self._status = Feed(self._query_status, every=_STATUS_EVERY)
         self._databases = Feed(self._query_databases, every=_DETAILS_EVERY)
-        self._backups = Feed(self._query_backups, every=_BACKUPS_EVERY)
+        self._backups = Feed(self._query_backups, every=_CHECKS_EVERY)
+        self._dangers = Feed(self._query_dangers, every=_CHECKS_EVERY)
         self._timeline = Feed(self._query_timeline, every=_DETAILS_EVERY)
         self._memberships: dict[Node, Feed[MemberStatus]] = {}
         self._logs: dict[str, Feed[Sequence[LogLine]]] = {}
@@ -93,6 +97,7 @@ class Sources:
             status=reading,
             databases=self._databases.read(),
             backups=self._backups.read(),
+            dangers=self._dangers.read(),
             timeline=self._timeline.read(),
         )
 
@@ -115,10 +120,8 @@ class Sources:
         view = membership.decisive(readings, time.time())
         if view and view.members != self._members:
             self._members = view.members
-            self._status.expire()
-            self._databases.expire()
-            self._backups.expire()
-            self._timeline.expire()
+            for outdated in (self._status, self._databases, self._backups, self._dangers, self._timeline):
+                outdated.expire()
         return view
 
     def _query_status(self) -> Status:
@@ -148,6 +151,13 @@ class Sources:
             database_id: databases.status(session, database_id) for database_id in session.spec.database_ids
         }
 
+    def _query_dangers(self) -> Sequence[str]:
+        session = self._fresh_session()
+        current = self._status.read().value
+        assert current  # no snapshot reads this feed before
+        shown = checkup.status_problems(session.spec, current)
+        return [problem for problem in checkup.check(session, current).problems if problem not in shown]
+
     def _query_timeline(self) -> Sequence[TimelineEvent]:
         session = self._fresh_session()
         answers = session.answers(session.running(), timeline.question(last=_EVENTS))
@@ -160,18 +170,20 @@ class Sources:
 
     def _query_log(self, log_id: str) -> Sequence[LogLine]:
         session = self._fresh_session()
-        owner = views.service_or_database(session, log_id)
-        try:
-            lines = logs.complete(session, owner, _LOG_LINES)
-        except NodeFailures as error:
-            if not error.results:
-                raise
-            lines = merged([line for of_node in error.results.values() for line in of_node])
+        lines = logs.read(session, views.service_or_database(session, log_id), _LOG_LINES)
+        lines = _masked(session, lines)
 
-        # A page is seen by more eyes than a terminal.
-        text = secrets.masked(session, "\n".join(line.text for line in lines), session.spec.services)
-        masked = text.split("\n") if lines else []
-        return [
-            replace(line, text=bounded(shown, _LOG_LINE_LENGTH))
-            for line, shown in zip(lines, masked, strict=True)
-        ]
+        # The last lines of a lost node are those that matter most.
+        heard = {line.node for line in lines}
+        earlier = self._logs[log_id].read().value or ()
+        kept = [line for line in earlier if line.node not in heard]
+        return merged([*kept, *lines], _LOG_LINES)
+
+
+def _masked(session: Session, lines: Sequence[LogLine]) -> list[LogLine]:
+    """The lines without secrets, since a page is seen by more people than a terminal; and not too long."""
+    if not lines:
+        return []
+    whole = secrets.masked(session, "\n".join(line.text for line in lines), session.spec.services)
+    texts = [bounded(text, _LOG_LINE_LENGTH) for text in whole.split("\n")]
+    return [replace(line, text=text) for line, text in zip(lines, texts, strict=True)]

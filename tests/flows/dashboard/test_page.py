@@ -5,6 +5,7 @@ from typing import Any
 
 import pytest
 
+from fabfile.core.alerts.timeline import TimelineEvent
 from fabfile.core.postgresql.repository import Backup
 from fabfile.core.postgresql.status import CopyView, DatabaseView
 from fabfile.core.services.logs import LogLine
@@ -55,6 +56,7 @@ def with_database(view: DatabaseView) -> Snapshot:
         (with_status(problems=["fencing is off"]), "degraded"),
         (with_database(replace(DATABASE, copies=(CopyView(node="node0", state="stopped"),))), "degraded"),
         (with_database(replace(DATABASE, warnings=("the last backup is 40 hours old",))), "degraded"),
+        (replace(HEALTHY, dangers=Reading(["/ on node0 is 95 % full"], NOW)), "degraded"),
         (with_status(quorate=False), "down"),
         (with_status(quorate=None, online=None), "unknown"),
     ],
@@ -117,7 +119,8 @@ def test_every_text_from_a_node_stays_text() -> None:
         snapshot,
         spec=replace(snapshot.spec, releases=(release,)),
         status=Reading(status, NOW),
-        timeline=Reading(error=text),
+        dangers=Reading([text], NOW),
+        timeline=Reading([TimelineEvent(id="1", time=NOW, kind="alert", subject=text, detail=text)], NOW),
         log_id="db",
         log=Reading([LogLine(node=text, when=NOW, text=text)], NOW, text),
     )
