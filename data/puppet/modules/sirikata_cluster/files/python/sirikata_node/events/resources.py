@@ -169,7 +169,7 @@ def _report_failure(review: Review, name: str, resource: Resource) -> None:
     quiet = _QUIET if place.failures <= 1 else _QUIET_AFTER_MANY
     if not resource.wanted and not place.running:
         review.resolve("failure", name, f"{subject} was stopped")
-    elif place.running and review.now - place.failed_at >= quiet:
+    elif place.running and review.now - max(place.since, place.failed_at) >= quiet:
         count = "" if place.failures <= 1 else f", after {place.failures} failures"
         text = f"{subject} runs on {place.node} and has not failed for {quiet} s{count}"
         review.resolve("failure", name, text)
