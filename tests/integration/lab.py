@@ -177,9 +177,9 @@ class Cluster:
         return self.home.ok(task, self.name, *arguments, timeout=timeout)
 
     def traces(self) -> list[str]:
-        """The lines of Pacemaker's configuration that services of ours left; fence devices stay."""
+        """The lines of Pacemaker's configuration that services of ours left; fencing and the timeline stay."""
         lines = self.machine(0).said("cibadmin --query --scope configuration").splitlines()
-        return [line for line in lines if "sirikata" in line and "_fencing" not in line]
+        return [line for line in lines if "sirikata" in line and not re.search(r"_fencing|\.events", line)]
 
     def status(self) -> Any:
         return json.loads(self.ok("cluster.status", "--json").out)

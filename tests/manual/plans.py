@@ -85,6 +85,8 @@ PLANS = (
     Plan("fencing", undo="fab cluster.status demo --wait=300"),
     Plan("local-network", undo="true"),
     Plan("cli", undo="true"),
+    Plan("alerts", undo="true"),
+    Plan("incident", undo=_REMOVE_SERVICES),
     Plan(
         "services",
         values={"read -rs PASSWORD": "read -rs PASSWORD <<<secret"},
