@@ -89,6 +89,8 @@ PLANS = (
     Plan("cli", undo="true"),
     Plan("dashboard", values={"fab cluster.dashboard demo": _UNTIL_CTRL_C}, undo="true"),
     Plan("metrics", before={"promtool": _INSTALL_PROMETHEUS}, undo="true"),
+    Plan("alerts", undo="true"),
+    Plan("incident", undo=_REMOVE_SERVICES),
     Plan(
         "services",
         values={"read -rs PASSWORD": "read -rs PASSWORD <<<secret"},
