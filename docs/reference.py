@@ -51,6 +51,7 @@ GROUPS = {
     "files": "Kept files",
     "local": "Local machines",
     "operators": "Operators",
+    "metrics": "Metrics",
     "packages": "Packages",
     "postgresql": "PostgreSQL",
     "puppet": "Puppet",

@@ -21,10 +21,12 @@ from .tasks import (
     cluster,
     clusterfile,
     corosync,
+    dashboard,
     ec2,
     fencing,
     local,
     machines,
+    metrics,
     operators,
     postgresql,
     puppet,
@@ -68,11 +70,13 @@ def __dir__() -> list[str]:
 cluster_tasks = Collection.from_module(cluster)
 cluster_tasks.add_collection(Collection.from_module(machines, name="nodes"))
 cluster_tasks.add_collection(corosync.members)
+cluster_tasks.add_task(dashboard.dashboard)
 
 _top = (up.up, up.down, clusterfile.init, clusterfile.plan, clusterfile.schema)
 ns = Collection(*_top, adhoc, cluster_tasks, corosync, corosync.quorum, ec2, fencing, local)
 ns.add_collection(Collection.from_module(alerts))
 ns.add_collection(Collection.from_module(operators))
+ns.add_collection(Collection.from_module(metrics))
 ns.add_collection(Collection.from_module(postgresql))
 ns.add_collection(Collection.from_module(puppet))
 ns.add_collection(Collection.from_module(resources, name="resource"))

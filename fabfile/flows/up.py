@@ -16,6 +16,7 @@ from .machines import access, names
 from .machines import phase as machines
 from .membership import phase as membership
 from .membership import release, votes
+from .metrics import phase as metrics
 from .pacemaker import capabilities
 from .phase import Phase
 from .postgresql import phase as databases
@@ -56,6 +57,7 @@ def phases(
         fencing.PHASE,
         alerts.PHASE,
         *resources,
+        metrics.PHASE,
     ]
 
 

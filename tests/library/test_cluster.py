@@ -11,6 +11,7 @@ from fabfile import ns
 from fabfile.core.spec.database import Database
 from fabfile.library import Cluster, cluster
 from tests.builders import service, spec
+from tests.core.clusterfile.files import parsed
 
 
 class Flows:
@@ -27,7 +28,9 @@ class Flows:
 
     def __call__(self, *arguments: Any, **options: Any) -> Any:
         if self._name in ("session.changing", "session.locked"):
-            return self._locked(arguments[-1])
+            return self._locked(arguments[2 if self._name == "session.changing" else 1])
+        if self._name == "team.lock.held":
+            return nullcontext(arguments[0])
         if self._name == "session.destroyed":
             return False
         if self._name == "nodes.charges.report_costs_on_error":
@@ -60,6 +63,7 @@ def called(monkeypatch: pytest.MonkeyPatch, act: Callable[[Cluster], object]) ->
 METHODS = [name for name in dir(Cluster) if not name.startswith("_") and name not in ("events", "exists")]
 # They only read the cluster; all others change it.
 LOOKS = """
+dashboard operators metrics_config metrics_targets
 agents check_launch check_service connection connections corosync_conf corosync_status database
 export_services fencing fencing_history follow_log get machines members nodes open_service plan_preset put run
 needs releases secrets service service_log service_url services show spec ssh status watch zone_loss
@@ -67,6 +71,7 @@ needs releases secrets service service_log service_url services show spec ssh st
 # Arguments by the name of the parameter, and by its type.
 NAMED: dict[str, Any] = {
     "database": Database(id="db", address="auto"),
+    "file": parsed("name: demo"),
     "given": {},
     "hosts": ["db1"],
     "ids": ["i-0123456789abcdef0"],

@@ -69,6 +69,8 @@ from tests.sirikata.pack import lay_out
 lay_out(Path("BUILD"))'"""
 _BUILD_PROGRAM = r"""mkdir build &&
 printf '#!/bin/sh\ncd /srv/app && exec python3 -m http.server 8080\n' >build/serve && chmod +x build/serve"""
+_INSTALL_PROMETHEUS = f"{_CLONE_PYTHON} -m tests.integration.prometheus"
+_UNTIL_CTRL_C = "BROWSER=true timeout --preserve-status -s INT 10 sirikata-cluster cluster.dashboard demo"
 _TERMINATE_NODE1 = """python -c '
 import boto3
 from sirikata_cluster import Cluster
@@ -89,6 +91,10 @@ PLANS = (
     Plan("cli", undo="true"),
     Plan("cluster-file", undo="true"),
     Plan("teams", values={"cluster.adopt demo": f"cluster.adopt demo --id={_DEMO_ID}"}, undo="true"),
+    Plan("dashboard", values={"fab cluster.dashboard demo": _UNTIL_CTRL_C}, undo="true"),
+    Plan("metrics", before={"promtool": _INSTALL_PROMETHEUS}, undo="true"),
+    Plan("alerts", undo="true"),
+    Plan("incident", undo=_REMOVE_SERVICES),
     Plan(
         "services",
         values={"read -rs PASSWORD": "read -rs PASSWORD <<<secret"},

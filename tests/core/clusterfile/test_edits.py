@@ -35,8 +35,8 @@ def outcome(before: Content, after: Content) -> str:
     try:
         edited = edits(existing, file)
     except UsageError as error:
-        assert all(problem.startswith("cluster.yaml:") for problem in error.problems)
-        return "refused"
+        has_lines = all(problem.startswith("cluster.yaml:") for problem in error.problems)
+        return "refused" if has_lines else str(error)
 
     known = {database.id: database for database in existing.databases}
     present = {service.id: service for service in existing.services}
