@@ -32,6 +32,7 @@ TASKS = set(ns.task_names)
 GROUPS = {name.partition(".")[0] for name in TASKS if "." in name}
 # Words with a dot that begin like a task.
 FILES = {
+    "cluster.yaml",
     "local.py",
     "postgresql.conf",
     "postgresql.conf.unconverted",
@@ -220,7 +221,9 @@ SKIPPED = re.compile(r"\$ |.*(   |─)|[^ ]*$|\w+ is (running|stopped)|node\d: "
 def printed() -> list[tuple[str, str]]:
     """Each line of output on the pages that has words of ours, with its page."""
     lines = [(block.page, line) for block in pages.blocks("console") for line in block.text.splitlines()]
-    return [(relative(page), line.strip()) for page, line in lines if not SKIPPED.match(line)]
+    # That page shows the user's own YAML.
+    own = [(page, line) for page, line in lines if page.name != "cluster-file.md"]
+    return [(relative(page), line.strip()) for page, line in own if not SKIPPED.match(line)]
 
 
 @pytest.mark.parametrize(("page", "line"), printed())

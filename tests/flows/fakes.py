@@ -115,6 +115,7 @@ class FakeRemote:
 
     out: str = ""
     access: Access = field(default_factory=Access)
+    guard = None
     forgotten: list[str] = field(default_factory=list)
     scripts: list[tuple[str, str]] = field(default_factory=list)
 

@@ -77,6 +77,8 @@ class Cluster:
     secrets      the secret files of the store, by name
     """
 
+    guard = None
+
     spec: ClusterSpec = field(default_factory=spec)
     machines: list[Node] = field(default_factory=nodes)
     quorate: bool = True

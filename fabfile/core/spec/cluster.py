@@ -20,7 +20,7 @@ from .ec2 import EC2_OPTIONS, Ec2Options, ec2_problems
 from .host import AdhocOptions, Host, adhoc_problems
 from .names import is_host, is_new_user
 from .node import node_name
-from .operators import Operator
+from .operators import Operator, public_key
 from .operators import problems as operator_problems
 from .options import Option, declared, option, value_problems
 from .relations import set_problems
@@ -350,6 +350,8 @@ def _state_problems(state: DurableState) -> list[Problem]:
     problems = []
     if not all(type(index) is int and index >= 0 for index in state.removed):
         problems.append(_expected("removed", "the indexes of nodes, from 0", state.removed))
+    if not all(key and public_key(key) == key for key in state.revoked):
+        problems.append(_expected("revoked", "public SSH keys", state.revoked))
     if not re.fullmatch(r"[0-9a-f]{4}", state.uid):
         problems.append(_expected("uid", "four hexadecimal digits", state.uid))
 

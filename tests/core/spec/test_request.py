@@ -50,7 +50,7 @@ def test_no_option_is_ignored(key: str) -> None:
     [
         ({"suite": "bookworm"}, {"suite": "trixie"}, r"run: fab cluster\.roll demo --release=trixie$"),
         ({}, {"suite": "bookworm"}, r"suite 'trixie', not 'bookworm'.* fab down demo cluster\.destroy demo"),
-        ({}, {"fencing": False, "profile": "cloud"}, r"(?s)profile 'lan'.*fab fencing\.off demo"),
+        ({}, {"fencing": False, "user": "op"}, r"(?s)user 'admin'.*fab fencing\.off demo"),
         ({}, {"ec2.ttl": "8h"}, "ttl applies to machines on EC2"),
     ],
 )
