@@ -102,7 +102,7 @@ def start(cluster: Cluster) -> Patroni:
         each.sudo("cat >/etc/patroni/config.yml", stdin=_PATRONI.replace("NODE", each.name).encode())
         # The package has started an etcd of one member.
         each.said("systemctl stop etcd && rm -rf /var/lib/etcd/default")
-        each.said("systemctl start --no-block etcd patroni")
+        each.said("systemctl enable --now --no-block etcd patroni")
     # In a random order: the writer gives up before libpq would try the next one after a silent host.
     options = "target_session_attrs=read-write&load_balance_hosts=random"
     found = Patroni(cluster, f"postgresql://postgres:benchmark@{hosts}/postgres?{options}")
