@@ -35,10 +35,9 @@ def test_a_machine_whose_time_is_over_ends_itself(cloud: Cloud) -> None:
     eventually(lambda: len(cloud.runs_on("job")) == 1, within=60, what="one of the others runs the service")
 
 
-def test_a_home_that_lags_behind_is_told_so_and_brought_up_to_date(cloud: Cloud) -> None:
+def test_a_home_that_lags_behind_is_brought_up_to_date(cloud: Cloud) -> None:
     cloud.home.ok("cluster.nodes.boot", NAME)
     other = other_home(cloud)
-    done = other.fab("cluster.nodes.boot", NAME)
-    assert done.exit == 2 and "another home of 'web' launched node2" in done.err, done
-    assert "the service job" in other.ok(*next_step(done.err)).out
+    done = other.ok("cluster.nodes.boot", NAME)
+    assert "fetched the changes" in done.err and "no changes" in done.err, done
     assert "node2: " in other.ok("cluster.nodes.run", NAME, "hostname").out

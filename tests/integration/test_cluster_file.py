@@ -220,11 +220,13 @@ def test_the_size_follows_the_file_and_a_stale_home_learns_of_it(alice: Checkout
     assert "3 of 3 nodes online" in alice.up("--yes").out
 
 
-def test_the_file_rebuilds_a_cluster_that_has_lost_all_machines(alice: Checkout) -> None:
+def test_the_file_rebuilds_a_cluster_that_has_lost_all_machines(alice: Checkout, bob: Checkout) -> None:
     alice.cluster.ok("down", "--delete-data")
     alice.up()
     assert alice.page()["entries"] == []
     assert alice.steps() == []
+    # Bob knows none of these machines.
+    assert "no changes" in bob.cluster.ok("up").err
     alice.cluster.ok("down", "--delete-data")
 
 

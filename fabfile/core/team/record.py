@@ -16,6 +16,8 @@ from ..spec.host import AdhocOptions, Host
 
 FORMAT: Final = 1
 SPEC: Final = "spec.json"
+# Corosync's key.  A home without it is incomplete.
+KEY: Final = "secrets/authkey"
 # The files at the top of a cluster's folder, except for this home's position and cache, and its secrets.
 _NAMES = re.compile(r"(?!replica\.json|instances\.json)\w[\w.-]*\.(json|conf)|known_hosts|secrets/\w[\w.-]*")
 _LOGIN_KEY = "secrets/ssh_key"

@@ -139,7 +139,7 @@ class Leases:
         if not self._sharing or self._failure or self._closed or not self._leases:
             return None
         files = self._replica.read()
-        if record.SPEC not in files:  # destroyed
+        if record.SPEC not in files or record.KEY not in files:
             return None
         if self._latest is not None and files == self._latest.files:
             return self._latest

@@ -73,9 +73,15 @@ class Replica:
         """Whether a record has changes that this home lacks."""
         return record.revision > self.position.revision and record.revision not in self.position.sent
 
-    @property
-    def has_unshared_changes(self) -> bool:
-        return bool(self.position.digest) and records.digest(self.read()) != self.position.digest
+    def keep_unshared(self) -> Path | None:
+        """Copy the files to a new folder if they have changes that no machine has.  Returns that folder."""
+        contents = self.read()
+        if records.KEY not in contents or records.digest(contents) == self.position.digest:
+            return None
+        folder = self._store.folder / "replaced" / time.strftime("%Y%m%d-%H%M%S")
+        for name, content in contents.items():
+            files.replace(folder / name, content)
+        return folder
 
     def next_revision(self, after: int) -> int:
         """A revision for the present files, which is noted as sent.

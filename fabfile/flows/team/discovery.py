@@ -59,11 +59,18 @@ def on_this_host(name: str, cluster_id: str = "") -> Record | None:
 def install(session: Session, record: Record) -> Session:
     """Make this home a replica of the record; the session has this computer's paths of keys."""
     spec = spec_of(record)
-    Replica(session.store, spec.provider).install(record, session.spec)
+    replace_home(session, Replica(session.store, spec.provider), record)
     session = session.reopen(session.store.spec())
     if not changes.active():
         archives.retrieve(session)
     return session
+
+
+def replace_home(session: Session, replica: Replica, record: Record) -> None:
+    """Install a record.  Files that no machine has ever received may be the only copy, so they are kept."""
+    if folder := replica.keep_unshared():
+        session.report.warn(f"the cluster's files replace those of this home, which are now in {folder}")
+    replica.install(record, session.spec)
 
 
 def recovered(spec: ClusterSpec) -> list[str]:

@@ -6,6 +6,7 @@ The lock needs every machine that responds, but no majority: a cluster without q
 import time
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
+from dataclasses import replace
 from datetime import UTC, datetime
 
 from ...core.errors import ClusterError, StoreError
@@ -15,15 +16,20 @@ from ...core.team import lock
 from ...core.team.lock import Reply
 from ...core.team.record import Record
 from ...effects import changes, host
+from ...effects.providers.base import Hypervisor
+from ...effects.ssh.known_hosts import KnownHost, set_key
 from ...effects.ssh.lease import Leases
+from ...effects.ssh.runner import Remote
 from ...effects.store.home import lock_wait as lock_wait
 from ...effects.store.replica import Replica
 from ...effects.waiting import wait_until
 from ..puppet import archives
 from ..session import Session
+from . import discovery
 
 # Seconds in which a competitor that lacks the first machine gives up the others.
 _TIE_TIMEOUT = 6.0
+_TIMEOUT = 20.0  # seconds for a machine to print its record
 
 
 @contextmanager
@@ -34,14 +40,15 @@ def held(session: Session, task: str, wait: float = 0) -> Iterator[Session]:
     """
     replica = Replica(session.store, session.spec.provider)
     if changes.active():
-        yield _update(session, replica, _when_free(session, lambda: _look(session, replica), wait))
+        replies = _when_free(session, lambda: _look(session, replica), wait)
+        yield _update(session, replica, replies or _rediscover(session, replica))
         return
 
     holder = f"{host.process_description()} ({task}, {datetime.now(UTC):%Y-%m-%d %H:%M:%S} UTC)"
     leases = Leases(replica, session.spec.id, holder)
     try:
         replies = _when_free(session, lambda: _take(session, leases), wait)
-        if (updated := _update(session, replica, replies)) is not session:
+        if (updated := _update(session, replica, replies or _rediscover(session, replica))) is not session:
             session = updated
             # The colleague may have added or replaced machines.
             replies = _when_free(session, lambda: _take(session, leases), wait)
@@ -102,6 +109,34 @@ def _look(session: Session, replica: Replica) -> list[Reply]:
     return list(session.answers(nodes, question).values())
 
 
+def _rediscover(session: Session, replica: Replica) -> list[Reply]:
+    """The records on machines whose host keys this home lacks: a colleague may have replaced all it knew."""
+    provider = session.provider
+    if not replica.position.revision or not isinstance(provider, Hypervisor):
+        return []
+    script = lock.read_script(revision=replica.position.revision)
+
+    with suppress(ClusterError), session.store.scratch() as scratch:
+        known_hosts = scratch / "known_hosts"
+        nodes = [node for node in session.members() if node.running]
+        shown = session.remote.ask(nodes, provider.host_keys)
+        unknown = []
+        for node in nodes:
+            keys = shown[node.name]
+            known = KnownHost([session.store.known_hosts], node.host_pattern).keys
+            if isinstance(keys, list) and keys and set(keys).isdisjoint(known):
+                unknown.append(node)
+                for key in keys:
+                    set_key(known_hosts, node.host_pattern, key)
+
+        remote = Remote(replace(session.remote.access, known_hosts=known_hosts))
+        outputs = remote.ask(unknown, lambda node: remote.look(node, [script], timeout=_TIMEOUT)[0].out)
+        for node in unknown:
+            remote.forget(node)
+        return [lock.parse(output) for output in outputs.values() if isinstance(output, str)]
+    return []
+
+
 def _when_free(session: Session, attempt: Callable[[], list[Reply]], wait: float) -> list[Reply]:
     """The replies of the first attempt that meets no holder.  Raises StoreError after `wait` seconds."""
     replies: list[Reply] = []
@@ -128,14 +163,12 @@ def _update(session: Session, replica: Replica, replies: Sequence[Reply]) -> Ses
     record = lock.newest(replies)
     if record is None or not replica.is_foreign(record):
         return session
-    if replica.has_unshared_changes:
-        session.report.warn("the changes in this home that no machine has received are discarded")
     _install(session, replica, record)
     return session.reopen(session.store.spec())
 
 
 def _install(session: Session, replica: Replica, record: Record) -> None:
-    replica.install(record, session.spec)
+    discovery.replace_home(session, replica, record)
     session.report.note(f"{session.spec.name}: fetched the changes of {record.author}")
 
 
