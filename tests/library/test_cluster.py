@@ -30,7 +30,7 @@ class Flows:
             return self._locked(arguments[-1])
         if self._name == "session.destroyed":
             return False
-        if self._name == "nodes.charges.report_costs_on_error":
+        if self._name in ("nodes.charges.report_costs_on_error", "alerts.history.recording"):
             return nullcontext()
         if self._name == "machines.boot.require_room":
             self.asked_for_room.append(arguments[0])
@@ -63,6 +63,7 @@ LOOKS = """
 agents check_launch check_service connection connections corosync_conf corosync_status database
 export_services fencing fencing_history follow_log get machines members nodes open_service plan_preset put run
 needs releases secrets service service_log service_url services show spec ssh status watch zone_loss
+alerts check follow_timeline test_alerts timeline
 """
 # Arguments by the name of the parameter, and by its type.
 NAMED: dict[str, Any] = {

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 
 def _event(event: "TimelineEvent") -> None:
     moment = time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(event.time))
-    streams.out(f"{moment}  {event.severity:<8}  {printable_line(event.text)}\n")
+    streams.out(f"{moment}   {event.severity:<8}   {printable_line(event.text)}\n")
 
 
 def timeline(events: "Sequence[TimelineEvent]", *, as_json: bool) -> None:

@@ -3,8 +3,9 @@
 from .review import Danger, Review
 from .state import Incident
 
-# The seconds that each kind has to last: standbys reconnect after a switchover, and archives are retried.
-_GRACE = {"disk": 0, "backup": 0, "standby": 120, "archive": 120}
+# The seconds that each kind has to last: standbys reconnect after a switchover, archives are retried, and a
+# new repository is empty until its first backup begins.
+_GRACE = {"disk": 0, "backup": 120, "standby": 120, "archive": 120}
 # The seconds for which it has to be gone, longer than the pause between two checks.
 _CALM = 30
 _RESOLUTIONS = {

@@ -28,6 +28,7 @@ _OVERDUE = 36 * 3600  # seconds
 # Seconds between two looks at a repository, which may cost requests to S3; fewer while it has a problem.
 _BACKUP_INTERVAL = 600
 _BACKUP_RETRY = 60
+_OLD = "the last backup of"
 # A base backup counts as a standby on its way.
 _QUERY = """select json_build_object(
   'standbys', (select coalesce(json_agg(application_name), '[]') from pg_stat_replication),
@@ -66,7 +67,7 @@ def backup_problem(database: str, info: str, now: float) -> str:
     if not ends:
         return f"{database} has no backup ({message})"
     age = now - max(ends)
-    return f"the last backup of {database} is {age // 3600:.0f} hours old" if age > _OVERDUE else ""
+    return f"{_OLD} {database} is {age // 3600:.0f} hours old" if age > _OVERDUE else ""
 
 
 class Probes:
@@ -108,7 +109,12 @@ class Probes:
 
     def _backup_problem(self, database: str, configuration: str) -> str:
         due, problem = self._backups.get(database, (0, ""))
-        if time.monotonic() < due or _is_backing_up(database):
+        if _is_backing_up(database):
+            # A first backup may take hours; an overdue one stays overdue until this one has succeeded.
+            problem = problem if problem.startswith(_OLD) else ""
+            self._backups[database] = (0, problem)
+            return problem
+        if time.monotonic() < due:
             return problem
         command = ("pgbackrest", f"--config={configuration}", f"--stanza={database}", "info", "--output=json")
         result = run(*_AS_POSTGRES, *command, timeout=_TIMEOUT, cwd="/")
