@@ -49,7 +49,7 @@ repos:
         entry: only text belongs into the repository
         language: fail
         types: [binary]
-        exclude: ^tests/releases/homes/
+        exclude: ^(tests/releases/homes/|docs/dashboard\.png$)
       - id: shellcheck
         name: shellcheck
         entry: .ci/shellcheck

@@ -67,7 +67,7 @@ def __dir__() -> list[str]:
 cluster_tasks = Collection.from_module(cluster)
 cluster_tasks.add_collection(Collection.from_module(machines, name="nodes"))
 cluster_tasks.add_collection(corosync.members)
-cluster_tasks.add_task(dashboard.dashboard)
+cluster_tasks.add_task(dashboard.dashboard)  # type: ignore[arg-type]  # `task` keeps a function's type
 
 ns = Collection(up.up, up.down, adhoc, cluster_tasks, corosync, corosync.quorum, ec2, fencing, local)
 ns.add_collection(Collection.from_module(alerts))

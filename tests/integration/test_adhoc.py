@@ -343,6 +343,8 @@ def test_a_host_becomes_a_cluster_and_is_then_as_it_was(own: Rig, home: Home) ->
         assert "1 of 1 nodes online" in home.ok("up", "alone", timeout=1500).out
         assert "nothing to do" in home.ok("--dry", "up", "alone").out
         tour_alone(OwnCluster(home, "alone", own, ("db3",)))
+        home.ok("metrics.on", "alone")
+        assert f"{own.hosts['db3'].address}:9664" in own["db3"].said("ss -Hltn")
     finally:
         end = home.fab("cluster.nodes.terminate", "alone", timeout=1500)
     assert end.exit == 0, end

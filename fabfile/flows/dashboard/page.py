@@ -49,7 +49,7 @@ def update(snapshot: Snapshot, now: float) -> dict[str, object]:
         return {"time": 0, "stale": stale, "verdict": "", "sections": {}}
 
     stale = staleness(snapshot.status, now)
-    if not stale and status.quorate is None:
+    if status.quorate is None and not snapshot.status.error:
         stale = "No node responds, so the state of the cluster is unknown."
     values = {
         "snapshot": snapshot,
