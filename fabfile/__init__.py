@@ -70,7 +70,7 @@ def __dir__() -> list[str]:
 cluster_tasks = Collection.from_module(cluster)
 cluster_tasks.add_collection(Collection.from_module(machines, name="nodes"))
 cluster_tasks.add_collection(corosync.members)
-cluster_tasks.add_task(dashboard.dashboard)
+cluster_tasks.add_task(dashboard.dashboard)  # type: ignore[arg-type]  # `task` keeps a function's type
 
 _top = (up.up, up.down, clusterfile.init, clusterfile.plan, clusterfile.schema)
 ns = Collection(*_top, adhoc, cluster_tasks, corosync, corosync.quorum, ec2, fencing, local)
