@@ -1,7 +1,7 @@
 // Keeps the dashboard current.  The server renders and escapes each section: fabfile/flows/dashboard/page.py.
 
 // Milliseconds between two requests.  The server answers from memory, and queries the nodes only while it is asked.
-const POLL = 500;
+const POLL = 250;
 const TIMEOUT = 4000;
 
 // The HTML of each section.  One that has not changed keeps its selection and its focus.

@@ -142,7 +142,7 @@ def test_a_lost_node_is_shown_within_three_seconds(
     )
     assert shown_at - known_at < 3
 
-    cluster.ok("up")
+    cluster.await_online()  # fencing has rebooted it
     Running(cluster, "").await_whole()
     expect(page.locator("#verdict")).to_have_text("healthy", timeout=300_000)
 

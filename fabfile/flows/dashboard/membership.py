@@ -7,9 +7,13 @@ those that are silent.
 from collections.abc import Iterable
 from dataclasses import replace
 
-from ...core.corosync.status import MemberStatus
+from ...core.corosync.status import MemberStatus, parse_status
+from ...core.look import Question
+from ...core.templates import script
 from ...effects.feed import Reading
 from ..status import Status
+
+QUESTION = Question(script("dashboard/membership.sh"), lambda result: parse_status(result.out))
 
 # Seconds for which an answer counts.  The last one of a dead node still names all members.
 _MAX_AGE = 3.0

@@ -10,7 +10,7 @@ from markupsafe import Markup
 from rich.filesize import decimal
 
 from ...core.pacemaker.addresses import bracketed
-from ...core.printable import printable
+from ...core.printable import plural, printable
 from ...core.templates import ROOT
 from ...effects.feed import Reading
 from .sources import Snapshot
@@ -128,6 +128,6 @@ def _environment() -> Environment:
         auto_reload=False,
     )
     environment.filters.update(
-        tone=_tone, moment=_moment, seconds=_seconds, size=decimal, bracketed=bracketed
+        tone=_tone, moment=_moment, seconds=_seconds, size=decimal, plural=plural, bracketed=bracketed
     )
     return environment

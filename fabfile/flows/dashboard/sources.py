@@ -16,7 +16,7 @@ from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node, members
 from ...effects.feed import Feed, Reading
 from .. import checkup
-from ..facts import corosync, postgresql
+from ..facts import postgresql
 from ..postgresql import views as databases
 from ..releases import secrets
 from ..services import logs, views
@@ -25,7 +25,7 @@ from ..status import Status, status
 from . import membership
 
 # Seconds between two queries.
-_MEMBERSHIP_EVERY = 0.75
+_MEMBERSHIP_EVERY = 0.5
 _STATUS_EVERY = 2.0
 _DETAILS_EVERY = 3.0
 _CHECKS_EVERY = 30.0
@@ -138,8 +138,8 @@ class Sources:
         return replace(self._session, known=Known(machines=self._machines))
 
     def _query_membership(self, node: Node) -> MemberStatus:
-        [result] = self._session.remote.look(node, [corosync.STATUS.script], timeout=_MEMBERSHIP_TIMEOUT)
-        return corosync.STATUS.answer(node.name, result)
+        [result] = self._session.remote.look(node, [membership.QUESTION.script], timeout=_MEMBERSHIP_TIMEOUT)
+        return membership.QUESTION.answer(node.name, result)
 
     def _query_databases(self) -> Mapping[str, DatabaseView]:
         session = self._fresh_session()

@@ -94,7 +94,7 @@ def test_a_database_has_its_lag_and_its_backups() -> None:
     )
     html = shown(with_database(replace(DATABASE, backups=(backup,))))["sections"]["databases"]
     assert "2.5 MB, 1.2&nbsp;s" in html
-    assert "1 in /srv/backups" in html
+    assert "1 backup</span>, the last at" in html
 
 
 def test_every_text_from_a_node_stays_text() -> None:
