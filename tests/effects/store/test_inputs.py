@@ -71,7 +71,8 @@ ec2 = mostly(st.just(Ec2Options()), {each.name: values(each.type) for each in fi
 own = {
     each.name: values(each.type)
     for each in fields(ClusterSpec)
-    if each.name not in ("services", "databases", "ec2", "adhoc", "software", "releases", "operators", "alerts")
+    if each.name
+    not in ("services", "databases", "ec2", "adhoc", "software", "releases", "operators", "alerts")
 }
 pairs = st.lists(st.tuples(text, text), max_size=2).map(tuple)
 databases = mostly(
