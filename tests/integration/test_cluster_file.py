@@ -110,7 +110,8 @@ def test_options_software_and_secrets_change_in_one_command(alice: Checkout, tmp
     alice.edit(
         "services:\n",
         f"profile: cloud\nnode-types: {{1: batch}}\noperators: {{ci: {tmp_path}/id.pub}}\n"
-        "puppet-code: puppet\nclasses: [note]\nfiles: [{path: /etc/greeting, source: motd, sudo: true}]\nservices:\n"
+        "puppet-code: puppet\nclasses: [note]\n"
+        "files: [{path: /etc/greeting, source: motd, sudo: true}]\nservices:\n"
         "  job: {command: /usr/bin/sleep infinity, on: 'capability:batch', secret: TOKEN}\n",
     )
     alice.edit("    postgresql:\n", "    postgresql:\n      settings: {max_connections: 120}\n")
