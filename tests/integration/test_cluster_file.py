@@ -141,8 +141,8 @@ def holding(operator: Checkout) -> "subprocess.Popen[str]":
     """Start a deployment whose build waits for a file, and wait until it has come that far."""
     nodes = [operator.cluster.machine(index) for index in range(3)]
     for node in nodes:
-        node.said("rm -f /tmp/building /tmp/go")
-    build = f"touch /tmp/building; until [ -e /tmp/go ]; do sleep 0.2; done # {os.urandom(4).hex()}"
+        node.said("rm -f /run/building /run/go")
+    build = f"touch /run/building; until [ -e /run/go ]; do sleep 0.2; done # {os.urandom(4).hex()}"
     arguments = (
         "job",
         "/usr/bin/sleep infinity",
@@ -150,13 +150,13 @@ def holding(operator: Checkout) -> "subprocess.Popen[str]":
         f"--build={build}",
     )
     process = operator.home.start("service.add", NAME, *arguments)
-    eventually(lambda: nodes[0].sudo("test -e /tmp/building").exit == 0, within=60, what="the build runs")
+    eventually(lambda: nodes[0].sudo("test -e /run/building").exit == 0, within=60, what="the build runs")
     return process
 
 
 def let_builds_end(operator: Checkout) -> None:
     for index in range(3):
-        operator.cluster.machine(index).said("touch /tmp/go")
+        operator.cluster.machine(index).said("touch /run/go")
 
 
 def test_two_changes_at_once_follow_each_other(alice: Checkout, bob: Checkout) -> None:
