@@ -28,9 +28,14 @@ mkdir -p "$folder"
 exec 9<"$folder"
 if ! flock -n 9; then
   read -r other_home other_process _ <"$folder/holder" || other_home=
-  # A home runs one command at a time, so its earlier command has ended.
-  if [ "$other_home" = "$home" ]; then kill "$other_process" 2>/dev/null || :; fi
-  if ! flock -w 2 9; then
+  # A home runs one command at a time, so its earlier command has ended.  Other callers get their answer at once: a late one
+  # would look like a dead machine.
+  patience=0
+  if [ "$other_home" = "$home" ]; then
+    kill "$other_process" 2>/dev/null || :
+    patience=10
+  fi
+  if ! flock -w "$patience" 9; then
     echo "busy $(cut -d ' ' -f 3- "$folder/holder" 2>/dev/null)"
     exit 0
   fi

@@ -10,11 +10,13 @@ from ...core.team import lock, record
 from ...core.team.lock import Reply
 from ...core.team.record import Record
 from ..store.replica import Replica
+from ..waiting import wait_until
 from .channel import Conversation
 from .fan_out import PATIENCE
 from .runner import Remote
 
 _TIMEOUT = 20.0  # seconds for a machine to answer
+_AGAIN = "This command has stopped: run it again"
 
 
 class _Lease:
@@ -54,11 +56,13 @@ class _Lease:
 class Leases:
     """The leases of one command.  Every method may be called from any thread.
 
-    conflict  the changes of another home that a machine has revealed after start()
+    newest   the newest record of another home that any machine has shown, also after a late answer
+    failure  why the command must stop: a machine has revealed another home's work after start()
     """
 
     def __init__(self, replica: Replica, cluster_id: str, holder: str) -> None:
-        self.conflict: Record | None = None
+        self.newest: Record | None = None
+        self.failure = ""
         self._replica = replica
         self._cluster_id = cluster_id
         self._holder = holder
@@ -69,7 +73,6 @@ class Leases:
         self._own = set(replica.position.sent)
         self._sharing = False
         self._closed = False
-        self._failure = ""
         self._changed = threading.Condition()
 
     def take(self, remote: Remote, node: Node) -> Reply:
@@ -79,64 +82,70 @@ class Leases:
             if lease and lease.is_held:
                 return Reply(locked=True, revision=lease.revision)
 
+        known = self._base
         script = lock.lock_script(
-            self._cluster_id, node, home=self._replica.home, holder=self._holder, revision=self._base
+            self._cluster_id, node, home=self._replica.home, holder=self._holder, revision=known
         )
         conversation, line = remote.converse(node, script, timeout=_TIMEOUT)
         reply = lock.parse(line)
         with self._changed:
             self._highest = max(self._highest, reply.revision)
-            if self._sharing:
-                self._note_conflict(reply)
+            self._note(reply)
             if not reply.locked or self._closed:
                 conversation.close()
                 return reply
             if lease:
                 lease.conversation.close()
             # A damaged record does not count.
-            is_damaged = reply.revision > self._base and reply.record is None
+            is_damaged = reply.revision > known and reply.record is None
             lease = self._leases[node.id] = _Lease(conversation, 0 if is_damaged else reply.revision)
         threading.Thread(target=self._keep, args=(lease,), daemon=True).start()
         return reply
 
-    def _note_conflict(self, reply: Reply) -> None:
-        if reply.holder:
-            self._failure = f"{reply.holder} is changing the cluster, too"
-        elif reply.record and reply.revision not in self._own:
-            self._failure = f"{reply.record.author} has changed the cluster, which this home did not know"
-            self.conflict = lock.newest([reply, Reply(record=self.conflict)])
+    def _note(self, reply: Reply) -> None:
+        news = reply.record
+        if news and (news.revision <= self._base or news.revision in self._own):
+            news = None
+        if news and (self.newest is None or news.revision > self.newest.revision):
+            self.newest = news
+        if self._sharing and news:
+            self.failure = f"{news.author} has changed the cluster meanwhile. {_AGAIN}"
 
-    def start(self) -> None:
-        """From now on, send the files of the home whenever they change."""
+    def start(self) -> bool:
+        """From now on, send the files of the home whenever they change.
+
+        Returns False, and does nothing, while the home lacks the `newest` record.
+        """
         with self._changed:
+            if self.newest and self._replica.is_foreign(self.newest):
+                return False
             self._base = self._replica.position.revision
             self._sharing = True
-            self._failure = ""
             self._latest = None
-        self._wake()
+            self.newest = None
+            self.failure = ""
+            self._snapshot()
+        return True
 
     def guard(self, remote: Remote, node: Node) -> None:
         """Before a change of a machine: lock it, and share the home.  Raises ClusterError."""
-        self.take(remote, node)
-        if self._failure:
-            raise StoreError(f"{self._failure}. This command has stopped: run it again")
-        self._share()
+        replies: list[Reply] = []
 
-    def _share(self) -> None:
-        with self._changed:
-            before = self._latest
-            is_new = self._snapshot() is not before
-        if is_new:
-            self._wake()
+        def is_free() -> bool:
+            replies.append(self.take(remote, node))
+            return not replies[-1].holder
 
-    def _wake(self) -> None:
+        # A command that waits for the lock may have that of a machine that has just booted, for a moment.
+        if not (self.failure or wait_until(is_free, timeout=_TIMEOUT)):
+            self.failure = f"{replies[-1].holder} is changing the cluster, too. {_AGAIN}"
+        if self.failure:
+            raise StoreError(self.failure)
         with self._changed:
-            for lease in self._leases.values():
-                lease.wake.set()
+            self._snapshot()
 
     def _snapshot(self) -> Record | None:
-        """The record of the home as it is now; None if it must not be shared."""
-        if not self._sharing or self._failure or self._closed or not self._leases:
+        """The record of the home as it is now, which all leases then send; None if it must not be shared."""
+        if not self._sharing or self.failure or self._closed or not self._leases:
             return None
         files = self._replica.read()
         if record.SPEC not in files or record.KEY not in files:
@@ -152,6 +161,8 @@ class Leases:
             revision = self._highest = self._replica.next_revision(self._highest)
             self._own.add(revision)
         self._latest = Record(revision=revision, author=self._holder, files=files)
+        for lease in self._leases.values():
+            lease.wake.set()
         return self._latest
 
     def _keep(self, lease: _Lease) -> None:
@@ -184,7 +195,6 @@ class Leases:
             latest = self._snapshot()
             if latest is None:
                 return True
-            self._wake()
             leases = list(self._leases.values())
 
             def is_saved() -> bool:

@@ -3,11 +3,11 @@
 The lock needs every machine that responds, but no majority: a cluster without quorum can be repaired.
 """
 
-import time
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import replace
 from datetime import UTC, datetime
+from functools import partial
 
 from ...core.errors import ClusterError, StoreError
 from ...core.look import Question
@@ -27,8 +27,8 @@ from ..puppet import archives
 from ..session import Session
 from . import discovery
 
-# Seconds in which a competitor that lacks the first machine gives up the others.
-_TIE_TIMEOUT = 6.0
+# Seconds in which a competitor gives up its part of the lock, or a command that has just ended all of it.
+_TIE_TIMEOUT = 3.0
 _TIMEOUT = 20.0  # seconds for a machine to print its record
 
 
@@ -41,27 +41,19 @@ def held(session: Session, task: str, wait: float = 0) -> Iterator[Session]:
     replica = Replica(session.store, session.spec.provider)
     if changes.active():
         replies = _when_free(session, lambda: _look(session, replica), wait)
-        yield _update(session, replica, replies or _rediscover(session, replica))
+        yield _update(session, replica, lock.newest(replies or _rediscover(session, replica)))
         return
 
     holder = f"{host.process_description()} ({task}, {datetime.now(UTC):%Y-%m-%d %H:%M:%S} UTC)"
     leases = Leases(replica, session.spec.id, holder)
     try:
-        replies = _when_free(session, lambda: _take(session, leases), wait)
-        if (updated := _update(session, replica, replies or _rediscover(session, replica))) is not session:
-            session = updated
-            # The colleague may have added or replaced machines.
-            replies = _when_free(session, lambda: _take(session, leases), wait)
-            session = _update(session, replica, replies)
-        leases.start()
+        session = _acquire(session, replica, leases, wait)
         remote = session.remote
         remote.guard = lambda node: leases.guard(remote, node)
         try:
             archives.retrieve(session)
             yield session
-        except KeyboardInterrupt:
-            raise
-        except BaseException:
+        except Exception:
             _finish(session, replica, leases)
             raise
         _finish(session, replica, leases)
@@ -69,34 +61,48 @@ def held(session: Session, task: str, wait: float = 0) -> Iterator[Session]:
         leases.release()
 
 
+def _acquire(session: Session, replica: Replica, leases: Leases, wait: float) -> Session:
+    """Take the lock, and update the home.  Returns a session with its specification."""
+    replies = _when_free(session, partial(_take, session, leases), wait)
+    if not replies and (record := lock.newest(_rediscover(session, replica))):
+        session = _update(session, replica, record)
+        _when_free(session, partial(_take, session, leases), wait)
+    while not leases.start():
+        session = _update(session, replica, leases.newest)
+        # The colleague may have added or replaced machines.
+        _when_free(session, partial(_take, session, leases), wait)
+    return session
+
+
 def _targets(session: Session) -> list[Node]:
-    """The running nodes whose host keys are known; the Puppet master if there is none."""
+    """The running machines whose host keys are known."""
     keyed = session.store.state().keyed
     if not keyed:
         return []
     try:
-        machines = [node for node in session.machines() if node.running and node.id in keyed]
+        return [node for node in session.machines() if node.running and node.id in keyed]
     except ClusterError:  # the command reports it, if it needs the machines
         return []
-    return [node for node in machines if node.role == "node"] or machines
 
 
 def _take(session: Session, leases: Leases) -> list[Reply]:
     """Take the lock on all machines that respond, or on none.  Returns their replies."""
     nodes = _targets(session)
-    deadline = time.monotonic() + _TIE_TIMEOUT
-    records: list[Reply] = []
-    while nodes:
-        answers = session.remote.ask(nodes, lambda node: leases.take(session.remote, node))
-        replies = [reply for reply in answers.values() if isinstance(reply, Reply)]
-        records += [reply for reply in replies if reply.record]
+    replies: list[Reply] = []
+
+    def is_taken() -> bool:
+        answers = session.remote.ask(nodes, partial(leases.take, session.remote))
+        replies[:] = [reply for reply in answers.values() if isinstance(reply, Reply)]
         if not any(reply.holder for reply in replies):
-            return replies + records
+            return True
         # Of two commands that start together, the one with the first machine wins.
-        if not replies[0].locked or time.monotonic() > deadline:
+        if not replies[0].locked:
             leases.release(for_good=False)
-            return replies
-    return []
+        return False
+
+    if nodes and not wait_until(is_taken, timeout=_TIE_TIMEOUT, longest=1.0):
+        leases.release(for_good=False)
+    return replies
 
 
 def _look(session: Session, replica: Replica) -> list[Reply]:
@@ -158,9 +164,8 @@ def _when_free(session: Session, attempt: Callable[[], list[Reply]], wait: float
     return replies
 
 
-def _update(session: Session, replica: Replica, replies: Sequence[Reply]) -> Session:
-    """Install the newest record if it is a colleague's; then the result is another session."""
-    record = lock.newest(replies)
+def _update(session: Session, replica: Replica, record: Record | None) -> Session:
+    """Install a record if it has changes of a colleague.  Returns a session with the specification."""
     if record is None or not replica.is_foreign(record):
         return session
     _install(session, replica, record)
@@ -173,11 +178,16 @@ def _install(session: Session, replica: Replica, record: Record) -> None:
 
 
 def _finish(session: Session, replica: Replica, leases: Leases) -> None:
-    """Leave the final state of the home on the machines."""
-    if leases.conflict:
-        # Other machines may have this command's record by now, so the colleague's needs a higher revision.
-        _install(session, replica, leases.conflict)
-        leases.start()
+    """Leave the final state of the home on the machines.  Raises StoreError if the command had to stop."""
+    if leases.failure:
+        stopped = StoreError(leases.failure)
+        # Machines may have this command's record by now, so the colleague's needs a higher revision.
+        if leases.newest:
+            _install(session, replica, leases.newest)
+            leases.start()
+            leases.flush()
+        raise stopped
+
     is_saved = False
     with suppress(ClusterError):
         is_saved = leases.flush()
