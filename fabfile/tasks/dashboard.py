@@ -9,6 +9,9 @@ from ..console import streams
 from . import cluster_named, options, task
 from .show.output import line
 
+# Seconds.  A signal that another thread receives does not end a sleep of this one.
+_WAKE = 0.25
+
 
 @task(
     changes=True,
@@ -31,4 +34,4 @@ def dashboard(c: Any, name: str, port: str = "0", no_browser: bool = False) -> N
         if not no_browser:
             webbrowser.open(site.single_use_url)
         while True:
-            time.sleep(3600)
+            time.sleep(_WAKE)
