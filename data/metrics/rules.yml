@@ -82,7 +82,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.resource }} of {{ $labels.cluster }} has failed so often that it had to leave a node"
-          description: "To see why: fab service.logs {{ $labels.cluster }} {{ $labels.resource }}"
+          description: "To see why: fab cluster.status {{ $labels.cluster }}"
 
       - alert: DatabaseWithoutPrimary
         expr: |

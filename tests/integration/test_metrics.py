@@ -77,7 +77,9 @@ def test_an_interrupted_installation_is_completed_and_exporters_listen_only_on_t
     cluster.ok("up")
     for index in range(3):
         assert exporters(cluster, index) == [f"{address(cluster, index)}:{port}" for port in (9100, 9664)]
-        assert "Started" not in cluster.machine(index).said("journalctl --quiet --unit='prometheus*' --unit='ha_*'")
+        assert "Started" not in cluster.machine(index).said(
+            "journalctl --quiet --unit='prometheus*' --unit='ha_*'"
+        )
     assert "nothing to do" in plan_of_up(cluster)
 
 
