@@ -177,7 +177,7 @@ class Cluster:
         return self.home.ok(task, self.name, *arguments, timeout=timeout)
 
     def traces(self) -> list[str]:
-        """The lines of Pacemaker's configuration that services of ours left; fencing and the timeline stay."""
+        """The lines of Pacemaker's configuration that our services left; fencing and alerts stay."""
         lines = self.machine(0).said("cibadmin --query --scope configuration").splitlines()
         return [line for line in lines if "sirikata" in line and not re.search(r"_fencing|\.events", line)]
 

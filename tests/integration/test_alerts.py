@@ -154,21 +154,6 @@ def test_a_nearly_full_disk_is_reported_until_it_has_room(watched: Alerted) -> N
     watched.await_message(70, status="resolved")
 
 
-def test_a_failing_fence_device_is_reported(watched: Alerted) -> None:
-    machines = [watched.cluster.machine(index) for index in range(3)]
-    key = "/etc/sirikata-cluster/fencing.key"
-    for machine in machines:
-        machine.said(f"mv {key} {key}.away")
-    try:
-        message = watched.await_message(70, status="firing")
-        assert message.body["text"].startswith("the fence device fencing failed")
-        assert "fenc" in problems(watched.cluster)
-    finally:
-        for machine in machines:
-            machine.said(f"mv {key}.away {key}")
-        watched.cluster.ok("up")
-
-
 def test_planned_work_raises_nothing(watched: Alerted) -> None:
     cluster = watched.cluster
     cluster.ok("service.add", "web", " ".join(SLEEP), "--on=0")
@@ -229,3 +214,19 @@ def test_the_dangers_of_a_database_are_reported_and_a_switchover_is_not(watched:
         )
         assert "database-failover" in kinds(watched)
         cluster.ok("up")
+
+
+# Last, since its incident stays open for five minutes.
+def test_a_failing_fence_device_is_reported(watched: Alerted) -> None:
+    machines = [watched.cluster.machine(index) for index in range(3)]
+    key = "/etc/sirikata-cluster/fencing.key"
+    for machine in machines:
+        machine.said(f"mv {key} {key}.away")
+    try:
+        message = watched.await_message(70, status="firing")
+        assert message.body["text"].startswith("the fence device fencing failed")
+        assert "fenc" in problems(watched.cluster)
+    finally:
+        for machine in machines:
+            machine.said(f"mv {key}.away {key}")
+        watched.cluster.ok("up")

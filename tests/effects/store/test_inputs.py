@@ -9,6 +9,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from fabfile.core.errors import StoreError, UsageError
+from fabfile.core.spec.alerts import Alert
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.database import Database
 from fabfile.core.spec.ec2 import Ec2Options
@@ -71,7 +72,7 @@ ec2 = mostly(st.just(Ec2Options()), {each.name: values(each.type) for each in fi
 own = {
     each.name: values(each.type)
     for each in fields(ClusterSpec)
-    if each.name not in ("services", "databases", "ec2", "adhoc", "software", "releases")
+    if each.name not in ("services", "databases", "ec2", "adhoc", "software", "releases", "alerts")
 }
 pairs = st.lists(st.tuples(text, text), max_size=2).map(tuple)
 databases = mostly(
@@ -81,6 +82,9 @@ databases = mostly(
         for each in fields(Database)
         if each.name not in ("address", "version")  # which the tool chooses
     },
+)
+alerts = mostly(
+    st.just(Alert(id="ops", command="true")), {each.name: values(each.type) for each in fields(Alert)}
 )
 whole_specs = st.sampled_from(
     [
@@ -93,6 +97,7 @@ specs = st.one_of(
     mostly(whole_specs, own),
     st.lists(services, max_size=2).map(lambda some: spec(services=tuple(some))),
     st.lists(databases, max_size=2).map(lambda some: spec(databases=tuple(some))),
+    st.lists(alerts, max_size=2).map(lambda some: spec(alerts=tuple(some))),
     ec2.map(lambda options: spec(provider="ec2", ec2=options)),
     hosts.map(
         lambda host: spec(provider="adhoc", size=1, puppet_master="db1", adhoc=AdhocOptions(hosts=(host,)))
