@@ -178,7 +178,7 @@ def test_two_changes_at_once_follow_each_other(alice: Checkout, bob: Checkout) -
 
 def test_of_two_commands_that_start_together_both_take_effect(alice: Checkout, bob: Checkout) -> None:
     homes = [Home(operator.home.path, {"SIRIKATA_CLUSTER_LOCK_WAIT": "900"}) for operator in (alice, bob)]
-    for name in ("a", "b", "c"):
+    for name in "abcdef":
         commands = [
             replace(home, environment=home.environment | {f"{name}{number}": "value"}).start(
                 "secrets.set", NAME, f"{name}{number}"
@@ -190,7 +190,7 @@ def test_of_two_commands_that_start_together_both_take_effect(alice: Checkout, b
             assert process.returncode == 0, err
     alice.cluster.ok("cluster.adopt")
     names = {secret["name"] for secret in json.loads(alice.cluster.ok("secrets.list", "--json").out)}
-    assert names >= {"a0", "a1", "b0", "b1", "c0", "c1"}
+    assert names >= {f"{name}{number}" for name in "abcdef" for number in (0, 1)}
 
 
 @pytest.mark.parametrize("fate", [signal.SIGKILL, signal.SIGSTOP], ids=["killed", "frozen"])
@@ -198,8 +198,10 @@ def test_a_dead_holder_loses_the_lock_within_a_minute(alice: Checkout, bob: Chec
     with holding(bob) as process:
         process.send_signal(fate)
         let_builds_end(bob)
-        replace(alice, home=Home(alice.home.path, {"SIRIKATA_CLUSTER_LOCK_WAIT": "60"})).up("--yes")
-        process.send_signal(signal.SIGCONT)
+        try:
+            replace(alice, home=Home(alice.home.path, {"SIRIKATA_CLUSTER_LOCK_WAIT": "60"})).up("--yes")
+        finally:
+            process.send_signal(signal.SIGCONT)
         process.communicate()
         assert process.returncode != 0
     assert alice.steps() == bob.steps() == []
