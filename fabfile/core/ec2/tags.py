@@ -38,13 +38,13 @@ _TAG_LENGTH = 256
 # An id of 19 characters, the equals sign, an index of two, a space: 23 characters each.
 IMPORTED_AT_ONCE = _TAG_LENGTH // 23
 # Parts of a specification that change after a launch, and are kept in the cluster itself.
-_UNTAGGED = ("services", "types", "software", "releases", "operators", "revoked", "alerts", "heartbeat")
+UNTAGGED = ("services", "types", "software", "releases", "operators", "revoked", "alerts", "heartbeat")
 
 
 def cluster_tags(spec: ClusterSpec, home: str = "") -> dict[str, str]:
     """The tags that all machines of a cluster share; `home`: which home launches or imports them."""
     document = asdict(spec)
-    for name in _UNTAGGED:
+    for name in UNTAGGED:
         del document[name]
     # A space at the end of a value may be trimmed on the way; JSON can do without.
     text = json.dumps(document, separators=(",", ":")).replace(" ", "\\u0020")

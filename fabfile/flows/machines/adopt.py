@@ -6,6 +6,7 @@ from dataclasses import replace
 from pathlib import Path
 
 from ...core.corosync.config import config_version, quorum_device
+from ...core.ec2.tags import UNTAGGED
 from ...core.errors import ClusterError, NodeFailures, NotFound, Problem, StoreError, UsageError, named
 from ...core.pacemaker.attributes import parse_capabilities, types_in
 from ...core.pacemaker.cib import parse_services
@@ -82,9 +83,7 @@ def _updated_spec(store: Store, region: str, cluster_id: str) -> ClusterSpec:
     if not any(node.foreign and node.id not in keyed for node in provider.nodes()):
         return known  # which may have options that the tags, written at the launch, lack
     ec2 = replace(tagged.ec2, pem=known.ec2.pem)
-    untagged = {
-        name: getattr(known, name) for name in ("services", "databases", "types", "software", "releases")
-    }
+    untagged = {name: getattr(known, name) for name in (*UNTAGGED, "databases")}
     return replace(tagged, ec2=ec2, **untagged)
 
 
