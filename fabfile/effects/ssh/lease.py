@@ -136,7 +136,7 @@ class Leases:
             return not replies[-1].holder
 
         # A command that waits for the lock may have that of a machine that has just booted, for a moment.
-        if not (self.failure or wait_until(is_free, timeout=_TIMEOUT)):
+        if not self.failure and not wait_until(is_free, timeout=_TIMEOUT):
             self.failure = f"{replies[-1].holder} is changing the cluster, too. {_AGAIN}"
         if self.failure:
             raise StoreError(self.failure)

@@ -76,7 +76,7 @@ def test_paths_are_relative_to_the_file() -> None:
             "alerts:\n  ops:\n    webhook: https://example.org/x",
             "4: ops: webhook must be the name of a secret",
         ),
-        ("services:\n  web:\n    command: /bin/true\n    monitr: 5", "5: web: 'monitr' is not an option"),
+        ("services:\n  web:\n    command: /bin/true\n    monitors: 5", "5: web: 'monitors' is not an option"),
         ("services:\n  web:\n    command: /bin/true\n    after: db", "5: web: after"),
         ("services:\n  db:\n    postgresql:\n      prt: 1", "Did you mean 'port'?"),
         (
