@@ -13,6 +13,7 @@ from ..measured import Row
 from ..releases.checkout import Checkout, check_out
 
 COMMIT = os.environ.get("BENCHMARK_COMMIT", "ee0970c")
+PLAN = "plan: no changes, beside that `up`"
 TIMES = 5  # for short commands, of which the median counts
 (POWER_CUT,) = [kind for kind in KINDS if kind.name == "power cut"]
 
@@ -25,7 +26,7 @@ def measure_failover(field: Field, node: str) -> float:
     return time.monotonic() - started
 
 
-def measure(checkout: Checkout, name: str) -> dict[str, float]:
+def measure(checkout: Checkout, name: str, *, has_plan: bool = False) -> dict[str, float]:
     """Seconds for each command, on a new cluster of three nodes."""
     checkout.ok("local.image")
     cluster = Cluster(checkout, name)
@@ -35,6 +36,10 @@ def measure(checkout: Checkout, name: str) -> dict[str, float]:
     seconds["service.add"] = median(done.seconds for done in additions)
     seconds["cluster.status"] = median(cluster.ok("cluster.status").seconds for _ in range(TIMES))
     seconds["up: no changes"] = median(cluster.ok("up").seconds for _ in range(TIMES))
+    if has_plan:
+        file = checkout.path / "cluster.yaml"
+        file.write_text(cluster.ok("cluster.export").out)
+        seconds[PLAN] = median(checkout.ok("plan", f"--file={file}", "--check").seconds for _ in range(TIMES))
     cluster.ok("service.remove-all")
 
     # Never the coordinator, whose loss would add an election to one of the two times.
@@ -52,6 +57,7 @@ def test_commands_and_a_failover_beside_an_earlier_commit(
 ) -> None:
     lanes.alone()
     earlier = measure(check_out(COMMIT, home, tmp_path / "earlier"), "before")
-    present = measure(Checkout(home.path), "after")
+    present = measure(Checkout(home.path), "after", has_plan=True)
+    earlier[PLAN] = earlier["up: no changes"]
     for name, seconds in present.items():
         table.append((name, seconds, f"{COMMIT}: {earlier[name]:.2f}, ratio {seconds / earlier[name]:.2f}"))
