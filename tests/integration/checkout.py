@@ -61,8 +61,9 @@ class Checkout:
 
     def page(self) -> Any:
         """The guestbook, as a node gets it from its address."""
-        url = self.cluster.ok("cluster.export").out.rpartition("address: ")[2].split()[0]
-        command = f"curl -fsS http://{url}:8000/"
+        spec = json.loads((self.home.path / "clusters" / NAME / "spec.json").read_text())
+        [address] = [service["address"] for service in spec["services"] if service["id"] == "web"]
+        command = f"curl -fsS http://{address}:8000/"
         return json.loads(self.cluster.ok("cluster.nodes.ssh", "0", f"--command={command}").out)
 
 

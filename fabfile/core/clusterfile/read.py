@@ -43,7 +43,12 @@ class ClusterFile:
 
     def error(self, problems: Iterable[Problem]) -> UsageError:
         """An error with these problems of the specification, each with its line and in the file's words."""
-        return _error(self.path, [self.locate(problem) for problem in problems])
+        located = []
+        for problem in problems:
+            path, _, line = problem.subject.rpartition(":")
+            has_line = path == self.path and line.isdecimal()
+            located.append((int(line), problem.text) if has_line else self.locate(problem))
+        return _error(self.path, located)
 
     def locate(self, problem: Problem) -> tuple[int, str]:
         """The line of a problem, and its sentence."""

@@ -5,7 +5,7 @@ from contextlib import suppress
 from dataclasses import dataclass, replace
 
 from ...core.clusterfile import plan
-from ...core.clusterfile.edits import Edits, unset
+from ...core.clusterfile.edits import Edits, edits, unset
 from ...core.clusterfile.read import ClusterFile
 from ...core.corosync.device import OFF, device_problems
 from ...core.errors import Problem, UsageError, named
@@ -223,7 +223,8 @@ def _apply_contents(outcome: up.Outcome, file: ClusterFile, found: Comparison, a
         outcome.changes.append("changed the software of the nodes")
 
     lost = compare.lost_databases(session)
-    for database in found.edits.databases:
+    # Compared again, since new local machines may be in another network, with other addresses.
+    for database in edits(session.spec, file).databases:
         known = next((other for other in session.spec.databases if other.id == database.id), None)
         if plan.database_steps(known, database, is_lost=database.id in lost):
             session = _apply_database(session, known, database, lost, added)

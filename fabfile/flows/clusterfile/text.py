@@ -2,6 +2,7 @@
 
 import json
 import shlex
+from collections import Counter
 from dataclasses import replace
 from pathlib import Path
 
@@ -11,7 +12,10 @@ from ...core.clusterfile.sections import Surroundings
 from ...core.errors import ClusterError, Problem, UsageError, named
 from ...core.preview import Step
 from ...core.services.change import halted
-from ...core.spec.cluster import name_problems
+from ...core.spec.cluster import ClusterSpec, name_problems
+from ...core.spec.database import Database
+from ...core.spec.service import Service
+from ...core.spec.service_checks import AUTO
 from ...core.templates import render
 from ...effects import changes, keys
 from ...effects.files import text as files
@@ -21,6 +25,7 @@ from ..session import Session
 from . import compare
 
 SCHEMA = "cluster.schema.json"
+_LOCAL_NETWORKS = ("198.18.", "198.19.")
 
 
 def load(path: str) -> ClusterFile:
@@ -54,7 +59,20 @@ def export(session: Session) -> str:
             stopped = sorted(halted(cib))
             comments += [f"{service_id} was stopped; applying this file starts it." for service_id in stopped]
             comments += [f"Not part of this file: {text}" for text in compare.unmanaged(session, cib)]
+    if spec.provider == "local":
+        spec = _with_auto_addresses(spec)
     return write.write(spec, _relative, comments)
+
+
+def _with_auto_addresses(spec: ClusterSpec) -> ClusterSpec:
+    """The network of local machines changes when they are replaced.  `auto` keeps a present address."""
+    owners: list[Service | Database] = [*spec.services, *spec.databases]
+    counts = Counter(owner.address for owner in owners if owner.address.startswith(_LOCAL_NETWORKS))
+    # Services that share an address would get one each.
+    chosen = {address: AUTO for address, count in counts.items() if count == 1}
+    services = [replace(owner, address=chosen.get(owner.address, owner.address)) for owner in spec.services]
+    databases = [replace(owner, address=chosen.get(owner.address, owner.address)) for owner in spec.databases]
+    return replace(spec, services=tuple(services), databases=tuple(databases))
 
 
 def _relative(path: str) -> str:
