@@ -15,6 +15,7 @@ from ..pacemaker.formation import UNFENCED
 from ..pacemaker.status import ClusterStatus
 from ..spec.cluster import ClusterSpec
 from .device import Fencing
+from .metadata import DERIVED
 
 _PRIORITY = "rsc_defaults-options-priority"
 
@@ -117,18 +118,23 @@ def wanted(fencing: Fencing, nodes: Sequence[str]) -> Configured:
 
 
 def has(found: Configured, fencing: Fencing, nodes: Sequence[str]) -> bool:
-    """Whether that is the configuration, except that agents may have additional parameters: metadata.py."""
+    """Whether that is the configuration, apart from the parameters that follow from agents' meta-data."""
     complete = wanted(fencing, nodes)
-    return (
-        (found.properties, found.priority) == (complete.properties, complete.priority)
-        and found.devices.keys() == complete.devices.keys()
-        and all(
-            part in found.devices[name]
-            for name, parts in complete.devices.items()
-            for part in parts
-            if part[0] == "nvpair"
-        )
-    )
+    if (found.properties, found.priority) != (complete.properties, complete.priority):
+        return False
+    if found.devices.keys() != complete.devices.keys():
+        return False
+    for device in fencing.devices:
+        # Our own agents need no meta-data.
+        derived = () if device.agent.startswith("fence_sirikata_") else DERIVED
+        if _parameters(found, device.resource, derived) != _parameters(complete, device.resource, derived):
+            return False
+    return True
+
+
+def _parameters(fencing: Configured, resource: str, without: Collection[str]) -> dict[str, str]:
+    pairs = [dict(attributes) for tag, attributes in fencing.devices[resource] if tag == "nvpair"]
+    return {pair["name"]: pair.get("value", "") for pair in pairs if pair["name"] not in without}
 
 
 def outdated(found: Configured, complete: Configured, nodes: Collection[str]) -> list[str]:

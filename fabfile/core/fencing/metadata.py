@@ -16,6 +16,11 @@ _GIVEN: Final = ("action", "plug", "port", "nodename")
 # be switched on, such as one whose power supply failed (`--disable-timeout`: check_input() in fencing.py of
 # fence-agents).  With `cycle` they report success before a host is off.
 _FORCED: Final[Mapping[str, str]] = {"disable_timeout": "0", "method": "onoff"}
+# The parameters of a device's resource that completed() decides.
+DERIVED: Final = (
+    *_FORCED,
+    *(f"pcmk_{action}_timeout" for action in ("off", "on", "reboot", "monitor", "status", "list")),
+)
 
 
 def metadata_script(agents: Collection[str]) -> str:

@@ -3,6 +3,7 @@
 import re
 import xml.etree.ElementTree as ET
 from dataclasses import replace
+from typing import Any
 
 import pytest
 
@@ -12,6 +13,7 @@ from fabfile.core.fencing.configuration import (
     configured,
     fenced_properties,
     fencing_xml,
+    has,
     outdated,
     wanted,
 )
@@ -165,3 +167,26 @@ def test_the_watchdog_that_the_page_configures_is_a_device_of_another_tool() -> 
     (primitive,) = re.findall(r"--xml-text '(<primitive .*>)'", (DOCS / "own-hosts.md").read_text())
     found = configured(f"<cib><resources>{primitive}</resources></cib>")
     assert (found.others, found.devices) == (("watchdog",), {})
+
+
+def _changed(fencing: Fencing, **changes: Any) -> Fencing:
+    return replace(fencing, devices=tuple(replace(device, **changes) for device in fencing.devices))
+
+
+def test_devices_that_their_meta_data_have_completed_are_as_wanted() -> None:
+    completed = _changed(ONE_EACH, timeout=290, parameters={"ip": "192.0.2.1", "disable_timeout": "0"})
+    assert has(wanted(completed, THREE), ONE_EACH, THREE)
+
+
+@pytest.mark.parametrize(
+    ("fencing", "changes"),
+    [
+        (ONE_EACH, {"parameters": {"ip": "192.0.2.2"}}),
+        (ONE_EACH, {"parameters": {"ip": "192.0.2.1", "lanplus": "1"}}),
+        (ONE_FOR_ALL, {"timeout": 21}),
+    ],
+)
+def test_a_device_with_another_or_a_surplus_parameter_is_not(
+    fencing: Fencing, changes: dict[str, Any]
+) -> None:
+    assert not has(wanted(_changed(fencing, **changes), THREE), fencing, THREE)
