@@ -13,6 +13,7 @@ from pathlib import Path
 
 import pytest
 
+from fabfile.core.ec2.tags import TAG_HOME
 from fabfile.effects.providers.ec2.api import Api
 from fabfile.effects.providers.ec2.provider import Ec2Provider
 from fabfile.effects.store.store import Store
@@ -95,7 +96,7 @@ SEEN = {
         "down": "test_machines_whose_host_keys_are_lost_everywhere_are_rebuilt",
     },
     "flows/nodes/elsewhere": {
-        "cluster.adopt": "test_a_home_that_lags_behind_is_told_so_and_brought_up_to_date",
+        "cluster.adopt": "test_machines_that_a_home_with_other_keys_has_launched_are_adopted",
     },
     "flows/machines/imports": {
         "cluster.nodes.terminate": "test_a_node_that_was_not_imported_is_terminated",
@@ -373,6 +374,20 @@ def test_a_cluster_that_the_list_finds_is_adopted(fab: Fab, lab: Laboratory, thr
     # Its machines do not respond here: adopted without their keys.
     assert done(fab, fab("cluster.list")[1], "cluster.adopt web")[0] == 3
     assert three.exists
+
+
+def test_machines_that_a_home_with_other_keys_has_launched_are_adopted(
+    fab: Fab, lab: Laboratory, three: Store
+) -> None:
+    three.save_secret("authkey", b"key")
+    three.save_secret("bootstrap_key.pub", b"another key")
+    instances = [named(lab, "node0")]
+    Api("eu-central-1").ec2.create_tags(Resources=instances, Tags=[{"Key": TAG_HOME, "Value": "other"}])
+    three.update_state(keyed={})
+    code, _, err = fab("cluster.nodes.boot", "web")
+    assert (code, "are not on this computer" in err) == (2, True), err
+    # Its machines do not respond here: adopted without their keys.
+    assert done(fab, err.partition("run here")[2], "cluster.adopt web")[0] == 3
 
 
 def test_a_lost_puppet_master_is_booted(fab: Fab, lab: Laboratory, three: Store) -> None:
