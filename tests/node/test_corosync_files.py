@@ -1,11 +1,12 @@
 """What a node does before its corosync starts: it takes the key and corosync.conf that its master has."""
 
 import datetime
+import socket
 import ssl
 from collections.abc import Iterator, Mapping
 from http.server import BaseHTTPRequestHandler, HTTPServer
 from pathlib import Path
-from threading import Thread
+from threading import Thread, Timer
 from typing import Any
 
 import pytest
@@ -137,3 +138,15 @@ def test_a_node_without_a_certificate_asks_nobody(tmp_path: Path, monkeypatch: p
     monkeypatch.setattr(puppet, "AGENTS", {str(tmp_path): str(tmp_path / "ssl")})
     assert puppet.agent_settings() is None
     assert program.main([]) == 0
+
+
+def test_a_busy_master_has_more_time_for_its_handshake_than_a_dead_one_for_the_connection(
+    master: int, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(puppet, "PORT", master)
+    monkeypatch.setattr(puppet, "CONNECT_TIMEOUT", 0.1)
+    settings = {"ssldir": str(tmp_path), "certname": "localhost", "server": "localhost"}
+    # The server shakes hands with one client at a time, and this one says nothing.
+    with socket.create_connection(("localhost", master)) as silent:
+        Timer(1.0, silent.shutdown, [socket.SHUT_RDWR]).start()
+        assert puppet.fetch(settings, ("authkey",), 30) == {"authkey": KEYS[2]}

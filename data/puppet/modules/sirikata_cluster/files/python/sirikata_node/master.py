@@ -44,6 +44,7 @@ def connect(settings: dict[str, str], timeout: float) -> "Iterator[HTTPSConnecti
     """A connection to the master.  The block raises OSError if that is silent for `timeout` seconds."""
     # A node that is not an agent yet, as when a cluster is formed, saves the time of these imports.
     import http.client
+    import socket
     import ssl
 
     ssldir = settings["ssldir"]
@@ -52,10 +53,13 @@ def connect(settings: dict[str, str], timeout: float) -> "Iterator[HTTPSConnecti
     context.load_verify_locations(f"{ssldir}/certs/ca.pem")
     context.load_cert_chain(f"{ssldir}/certs/{certname}.pem", f"{ssldir}/private_keys/{certname}.pem")
 
-    master = http.client.HTTPSConnection(settings["server"], PORT, timeout=CONNECT_TIMEOUT, context=context)
+    server = settings["server"]
+    master = http.client.HTTPSConnection(server, PORT, timeout=timeout, context=context)
     try:
-        master.connect()
+        # A dead master is noticed soon, but a busy one may take long for the TLS handshake.
+        master.sock = socket.create_connection((server, PORT), CONNECT_TIMEOUT)
         master.sock.settimeout(timeout)
+        master.sock = context.wrap_socket(master.sock, server_hostname=server)
         yield master
     except http.client.HTTPException as error:
         raise OSError(f"{type(error).__name__} {error}") from error
