@@ -72,11 +72,23 @@ cluster_tasks.add_collection(Collection.from_module(machines, name="nodes"))
 cluster_tasks.add_collection(corosync.members)
 cluster_tasks.add_task(dashboard.dashboard)  # type: ignore[arg-type]  # `task` keeps a function's type
 
-_top = (up.up, up.down, clusterfile.init, clusterfile.plan, clusterfile.schema)
-ns = Collection(*_top, adhoc, cluster_tasks, corosync, corosync.quorum, ec2, fencing, local)
-ns.add_collection(Collection.from_module(alerts))
-ns.add_collection(Collection.from_module(operators))
-ns.add_collection(Collection.from_module(metrics))
+ns = Collection(
+    up.up,
+    up.down,
+    clusterfile.init,
+    clusterfile.plan,
+    clusterfile.schema,
+    adhoc,
+    alerts,
+    cluster_tasks,
+    corosync,
+    corosync.quorum,
+    ec2,
+    fencing,
+    local,
+    metrics,
+    operators,
+)
 ns.add_collection(Collection.from_module(postgresql))
 ns.add_collection(Collection.from_module(puppet))
 ns.add_collection(Collection.from_module(resources, name="resource"))

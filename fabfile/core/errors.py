@@ -1,8 +1,9 @@
 """Problems as values, and errors, each with a sentence for the user and the exit code of `fab`."""
 
 import copyreg
+import difflib
 import re
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 # Around the name of a field inside a text: characters that no text holds (Unicode 23.7, Noncharacters).
@@ -12,6 +13,12 @@ _FIELD = re.compile("\ufdd0([^\ufdd1]*)\ufdd1")
 def named(field: str) -> str:
     """The name of a field inside the text of a Problem, shown as the user types it: `--stop-timeout`."""
     return f"\ufdd0{field}\ufdd1"
+
+
+def hint(word: str, known: Collection[str]) -> str:
+    """A sentence about an unknown word: the most similar known one, or else all of them."""
+    near = difflib.get_close_matches(word, known, n=1)
+    return f"Did you mean {near[0]!r}?" if near else f"Known: {', '.join(known)}"
 
 
 def shown(value: object) -> str:

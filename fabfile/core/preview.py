@@ -30,12 +30,14 @@ class Preview:
     def empty(self) -> bool:
         return not self.steps
 
-    def lines(self) -> list[str]:
-        return [
-            line
-            for step in self.steps
-            for line in (f"{step.subject}: {step.action}", *(f"  {detail}" for detail in step.details))
-        ]
+    def lines(self, *, effects: bool = False) -> list[str]:
+        """A line for each step, and its details; with `effects`, restarts and deletions are marked."""
+        lines = []
+        for step in self.steps:
+            mark = f" [{step.effect}]" if effects and step.effect else ""
+            lines.append(f"{step.subject}: {step.action}{mark}")
+            lines += [f"  {detail}" for detail in step.details]
+        return lines
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -11,6 +11,7 @@ from ..core.preview import Step
 from ..core.spec.cluster import ClusterSpec, own_master_problems, require_valid, validate
 from ..core.spec.host import AdhocOptions, Host, host_problems, parse_host
 from ..core.spec.node import node_name
+from ..core.spec.request import with_hosts
 from ..core.spec.types import spanned
 from ..effects import changes
 from ..effects.files import text as files
@@ -60,16 +61,6 @@ def define(wanted: ClusterSpec, given: Sequence[str], file: str, usual: Mapping[
     return spec
 
 
-def with_hosts(wanted: ClusterSpec, hosts: Sequence[Host], master: str = "") -> ClusterSpec:
-    """The specification of a cluster of these hosts; `master` is the Puppet master if none is requested."""
-    chosen = wanted.puppet_master or master
-    if hosts and not chosen:
-        chosen = hosts[0].host
-    # Spelled like the host itself, by which the master is recognized as one of the nodes.
-    chosen = next((host.host for host in hosts if host.host.lower() == chosen.lower()), chosen)
-    return replace(wanted, puppet_master=chosen, size=len(hosts), adhoc=AdhocOptions(hosts=tuple(hosts)))
-
-
 def set_fence_devices(session: Session, file: str) -> list[str]:
     """Set the fence devices of the hosts in a definition file, or remove them if the file names none.
 
@@ -77,10 +68,10 @@ def set_fence_devices(session: Session, file: str) -> list[str]:
     """
     own_hosts(session.provider)
     spec = session.spec
-    described = {_endpoint(host): host for host in _read(file, Host(host="any")).hosts}
+    described = {host.endpoint: host for host in _read(file, Host(host="any")).hosts}
     hosts = {}
     for index, host in spec.hosts.items():
-        description = described.pop(_endpoint(host), host)
+        description = described.pop(host.endpoint, host)
         hosts[index] = replace(host, fence=description.fence)
     if described:
         known = ", ".join(map(str, spec.adhoc.hosts))
@@ -94,11 +85,6 @@ def set_fence_devices(session: Session, file: str) -> list[str]:
             changes.announce(Step(node_name(index), f"use {agent} as fence device from the next 'up' on"))
     session.save_spec(replace(spec, adhoc=AdhocOptions(hosts=tuple(hosts.values()))))
     return [node_name(index) for index, host in hosts.items() if host.fence]
-
-
-def _endpoint(host: Host) -> tuple[str, int]:
-    """The address and port of a host, which identify it."""
-    return host.host.lower(), host.port or 22
 
 
 def hosts_of(given: Sequence[Host | str]) -> tuple[Host, ...]:

@@ -9,6 +9,7 @@ from ..core.preview import Step
 from ..core.report import Report
 from ..core.spec.cluster import ClusterSpec, new_spec, require_valid
 from ..core.spec.host import Host
+from ..core.spec.request import with_hosts
 from ..core.team.record import Record
 from ..effects import changes
 from ..effects.files.text import whole
@@ -30,7 +31,7 @@ def description(store: Store, *, region: str, pem: str, hosts: Sequence[Host | s
         raise UsageError(Problem("", "region", text))
     if hosts:
         reached = [replace(host, key=whole(pem) or host.key) for host in adhoc.hosts_of(hosts)]
-        spec = adhoc.with_hosts(new_spec(store.name, "adhoc"), reached)
+        spec = with_hosts(new_spec(store.name, "adhoc"), reached)
         require_valid(spec)
         return spec
 
@@ -47,7 +48,7 @@ def description(store: Store, *, region: str, pem: str, hosts: Sequence[Host | s
         raise UsageError(Problem("", option, f"{text}; or set {HOME_VARIABLE} to another folder"))
     if not pem:
         return spec
-    return adhoc.with_hosts(spec, [replace(host, key=whole(pem)) for host in spec.adhoc.hosts])
+    return with_hosts(spec, [replace(host, key=whole(pem)) for host in spec.adhoc.hosts])
 
 
 def adopt(
@@ -73,9 +74,10 @@ def adopt(
             f" earlier version has created it, first run in its home: fab up {store.name}"
         )
     found_id = spec_of(record).id
-    if expected := {known_id, cluster_id} - {"", found_id}:
+    other_ids = [given for given in (known_id, cluster_id) if given and given != found_id]
+    if other_ids:
         text = (
-            f"the machines belong to {found_id}, not to {expected.pop()}. To adopt that cluster, leave"
+            f"the machines belong to {found_id}, not to {other_ids[0]}. To adopt that cluster, leave"
             f" {named('id')} out, and set {HOME_VARIABLE} to an empty folder"
         )
         raise UsageError(Problem("", "id", text))

@@ -19,7 +19,7 @@ from ..core.spec.database import Database
 from ..core.spec.ec2 import Ec2Options
 from ..core.spec.host import Host
 from ..core.spec.node import Node
-from ..core.spec.request import new_request, request_of
+from ..core.spec.request import new_request, request_of, with_hosts
 from ..core.spec.service import Service
 from ..core.spec.service_options import takes
 from ..effects import changes
@@ -163,7 +163,7 @@ class Cluster:
         checked_hosts = flows.adhoc.hosts_of(hosts)
         spec = new_spec(self.name, provider, size=size, ec2=ec2, **options)
         if provider == "adhoc":
-            spec = flows.adhoc.with_hosts(spec, checked_hosts)
+            spec = with_hosts(spec, checked_hosts)
         return self.define(spec)
 
     def define(self, wanted: ClusterSpec) -> ClusterSpec:

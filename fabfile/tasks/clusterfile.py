@@ -9,7 +9,7 @@ from invoke.exceptions import Exit
 
 from .. import library
 from ..console import streams
-from ..core.preview import Step
+from ..core.preview import Preview, Step
 from ..core.printable import plural
 from . import cluster_named, show, task
 from .show.output import document, line, text
@@ -51,22 +51,13 @@ def plan(c: Any, file: str = FILE, json: bool = False, check: bool = False) -> N
             }
         )
     else:
-        for step_line in _lines(found.steps):
+        for step_line in found.lines(effects=True):
             line(step_line)
         for phrase in found.unmanaged:
             line(f"created by other tools, and left as it is: {phrase}")
         line(f"{found.name}: {_summary(found.steps)}")
     if check and not found.empty:
         raise Exit(code=DIFFERS)
-
-
-def _lines(steps: Sequence[Step]) -> list[str]:
-    lines = []
-    for step in steps:
-        mark = f" [{step.effect}]" if step.effect else ""
-        lines.append(f"{step.subject}: {step.action}{mark}")
-        lines += [f"  {detail}" for detail in step.details]
-    return lines
 
 
 def _summary(steps: Sequence[Step]) -> str:
@@ -87,7 +78,7 @@ def confirm(steps: Sequence[Step]) -> bool:
     """Ask the user at a terminal whether these steps may be taken."""
     if not (sys.stdin and sys.stdin.isatty() and sys.stderr.isatty()):
         return False
-    for step_line in _lines(steps):
+    for step_line in Preview(tuple(steps)).lines(effects=True):
         streams.err(step_line)
     streams.err("Type yes to go on:")
     return sys.stdin.readline().strip().lower() in ("y", "yes")

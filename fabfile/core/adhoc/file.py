@@ -17,13 +17,12 @@ puppet-master: db1.example.edu  # or another host; by default the first of the h
 Hosts alone may stand one a line, without a key, or as keys with what is said of each below.
 """
 
-import difflib
 import re
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, fields, replace
 from typing import Any, Final
 
-from ..errors import Problem, UsageError, as_problems, shown
+from ..errors import Problem, UsageError, as_problems, hint, shown
 from ..files.yaml import Document, load
 from ..spec.host import Host, duplicate_problems, host_problems, parse_host
 from ..ssh.hostkeys import pasted_key
@@ -225,9 +224,7 @@ class _Reader:
                 self._document.lines[*path, word] = self._document.line((*path, key))
                 found[word] = said
             else:
-                near = difflib.get_close_matches(word, known, n=1)
-                hint = f"Did you mean {near[0]!r}?" if near else f"Known: {', '.join(known)}"
-                self._add((*path, key), f"unknown key {shown(key)}. {hint}")
+                self._add((*path, key), f"unknown key {shown(key)}. {hint(word, known)}")
         return found
 
     def _add(self, path: Path, text: str) -> None:

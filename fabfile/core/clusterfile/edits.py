@@ -15,7 +15,7 @@ from ..spec.capabilities import holders
 from ..spec.cluster import CLUSTER_OPTIONS, ClusterSpec, validate
 from ..spec.database import LEAST_NODES, LOCALE, Database
 from ..spec.ec2 import NEVER
-from ..spec.host import AdhocOptions, Host
+from ..spec.host import AdhocOptions
 from ..spec.options import Option
 from ..spec.request import fixed_problem, with_options
 from ..spec.service_checks import AUTO
@@ -117,11 +117,11 @@ def _resized(
         leaving = list(reversed(spec.indexes[wanted.size :]))
         return grown(spec, max(spec.size, wanted.size)), leaving
 
-    unmatched = {_endpoint(host): host for host in wanted.adhoc.hosts}
+    unmatched = {host.endpoint: host for host in wanted.adhoc.hosts}
     hosts = []
     leaving = []
     for index, known in spec.hosts.items():
-        host = unmatched.pop(_endpoint(known), None)
+        host = unmatched.pop(known.endpoint, None)
         if host is None:
             leaving.append(index)
         elif host.address != known.address:
@@ -130,10 +130,6 @@ def _resized(
         hosts.append(replace(host, host=known.host) if host else known)
     spec = replace(spec, adhoc=AdhocOptions(hosts=tuple(hosts)))
     return grown(spec, spec.size + len(unmatched), list(unmatched.values())), leaving[::-1]
-
-
-def _endpoint(host: Host) -> tuple[str, int]:
-    return host.host.lower(), host.port or 22
 
 
 def _types(

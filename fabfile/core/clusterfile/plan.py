@@ -37,13 +37,19 @@ def setting_steps(existing: ClusterSpec, edits: Edits) -> list[Step]:
             types = f"{node_type(existing, index)} -> {node_type(wanted, index)}"
             steps.append(Step(name, f"change its type: {types}"))
 
-    keys = [{operator.name: operator for operator in spec.operators} for spec in (existing, wanted)]
-    steps += _by_name("operator", keys[0], keys[1])
-    receivers = [{alert.id: alert for alert in spec.alerts} for spec in (existing, wanted)]
-    steps += _by_name("receiver of alerts", receivers[0], receivers[1])
+    steps += _by_name("operator", _operators(existing), _operators(wanted))
+    steps += _by_name("receiver of alerts", _receivers(existing), _receivers(wanted))
     if wanted.heartbeat != existing.heartbeat:
         steps.append(Step(existing.name, f"change heartbeat: {wanted.heartbeat or '(unset)'}"))
     return steps
+
+
+def _operators(spec: ClusterSpec) -> dict[str, object]:
+    return {operator.name: operator for operator in spec.operators}
+
+
+def _receivers(spec: ClusterSpec) -> dict[str, object]:
+    return {alert.id: alert for alert in spec.alerts}
 
 
 def _shared(host: Host) -> Host:

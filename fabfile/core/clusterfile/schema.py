@@ -93,10 +93,8 @@ def _host() -> Schema:
 def _service() -> Schema:
     options = {word: _field(OPTIONS[name]) for name, word in WORDS.items()}
     kinds = {"settings": _PAIRS, "conf": _PAIRS, "port": _INTEGER}
-    database = {
-        key: kinds.get(key, _TEXT if text.endswith(("a text", "auto")) else _TEXTS)
-        for key, text in database_file.ALL_KEYS.items()
-    }
+    kinds |= dict.fromkeys(database_file.LISTS, _TEXTS)
+    database = {key: kinds.get(key, _TEXT) for key in database_file.ALL_KEYS}
     options[DATABASE] = _object(database) | {
         "type": ["object", "null"],
         "description": "makes this entry a PostgreSQL server with a copy on every node",

@@ -12,10 +12,10 @@ from ..services import file as service_file
 from ..spec.alerts import Alert
 from ..spec.cluster import CLUSTER_OPTIONS, MAX_INDEX, PROVIDERS, ClusterSpec
 from ..spec.ec2 import KEEP_QUORUM
-from ..spec.host import AdhocOptions, Host
+from ..spec.host import Host
 from ..spec.operators import Operator, public_key
 from ..spec.options import Option
-from ..spec.request import new_request
+from ..spec.request import new_request, with_hosts
 from ..spec.service import Service
 from ..spec.service_checks import is_url
 from ..spec.software import KeptFile, Need, Software
@@ -62,8 +62,11 @@ class Reader:
         given = self._given((), self.top, keys.OPTIONS) | self._given(("ec2",), ec2, keys.EC2_OPTIONS)
         has_hosts = bool(self.top.get("hosts"))
 
-        usual = "adhoc" if has_hosts else "ec2" if any(key.startswith("ec2.") for key in given) else "local"
-        provider = given.setdefault("provider", usual)
+        if has_hosts:
+            given.setdefault("provider", "adhoc")
+        elif any(key.startswith("ec2.") for key in given):
+            given.setdefault("provider", "ec2")
+        provider = given.setdefault("provider", "local")
         if provider in PROVIDERS:
             self._refuse_unusable(given, provider, has_hosts=has_hosts)
         if given.get("puppet_master") == "own" and provider != "adhoc":
@@ -130,10 +133,8 @@ class Reader:
         hosts = [self._with_absolute_paths(host) for host in definition.hosts]
         if found:  # their problems are listed already
             hosts = [Host(host=f"host{index}") for index in range(len(hosts) or spec.size)]
-        master = spec.puppet_master or hosts[0].host
-        master = next((host.host for host in hosts if host.host.lower() == master.lower()), master)
         size = spec.size if "size" in self.stated else len(hosts)
-        return replace(spec, size=size, puppet_master=master, adhoc=AdhocOptions(hosts=tuple(hosts)))
+        return replace(with_hosts(spec, hosts), size=size)
 
     def _with_absolute_paths(self, host: Host) -> Host:
         host = replace(host, key=self._absolute(host.key) if host.key else "")

@@ -1,11 +1,10 @@
 """Typed values from a YAML document, whose `problems` get a sentence for each value of another type."""
 
-import difflib
 import re
 from collections.abc import Collection
 from typing import Any
 
-from ..errors import shown
+from ..errors import hint, shown
 from ..files.yaml import Document, Path
 from ..services.typed import TRUTH
 
@@ -87,11 +86,6 @@ class Values:
         below = subdocument(self.document, typed, None)
         self.document.lines.update({(*documented, *path): line for path, line in below.lines.items()})
         self.document.folded.update((*documented, *path) for path in below.folded)
-
-
-def hint(word: str, known: Collection[str]) -> str:
-    near = difflib.get_close_matches(word, known, n=1)
-    return f"Did you mean {near[0]!r}?" if near else f"Known: {', '.join(known)}"
 
 
 def subdocument(document: Document, root: Path, value: Any) -> Document:

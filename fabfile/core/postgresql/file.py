@@ -17,9 +17,9 @@ from ..services.file import DATABASE
 from ..spec.database import PORT, Database, problems
 from . import settings
 
-_LISTS = ("databases", "roles", "clients")
+LISTS = ("databases", "roles", "clients")
 KEYS = {
-    **dict.fromkeys(_LISTS, "a text or a list"),
+    **dict.fromkeys(LISTS, "a text or a list"),
     "settings": "a mapping",
     "address": "an address or auto",
     "port": "a number",
@@ -92,9 +92,11 @@ def _database(id: str, entry: dict[str, Any], found: list[Problem], keys: Mappin
         given = {}
     for key, value in given.items():
         if key not in keys:
-            near = "".join(f". Did you mean {word!r}?" for word in difflib.get_close_matches(key, keys, n=1))
-            found.append(Problem(id, key, f"{shown(key)} is not one of {', '.join(keys)}{near}"))
-        elif key in _LISTS and (isinstance(value, str) or _texts(value)):
+            text = f"{shown(key)} is not one of {', '.join(keys)}"
+            if near := difflib.get_close_matches(key, keys, n=1):
+                text += f". Did you mean {near[0]!r}?"
+            found.append(Problem(id, key, text))
+        elif key in LISTS and (isinstance(value, str) or _texts(value)):
             valid[key] = (value,) if isinstance(value, str) else tuple(value)
         elif key == "settings" and isinstance(value, dict) and _texts(list(value.values())):
             valid[key] = tuple(value.items())
@@ -123,7 +125,7 @@ def write(databases: Sequence[Database]) -> str:
 def entry(database: Database, keys: Mapping[str, str]) -> dict[str, Any]:
     """The value of a database in a file that has those keys, without defaults."""
     options = {
-        **{key: list(getattr(database, key)) for key in _LISTS},
+        **{key: list(getattr(database, key)) for key in LISTS},
         "settings": dict(database.settings),
         "address": database.address,
         "port": database.port,

@@ -45,6 +45,11 @@ class Host:
         port = f":{self.port}" if self.port else ""
         return f"{user}{self.host}{port}"
 
+    @property
+    def endpoint(self) -> tuple[str, int]:
+        """The address and port, which identify a host."""
+        return self.host.lower(), self.port or 22
+
 
 @dataclass(frozen=True, kw_only=True)
 class AdhocOptions:

@@ -1,11 +1,12 @@
 """What `up` is asked for, and the specification that follows from it for an existing cluster."""
 
-from collections.abc import Collection, Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
 from ..errors import Problem, UsageError, named
 from .cluster import CLUSTER_OPTIONS, RELEASES, ClusterSpec, Specification, is_stated, new_spec
+from .host import AdhocOptions, Host
 from .options import Option
 
 _MACHINES = {"local": "local machines", "ec2": "machines on EC2", "adhoc": "your own hosts"}
@@ -113,3 +114,13 @@ def fixed_problem(option: Option, existing: Specification, value: Any) -> Proble
     present = f"{option.name.replace('_', '-')} {option.value_in(existing)!r}"
     text = f"the cluster {name!r} exists with {present}, not {value!r}. To change it, {way}"
     return Problem("", option.name, text)
+
+
+def with_hosts(wanted: ClusterSpec, hosts: Sequence[Host], master: str = "") -> ClusterSpec:
+    """The specification of a cluster of these hosts; `master` is the Puppet master if none is requested."""
+    chosen = wanted.puppet_master or master
+    if hosts and not chosen:
+        chosen = hosts[0].host
+    # Spelled like the host itself, by which the master is recognized as one of the nodes.
+    chosen = next((host.host for host in hosts if host.host.lower() == chosen.lower()), chosen)
+    return replace(wanted, puppet_master=chosen, size=len(hosts), adhoc=AdhocOptions(hosts=tuple(hosts)))

@@ -6,7 +6,7 @@ from dataclasses import replace
 from ..adhoc.membership import HOME
 from ..spec.cluster import ClusterSpec
 from ..spec.node import Node
-from ..spec.operators import CREATOR, Operator
+from ..spec.operators import Operator
 from ..templates import Script, script
 
 
@@ -36,7 +36,7 @@ def actions(spec: ClusterSpec, output: str) -> list[str]:
     for line in output.splitlines():
         sign, _, key = line.partition(" ")
         if sign == "+":
-            texts.append(f"accept the key of {names.get(key, CREATOR)}")
+            texts.append(f"accept the key of {names[key]}")
         else:
             texts.append(f"remove the revoked key …{key[-12:]}")
     return texts

@@ -21,6 +21,11 @@ def read(session: Session, since: float | None = None) -> list[TimelineEvent]:
     return _ask(session, timeline.question(since))
 
 
+def latest(session: Session, count: int) -> list[TimelineEvent]:
+    """At most that many of the latest events, oldest first.  Raises ClusterError without a node."""
+    return _ask(session, timeline.question(last=count))[-count:]
+
+
 def follow(session: Session, since: float | None = None) -> Iterator[TimelineEvent]:
     """The same, and then each new event; never ends.  While no node responds, it waits with one warning."""
     started = time.monotonic()

@@ -5,10 +5,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 
-from ...core.alerts import timeline
 from ...core.alerts.timeline import TimelineEvent
 from ...core.corosync.status import MemberStatus
-from ...core.errors import ClusterError
 from ...core.postgresql.status import DatabaseView
 from ...core.printable import bounded
 from ...core.services.logs import LogLine, merged
@@ -16,6 +14,7 @@ from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node, members
 from ...effects.feed import Feed, Reading
 from .. import checkup
+from ..alerts import timeline
 from ..facts import postgresql
 from ..postgresql import views as databases
 from ..releases import secrets
@@ -159,14 +158,7 @@ class Sources:
         return [problem for problem in checkup.check(session, current).problems if problem not in shown]
 
     def _query_timeline(self) -> Sequence[TimelineEvent]:
-        session = self._fresh_session()
-        answers = session.answers(session.running(), timeline.question(last=_EVENTS))
-        if not answers:
-            raise ClusterError("no node responds")
-        copies = [events for events in answers.values() if events is not None]
-        if not copies:
-            raise ClusterError(f"the nodes keep no timeline yet. To start it: fab up {session.spec.name}")
-        return timeline.merged(copies)[-_EVENTS:]
+        return timeline.latest(self._fresh_session(), _EVENTS)
 
     def _query_log(self, log_id: str) -> Sequence[LogLine]:
         session = self._fresh_session()

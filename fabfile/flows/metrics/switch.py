@@ -6,7 +6,6 @@ from ...core.errors import ClusterError, NodeFailures
 from ...core.preview import Step
 from ...core.spec.options import as_text
 from ...effects import changes
-from ...effects.providers import is_ec2
 from ..nodes import commands
 from ..session import Session
 from . import phase
@@ -24,8 +23,7 @@ def switch(session: Session, *, on: bool) -> None:
     phase.require_room(spec, facts)
     steps = phase.plan(spec, facts)
 
-    is_new = spec != session.spec
-    if is_new:
+    if spec != session.spec:
         changes.announce(Step(spec.name, f"save the option metrics: {as_text(on)}"))
         session = session.save_spec(spec)
     changes.begin(*steps)
@@ -33,8 +31,6 @@ def switch(session: Session, *, on: bool) -> None:
         session.report.note(f"no node is running. To apply it: fab up {spec.name}")
         return
 
-    if is_ec2(session.provider):
-        session.provider.retag()  # so that `cluster.adopt` recovers the option
     chosen = commands.choose(session)
     if steps:
         phase.apply(session, steps)
