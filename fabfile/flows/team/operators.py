@@ -37,7 +37,9 @@ def _creator_key(session: Session) -> str:
 
 def add(session: Session, name: str, key: str) -> None:
     """Let all machines accept a key: the line of a .pub file, or its path.  It replaces one of that name."""
-    operator = Operator(name, public_key(key) or public_key(read_text(key)))
+    # Any other text is not shown, since it may be a private key.
+    is_path = key.endswith(".pub") and not public_key(key)
+    operator = Operator(name, public_key(read_text(key) if is_path else key))
     others = [other for other in session.spec.operators if other.name != name]
     if problems := specification.problems([*others, operator]):
         raise UsageError(problems)
