@@ -7,6 +7,8 @@ from pathlib import Path
 
 import pytest
 
+from fabfile.core.adhoc.membership import RELEASE
+
 from ..integration.database import Running, url_in
 from ..integration.hosts import AFTER, CONFIGURE, PACKAGES, SPEC, Host, differences, hosts
 from ..integration.lab import Home
@@ -105,6 +107,21 @@ def joined(host: Host) -> None:
     host.said(CONFIGURE)
     host.install(PACKAGES)
     host.said(AFTER)
+
+
+def test_a_host_that_joined_earlier_is_released_by_the_present_program(
+    somebodys: Host,
+) -> None:
+    host = somebodys
+    before = host.listing()
+    assert host.join().exit == 0
+    host.said(f"echo 'exit 0' >{RELEASE}")
+    unit = "[Service]\nExecStart=/usr/bin/sleep infinity\n"
+    host.sudo("cat >/etc/systemd/system/sirikata-events.service", stdin=unit.encode())
+    host.said("systemctl start sirikata-events")
+
+    assert "stopped sirikata-events.service" in host.release().out
+    assert differences(before, host.listing()) == []
 
 
 def test_a_release_restores_the_host_however_often_it_is_killed(somebodys: Host) -> None:

@@ -41,12 +41,12 @@ def release_program() -> str:
 
 
 def release_script() -> str:
-    """Releases a host by the program that `join_script` left there.  `parse_release` reads what it prints.
+    """Releases a host by `release_program`.  `parse_release` reads what it prints.
 
     Changes and prints nothing on a host that is not a member.  The services of a member move to the others,
     to which it is a node that is switched off.
     """
-    return script("adhoc/run-release.sh", program=RELEASE)
+    return script("adhoc/run-release.sh", program=RELEASE, text=release_program(), before=f"{HOME}/before")
 
 
 def parse_release(text: str) -> list[str]:
