@@ -1,5 +1,7 @@
 """The example of the README as one file: on every provider, for several operators."""
 
+import base64
+import gzip
 import json
 import os
 import signal
@@ -11,6 +13,7 @@ from pathlib import Path
 import pytest
 
 from fabfile.core.team import lock
+from fabfile.core.team.record import FORMAT
 
 from . import test_ec2
 from .checkout import NAME, Checkout, checkout, deploy_from_an_empty_home
@@ -157,6 +160,19 @@ def holding(operator: Checkout) -> "subprocess.Popen[str]":
 def let_builds_end(operator: Checkout) -> None:
     for index in range(3):
         operator.cluster.machine(index).said("touch /run/go")
+
+
+def test_a_record_of_a_newer_version_stops_every_change(alice: Checkout) -> None:
+    newer = base64.b64encode(gzip.compress(json.dumps({"format": FORMAT + 1}).encode())).decode()
+    node = alice.cluster.machine(1)
+    path = f"{lock.FOLDER}/record"
+    node.said(f"cp -a {path} /root/record && printf '9999\\n{newer}' >{path}")
+    try:
+        refusals = [alice.fab("plan"), alice.fab("up"), alice.colleague("dave").fab("up")]
+    finally:
+        node.said(f"mv /root/record {path}")
+    for refused in refusals:
+        assert (refused.exit, "a newer version" in refused.err) == (1, True), refused
 
 
 def test_two_changes_at_once_follow_each_other(alice: Checkout, bob: Checkout) -> None:

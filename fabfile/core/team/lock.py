@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from ..adhoc.membership import HOME
+from ..errors import ClusterError, StoreError
 from ..printable import printable_line
 from ..spec.node import Node
 from ..templates import Script, script
@@ -62,6 +63,17 @@ def parse(line: str) -> Reply:
         return Reply()
     record = decode(int(number), text) if text else None
     return Reply(locked=word == "locked", revision=int(number), record=record)
+
+
+def replies_among(answers: Iterable[Reply | ClusterError]) -> list[Reply]:
+    """The replies of the machines that respond.  Raises StoreError if one has a record of a newer format."""
+    replies = []
+    for answer in answers:
+        if isinstance(answer, StoreError):
+            raise answer
+        if isinstance(answer, Reply):
+            replies.append(answer)
+    return replies
 
 
 def newest(replies: Iterable[Reply]) -> Record | None:

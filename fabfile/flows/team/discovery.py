@@ -21,10 +21,11 @@ _RECORD = Question(lock.read_script(), lambda result: lock.parse(result.out))
 def on_machines(session: Session, machines: Sequence[Node]) -> Record | None:
     """The newest record on those machines, by SSH.  Raises NodeFailures if none of them responds."""
     answers = session.ask(machines, _RECORD)
+    replies = lock.replies_among(answers.values())
     failures = {name: answer for name, answer in answers.items() if isinstance(answer, ClusterError)}
-    if failures and len(failures) == len(answers):
+    if failures and not replies:
         raise NodeFailures("read the cluster's record", failures)
-    return lock.newest(answer for answer in answers.values() if not isinstance(answer, ClusterError))
+    return lock.newest(replies)
 
 
 def on_hosts(session: Session) -> Record | None:

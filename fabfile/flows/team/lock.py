@@ -92,7 +92,7 @@ def _take(session: Session, leases: Leases) -> list[Reply]:
 
     def is_taken() -> bool:
         answers = session.remote.ask(nodes, partial(leases.take, session.remote))
-        replies[:] = [reply for reply in answers.values() if isinstance(reply, Reply)]
+        replies[:] = lock.replies_among(answers.values())
         if not any(reply.holder for reply in replies):
             return True
         # Of two commands that start together, the one with the first machine wins.
@@ -112,7 +112,7 @@ def _look(session: Session, replica: Replica) -> list[Reply]:
     if not nodes:
         return []
     session.known.answers = {}
-    return list(session.answers(nodes, question).values())
+    return lock.replies_among(session.ask(nodes, question).values())
 
 
 def _rediscover(session: Session, replica: Replica) -> list[Reply]:
