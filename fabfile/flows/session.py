@@ -131,9 +131,7 @@ class Session:
 
     def machines(self) -> Sequence[Node]:
         """The machines, including the Puppet master, by their names in known_hosts."""
-        if self.known.machines is None or changes.active():
-            self.known.machines = changes.machines(self.spec.name, self.provider.nodes)
-        existing = self.known.machines
+        existing = changes.machines(self.spec.name, self._listed_machines)
         # EC2 lists an instance for an hour after its termination; removed nodes are ignored.
         machines = [node for node in existing if not (node.gone and node.index in self.spec.removed)]
         if self.spec.link:
@@ -145,6 +143,13 @@ class Session:
             replace(node, known_as=keyed[node.id]) if node.known_as and node.id in keyed else node
             for node in machines
         ]
+
+    def _listed_machines(self) -> Sequence[Node]:
+        machines = self.known.machines
+        if machines is None:
+            machines = self.provider.nodes()
+            self.known.machines = machines
+        return machines
 
     @property
     def unused(self) -> bool:

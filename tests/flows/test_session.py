@@ -4,6 +4,7 @@ import re
 from dataclasses import replace
 from functools import partial
 from typing import Any
+from unittest.mock import Mock
 
 import pytest
 
@@ -19,6 +20,7 @@ from fabfile.flows.nodes import commands, credentials
 from fabfile.flows.services import logs, move
 from fabfile.flows.session import Session
 from fabfile.flows.sirikata import types
+from fabfile.library import preview
 from tests.builders import node, nodes, service, spec
 
 from .fakes import opened
@@ -35,6 +37,14 @@ def test_what_is_left_of_a_node_that_was_removed_is_no_machine_of_the_cluster() 
     left = [node(0, state="terminated"), node(1), node(2, state="terminated")]
     cluster = opened(spec(size=2, removed=(0,)), left)
     assert [each.name for each in cluster.machines()] == ["node1", "node2"]
+
+
+def test_a_dry_run_lists_the_machines_once(monkeypatch: pytest.MonkeyPatch) -> None:
+    cluster = opened(spec(), nodes(3))
+    listing = Mock(wraps=cluster.provider.nodes)
+    monkeypatch.setattr(cluster.provider, "nodes", listing)
+    preview(lambda: [cluster.members(), cluster.living()])
+    assert listing.call_count == 1
 
 
 def test_a_cluster_is_changed_by_one_process_at_a_time() -> None:
