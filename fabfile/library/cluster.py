@@ -276,10 +276,10 @@ class Cluster:
         texts: list[str] = []
 
         def write() -> None:
-            with self._change("cluster.export") as session:
-                texts.append(flows.clusterfile.text.export(session))
+            session = flows.team.lock.latest(self._look())
+            texts.append(flows.clusterfile.text.export(session))
 
-        preview(write)  # which fetches the changes of colleagues
+        preview(write)  # so that the changes of colleagues are not saved without the lock
         return texts[0]
 
     def terminate(self, *, delete_data: bool = False) -> list[Node]:

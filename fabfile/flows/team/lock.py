@@ -40,7 +40,7 @@ def held(session: Session, task: str, wait: float = 0) -> Iterator[Session]:
     """
     replica = Replica(session.store, session.spec.provider)
     if changes.active():
-        replies = _when_free(session, lambda: _look(session, replica), wait)
+        replies = _when_free(session, partial(_look, session, replica, home=replica.home), wait)
         yield _update(session, replica, lock.newest(replies or _rediscover(session, replica)))
         return
 
@@ -59,6 +59,13 @@ def held(session: Session, task: str, wait: float = 0) -> Iterator[Session]:
         _finish(session, replica, leases)
     finally:
         leases.release()
+
+
+def latest(session: Session) -> Session:
+    """In a dry run: the session with the changes of all colleagues, also of one who holds the lock."""
+    replica = Replica(session.store, session.spec.provider)
+    replies = _look(session, replica) or _rediscover(session, replica)
+    return _update(session, replica, lock.newest(replies))
 
 
 def _acquire(session: Session, replica: Replica, leases: Leases, wait: float) -> Session:
@@ -105,8 +112,9 @@ def _take(session: Session, leases: Leases) -> list[Reply]:
     return replies
 
 
-def _look(session: Session, replica: Replica) -> list[Reply]:
-    script = lock.read_script(home=replica.home, revision=replica.position.revision)
+def _look(session: Session, replica: Replica, home: str = "") -> list[Reply]:
+    """The machines' records; with `home`, the holder instead, if another home has the lock."""
+    script = lock.read_script(home=home, revision=replica.position.revision)
     question = Question(script, lambda result: lock.parse(result.out))
     nodes = _targets(session)
     if not nodes:
