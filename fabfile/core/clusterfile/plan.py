@@ -86,8 +86,13 @@ def software_steps(name: str, before: Software, after: Software) -> list[Step]:
     return steps
 
 
-def database_steps(known: Database | None, wanted: Database, *, is_lost: bool) -> list[Step]:
-    """`is_lost`: no machine has the data of a known database, and it has no backups."""
+def database_steps(
+    known: Database | None, wanted: Database, *, is_lost: bool, pending: Sequence[str] = ()
+) -> list[Step]:
+    """`is_lost`: no machine has the data of a known database, and it has no backups.
+
+    `pending`: the settings that its servers apply only after a restart.
+    """
     steps = []
     if known is None or is_lost:
         action = "create it again, empty: its data are lost" if is_lost else "add this PostgreSQL server"
@@ -99,6 +104,10 @@ def database_steps(known: Database | None, wanted: Database, *, is_lost: bool) -
             steps.append(Step(wanted.id, action, tuple(differences), effect="restart"))
         else:
             steps.append(Step(wanted.id, "change its options", tuple(differences)))
+    if pending and not any(step.effect == "restart" for step in steps):
+        steps.append(
+            Step(wanted.id, "restart its servers for these settings", tuple(pending), effect="restart")
+        )
     if wanted.backup != (known.backup if known else ""):
         steps.append(Step(wanted.id, f"back it up to {wanted.backup}"))
     return steps

@@ -22,10 +22,11 @@ from ...core.spec.service import database_of
 from ...effects import changes
 from ...effects.providers import provider_for, room_problems
 from .. import cluster, ec2, options, up
+from ..facts import postgresql
 from ..machines import boot, kept
 from ..membership import device, remove
 from ..pacemaker import capabilities
-from ..postgresql import add, backups, restart
+from ..postgresql import add, backups, restart, views
 from ..postgresql import remove as remove_database
 from ..releases import secrets
 from ..services import addresses
@@ -119,7 +120,8 @@ def _redefine_if_unused(session: Session, file: ClusterFile) -> Session:
 
 def _checked(session: Session, file: ClusterFile, consent: Consent) -> Comparison:
     """The differences.  Raises UsageError with those that cannot be applied."""
-    found = compare.compare(up.batched(session, up.phases(session.spec)), file)
+    questions = [phase.questions for phase in up.phases(session.spec)]
+    found = compare.compare(replace(session, batch=[*questions, compare.database_questions]), file)
     wanted = found.edits.grown
     problems = []
     try:
@@ -226,7 +228,7 @@ def _apply_contents(outcome: up.Outcome, file: ClusterFile, found: Comparison, a
     # Compared again, since new local machines may be in another network, with other addresses.
     for database in edits(session.spec, file).databases:
         known = next((other for other in session.spec.databases if other.id == database.id), None)
-        if plan.database_steps(known, database, is_lost=database.id in lost):
+        if compare.database_steps(session, database):
             session = _apply_database(session, known, database, lost, added)
             outcome.changes.append(f"{'changed' if known else 'added'} the database {database.id}")
 
@@ -283,8 +285,8 @@ def _apply_database(
         session = session.reload()
         if passwords:
             added(view, passwords)
-        if view.restart:
-            restart.restart(session.clear_cache(), wanted.id)
+    if postgresql.view(session.clear_cache(), views.find(session, wanted.id)).restart:
+        restart.restart(session, wanted.id)
     if wanted.backup != (known.backup if known else ""):
         backups.backup(session.clear_cache(), wanted.id, wanted.backup)
     return session.reload()

@@ -10,18 +10,23 @@ from ...core.clusterfile import plan
 from ...core.clusterfile.edits import Edits, edits
 from ...core.clusterfile.read import ClusterFile
 from ...core.errors import ClusterError, Problem, UsageError
+from ...core.look import Question
 from ...core.pacemaker import foreign
+from ...core.postgresql import status as database_status
+from ...core.postgresql.status import Sight
 from ...core.preview import Step
 from ...core.releases import updates
 from ...core.services import change, difference
 from ...core.spec import software as software_checks
+from ...core.spec.database import Database
+from ...core.spec.node import Node
 from ...core.spec.service import Service
 from ...core.spec.service_checks import AUTO
 from ...core.spec.software import KeptFile, Software
 from ...effects import keys
 from ...effects.store import log
 from ..alerts import phase as alerts
-from ..facts import pacemaker
+from ..facts import pacemaker, postgresql
 from ..postgresql import phase as databases
 from ..services import delivery
 from ..services.delivery import Delivery
@@ -84,6 +89,9 @@ def compare(session: Session, file: ClusterFile) -> Comparison:
     if problems:
         raise file.error(problems)
 
+    steps_of_databases = []
+    for database in edited.databases:
+        steps_of_databases += database_steps(session, database, is_running=bool(cib))
     return Comparison(
         edits=edited,
         secrets=secrets,
@@ -92,7 +100,7 @@ def compare(session: Session, file: ClusterFile) -> Comparison:
             *(Step(name, "save its value") for name in secrets),
         ],
         software_steps=plan.software_steps(existing.name, existing.software, software),
-        database_steps=_database_steps(session, edited, lost_databases(session) if cib else ()),
+        database_steps=steps_of_databases,
         delivery=prepared,
         services=services,
         service_steps=[*delivery.steps(session, prepared), *services.steps()],
@@ -135,12 +143,22 @@ def lost_databases(session: Session) -> Sequence[str]:
     return databases.gather(session).lost if session.spec.databases else ()
 
 
-def _database_steps(session: Session, edited: Edits, lost: Sequence[str]) -> list[Step]:
-    known = {database.id: database for database in session.spec.databases}
-    steps = []
-    for database in edited.databases:
-        steps += plan.database_steps(known.get(database.id), database, is_lost=database.id in lost)
-    return steps
+def database_questions(session: Session, node: Node) -> list[Question[Sight]]:
+    """The questions of database_steps() that no phase asks."""
+    if node.role != "node":
+        return []
+    return [database_status.question(database, node) for database in session.spec.databases]
+
+
+def database_steps(session: Session, wanted: Database, *, is_running: bool = True) -> list[Step]:
+    """The steps for a database of the file.  Unless the cluster `is_running`, only its options count."""
+    known = next((other for other in session.spec.databases if other.id == wanted.id), None)
+    if known is None or not is_running:
+        return plan.database_steps(known, wanted, is_lost=False)
+    is_lost = wanted.id in lost_databases(session)
+    return plan.database_steps(
+        known, wanted, is_lost=is_lost, pending=postgresql.view(session, known).restart
+    )
 
 
 def _alert_secrets(session: Session, edited: Edits, problems: list[Problem]) -> dict[str, str]:
