@@ -343,6 +343,9 @@ def test_a_host_becomes_a_cluster_and_is_then_as_it_was(own: Rig, home: Home) ->
         assert "1 of 1 nodes online" in home.ok("up", "alone", timeout=1500).out
         assert "nothing to do" in home.ok("--dry", "up", "alone").out
         tour_alone(OwnCluster(home, "alone", own, ("db3",)))
+        home.ok("alerts.add", "alone", '--command=echo "$ALERT_TEXT" >/run/alert')
+        home.ok("alerts.test", "alone")
+        assert own["db3"].said("cat /run/alert; rm /run/alert") == "this is a test, sent by node0"
         home.ok("metrics.on", "alone")
         assert f"{own.hosts['db3'].address}:9664" in own["db3"].said("ss -Hltn")
     finally:

@@ -15,13 +15,14 @@ import pytest
 from fabfile.core.team import lock
 from fabfile.core.team.record import FORMAT
 
-from . import test_ec2
+from . import test_backups, test_ec2
 from .checkout import NAME, Checkout, checkout, deploy_from_an_empty_home
 from .guestbook import ask
 from .lab import Home, call, eventually, machine
 
 pytestmark = pytest.mark.usefixtures("real_machines")
 cloud = test_ec2.cloud
+folder = test_backups.folder
 
 JOB = "  job: /usr/bin/sleep infinity\n"
 
@@ -140,6 +141,18 @@ def test_options_software_and_secrets_change_in_one_command(alice: Checkout, tmp
     assert node.sudo("test -e /usr/bin/hello").exit
 
 
+def test_a_restart_of_a_database_that_was_left_out_is_planned(alice: Checkout) -> None:
+    alice.cluster.ok("postgresql.add", "db", "--setting=max_connections=110")
+    alice.edit("    postgresql:\n", "    postgresql:\n      settings: {max_connections: 110}\n")
+    assert [(step["subject"], step["details"]) for step in alice.steps()] == [("db", ["max_connections"])]
+    alice.up()
+    assert alice.steps() == []
+    assert (
+        alice.cluster.machine(1).said("cd /; runuser -u postgres -- psql -Atc 'show max_connections'")
+        == "110"
+    )
+
+
 def holding(operator: Checkout) -> "subprocess.Popen[str]":
     """Start a deployment whose build waits for a file, and wait until it has come that far."""
     nodes = [operator.cluster.machine(index) for index in range(3)]
@@ -166,9 +179,9 @@ def test_a_record_of_a_newer_version_stops_every_change(alice: Checkout) -> None
     newer = base64.b64encode(gzip.compress(json.dumps({"format": FORMAT + 1}).encode())).decode()
     node = alice.cluster.machine(1)
     path = f"{lock.FOLDER}/record"
-    node.said(f"cp -a {path} /root/record && printf '9999\\n{newer}' >{path}")
+    node.said(f"cp -a {path} /root/record && printf '99999999999999\\n{newer}' >{path}")
     try:
-        refusals = [alice.fab("plan"), alice.fab("up"), alice.colleague("dave").fab("up")]
+        refusals = [alice.fab("plan"), alice.fab("up"), alice.colleague("erin").fab("up")]
     finally:
         node.said(f"mv /root/record {path}")
     for refused in refusals:
@@ -180,6 +193,7 @@ def test_two_changes_at_once_follow_each_other(alice: Checkout, bob: Checkout) -
     with holding(bob) as first:
         refused = alice.cluster.fab("service.add", "other", "/usr/bin/sleep 1d")
         assert (refused.exit, f"process {first.pid} (service.add" in refused.err) == (1, True)
+        assert "web:" in alice.cluster.ok("cluster.export").out
         with patient.start("service.add", NAME, "other", "/usr/bin/sleep 1d") as second:
             assert second.stderr
             assert "waiting up to 900 s" in second.stderr.readline()
@@ -246,6 +260,29 @@ def test_the_file_rebuilds_a_cluster_that_has_lost_all_machines(alice: Checkout,
     assert alice.steps() == []
     # Bob knows none of these machines.
     assert "no changes" in bob.cluster.ok("up").err
+
+
+def test_a_link_alerts_metrics_and_backups_are_added_in_one_command(alice: Checkout, folder: Path) -> None:
+    alice.edit("    postgresql:\n", f"    postgresql:\n      backup: {folder}\n")
+    before = alice.file.read_text()
+    alerts = "alerts: {note: {command: touch /run/alerted}}\n"
+    alice.edit("services:\n", f"link: own\nquorum-device: own\nmetrics: true\n{alerts}services:\n")
+    alice.up()
+    assert alice.steps() == []
+
+    node = alice.cluster.machine(0)
+    assert "LINK ID 1" in node.said("corosync-cfgtool -s")
+    assert ":9100 " in node.said("ss -Hltn")
+    assert "own" in alice.cluster.ok("cluster.show").out
+    assert list(folder.glob("db/backup/*/backup.info"))
+    alice.cluster.ok("alerts.test")
+    assert any(alice.cluster.machine(index).sudo("test -e /run/alerted").exit == 0 for index in range(3))
+
+    alice.file.write_text(before)
+    alice.up()
+    assert alice.steps() == []
+    assert "LINK ID 1" not in node.said("corosync-cfgtool -s")
+    assert ":9100 " not in node.said("ss -Hltn")
     alice.cluster.ok("down", "--delete-data")
 
 

@@ -233,11 +233,19 @@ def test_a_service_fails_over_when_its_instance_is_terminated(cloud: Cloud) -> N
     victim = "node1"
     cloud.home.ok("service.move", NAME, "job", "1")
     assert cloud.runs_on("job") == [victim]
+    cloud.home.ok("alerts.add", NAME, '--command=echo "$ALERT_TEXT" >>/run/alerts')
+    survivors = [cloud.machine("node0"), cloud.machine("node2")]
     lost = [cloud.machine(victim).name]
     cloud.ec2.terminate_instances(InstanceIds=lost)
     eventually(
         lambda: len(cloud.runs_on("job", beside=victim)) == 1, within=60, what="the service runs elsewhere"
     )
+
+    def alerts() -> str:
+        return "".join(node.sudo("cat /run/alerts").out for node in survivors)
+
+    eventually(lambda: f"{victim} was lost" in alerts(), within=30, what="the loss is reported")
+    assert alerts().count(f"{victim} was lost") == 1
     patience = {"Delay": 1, "MaxAttempts": 300}
     cloud.ec2.get_waiter("instance_terminated").wait(InstanceIds=lost, WaiterConfig=patience)
     type_line(cloud, 2)

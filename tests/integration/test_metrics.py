@@ -121,6 +121,7 @@ def test_faults_fire_alerts_and_up_repairs_the_exporters(cluster: Cluster, serve
         eventually(lambda: server.alerts("firing").keys() >= set(names), within=180, what=f"{names} fire")
         return server.alerts("firing")
 
+    cluster.ok("alerts.add", '--command=echo "$ALERT_TEXT" >>/run/alerts')
     cluster.ok("service.add", "job", "/bin/sh -c 'while test ! -e /run/broken; do sleep 1; done'")
     for index in range(3):
         cluster.machine(index).said("touch /run/broken")
@@ -138,6 +139,8 @@ def test_faults_fire_alerts_and_up_repairs_the_exporters(cluster: Cluster, serve
     cluster.ok("cluster.nodes.power-off", "2")
     alerts = await_alerts("NodeOffline", "NodeNotFenced", "DatabaseStandbyMissing")
     assert alerts["NodeOffline"] == f"node2 of {cluster.name} is offline"
+    messages = "".join(cluster.machine(index).sudo("cat /run/alerts").out for index in (0, 1))
+    assert "node2 was lost" in messages
 
     cluster.ok("cluster.nodes.power-off", "1")
     await_alerts("ClusterWithoutQuorum")
