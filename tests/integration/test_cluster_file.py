@@ -246,8 +246,9 @@ def test_a_cluster_without_quorum_is_repaired_from_an_empty_home(alice: Checkout
 
 
 def test_the_size_follows_the_file_and_a_stale_home_learns_of_it(alice: Checkout, bob: Checkout) -> None:
-    bob.edit("size: 3", "size: 4")
+    bob.edit("size: 3", "size: 4\nquorum-device: own")
     bob.up()
+    assert "Qdevice" in bob.cluster.machine(3).said("corosync-quorumtool -s")
     assert "4 of 4 nodes online" in alice.cluster.ok("up").out
     assert "node3" in alice.fab("up").err
     assert "3 of 3 nodes online" in alice.up("--yes").out
@@ -266,14 +267,13 @@ def test_a_link_alerts_metrics_and_backups_are_added_in_one_command(alice: Check
     alice.edit("    postgresql:\n", f"    postgresql:\n      backup: {folder}\n")
     before = alice.file.read_text()
     alerts = "alerts: {note: {command: touch /run/alerted}}\n"
-    alice.edit("services:\n", f"link: own\nquorum-device: own\nmetrics: true\n{alerts}services:\n")
+    alice.edit("services:\n", f"link: own\nmetrics: true\n{alerts}services:\n")
     alice.up()
     assert alice.steps() == []
 
     node = alice.cluster.machine(0)
     assert "LINK ID 1" in node.said("corosync-cfgtool -s")
     assert ":9100 " in node.said("ss -Hltn")
-    assert "own" in alice.cluster.ok("cluster.show").out
     assert list(folder.glob("db/backup/*/backup.info"))
     alice.cluster.ok("alerts.test")
     assert any(alice.cluster.machine(index).sudo("test -e /run/alerted").exit == 0 for index in range(3))

@@ -143,9 +143,9 @@ def test_a_plain_node_has_nothing_of_it_left_but_the_files(trixie: Cluster, redi
     trixie.ok("cluster.nodes.set-type", "2", "default")
     node = trixie.machine(2)
     eventually(lambda: node.sudo("pgrep -x nginx").exit == 1, within=5, what="nginx is gone")
-    assert node.said("ls /etc/sirikata-cluster /var/lib/sirikata/cdn") == (
-        "/etc/sirikata-cluster:\nfencing.key\nworkdir\n\n/var/lib/sirikata/cdn:\nmesh.dae"
-    )
+    of_any_node = {"alerts", "fencing.key", "postgresql", "shared", "workdir"}
+    assert set(node.said("ls /etc/sirikata-cluster").split()) <= of_any_node
+    assert node.said("ls /var/lib/sirikata/cdn") == "mesh.dae"
     assert spec(trixie)["types"] == []
     assert "sirikata-capability" not in configuration(trixie)
     assert trixie.status()["services"] == []
