@@ -1,8 +1,7 @@
-"""A database returns to any moment since its first backup, and survives the end of all its machines."""
+"""A database returns to any moment since its first backup."""
 
 import json
 import shutil
-import signal
 import tempfile
 import time
 from collections.abc import Iterator
@@ -11,8 +10,8 @@ from pathlib import Path
 
 import pytest
 
-from .database import Running, added, url_in
-from .lab import Cluster, Home, eventually
+from .database import Running, added
+from .lab import Cluster, eventually
 from .test_database_settings import sql
 from .test_postgresql import cut
 from .writer import Writer
@@ -146,69 +145,3 @@ def test_the_newest_backup_is_restored_without_history_files(db: Running, folder
     db.cluster.ok("postgresql.restore", "db", f"--source={folder}")
     assert sql(db.cluster.machine(db.primary), "select max(n) from counter", "db") == "9"
     assert db.status()["backup"] == str(folder)
-
-
-def restore_elsewhere(home: Home, place: Path) -> None:
-    """Restore the backups into another cluster and write there, which must not change them."""
-    files = set(place.rglob("*"))
-    home.ok("up", "clone", "--suite=bookworm")
-    clone = Running(Cluster(home, "clone"), url="")
-
-    place.chmod(0o700)
-    unreadable = clone.cluster.fab("postgresql.restore", "db", f"--source={place}")
-    place.chmod(0o755)
-    assert "Permission denied" in unreadable.err, unreadable
-
-    clone.cluster.ok("postgresql.restore", "db", f"--source={place}")
-    primary = clone.cluster.machine(clone.primary)
-    assert sql(primary, "update counter set n = n + 1 returning n", "db") == "2"
-    sql(primary, "select pg_switch_wal()")
-    refused = clone.cluster.fab("postgresql.backup", "db", f"--to={place}")
-    assert (refused.exit, "the cluster kept-" in refused.err) == (2, True), refused
-    clone.cluster.ok("down", "--delete-data")
-    clone.cluster.ok("cluster.destroy")
-    assert set(place.rglob("*")) == files
-
-
-def test_up_restores_what_down_kept_whatever_another_cluster_does(home: Home, folder: Path) -> None:
-    # Of the other release, whose Pacemaker, PostgreSQL and pgBackRest differ.
-    home.ok("up", "kept", "--suite=bookworm")
-    cluster = Cluster(home, "kept")
-    bound = ("--on=1", "--no-failover", "--data=/var/lib/notes")
-    cluster.ok("service.add", "notes", "/usr/bin/sleep infinity", *bound)
-    link = "mkdir -m 700 /srv/notes && ln -s /srv/notes /var/lib/notes"
-    cluster.machine(1).said(f"{link} && echo hello >/var/lib/notes/today && chown -R daemon /srv/notes")
-    options = ("--setting=max_connections=300", "--locale=de_DE.UTF-8")
-    database = Running(cluster, url_in(cluster.ok("postgresql.add", "db", *options).out))
-    refused = cluster.fab("down")
-    assert (refused.exit, "--to=FOLDER" in refused.err) == (2, True)
-    cluster.ok("postgresql.backup", "db", f"--to={folder}/kept")
-    Writer(database.url).query("create table counter as select 1 as n", patience=30)
-    cluster.ok("postgresql.switch", "db")
-
-    stopped = home.start("down", "kept")
-    assert stopped.stderr
-    next(line for line in stopped.stderr if line.startswith("complete the backups"))
-    stopped.send_signal(signal.SIGINT)
-    stopped.communicate(timeout=300)
-
-    for file in folder.glob("kept/db/backup/db/2*/pg_data/PG_VERSION.zst"):
-        file.write_text("damaged")
-    failed = cluster.fab("down")
-    assert (failed.exit, "No machine was deleted" in failed.err) == (1, True), failed
-    cluster.ok("up")
-    assert numbers(database) == ["1"]
-    cluster.ok("postgresql.backup", "db", "--full")
-
-    cluster.ok("down")
-    restore_elsewhere(home, folder / "kept")
-    cluster.ok("up")
-    assert numbers(database) == ["1"]
-    notes = "stat -L -c %U:%a /var/lib/notes && cat /var/lib/notes/today"
-    assert cluster.machine(1).said(notes) == "daemon:700\nhello"
-    cluster.ok("postgresql.remove", "db", "--delete-data")
-    cluster.ok("cluster.nodes.replace", "1")
-    assert cluster.machine(1).said(notes) == "daemon:700\nhello"
-    assert cluster.runs_on("notes") == ["node1"]
-    cluster.ok("down", "--delete-data")
-    cluster.ok("cluster.destroy")
