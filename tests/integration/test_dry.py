@@ -1,5 +1,6 @@
 """`fab --dry` with every task against a cluster that runs, and against an account on EC2: nothing changes."""
 
+import json
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -13,20 +14,22 @@ from .lab import Cluster, machine
 pytestmark = pytest.mark.xdist_group("faults")
 
 # Of a node: its configuration of the cluster with the number of its changes, but not that of Pacemaker's own
-# notes; and every file that this tool puts there, with times.
+# notes; and every file that this tool puts there, with times.  The monitor writes its events at any time.
 STATE = (
     "cibadmin --query --scope configuration;"
     """ cibadmin --query | head -n 1 | sed 's/ cib-last-written.*//; s/ num_updates="[0-9]*"//';"""
     "find /etc /opt /usr/lib/ocf /usr/lib/sirikata-cluster /var/lib/sirikata-cluster -xdev"
-    " -printf '%p %T@ %s\\n' | sort; ls /root /home/*"
+    " -path /var/lib/sirikata-cluster/events -prune -o -printf '%p %T@ %s\\n' | sort; ls /root /home/*"
 )
 
 
 def machines(cluster: Cluster) -> list[str]:
-    """Every machine with its state and its first process, and what is on it."""
+    """Every machine with its state and its first process, and what is on it; and the recorded commands."""
     known = [line for line in machine("clusters").out.splitlines() if cluster.id in line]
     looks = [cluster.machine(index).said(STATE) for index in range(3)]
-    return [machine("list", cluster.id).out, *known, *looks]
+    events = json.loads(cluster.ok("cluster.timeline", "--json").out)
+    commands = [event["id"] for event in events if event["kind"] == "command"]
+    return "\n".join([machine("list", cluster.id).out, *known, *looks, *commands]).splitlines()
 
 
 @pytest.fixture(scope="module", autouse=True)
