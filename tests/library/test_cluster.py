@@ -63,7 +63,7 @@ def called(monkeypatch: pytest.MonkeyPatch, act: Callable[[Cluster], object]) ->
 METHODS = [name for name in dir(Cluster) if not name.startswith("_") and name not in ("events", "exists")]
 # They only read the cluster; all others change it.
 LOOKS = """
-dashboard operators metrics_config metrics_targets
+dashboard export operators metrics_config metrics_targets
 agents check_launch check_service connection connections corosync_conf corosync_status database
 export_services fencing fencing_history follow_log get machines members nodes open_service plan_preset put run
 needs releases secrets service service_log service_url services show spec ssh status watch zone_loss
