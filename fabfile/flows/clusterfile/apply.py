@@ -120,8 +120,9 @@ def _redefine_if_unused(session: Session, file: ClusterFile) -> Session:
 
 def _checked(session: Session, file: ClusterFile, consent: Consent) -> Comparison:
     """The differences.  Raises UsageError with those that cannot be applied."""
-    questions = [phase.questions for phase in up.phases(session.spec)]
-    found = compare.compare(replace(session, batch=[*questions, compare.database_questions]), file)
+    batched = up.batched(session, up.phases(session.spec))
+    batched = replace(batched, batch=[*batched.batch, compare.database_questions])
+    found = compare.compare(batched, file)
     wanted = found.edits.grown
     problems = []
     try:
@@ -285,7 +286,9 @@ def _apply_database(
         session = session.reload()
         if passwords:
             added(view, passwords)
-    if postgresql.view(session.clear_cache(), views.find(session, wanted.id)).restart:
+    session.clear_cache()
+    saved = views.find(session, wanted.id)
+    if postgresql.view(session, saved).restart:
         restart.restart(session, wanted.id)
     if wanted.backup != (known.backup if known else ""):
         backups.backup(session.clear_cache(), wanted.id, wanted.backup)

@@ -156,9 +156,8 @@ def database_steps(session: Session, wanted: Database, *, is_running: bool = Tru
     if known is None or not is_running:
         return plan.database_steps(known, wanted, is_lost=False)
     is_lost = wanted.id in lost_databases(session)
-    return plan.database_steps(
-        known, wanted, is_lost=is_lost, pending=postgresql.view(session, known).restart
-    )
+    pending = postgresql.view(session, known).restart
+    return plan.database_steps(known, wanted, is_lost=is_lost, pending=pending)
 
 
 def _alert_secrets(session: Session, edited: Edits, problems: list[Problem]) -> dict[str, str]:
