@@ -27,7 +27,7 @@ from .services import phase as services
 from .session import Session
 from .team import operators
 
-# A phase can disturb an earlier one: after a database has installed packages, Puppet has to run again.
+# A phase can disturb an earlier one, so a pass that had steps is followed by another.
 _PASSES = 2
 # Seconds for the last change to show in the facts: Pacemaker starts a fence device after it has accepted it.
 _SETTLE_TIMEOUT = 15.0

@@ -2,6 +2,8 @@
 # Installs the $packages of exporters.  Their own units, which listen on every address, never start.
 must() { said=$("$@" 2>&1) || fail "$said"; }
 
+by_others=$(installations)
+
 # Backups in a shared folder belong to the id of this user, which the packages' user would take.
 if [ "$reserve_postgres" ] && ! getent passwd postgres >/dev/null; then
   must adduser --system --group --home /var/lib/postgresql --no-create-home --shell /bin/bash postgres
@@ -24,3 +26,5 @@ for package in $packages; do
   rmdir "${file%/*}" 2>/dev/null || :
 done
 systemctl daemon-reload
+
+[ -n "$by_others" ] || accept_installations

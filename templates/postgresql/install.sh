@@ -4,6 +4,8 @@
 has() { [ "$(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
 must() { said=$("$@" 2>&1) || fail "$said"; }
 
+by_others=$(installations)
+
 if ! has "postgresql-$version"; then
   # Else the package would create and start a database of its own.
   install -d /etc/postgresql-common/createcluster.d
@@ -30,3 +32,5 @@ for name in $locales; do
   grep -qxF "$name UTF-8" /etc/locale.gen || echo "$name UTF-8" >>/etc/locale.gen
   must localedef --inputfile="${name%.*}" --charmap=UTF-8 "$name"
 done
+
+[ -n "$by_others" ] || accept_installations

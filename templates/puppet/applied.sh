@@ -2,6 +2,7 @@
 # Whether a node is still as the last watched run of its agent has left it, so that another one would change nothing.
 #   catalog   what identifies the files that the master serves
 applied=/run/sirikata-cluster/applied
+accepted=/run/sirikata-cluster/accepted
 # managed TYPE: the names of the resources of that type in the agent's last catalog.
 managed() {
   for folder in /var/cache/puppet /var/lib/puppet /opt/puppetlabs/puppet/cache; do
@@ -20,13 +21,27 @@ state() {
 remember() {
   mkdir -p "${applied%/*}"
   state >"$applied"
+  rm -f "$accepted"
+}
+# written_since FILE: those of the paths on standard input that are files and have changed since that one was written.
+written_since() {
+  tr '\n' '\0' | xargs -0 sh -c 'find "$@" -maxdepth 0 -type f -cnewer "$0" 2>/dev/null' "$1" || :
+}
+# installations: what apt and useradd have written since the last run, or since accept_installations.
+installations() {
+  since=$applied
+  [ ! -e "$accepted" ] || since=$accepted
+  printf '%s\n' /var/lib/dpkg/status /etc/passwd /etc/group | written_since "$since"
+}
+# accept_installations: those so far need no run.  For our own, which undo nothing of Puppet's, unless others came before them.
+accept_installations() {
+  [ ! -e "$applied" ] || touch "$accepted"
 }
 # drift: prints what is other since, a line each.
 drift() {
   [ -e "$applied" ] || { echo 'its agent has not run since the machine has started'; return; }
   state | grep -Fxvf "$applied" || :
   [ "$(systemctl show --property=ActiveState --value puppet)" != inactive ] || echo 'its agent is stopped'
-  # What apt and useradd write counts, too; of a folder only that it is there.
-  { managed file; printf '%s\n' /var/lib/dpkg/status /etc/passwd /etc/group; } | tr '\n' '\0' |
-    xargs -0 sh -c 'find "$@" -maxdepth 0 -type f -cnewer "$0" 2>/dev/null' "$applied" || :
+  managed file | written_since "$applied"
+  installations
 }

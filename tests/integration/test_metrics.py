@@ -87,6 +87,7 @@ def test_a_new_database_gets_an_exporter_that_is_no_superuser(cluster: Cluster) 
     cluster.ok("postgresql.add", "db")
     for index in range(3):
         assert "\npg_up 1\n" in fetch(f"http://{address(cluster, index)}:9187/metrics")
+    assert "nothing to do" in plan_of_up(cluster)
     query = "select rolsuper, rolpassword is null from pg_authid where rolname = 'prometheus'"
     assert cluster.machine(0).said(f'cd / && runuser -u postgres -- psql -Atc "{query}"') == "f|t"
 

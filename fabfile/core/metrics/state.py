@@ -88,7 +88,8 @@ def role_script(database: Database) -> Script:
 def install_script(packages: Sequence[str], *, reserve_postgres: bool) -> Script:
     """Install packages without their own daemons.  `reserve_postgres`: create that user first."""
     reserve = "yes" if reserve_postgres else ""
-    return script("metrics/common.sh", "metrics/install.sh", packages=packages, reserve_postgres=reserve)
+    parts = ("puppet/applied.sh", "metrics/common.sh", "metrics/install.sh")
+    return script(*parts, packages=packages, reserve_postgres=reserve)
 
 
 def switch_script(start: Sequence[str], remove: Sequence[str]) -> Script:

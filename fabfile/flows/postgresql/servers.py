@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 
 from ...core.errors import ClusterError, Problem, UsageError, named
-from ...core.postgresql import answers, etcd, patroni
+from ...core.postgresql import answers, etcd, patroni, status
 from ...core.postgresql.files import packed
 from ...core.report import listed
 from ...core.services import change
@@ -98,10 +98,11 @@ def install(session: Session, database: Database, nodes: Sequence[Node]) -> list
     changed = programs.install_programs(session)
     servers = facts.servers(session, database)
     lacking = [node for node in nodes if node.name in servers and not servers[node.name].installed]
-    values = {"locales": " ".join(patroni.locales(database))}
+    files = ("puppet/applied.sh", "postgresql/install.sh")
+    installation = status.script_about(database, *files, locales=patroni.locales(database))
 
     def run(node: Node) -> None:
-        postgresql.run(session, database, node, "install.sh", values=values)
+        session.remote.sudo(node, installation, timeout=postgresql.A_DAY)
 
     if lacking:
         with session.report.step("install PostgreSQL, Patroni and etcd"):

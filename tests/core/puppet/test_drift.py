@@ -26,6 +26,8 @@ class Machine:
         self.folder, self.file = folder, folder / "managed"
         self.file.write_text("as Puppet wants it")
         (folder / "redis-server").write_text("active")
+        self.packages = folder / "status"
+        self.packages.write_text("puppet")
         (folder / "state").mkdir()
         (folder / "state" / "resources.txt").write_text(
             f"file[{self.file}]\nfile[{folder}/absent]\nservice[redis-server]\nexec[x]\n"
@@ -34,11 +36,11 @@ class Machine:
     def run(self, catalog: str, then: str = "drift") -> list[str]:
         text = (ROOT / "templates" / "puppet" / "applied.sh").read_text()
         script = f"catalog={catalog}\n{text}\n{then}\n"
-        for path in ("/run/sirikata-cluster", "/var/cache/puppet"):
+        for path in ("/run/sirikata-cluster", "/var/cache/puppet", "/var/lib/dpkg"):
             script = script.replace(path, str(self.folder))
         done = run_with({"systemctl": SYSTEMCTL.replace("FOLDER", str(self.folder))}, script, self.folder)
         assert done.stderr == ""
-        return [line for line in done.stdout.splitlines() if not line.startswith(("/etc/", "/var/lib/dpkg"))]
+        return [line for line in done.stdout.splitlines() if not line.startswith("/etc/")]
 
 
 @pytest.fixture
@@ -65,6 +67,22 @@ def test_what_somebody_changed_is_seen(machine: Machine) -> None:
     assert machine.run("v1") == [str(machine.file)]
     machine.file.unlink()
     assert machine.run("v1") == [f"{machine.file} is absent"]
+
+
+def test_an_accepted_installation_hides_no_other_change(machine: Machine) -> None:
+    time.sleep(0.02)  # the file system's clock
+    machine.file.write_text("as somebody else wants it")
+    machine.packages.write_text("puppet postgresql")
+    assert machine.run("v1") == [str(machine.file), str(machine.packages)]
+
+    machine.run("v1", then="accept_installations")
+    assert machine.run("v1") == [str(machine.file)]
+
+    time.sleep(0.02)
+    machine.packages.write_text("postgresql")
+    assert machine.run("v1", then="installations") == [str(machine.packages)]
+    machine.run("v1", then="remember")
+    assert machine.run("v1") == []
 
 
 def test_a_service_that_was_stopped_is_seen(machine: Machine) -> None:
