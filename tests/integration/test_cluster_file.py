@@ -293,12 +293,19 @@ def test_the_same_file_works_on_ec2(cloud: test_ec2.Cloud, tmp_path: Path) -> No
             call(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", str(tmp_path / f"id_{name}")]).exit
             == 0
         )
-    provider = f"ec2: {{group: {NAME}, instance-profile: {NAME}-nodes}}\n"
+    provider = f"ec2: {{group: {NAME}, instance-profile: {NAME}-nodes, ttl: 8h}}\n"
     operators = f"operators: {{bob: {tmp_path}/id_bob.pub, eve: {tmp_path}/id_eve.pub}}\n"
     alice = checkout(cloud.home, tmp_path, provider + operators)
     alice.up()
     bob = deploy_from_an_empty_home(alice, SIRIKATA_CLUSTER_PEMFILE=str(tmp_path / "id_bob"))
     assert not (bob.home.path / "clusters" / NAME / "secrets/ssh_key").exists()
+
+    ends = bob.cluster.status()["ends"]
+    bob.edit("ttl: 8h", "ttl: 20h")
+    assert len(bob.steps()) == 1
+    bob.up()
+    assert bob.cluster.status()["ends"] > ends
+    assert bob.steps() == []
 
     eve = alice.colleague("eve", SIRIKATA_CLUSTER_PEMFILE=str(tmp_path / "id_eve"))
     eve.cluster.ok("cluster.adopt")
