@@ -143,6 +143,7 @@ def test_options_software_and_secrets_change_in_one_command(alice: Checkout, tmp
 
 def test_a_restart_of_a_database_that_was_left_out_is_planned(alice: Checkout) -> None:
     alice.cluster.ok("postgresql.add", "db", "--setting=max_connections=110")
+    before = alice.file.read_text()
     alice.edit("    postgresql:\n", "    postgresql:\n      settings: {max_connections: 110}\n")
     assert [(step["subject"], step["details"]) for step in alice.steps()] == [("db", ["max_connections"])]
     alice.up()
@@ -151,6 +152,10 @@ def test_a_restart_of_a_database_that_was_left_out_is_planned(alice: Checkout) -
         alice.cluster.machine(1).said("cd /; runuser -u postgres -- psql -Atc 'show max_connections'")
         == "110"
     )
+
+    alice.file.write_text(before)
+    alice.up()
+    assert alice.steps() == []
 
 
 def holding(operator: Checkout) -> "subprocess.Popen[str]":
