@@ -94,6 +94,8 @@ def _fetch(url: str, target: Path, timeout: int = 0) -> str:
     """Returns apt's reason if the download fails, else nothing.  `timeout` is in seconds; 0 is none."""
     # The machine's apt retries.
     options = ["-o", "Acquire::Retries=0"]
+    # Downloads at the same time would overwrite each other's copy of a list of mirrors in the host's folder.
+    options += ["-o", f"Dir::State::lists={target.parent}"]
     # For file:, apt would only make a link.
     url = re.sub(r"^file:", "copy:", url)
 

@@ -117,6 +117,17 @@ def test_the_nodes_of_two_clusters_share_one_download(serve: Serve, mirror: Mirr
     assert mirror.downloads == ["/pool/g++_1~2.deb"]
 
 
+def test_downloads_at_once_do_not_disturb_each_others_list_of_mirrors(
+    serve: Serve, mirror: Mirror, tmp_path: Path
+) -> None:
+    (tmp_path / "list").write_text(f"{mirror.url}\n")
+    mirror.files = {f"/pool/{number}.deb": PACKAGE for number in range(60)}
+    port = serve(f"mirror+file:{tmp_path}/list", 'APT::Sandbox::User "root";')
+    with ThreadPoolExecutor(6) as pool:
+        reasons = pool.map(lambda path: ask(port, f"{DEBIAN}{path}").reason, mirror.files)
+    assert set(reasons) == {"OK"}
+
+
 def test_a_full_cache_drops_the_least_recently_used(serve: Serve, mirror: Mirror, tmp_path: Path) -> None:
     port = serve(mirror.url)
     for name in "abacab":
