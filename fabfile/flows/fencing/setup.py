@@ -140,7 +140,7 @@ def _enable(
         status = pacemaker.look(session, list(nodes)).found
         working = status.working if status else ()
         if failed := [device.resource for device in fencing.devices if device.resource not in working]:
-            member.run(session, nodes, forget_script(failed))
+            _restart_devices(session, nodes, failed)
         return []
     if not configured.enabled:
         # Errors of the devices show in Pacemaker before any power is cut.
@@ -154,6 +154,13 @@ def _enable(
         session.remote.fan_out(nodes, "test the fence devices", wait)
     _configure(session, fencing, core.fenced_properties(fencing, len(names)))
     return ["enabled fencing" if not configured.enabled else "changed the fence devices"]
+
+
+def _restart_devices(session: Session, nodes: Sequence[Node], ids: Sequence[str]) -> None:
+    """Have Pacemaker start these devices at once, also if it still waits for an agent that has ended."""
+    wake = script("fencing/wake.sh")
+    session.remote.fan_out(nodes, "wake the fencers", lambda node: session.remote.sudo(node, wake))
+    member.run(session, nodes, forget_script(ids))
 
 
 def warning(configured: core.Configured, problems: Sequence[str]) -> str:

@@ -1,0 +1,43 @@
+"""The fencer of Debian 12 can miss the end of an agent, and then blocks its device."""
+
+from .lab import Cluster, Home, eventually
+
+AGENT = "/usr/sbin/fence_sirikata_local"
+# A failing agent whose `monitor` ends just while the fencer waits for its meta-data.
+BROKEN = b"""#!/bin/sh
+if grep -q action=monitor; then
+  rm -f /run/metadata
+  until [ -e /run/metadata ]; do sleep 0.1; done
+elif [ "$(cat /proc/$PPID/comm)" = pacemaker-fence ]; then
+  touch /run/metadata
+  sleep 1
+fi
+exit 1
+"""
+# The fencer has a child that ended, and that it has not collected.
+STUCK = "ps -o stat=,etimes= --ppid $(pgrep -ox pacemaker-fence) | awk '/^Z/ && $2 > 20' | grep -q ."
+
+
+def test_up_starts_a_device_whose_fencer_missed_the_end_of_the_agent(home: Home) -> None:
+    home.ok("up", "stuck", "--suite=bookworm", timeout=1800)
+    cluster = Cluster(home, "stuck")
+    nodes = [cluster.machine(index) for index in range(3)]
+    for node in nodes:
+        node.said("systemctl stop pacemaker")
+        assert node.sudo("cat >/root/agent && chmod 755 /root/agent", stdin=BROKEN).exit == 0
+        node.said(f"mount --bind /root/agent {AGENT}")
+    for node in nodes:
+        node.said("systemctl start pacemaker")
+
+    def is_stuck() -> bool:
+        return any(node.sudo(STUCK).exit == 0 for node in nodes)
+
+    eventually(is_stuck, within=120, what="a fencer is stuck")
+    for node in nodes:
+        node.said(f"umount --lazy {AGENT}")
+    problem = "no fence device works now"
+    eventually(lambda: problem in cluster.fab("cluster.status").out, within=120, what="its start times out")
+
+    cluster.ok("up")
+    assert not is_stuck()
+    assert "fencing on" in cluster.ok("cluster.status").out
