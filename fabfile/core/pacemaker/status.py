@@ -205,7 +205,8 @@ class ClusterStatus:
         copies = [resource for resource in self.resources if resource.id == resource_id]
         if len(copies) < 2:
             return copies[0] if copies else None
-        copies.sort(key=lambda each: (each.role != "Promoted", not each.active))
+        # A copy is already active while it starts, and must not hide one that runs.
+        copies.sort(key=lambda each: (each.role != "Promoted", not each.active, each.role not in RUNNING))
         return replace(
             copies[0],
             nodes=tuple(node for each in copies for node in each.nodes),

@@ -193,3 +193,12 @@ def test_a_service_on_a_machine_without_power_keeps_its_address_and_its_place() 
     web = replace(WEB, on=0, failover=False, address="198.18.0.100")
     [shown] = services(spec(services=(web,)), [node(0, state="stopped")], cluster(resource("web", "node0")))
     assert (shown.state, shown.address, shown.failover) == ("lost", "198.18.0.100", False)
+
+
+@pytest.mark.parametrize("role", ["Starting", "Stopping"])
+@pytest.mark.parametrize("running", ["node0", "node1", "node2"])
+def test_a_service_with_copies_runs_as_soon_as_any_of_them_does(role: str, running: str) -> None:
+    names = ("node0", "node1", "node2")
+    copies = [resource("web", name, role="Started" if name == running else role) for name in names]
+    [shown] = services(spec(services=(replace(WEB, copies="all"),)), [node(0)], cluster(*copies))
+    assert (shown.state, shown.reasons) == ("running", ())
