@@ -11,7 +11,7 @@ from typing import TYPE_CHECKING, Any
 import pytest
 from hypothesis import HealthCheck, settings
 
-from . import lanes, machines, measured
+from . import lanes, machines, measured, parts
 from .machines import home as home
 from .machines import real_machines as real_machines
 from .measured import table as table
@@ -41,7 +41,19 @@ def _is_worker(config: pytest.Config) -> bool:
     return hasattr(config, "workerinput")
 
 
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--part", choices=list(parts.PARTS), help="run this part of the integration tests")
+
+
+def _select_part(config: pytest.Config, part: str) -> None:
+    if config.getoption("file_or_dir"):
+        raise pytest.UsageError(f"--part={part} names its own files: leave out the paths, or select with -k")
+    config.args = [str(path) for path in parts.paths(part)]
+
+
 def pytest_configure(config: pytest.Config) -> None:
+    if part := config.getoption("part"):
+        _select_part(config, part)
     if _is_worker(config):
         lanes.interrupt_once()
     else:
