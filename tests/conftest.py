@@ -75,6 +75,8 @@ def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool 
 
 @pytest.hookimpl(tryfirst=True)
 def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item]) -> None:
+    for item in items:
+        lanes.mark(item)
     lanes.arrange(items, config._tmp_path_factory)  # type: ignore[attr-defined]
 
 
@@ -83,11 +85,21 @@ def pytest_xdist_make_scheduler(config: pytest.Config, log: Any) -> Any:
     return lanes.scheduler(config, log)
 
 
+def pytest_runtest_logreport(report: pytest.TestReport) -> None:
+    if report.failed:
+        machines.distrust_shared()
+
+
 @pytest.hookimpl(wrapper=True)
 def pytest_runtest_teardown(item: pytest.Item, nextitem: pytest.Item | None) -> Iterator[None]:
-    yield
-    if lanes.place(item) and nextitem is not None and lanes.group(item) != lanes.group(nextitem):
-        machines.end_clusters()
+    try:
+        yield
+    finally:
+        if lanes.place(item) and nextitem is not None:
+            ends_group = lanes.group(item) != lanes.group(nextitem)
+            ends_module = item.path != nextitem.path
+            if ends_group or (ends_module and machines.is_distrusted()):
+                machines.end_clusters()
 
 
 def pytest_keyboard_interrupt() -> None:
@@ -111,10 +123,20 @@ def pytest_terminal_summary(terminalreporter: pytest.TerminalReporter) -> None:
     if text := measured.drawn():
         terminalreporter.write_line("")
         terminalreporter.write(text)
-    skipped = Counter(report.longrepr[2] for report in terminalreporter.stats.get("skipped", []))
-    if skipped:
-        why = "; ".join(f"{count} × {reason.removeprefix('Skipped: ')}" for reason, count in skipped.items())
-        terminalreporter.write_line(f"left out: {why}")
+
+
+def pytest_unconfigure(config: pytest.Config) -> None:
+    """Write the last line, below pytest's own counts."""
+    reporter = config.pluginmanager.get_plugin("terminalreporter")
+    if reporter is None or not reporter.stats or _is_worker(config):
+        return
+
+    reasons = Counter(report.longrepr[2] for report in reporter.stats.get("skipped", []))
+    left_out = [f"{count} × {reason.removeprefix('Skipped: ')}" for reason, count in reasons.items()]
+    if not config.getoption("file_or_dir") and not config.getoption("part"):
+        left_out.append(lanes.uncollected())
+    if left_out:
+        reporter.write_line(f"left out: {'; '.join(left_out)}")
 
 
 @pytest.fixture(scope="module")

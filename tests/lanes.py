@@ -2,10 +2,10 @@
 
 `pytest` runs in three processes (pytest-xdist), also on two cores, since machines that form a cluster wait
 more than they compute.
-Tests are in groups: a group runs in one process, one test after the other, and goes to whichever process is
-free.  Of fast tests that is a module; of those with machines whatever shares a cluster, which is ended behind
-them.  Benchmarks wait until nothing else runs.  `pytest -n 0` does all of it in one process and in the same
-order, as a debugger needs it.
+Tests are in lanes: a lane runs in one process, one test after the other, and goes to whichever process is
+free.  A lane is a module of fast tests, a part of the integration tests, or a campaign.  Within a lane, a
+group is whatever shares a cluster, which is removed after it.  Benchmarks wait until nothing else runs.
+`pytest -n 0` does all of it in one process and in the same order, as a debugger needs it.
 """
 
 import fcntl
@@ -13,7 +13,7 @@ import json
 import os
 import signal
 import time
-from collections.abc import Iterator
+from collections.abc import Iterable, Iterator
 from contextlib import contextmanager
 from functools import cache
 from pathlib import Path
@@ -22,20 +22,15 @@ from typing import IO, Any
 
 import pytest
 
+from . import parts
+from .paths import ROOT
+
 # Folders of tests with machines that run only where they are named, in their order; the last one's run alone.
 NAMED = ("integration", "campaign", "benchmarks")
-# The first of the groups: the longest, then those of few and long tests, so that all processes end at about
-# one time.
-_FIRST = (
-    "faults",
-    "trixie",
-    "test_adhoc",
-    "ec2",
-    "agent-trixie",
-    "test_stock-trixie",
-    "agent-bookworm",
-    "bookworm",
-)
+# The fixtures whose cluster all modules of a part share.
+_SHARED = ("trixie", "bookworm")
+# Seconds for a test with machines, with its fixtures: the first one builds the image and boots a cluster.
+TIME_LIMIT = 1200
 # Seconds for which an interrupted run waits until its machines are gone.
 _ENDING = 180
 
@@ -45,8 +40,22 @@ _lock: list[IO[str]] = []
 def place(item: pytest.Item) -> int:
     """0 for a fast test, -1 for the tour, which begins first since it waits more than it computes, then the
     place of the folder."""
-    parts = Path(item.path).parts
-    return -1 if "tour" in parts else next((n + 1 for n, name in enumerate(NAMED) if name in parts), 0)
+    folders = Path(item.path).parts
+    return -1 if "tour" in folders else next((n + 1 for n, name in enumerate(NAMED) if name in folders), 0)
+
+
+def _has_machines(item: pytest.Item) -> bool:
+    return "real_machines" in getattr(item, "fixturenames", ())
+
+
+def lane(item: pytest.Item) -> str:
+    """The name of the tests with which a test runs in one process.
+
+    A part is one lane, since several clusters at once keep two cores so busy that commands time out.
+    """
+    if _has_machines(item) and (part := parts.part_of(item.path)):
+        return part
+    return group(item)
 
 
 def group(item: pytest.Item) -> str:
@@ -62,45 +71,80 @@ def group(item: pytest.Item) -> str:
     parameters = getattr(getattr(item, "callspec", None), "params", {})
     if "node" in parameters:
         return f"agent-{parameters['node']}"
-    # They share a cluster of three nodes, as do those with the mark `faults`: together they are half of all.
-    if "trixie" in getattr(item, "fixturenames", ()):
-        return "trixie"
+    for fixture in _SHARED:
+        if fixture in getattr(item, "fixturenames", ()):
+            return f"{parts.part_of(item.path)}-{fixture}"
     module = Path(item.path).stem
     return f"{module}-{parameters['cluster']}" if "cluster" in parameters else module
 
 
+def time_limit(item: pytest.Item) -> int | None:
+    """Seconds that a test may take; 0: any time; None: the limit in pyproject.toml."""
+    if place(item) > NAMED.index("integration") + 1:
+        return 0  # the user chooses the length of a campaign, and benchmarks wait for all other tests
+    return TIME_LIMIT if _has_machines(item) else None
+
+
+def mark(item: pytest.Item) -> None:
+    """Give a test the mark `machines`, and its time limit unless it or `--timeout` states one."""
+    if _has_machines(item):
+        item.add_marker("machines")
+
+    limit = time_limit(item)
+    is_stated = item.get_closest_marker("timeout") or item.config.getoption("timeout") is not None
+    if limit is not None and not is_stated:
+        item.add_marker(pytest.mark.timeout(limit))
+
+
+def _ranks(names: Iterable[str]) -> dict[str, int]:
+    """The position of each name, by its first occurrence."""
+    return {name: position for position, name in enumerate(dict.fromkeys(names))}
+
+
 def arrange(items: list[pytest.Item], factory: pytest.TempPathFactory) -> None:
-    """The tour, fast tests, then group by group, then what runs alone; and the groups are written down."""
-    for item in items:
-        if "real_machines" in getattr(item, "fixturenames", ()):
-            item.add_marker("machines")
-    found = {item.nodeid: group(item) for item in items}
-    order = {name: at for at, name in enumerate(dict.fromkeys([*_FIRST, *found.values()]))}
-    # Within a group those come last for which Sirikata is installed.
-    last = {item.nodeid: "sirikata" in getattr(item, "fixturenames", ()) for item in items}
-    items.sort(key=lambda item: (place(item), order[found[item.nodeid]], last[item.nodeid]))
-    new = factory.getbasetemp() / "groups"
-    new.write_text(json.dumps(found))
-    new.replace(_shared(factory, "groups"))
+    """Sort the tests: the tour, fast tests, lane by lane, then what runs alone.  Write their lanes down."""
+    lanes = {item.nodeid: lane(item) for item in items}
+    lane_ranks = _ranks([*parts.PARTS, *lanes.values()])
+    group_ranks = _ranks(map(group, items))
+
+    def position(item: pytest.Item) -> tuple[int, int, int, bool]:
+        # Sirikata cannot be uninstalled, so its tests are the last on their cluster.
+        has_sirikata = "sirikata" in getattr(item, "fixturenames", ())
+        return place(item), lane_ranks[lanes[item.nodeid]], group_ranks[group(item)], has_sirikata
+
+    items.sort(key=position)
+    new = factory.getbasetemp() / "lanes"
+    new.write_text(json.dumps(lanes))
+    new.replace(_shared(factory, "lanes"))
+
+
+def uncollected() -> str:
+    """A sentence that counts the test functions in the folders that run only where they are named."""
+    counts = []
+    for name in NAMED:
+        sources = [module.read_text() for module in (ROOT / "tests" / name).rglob("test_*.py")]
+        functions = sum(source.count("\ndef test_") for source in sources)
+        counts.append(f"{functions} in tests/{name}")
+    return f"test functions that run only on request: {', '.join(counts)} (see CONTRIBUTING.md)"
 
 
 def scheduler(config: pytest.Config, log: Any) -> Any:
-    """Gives each process whole groups, in their order.
+    """Gives each process whole lanes, in their order.
 
     xdist's own way to say so, in the tests' ids, fails with pytest 9.2.
     """
     from xdist.scheduler import LoadScopeScheduling
 
-    class Groups(LoadScopeScheduling):
+    class Lanes(LoadScopeScheduling):
         def _split_scope(self, nodeid: str) -> str:
-            return groups()[nodeid]
+            return lanes()[nodeid]
 
     @cache
-    def groups() -> dict[str, str]:
+    def lanes() -> dict[str, str]:
         factory = config._tmp_path_factory  # type: ignore[attr-defined]
-        return dict(json.loads(_shared(factory, "groups").read_text()))
+        return dict(json.loads(_shared(factory, "lanes").read_text()))
 
-    return Groups(config, log)
+    return Lanes(config, log)
 
 
 def _shared(factory: pytest.TempPathFactory, name: str) -> Path:

@@ -10,11 +10,13 @@ from pathlib import Path
 import pytest
 
 from . import lanes
-from .integration.lab import SUDO, Cluster, Home, call, eventually, machine
+from .integration.lab import SUDO, Cluster, Command, Home, call, eventually, machine
 
 _homes: list[Home] = []
 # What tests share until their group ends: clusters by name, and what was put on them.
 _shared: dict[str, Cluster] = {}
+# Those of them on which a test has failed.
+_distrusted: set[str] = set()
 
 
 @pytest.fixture(scope="session")
@@ -70,9 +72,22 @@ def shared(name: str, make: Callable[[], Cluster]) -> Cluster:
     return _shared[name]
 
 
+def distrust_shared() -> None:
+    """Note that a test has failed, and may have left its cluster broken for the next module."""
+    _distrusted.update(_shared)
+
+
+def is_distrusted() -> bool:
+    return bool(_distrusted)
+
+
 def end_clusters() -> None:
     """Take away all clusters of the home: idle ones keep the processors from what comes next."""
+    Command.kill_all()
     _shared.clear()
+    _distrusted.clear()
     for lab in _homes:
-        for path in (lab.path / "clusters").glob("*/spec.json"):
+        for path in list((lab.path / "clusters").glob("*/spec.json")):
             machine("purge", Cluster(lab, path.parent.name).id)
+            # The next cluster of that name would inherit its services.
+            shutil.rmtree(path.parent)

@@ -3,6 +3,7 @@
 A part takes at most 20 minutes on two idle cores.  Every module of tests/integration is in exactly one part.
 """
 
+from functools import cache
 from pathlib import Path
 
 from .paths import ROOT
@@ -91,3 +92,12 @@ PARTS: dict[str, tuple[str, ...]] = {
 def paths(part: str) -> list[Path]:
     """The modules and folders of a part.  Raises KeyError."""
     return [FOLDER / name for name in PARTS[part]]
+
+
+@cache
+def part_of(module: Path) -> str:
+    """The part that has a module; empty if none does."""
+    for part in PARTS:
+        if any(module.is_relative_to(path) for path in paths(part)):
+            return part
+    return ""

@@ -1,6 +1,9 @@
-"""Which tests may run beside each other: what shares a cluster is one group, what measures comes last."""
+"""Which tests run beside each other, for how long, and what is left after one that exceeds its time limit."""
 
 import json
+import re
+import subprocess
+import sys
 from pathlib import Path
 from types import SimpleNamespace
 from typing import Any
@@ -8,55 +11,101 @@ from typing import Any
 import pytest
 
 from . import lanes
+from .paths import ROOT
+
+HANGS = """
+import subprocess
+from pathlib import Path
+
+import pytest
+
+from tests.integration.lab import Command
+
+@pytest.fixture
+def machines():
+    yield
+    Path(__file__).with_name("removed").touch()
+
+@pytest.mark.timeout(1)
+def test_hangs(machines):
+    with Command.start(["sleep", "1000"], cwd=Path(), env={}) as command:
+        command.stdout.read()
+"""
 
 
-def item(file: str, name: str, *, group: str = "", uses: str = "", **parameters: str) -> Any:
+def item(file: str, name: str, *, group: str = "", uses: str = "real_machines", **parameters: str) -> Any:
     return SimpleNamespace(
-        path=Path("/srv/tests") / file,
+        path=ROOT / "tests" / file,
         nodeid=f"tests/{file}::{name}",
         fixturenames=uses.split(),
         callspec=SimpleNamespace(params=parameters),
-        get_closest_marker=lambda marker: (
-            SimpleNamespace(args=[group]) if group and marker == "xdist_group" else None
-        ),
-        add_marker=lambda marker: None,
+        get_closest_marker=lambda marker: SimpleNamespace(args=[group]) if group else None,
     )
 
 
-def test_what_shares_a_cluster_is_one_group_and_the_order_is_kept(
-    tmp_path_factory: pytest.TempPathFactory,
-) -> None:
+def run_pytest(*arguments: str) -> "subprocess.CompletedProcess[str]":
+    words = [sys.executable, "-m", "pytest", "-n0", "-pno:cacheprovider", *arguments]
+    return subprocess.run(words, cwd=ROOT, capture_output=True, text=True, check=False)
+
+
+def test_a_part_is_one_lane_in_which_modules_share_their_cluster(tmp_path: Path) -> None:
     items = [
-        item("benchmarks/test_times.py", "b"),
-        item("integration/test_agent.py", "t", node="trixie", uses="node"),
-        item("integration/test_agent.py", "b", node="bookworm", uses="node"),
-        item("integration/test_archives.py", "w", uses="home trixie sirikata"),
-        item("integration/test_services.py", "a", uses="home trixie"),
-        item("integration/test_stock.py", "t", cluster="trixie"),
-        item("integration/test_stock.py", "b", cluster="bookworm"),
-        item("integration/test_ec2.py", "e", group="ec2"),
-        item("integration/test_ec2lab.py", "e", group="ec2"),
-        item("core/test_apply.py", "f"),
-        item("tour/test_tour.py", "r"),
+        item("benchmarks/test_times.py", "a"),
+        item("campaign/test_stock.py", "b", cluster="trixie"),
+        item("campaign/test_stock.py", "c", cluster="bookworm"),
+        item("integration/ec2/test_launch.py", "d", uses=""),
+        item("integration/test_faults.py", "e", uses="real_machines trixie"),
+        item("integration/test_faults.py", "f"),
+        item("integration/test_fencing.py", "g", uses="real_machines trixie"),
+        item("integration/test_services.py", "h", uses="real_machines trixie"),
+        item("core/test_apply.py", "i", uses=""),
+        item("tour/test_tour.py", "j", group="readme"),
     ]
-    base = tmp_path_factory.mktemp("run") / "worker"
-    base.mkdir()
-    factory: Any = SimpleNamespace(getbasetemp=lambda: base)
+    (tmp_path / "worker").mkdir()
+    factory: Any = SimpleNamespace(getbasetemp=lambda: tmp_path / "worker")
     lanes.arrange(items, factory)
-    groups = [lanes.group(one) for one in items]
-    assert groups == [
-        "test_tour",
-        "tests/core/test_apply.py",
-        "trixie",
-        "trixie",
-        "ec2",
-        "ec2",
-        "agent-trixie",
-        "test_stock-trixie",
-        "agent-bookworm",
-        "test_stock-bookworm",
-        "benchmarks",
+
+    [file] = tmp_path.rglob("lanes*")
+    written = json.loads(file.read_text())
+    assert [(written[test.nodeid], lanes.group(test)) for test in items] == [
+        ("readme", "readme"),
+        ("tests/core/test_apply.py", "tests/core/test_apply.py"),
+        ("services", "services-trixie"),
+        ("faults", "faults-trixie"),
+        ("faults", "faults-trixie"),
+        ("faults", "test_faults"),
+        ("test_launch", "test_launch"),
+        ("test_stock-trixie", "test_stock-trixie"),
+        ("test_stock-bookworm", "test_stock-bookworm"),
+        ("benchmarks", "benchmarks"),
     ]
-    assert [one.path.stem for one in items[2:4]] == ["test_services", "test_archives"]
-    (file,) = (path for path in base.parent.rglob("groups*"))
-    assert json.loads(file.read_text()) == {one.nodeid: name for one, name in zip(items, groups, strict=True)}
+
+
+@pytest.mark.parametrize(
+    ("file", "uses", "limit"),
+    [
+        ("core/test_apply.py", "", None),
+        ("integration/ec2/test_launch.py", "", None),
+        ("tour/test_tour.py", "real_machines", lanes.TIME_LIMIT),
+        ("integration/test_faults.py", "real_machines", lanes.TIME_LIMIT),
+        ("campaign/test_fencing.py", "real_machines", 0),
+        ("benchmarks/test_times.py", "real_machines", 0),
+    ],
+)
+def test_only_campaigns_and_benchmarks_have_no_time_limit(file: str, uses: str, limit: int | None) -> None:
+    assert lanes.time_limit(item(file, "a", uses=uses)) == limit
+
+
+def test_after_its_time_limit_a_test_ends_its_command_and_its_fixtures(tmp_path: Path) -> None:
+    (tmp_path / "test_hangs.py").write_text(HANGS)
+    done = run_pytest("--config-file=pyproject.toml", str(tmp_path / "test_hangs.py"))
+    assert (done.returncode, "Timeout" in done.stdout) == (1, True), done
+    assert (tmp_path / "removed").exists()
+
+
+def test_the_last_line_counts_the_tests_that_were_not_collected() -> None:
+    done = run_pytest("-o", "testpaths=tests/test_parts.py")
+    assert re.fullmatch(
+        r"left out: .* [1-9]\d+ in tests/integration, [1-9]\d+ in tests/campaign, \d+ in tests/benchmarks .*",
+        done.stdout.splitlines()[-1],
+    ), done

@@ -16,13 +16,24 @@ from .lab import Cluster, Home, Machine, eventually, machine
 
 @pytest.fixture(scope="module")
 def trixie(home: Home) -> Cluster:
-    """Three nodes of Debian 13, shared by the tests of a group: leave it with every node online."""
+    """Three nodes of Debian 13, shared by the modules of a part: leave it with every node online."""
 
     def up() -> Cluster:
         home.ok("up", "trixie", timeout=1800)  # the first one builds the image
         return Cluster(home, "trixie")
 
     return shared("trixie", up)
+
+
+@pytest.fixture(scope="module")
+def bookworm(home: Home) -> Cluster:
+    """Three nodes of Debian 12, shared like `trixie`."""
+
+    def up() -> Cluster:
+        home.ok("up", "bookworm", "--suite=bookworm", timeout=1800)
+        return Cluster(home, "bookworm")
+
+    return shared("bookworm", up)
 
 
 @pytest.fixture(scope="module")

@@ -12,7 +12,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
+from typing import Any, ClassVar, Self
 
 from tests.paths import ROOT
 
@@ -90,6 +90,30 @@ def person(home: Path) -> dict[str, str]:
     return {"HOME": str(home), "PATH": f"{wrapper.parent}:{os.environ['PATH']}"}
 
 
+class Command(subprocess.Popen[str]):
+    """A `fab` in the background.  It does not outlive a test that fails or exceeds its time limit."""
+
+    _started: ClassVar[list["Command"]] = []
+
+    def __exit__(self, kind: type[BaseException] | None, *rest: Any) -> None:
+        if kind is not None:
+            self.kill()  # Popen would wait for its end
+        super().__exit__(kind, *rest)
+
+    @classmethod
+    def start(cls, words: list[str], *, cwd: Path, env: dict[str, str]) -> Self:
+        command = cls(words, cwd=cwd, env=env, text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+        cls._started.append(command)
+        return command
+
+    @classmethod
+    def kill_all(cls) -> None:
+        """End those that still run, so that none boots a machine after its cluster was removed."""
+        while cls._started:
+            with cls._started.pop() as command:
+                command.kill()
+
+
 @dataclass
 class Home:
     """A folder of specifications, and `fab` on it."""
@@ -122,14 +146,8 @@ class Home:
     def start(self, *arguments: str) -> "subprocess.Popen[str]":
         """Start `fab` and leave it running; its progress can be read from its stderr, and Ctrl-C reaches it
         wherever this runs."""
-        return subprocess.Popen(
-            ["env", "--default-signal=INT", str(FAB), *arguments],
-            cwd=self.folder,
-            env=self.env,
-            text=True,
-            stdout=subprocess.PIPE,
-            stderr=subprocess.PIPE,
-        )
+        words = ["env", "--default-signal=INT", str(FAB), *arguments]
+        return Command.start(words, cwd=self.folder, env=self.env)
 
 
 def type_in(home: Home, command: str) -> Done:

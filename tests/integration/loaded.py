@@ -49,9 +49,13 @@ def run(command: list[str], *, cwd: Path, env: dict[str, str], timeout: float) -
         connection.settimeout(timeout)
         try:
             code = int(connection.recv(100))
-        except TimeoutError as error:
-            os.kill(process, signal.SIGKILL)
-            raise subprocess.TimeoutExpired(command, timeout) from error
+        except BaseException as error:
+            # Also at the test's time limit: it must not boot machines after the test has removed them.
+            with suppress(ProcessLookupError):
+                os.kill(process, signal.SIGKILL)
+            if isinstance(error, TimeoutError):
+                raise subprocess.TimeoutExpired(command, timeout) from error
+            raise
         out.seek(0)
         err.seek(0)
         return code, out.read(), err.read()
