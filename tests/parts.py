@@ -36,7 +36,6 @@ PARTS: dict[str, tuple[str, ...]] = {
         "test_access.py",
         "test_fail_fast.py",
         "test_local_fencing.py",
-        "test_overlap.py",
         "test_quorum_device.py",
         "test_resource_agent.py",
     ),
@@ -65,7 +64,6 @@ PARTS: dict[str, tuple[str, ...]] = {
         "test_alerts.py",
         "test_dashboard.py",
         "test_metrics.py",
-        "test_metrics_rules.py",
     ),
     "debian": (
         "test_first_commands.py",
@@ -80,7 +78,6 @@ PARTS: dict[str, tuple[str, ...]] = {
     ),
     "ec2": (
         "test_ec2.py",
-        "test_ec2_cut_off.py",
         "test_ec2lab.py",
     ),
     # It boots no machines, so .ci/run includes it.

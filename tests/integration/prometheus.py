@@ -1,6 +1,7 @@
 """Debian's Prometheus on this host's loopback.  As a program, this module only installs it."""
 
 import json
+import platform
 import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -18,9 +19,16 @@ from .programs import require
 _DIRECT = build_opener(ProxyHandler({}))
 
 
+def install_promtool() -> None:
+    is_debian_12 = platform.freedesktop_os_release().get("VERSION_ID") == "12"
+    if is_debian_12:
+        require("prometheus", "prometheus")
+    require("promtool", "promtool")
+
+
 def install() -> None:
     require("prometheus", "prometheus")
-    require("promtool", "promtool")  # a package of its own since Debian 13
+    install_promtool()
 
 
 def fetch(url: str) -> str:

@@ -285,49 +285,15 @@ def test_a_node_without_the_program_says_that_it_does_not_run_and_stops_it(
 @pytest.mark.parametrize(
     ("parameters", "code", "said"),
     [
-        ({"command": ""}, CONFIGURED, "command"),
-        ({"command": "  \n "}, CONFIGURED, "command"),
-        ({"command": "sleep 1000"}, CONFIGURED, "absolute"),
-        ({"command": "./sleep 1000"}, CONFIGURED, "absolute"),
-        ({"command": "/bin/sleep '1000"}, CONFIGURED, "quote"),
-        ({"command": '/bin/sleep "1000'}, CONFIGURED, "quote"),
-        ({"command": "/bin/sleep 1000\\"}, CONFIGURED, "backslash"),
-        ({"command": "'/opt/a$b' 1"}, CONFIGURED, "dollar"),
-        ({"command": "/bin/sleep $'1000"}, CONFIGURED, "quote"),
-        ({"command": "/bin/sleep $'\\q'"}, CONFIGURED, "escape"),
-        ({"command": "/bin/sleep $'\\x4'"}, CONFIGURED, "escape"),
-        ({"command": "/bin/sleep $'\\x00'"}, CONFIGURED, "escape"),
-        ({"env": "A=1 2B=2"}, CONFIGURED, "word 2"),
         ({"env": "A=1 secret"}, CONFIGURED, "word 2"),
-        ({"env": "A='1"}, CONFIGURED, "quote"),
-        ({"ready": 'test "'}, CONFIGURED, "quote"),
-        ({"cwd": "tmp"}, CONFIGURED, "cwd"),
-        ({"pidfile": "pid"}, CONFIGURED, "pidfile"),
-        ({"log": "log"}, CONFIGURED, "log"),
-        ({"stop_signal": "SIGNOTHING"}, CONFIGURED, "stop_signal"),
-        ({"start_timeout": "soon"}, CONFIGURED, "start_timeout"),
-        ({"memory": "much"}, CONFIGURED, "memory"),
-        ({"cpu": "all"}, CONFIGURED, "cpu"),
-        ({"cpu": "0"}, CONFIGURED, "cpu"),
-        ({"ready": "tcp:http"}, CONFIGURED, "tcp:http"),
-        ({"health": "tcp::0"}, CONFIGURED, "tcp::0"),
-        ({"health": "http://:80/"}, CONFIGURED, "http://:80/"),
-        ({"health": "http://host:99999/"}, CONFIGURED, "99999"),
-        ({"stop_timeout": "soon"}, CONFIGURED, "stop_timeout"),
-        ({"stop_timeout": "0"}, CONFIGURED, "stop_timeout"),
         ({"command": "/opt/absent/program"}, INSTALLED, "/opt/absent/program"),
-        ({"command": "/etc/passwd"}, INSTALLED, "/etc/passwd"),
-        ({"command": "/tmp"}, INSTALLED, "/tmp"),
-        ({"user": "nobody-of-that-name"}, INSTALLED, "nobody-of-that-name"),
-        ({"cwd": "/absent"}, INSTALLED, "/absent"),
-        ({"log": "/absent/log"}, INSTALLED, "/absent/"),
-        ({"ready": "no-such-program --now"}, INSTALLED, "no-such-program"),
     ],
     ids=lambda value: json.dumps(value) if isinstance(value, dict) else "",
 )
 def test_a_wrong_parameter_differs_from_a_node_that_lacks_something(
     service: Callable[..., Service], parameters: dict[str, str], code: int, said: str
 ) -> None:
+    """tests/node/test_service_validation.py has all kinds of wrong values."""
     wrong = service(**parameters)
     for action in ("validate-all", "start"):
         result = wrong.run(action)

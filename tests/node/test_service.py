@@ -3,10 +3,8 @@
 import pytest
 
 from sirikata_node import ocf
-from sirikata_node.service.parameters import Service
 from sirikata_node.service.probes import endpoint
 from sirikata_node.service.state import State, verdict
-from sirikata_node.service.validation import validate
 
 
 @pytest.mark.parametrize(
@@ -54,26 +52,3 @@ def test_a_process_belongs_to_a_service_by_its_control_group(unit: str, process:
 )
 def test_a_probe_has_a_default_host_port_and_path(probe: str, target: tuple[str, str, str] | None) -> None:
     assert endpoint("ready", [probe]) == target
-
-
-@pytest.mark.parametrize(
-    ("name", "value", "code"),
-    [
-        ("command", "sleep 1", ocf.ERR_CONFIGURED),
-        ("env", "1=2", ocf.ERR_CONFIGURED),
-        ("env", "A=PIDFILE", ocf.ERR_CONFIGURED),
-        ("memory", "1.2.3G", ocf.ERR_CONFIGURED),
-        ("ready", "tcp:0", ocf.ERR_CONFIGURED),
-        ("command", "/no/program", ocf.ERR_INSTALLED),
-        ("user", "no-user", ocf.ERR_INSTALLED),
-        ("health", "no-program", ocf.ERR_INSTALLED),
-    ],
-)
-def test_a_wrong_parameter_rules_out_all_nodes_and_a_missing_thing_only_this_one(
-    monkeypatch: pytest.MonkeyPatch, name: str, value: str, code: int
-) -> None:
-    monkeypatch.setenv("OCF_RESKEY_command", "/bin/sleep 1")
-    monkeypatch.setenv(f"OCF_RESKEY_{name}", value)
-    with pytest.raises(ocf.Failed, match=f"^{name}: ") as error:
-        validate(Service("web"))
-    assert error.value.code == code

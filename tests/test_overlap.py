@@ -1,6 +1,6 @@
 """The check for overlap itself: it sees what overlaps, and nothing else."""
 
-from .overlap import Run, overlaps
+from .integration.overlap import Run, overlaps
 
 
 def test_runs_one_after_the_other_do_not_overlap() -> None:

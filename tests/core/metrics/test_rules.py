@@ -1,5 +1,6 @@
 """The alerting rules under `promtool`: each fires for its own cause, and not for planned work."""
 
+import shutil
 from collections.abc import Mapping
 from pathlib import Path
 
@@ -7,9 +8,7 @@ import pytest
 import yaml
 
 from fabfile.library import metrics
-
-from . import prometheus
-from .lab import call
+from tests.integration.lab import call
 
 # Series of node0, without the labels of its target, and their values at each minute: "Unit testing for rules"
 # in the manual of Prometheus.
@@ -107,7 +106,8 @@ def labelled(series: str) -> str:
 @pytest.fixture
 def folder(tmp_path: Path) -> Path:
     """A folder with the rules."""
-    prometheus.install()
+    if not shutil.which("promtool"):
+        pytest.skip("promtool is not installed")
     (tmp_path / "rules.yml").write_text(metrics.rules())
     return tmp_path
 
