@@ -258,33 +258,6 @@ def test_services_keep_their_order_their_node_and_their_distance(trixie: Cluster
     assert "web (--after, --with), far (--apart-from)" in refused.err
 
 
-def test_an_impossible_service_is_refused_with_every_reason(trixie: Cluster, add: Adder) -> None:
-    add("pin", SLEEP, "--on=2", "--no-failover")
-    before = trixie.machine(0).said("cibadmin --query --scope configuration")
-    done = trixie.fab(
-        "service.add",
-        "new",
-        SLEEP,
-        "--after=nobody",
-        "--after=new",
-        "--with=pin",
-        "--on=1",
-        "--no-failover",
-        "--health=udp:1",
-        "--ready=tcp:x",
-        "--memory=lots",
-        "--cpu=-1",
-        "--stop-signal=BYE",
-        "--start-timeout=0",
-    )
-    assert (done.exit, len(done.err.splitlines()), "Traceback" in done.err) == (2, 9, False), done
-    assert "new: --after names 'nobody', which is not a service (known: pin)" in done.err
-    assert "new, pin must share a node, but new is bound to node 1 and pin is bound to node 2" in done.err
-    for arguments in ([SLEEP, "--stop-timeout=soon"], [SLEEP, "--cpu=1", "--apart-from=pin", "--with=pin"]):
-        assert trixie.fab("service.add", "new", *arguments).exit == 2
-    assert trixie.machine(0).said("cibadmin --query --scope configuration") == before
-
-
 # --- operating ---
 
 

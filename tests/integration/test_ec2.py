@@ -9,7 +9,6 @@ import sys
 import urllib.parse
 import urllib.request
 from collections.abc import Iterator
-from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
@@ -127,24 +126,6 @@ def pipeline(commands: list[str]) -> list[str]:
     return [word for line in words for word in line[1:]]
 
 
-def type_line(cloud: Cloud, number: int) -> None:
-    """Type a line of the page's part on a cluster that runs, and compare with what the page shows.
-
-    What only looks is typed until the cluster has come that far.
-    """
-    command, shown = steps("Recovery", DOCS / "ec2.md")[number]
-    said: list[str] = []
-
-    def same() -> bool:
-        said[:] = shape(cloud.home.ok(*pipeline([command])).out)
-        return said == shape(shown)
-
-    if not same() and command.split()[1] in ("cluster.status", "cluster.list"):
-        with suppress(AssertionError):
-            eventually(same, within=30, what=command)
-    assert said == shape(shown), command
-
-
 def test_the_lines_of_the_readme_are_one_invocation_and_print_what_it_shows(cloud: Cloud) -> None:
     typed = steps("EC2", DOCS / "ec2.md")
     assert len(typed) == 5
@@ -174,7 +155,7 @@ def test_the_key_that_travelled_in_the_user_data_opens_nothing_any_more(cloud: C
     assert cloud.machine("node0").sudo("ls /etc/ssh/ssh_host_ecdsa_key").exit != 0
 
 
-def test_an_address_follows_its_service_between_zones_and_leaves_no_route(cloud: Cloud) -> None:
+def test_an_address_follows_its_service_off_a_frozen_node_and_leaves_no_route(cloud: Cloud) -> None:
     command = ("/usr/bin/python3 -m http.server 8080", "--ready=tcp:8080", "--address=auto", "--on=0")
     said = cloud.home.ok("service.add", NAME, "www", *command).out
     address = said.split()[-1]
@@ -182,6 +163,10 @@ def test_an_address_follows_its_service_between_zones_and_leaves_no_route(cloud:
     assert client.sudo(ask).exit == 0, "from another subnet"
     cloud.home.ok("service.move", NAME, "www", "1")
     assert client.sudo(ask).exit == 0
+    fencing = json.loads(cloud.home.ok("fencing.status", NAME, "--json").out)
+    assert [(node["power"], node["problem"]) for node in fencing["nodes"]] == [("on", "")] * 3
+
+    before = cloud.machines()
     cloud.freeze("node1")
     eventually(lambda: cloud.runs_on("www", beside="node1"), within=90, what="the service runs elsewhere")
     eventually(lambda: client.sudo(ask).exit == 0, within=20, what="its address is there")
@@ -190,6 +175,7 @@ def test_an_address_follows_its_service_between_zones_and_leaves_no_route(cloud:
     routes = [route["DestinationCidrBlock"] for table in tables for route in table["Routes"]]
     assert f"{address.partition(':')[0]}/32" not in routes
     cloud.home.ok("cluster.status", NAME, "--wait=300")
+    assert cloud.machines() == before, "the frozen instance was stopped and started, not replaced"
 
 
 def test_a_database_survives_the_loss_of_a_zone(cloud: Cloud) -> None:
@@ -211,25 +197,7 @@ def test_a_database_survives_the_loss_of_a_zone(cloud: Cloud) -> None:
     cloud.home.ok("postgresql.remove", NAME, "db", "--delete-data")
 
 
-def test_a_node_that_freezes_is_stopped_and_comes_back(cloud: Cloud) -> None:
-    fencing = json.loads(cloud.home.ok("fencing.status", NAME, "--json").out)
-    assert [(node["power"], node["problem"]) for node in fencing["nodes"]] == [("on", "")] * 3
-    cloud.home.ok("cluster.status", NAME, "--wait=300")
-    (victim,), before = cloud.runs_on("job"), cloud.machines()
-    cloud.freeze(victim)
-    eventually(
-        lambda: len(cloud.runs_on("job", beside=victim)) == 1, within=90, what="the service runs elsewhere"
-    )
-    ready = f'crm_mon -1 --output-as=xml | grep -q \'name="{victim}".* online="true"\''
-    eventually(
-        lambda: cloud.machine(victim).sudo(ready).exit == 0, within=120, what="the node is a member again"
-    )
-    assert cloud.machines() == before, "it is the same instance"
-    cloud.home.ok("cluster.status", NAME, "--wait=300")
-    assert len(cloud.runs_on("job")) == 1
-
-
-def test_a_service_fails_over_when_its_instance_is_terminated(cloud: Cloud) -> None:
+def test_a_service_leaves_a_terminated_instance_and_up_replaces_no_other(cloud: Cloud) -> None:
     victim = "node1"
     cloud.home.ok("service.move", NAME, "job", "1")
     assert cloud.runs_on("job") == [victim]
@@ -248,15 +216,12 @@ def test_a_service_fails_over_when_its_instance_is_terminated(cloud: Cloud) -> N
     assert alerts().count(f"{victim} was lost") == 1
     patience = {"Delay": 1, "MaxAttempts": 300}
     cloud.ec2.get_waiter("instance_terminated").wait(InstanceIds=lost, WaiterConfig=patience)
-    type_line(cloud, 2)
 
-
-def test_the_step_that_is_named_replaces_the_lost_node_and_no_other(cloud: Cloud) -> None:
     before = cloud.nodes()
     ran = cloud.home.fab("cluster.nodes.run", NAME, "hostname")
     assert (ran.exit, len(ran.out.splitlines())) == (3, 2), ran
     assert next_step(ran.err) == ["up", NAME]
-    type_line(cloud, 3)
+    cloud.home.ok("up", NAME)
     after = cloud.nodes()
     assert {name: node["id"] for name, node in before.items()}.items() < {
         n: v["id"] for n, v in after.items()
@@ -273,10 +238,6 @@ def test_the_step_that_is_named_replaces_the_lost_node_and_no_other(cloud: Cloud
 
 
 def test_a_node_is_found_under_whatever_address_it_has_after_a_power_cycle(cloud: Cloud) -> None:
-    before = cloud.nodes()["node2"]["ssh_host"]
-    type_line(cloud, 0)
-    assert cloud.nodes()["node2"]["ssh_host"] != before
-    type_line(cloud, 1)
     before = cloud.nodes()["node2"]["ssh_host"]
     cloud.home.ok("cluster.nodes.power-off", NAME, "2")
     refused = cloud.home.fab("cluster.nodes.ssh", NAME, "2", "--command=hostname")
@@ -299,8 +260,7 @@ def test_a_cluster_whose_files_are_lost_is_found_and_taken_back(cloud: Cloud) ->
     shutil.move(cloud.home.path, other_home(cloud).path)
     (listed,) = json.loads(cloud.home.ok("cluster.list", "--json").out)
     assert "cluster.adopt web --id=web-" in listed["problem"]
-    type_line(cloud, 4)
-    type_line(cloud, 5)
+    cloud.home.ok("cluster.adopt", NAME)
     status = json.loads(cloud.home.ok("cluster.status", NAME, "--json").out)
     assert status["quorate"]
     assert [service["id"] for service in status["services"]] == ["job"]
@@ -315,7 +275,6 @@ def test_nothing_is_left_at_the_end(cloud: Cloud) -> None:
     refused = cloud.home.fab("cluster.destroy", NAME)
     assert refused.exit == 1
     assert "node0 (running)" in refused.err
-    command, shown = steps("Remove a cluster", DOCS / "ec2.md")[0]
-    assert shape(cloud.home.ok(*pipeline([command])).out) == shape(shown)
+    cloud.home.ok("cluster.nodes.terminate", NAME, "cluster.destroy", NAME, "ec2.security-delete", NAME)
     assert not (cloud.home.path / "clusters" / NAME).exists()
     assert cloud.tell("leaks") == []

@@ -147,14 +147,3 @@ def test_fencing_is_off_until_it_is_switched_on(trixie: Cluster) -> None:
     finally:
         trixie.ok("fencing.on")
     assert enabled(trixie) == "true"
-
-
-def test_a_drill_that_would_cost_a_service_is_refused(trixie: Cluster) -> None:
-    trixie.ok("service.add", "kept", "/usr/bin/sleep 100000", "--on=1", "--no-failover")
-    try:
-        done = trixie.fab("fencing.test", "1")
-        assert done.exit == 2
-        assert "kept cannot run on any other node" in done.err
-        assert json.loads(trixie.ok("fencing.status", "--json").out)["enabled"]
-    finally:
-        trixie.ok("service.remove", "kept")

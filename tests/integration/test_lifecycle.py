@@ -7,7 +7,7 @@ from collections.abc import Sequence
 
 import pytest
 
-from tests.pages import DOCS, shape, steps
+from tests.pages import DOCS, shape, typed
 
 from .lab import Cluster, Home, Machine, eventually, machine, next_step, type_in
 
@@ -59,14 +59,6 @@ def test_up_restores_a_service_that_another_tool_has_changed(trixie: Cluster) ->
     finally:
         trixie.ok("service.remove", "edited")
 
-
-# The parts of the page on changing a cluster, in their order.
-PARTS = (
-    ("Scaling", "scaling.md"),
-    ("Add nodes", "scaling.md"),
-    ("Remove nodes", "scaling.md"),
-    ("Replace a node", "scaling.md"),
-)
 
 # What is seen on stderr when the next interruption comes: each a different half of a cluster.  A campaign has
 # more of them.
@@ -135,8 +127,7 @@ def test_a_cluster_changes_its_size_as_the_page_shows(home: Home, trixie: Cluste
     def state() -> str:
         return shop.machine(2).said("systemctl show -P InvocationID corosync pacemaker sirikata-service-web")
 
-    typed = [step for part, page in PARTS for step in steps(part, DOCS / page)]
-    (make, made), *changes, (replace, replaced) = typed
+    (make, made), *changes, (replace, replaced) = typed((DOCS / "scaling.md").read_text())
     assert shape(type_in(home, make).out) == shape(made)
     before = state()
     for command, shown in changes:

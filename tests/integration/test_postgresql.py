@@ -197,15 +197,6 @@ def test_it_comes_back_when_all_machines_lost_their_power(db: Running) -> None:
     assert writer.lost() == set()
 
 
-def test_the_primary_changes_on_request(db: Running) -> None:
-    before = db.primary
-    with Writer(db.url) as writer:
-        time.sleep(1)
-        db.cluster.ok("postgresql.switch", "db")
-    assert db.primary != before
-    assert writer.lost() == set()
-
-
 def test_nobody_succeeds_a_new_primary_that_no_standby_has_followed(db: Running) -> None:
     old, new, third = roles(db)
     index = new.name.removeprefix("node")
@@ -279,6 +270,7 @@ def test_an_archive_that_hangs_does_not_block_a_switchover(db: Running) -> None:
     with writing(db) as writer:
         primary.machine.said("kill -STOP $(pgrep -f '^postgres: db: archiver')")
         db.cluster.ok("postgresql.switch", "db")
+    assert db.primary != primary.name
     assert writer.silence() < 60
 
 

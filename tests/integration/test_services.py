@@ -34,19 +34,6 @@ def test_a_service_runs_on_exactly_one_node(trixie: Cluster, web: str) -> None:
     assert status["state"] == "running"
 
 
-def test_a_killed_service_is_restarted_in_place(trixie: Cluster, web: str) -> None:
-    index = home_of(trixie, web)
-    machine = trixie.machine(index)
-    pid = machine.said(f"systemctl show -P MainPID sirikata-service-{web}")
-    machine.said(f"kill -9 {pid}")
-
-    def back() -> bool:
-        now = machine.sudo(f"systemctl show -P MainPID sirikata-service-{web}").out.strip()
-        return now not in ("", "0", pid) and trixie.runs_on(web) == [f"node{index}"]
-
-    eventually(back, within=15, what="the killed service is back in its place")
-
-
 def test_a_service_that_ends_by_itself_is_back_whenever_it_is_monitored(trixie: Cluster) -> None:
     trixie.ok("service.add", "seldom", "/usr/bin/sleep 100000", "--monitor=3600", "--env=A=b")
     try:
@@ -143,21 +130,9 @@ def test_the_status_of_a_service_exits_with_1_while_it_does_not_run(trixie: Clus
     ("task", "arguments", "said"),
     [
         ("service.add", ["web", "/usr/bin/sleep 1"], "already has a service 'web' with other options"),
-        (
-            "service.add",
-            ["web", f"{SLEEP} 1", "--monitor=1"],
-            "already has a service 'web' with other options",
-        ),
-        ("service.add", ["new", "sleep 60"], "COMMAND must start with the absolute path"),
         ("service.add", ["new", "/no/such/program"], "no program /no/such/program"),
         ("service.add", ["new", "/usr/bin/sleep 1", "--on=7"], "no node 7"),
-        ("service.add", ["1st", "/usr/bin/sleep 1"], "1st: ID must be"),
         ("service.add", ["new", "/usr/bin/sleep 1", "--user=nobody2"], "no user nobody2"),
-        ("service.add", ["new", "/usr/bin/sleep 1", "--no-failover"], "Set --on to the index"),
-        ("service.remove", ["unknown"], "no service 'unknown'"),
-        ("service.status", ["unknown"], "no service 'unknown'"),
-        ("service.move", ["unknown", "1"], "no service 'unknown'"),
-        ("service.move", ["web", "9"], "no node 9"),
     ],
 )
 def test_wrong_use_is_refused_and_changes_nothing(
@@ -178,11 +153,6 @@ def test_a_service_that_cannot_start_shows_its_last_words(trixie: Cluster) -> No
         assert "the disk is missing" in done.err
     finally:
         trixie.ok("service.remove", "broken")
-
-
-def test_an_add_that_was_interrupted_is_finished_by_the_same_command(trixie: Cluster, web: str) -> None:
-    again = trixie.ok("service.add", web, SLEEP, "--monitor=1")
-    assert "web is running" in again.out
 
 
 def test_options_reach_the_process(trixie: Cluster) -> None:

@@ -123,8 +123,6 @@ PLANS = (
         undo=f"{_REMOVE_SERVICES} && {_REMOVE_DATABASE}",
     ),
     Plan("secrets", values={"read -rs API_KEY": "read -rs API_KEY <<<secret"}),
-    Plan("tour", needs="nothing"),
-    Plan("scaling", needs="nothing"),
     Plan(
         "upgrades",
         needs="nothing",
@@ -157,6 +155,9 @@ PLANS = (
         },
     ),
 )
+
+# Pages whose `console` blocks other tests type, which also look at the machines in between.
+TYPED_ELSEWHERE = {"tour": "tests/tour/test_tour.py", "scaling": "tests/integration/test_lifecycle.py"}
 
 # Pages of which no example runs here, each with the reason.
 SKIPPED_PAGES = {

@@ -6,7 +6,7 @@ import pytest
 
 from tests.pages import PAGES, examples
 
-from .plans import PLANS, SKIPPED_PAGES, Plan, matches
+from .plans import PLANS, SKIPPED_PAGES, TYPED_ELSEWHERE, Plan, matches
 
 _FOREIGN = re.compile(
     r"\w\.(example|edu|com|org|net|io)\b|s3://|--outbound"
@@ -19,7 +19,13 @@ each_plan = pytest.mark.parametrize("plan", PLANS, ids=lambda plan: plan.page)
 def test_every_page_with_examples_runs_or_is_listed_with_its_reason() -> None:
     with_examples = {page.stem for page in PAGES if examples(page.read_text())}
     planned = {plan.page for plan in PLANS}
-    assert with_examples - set(SKIPPED_PAGES) == planned, "update tests/manual/plans.py"
+    assert with_examples - {*SKIPPED_PAGES, *TYPED_ELSEWHERE} == planned, "update tests/manual/plans.py"
+
+
+@pytest.mark.parametrize("page", TYPED_ELSEWHERE)
+def test_a_page_that_another_test_types_has_only_console_blocks(page: str) -> None:
+    untyped = [example.text for example in Plan(page).examples() if example.output is None]
+    assert untyped == [], f"{TYPED_ELSEWHERE[page]} would not run them"
 
 
 @each_plan
