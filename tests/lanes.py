@@ -105,12 +105,19 @@ def arrange(items: list[pytest.Item], factory: pytest.TempPathFactory) -> None:
     """Sort the tests: the tour, fast tests, lane by lane, then what runs alone.  Write their lanes down."""
     lanes = {item.nodeid: lane(item) for item in items}
     lane_ranks = _ranks([*parts.PARTS, *lanes.values()])
-    group_ranks = _ranks(map(group, items))
+    declared = sorted(items, key=lambda item: parts.position(item.path))
+    group_ranks = _ranks(map(group, declared))
+    module_ranks = _ranks(str(item.path) for item in declared)
 
-    def position(item: pytest.Item) -> tuple[int, int, int, bool]:
-        # Sirikata cannot be uninstalled, so its tests are the last on their cluster.
-        has_sirikata = "sirikata" in getattr(item, "fixturenames", ())
-        return place(item), lane_ranks[lanes[item.nodeid]], group_ranks[group(item)], has_sirikata
+    def position(item: pytest.Item) -> tuple[int, ...]:
+        return (
+            place(item),
+            lane_ranks[lanes[item.nodeid]],
+            group_ranks[group(item)],
+            module_ranks[str(item.path)],
+            # Several tests with that mark keep the order of their lines.
+            (item.location[1] or 0) if item.get_closest_marker("last") else 0,
+        )
 
     items.sort(key=position)
     new = factory.getbasetemp() / "lanes"

@@ -1,6 +1,7 @@
 """The parts of the integration tests: `pytest --part=NAME` runs one.
 
-A part takes at most 20 minutes on two idle cores.  Every module of tests/integration is in exactly one part.
+Every module of tests/integration is in exactly one part.  Split a part that takes more than 20 minutes on two
+idle cores.
 """
 
 from functools import cache
@@ -10,79 +11,85 @@ from .paths import ROOT
 
 FOLDER = ROOT / "tests" / "integration"
 
-# The modules and folders of each part.
+# The modules and folders of each part, in the order in which they run.
 PARTS: dict[str, tuple[str, ...]] = {
     "services": (
-        "test_addresses.py",
-        "test_apply.py",
-        "test_daemons.py",
-        "test_examples.py",
-        "test_holds.py",
-        "test_rolling.py",
         "test_services.py",
-        "test_transfer.py",
-        "test_types.py",
+        "test_apply.py",
+        "test_addresses.py",
+        "test_daemons.py",
+        "test_holds.py",
+        "test_examples.py",
     ),
-    "faults": (
+    "nodes": (
+        "test_commands.py",
+        "test_transfer.py",
+        "test_ssh.py",
+        "test_puppet.py",
         "test_corosync.py",
         "test_dry.py",
+        "test_lifecycle.py",
+    ),
+    "faults": (
         "test_faults.py",
         "test_fencing.py",
-        "test_lifecycle.py",
-        "test_puppet.py",
+        "test_rolling.py",
         "test_random_faults.py",
     ),
-    "node": (
-        "test_access.py",
-        "test_fail_fast.py",
-        "test_local_fencing.py",
-        "test_quorum_device.py",
+    "node-programs": (
         "test_resource_agent.py",
+        "test_fail_fast.py",
+        "test_quorum_device.py",
+        "test_local_fencing.py",
+        "test_access.py",
+        "test_node_programs.py",
     ),
-    "deploy": (
-        "test_deploy.py",
-        "test_software.py",
-    ),
-    "cluster-file": (
-        "test_cluster_file.py",
-        "test_restore_after_down.py",
-    ),
+    "deploy": ("test_deploy.py",),
+    "cluster-file": ("test_cluster_file.py",),
     "sirikata": (
+        "test_types.py",
+        # Sirikata cannot be uninstalled, so its modules are the last.
         "test_packages.py",
         "test_sirikata.py",
     ),
-    "postgresql": (
-        "test_postgresql.py",
-        "test_postgresql_membership.py",
-    ),
+    "postgresql": ("test_postgresql.py",),
+    "postgresql-membership": ("test_postgresql_membership.py",),
     "backups": (
-        "test_backups.py",
-        "test_conversion.py",
         "test_database_settings.py",
+        "test_backups.py",
     ),
-    "monitoring": (
+    "restore": (
+        "test_restore_after_down.py",
+        "test_conversion.py",
+    ),
+    "alerts": (
         "test_alerts.py",
         "test_dashboard.py",
-        "test_metrics.py",
     ),
-    "debian": (
-        "test_first_commands.py",
-        "test_node_programs.py",
-        "test_stock.py",
+    "metrics": ("test_metrics.py",),
+    "debian-12": (
+        "test_metrics_bookworm.py",
         "test_stuck_fencer.py",
+        "test_software.py",
+        "test_first_commands.py",
     ),
     "own-hosts": (
         "test_adhoc.py",
         "test_shared_master.py",
-        "test_ssh.py",
+        "test_stock.py",
     ),
     "ec2": (
-        "test_ec2.py",
         "test_ec2lab.py",
+        "test_ec2.py",
+        "test_ec2_cluster_file.py",
     ),
     # It boots no machines, so .ci/run includes it.
     "ec2-api": ("ec2",),
-    "pages": ("test_pages.py",),
+    "pages-operations": ("pages/test_operations.py",),
+    "pages-services": ("pages/test_services.py",),
+    "pages-databases": ("pages/test_databases.py",),
+    "pages-hosts": ("pages/test_hosts.py",),
+    "pages-ec2": ("pages/test_ec2.py",),
 }
 
 
@@ -98,3 +105,13 @@ def part_of(module: Path) -> str:
         if any(module.is_relative_to(path) for path in paths(part)):
             return part
     return ""
+
+
+@cache
+def position(module: Path) -> int:
+    """The place of a module in the order of PARTS; 0 if it is in no part."""
+    declared = [path for part in PARTS for path in paths(part)]
+    for number, path in enumerate(declared, start=1):
+        if module.is_relative_to(path):
+            return number
+    return 0

@@ -34,12 +34,16 @@ def test_hangs(machines):
 
 
 def item(file: str, name: str, *, group: str = "", uses: str = "real_machines", **parameters: str) -> Any:
+    marks = {"xdist_group": SimpleNamespace(args=[group])} if group else {}
+    if name == "last":
+        marks["last"] = SimpleNamespace()
     return SimpleNamespace(
         path=ROOT / "tests" / file,
         nodeid=f"tests/{file}::{name}",
         fixturenames=uses.split(),
         callspec=SimpleNamespace(params=parameters),
-        get_closest_marker=lambda marker: SimpleNamespace(args=[group]) if group else None,
+        location=(file, 1),
+        get_closest_marker=marks.get,
     )
 
 
@@ -79,6 +83,18 @@ def test_a_part_is_one_lane_in_which_modules_share_their_cluster(tmp_path: Path)
         ("test_stock-bookworm", "test_stock-bookworm"),
         ("benchmarks", "benchmarks"),
     ]
+
+
+def test_a_test_that_is_marked_last_ends_its_module(tmp_path: Path) -> None:
+    items = [
+        item("integration/test_fencing.py", "c", uses="real_machines trixie"),
+        item("integration/test_faults.py", "last", uses="real_machines trixie"),
+        item("integration/test_faults.py", "a", uses="real_machines trixie"),
+    ]
+    (tmp_path / "worker").mkdir()
+    factory: Any = SimpleNamespace(getbasetemp=lambda: tmp_path / "worker")
+    lanes.arrange(items, factory)
+    assert [test.nodeid.rpartition("::")[2] for test in items] == ["a", "last", "c"]
 
 
 @pytest.mark.parametrize(

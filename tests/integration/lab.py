@@ -180,9 +180,13 @@ class Cluster:
     home: Home
     name: str
 
+    def spec(self) -> Any:
+        """The specification that its home has saved."""
+        return json.loads((self.home.path / "clusters" / self.name / "spec.json").read_text())
+
     @property
     def id(self) -> str:
-        spec = json.loads((self.home.path / "clusters" / self.name / "spec.json").read_text())
+        spec = self.spec()
         return f"{spec['name']}-{spec['uid']}"
 
     def machine(self, name: str | int) -> Machine:

@@ -59,18 +59,25 @@ class Host(Home):
 
 
 @pytest.fixture(scope="module")
-def host(real_machines: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Host]:
+def offline(real_machines: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Host]:
     online = Home(tmp_path_factory.mktemp("island"))
     online.ok("local.prepare", "--outbound", "local.image", timeout=1800)
     online.ok("local.create", "island", "1", "--profile=cloud")
     host = Host(online.path)
     host.island.start()
     try:
-        host.cluster.ok("up")
         yield host
     finally:
         host.shell(f"{MACHINE} purge {host.cluster.id}")
         host.island.stop()
+
+
+@pytest.fixture
+def host(offline: Host) -> Host:
+    """The host, with a running cluster that has no outbound access."""
+    options = ["--no-outbound"] if offline.cluster.spec().get("outbound") else []
+    offline.cluster.ok("up", *options)
+    return offline
 
 
 def test_a_new_node_reaches_no_other_system(host: Host) -> None:
@@ -139,6 +146,7 @@ def test_both_start_with_the_first_machine_after_a_reboot_of_the_host(host: Host
 
 
 def test_down_leaves_nothing_on_the_host(host: Host) -> None:
+    host.cluster.ok("up", "--outbound")
     host.cluster.ok("down")
     assert host.shell("ip netns list; nft list ruleset; ip -brief link show type veth") == ""
     assert not host.cgroups()

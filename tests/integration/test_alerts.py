@@ -216,7 +216,8 @@ def test_the_dangers_of_a_database_are_reported_and_a_switchover_is_not(watched:
         cluster.ok("up")
 
 
-# Last, since its incident stays open for five minutes.
+# Its incident stays open for five minutes.
+@pytest.mark.last
 def test_a_failing_fence_device_is_reported(watched: Alerted) -> None:
     machines = [watched.cluster.machine(index) for index in range(3)]
     key = "/etc/sirikata-cluster/fencing.key"

@@ -16,8 +16,6 @@ from .test_database_settings import sql
 from .test_postgresql import cut
 from .writer import Writer
 
-pytestmark = pytest.mark.xdist_group("faults")
-
 
 @pytest.fixture(scope="module")
 def folder() -> Iterator[Path]:
@@ -29,10 +27,19 @@ def folder() -> Iterator[Path]:
 
 
 @pytest.fixture(scope="module")
-def db(trixie: Cluster, folder: Path) -> Iterator[Running]:
+def backed_up(trixie: Cluster, folder: Path) -> Iterator[Running]:
     with added(trixie) as database:
         assert "full" in trixie.ok("postgresql.backup", "db", f"--to={folder}").out
         yield database
+
+
+@pytest.fixture
+def db(backed_up: Running) -> Running:
+    """The database, with an empty table `counter`."""
+    backed_up.await_whole()
+    empty = "drop table if exists counter; create table counter (n bigint primary key)"
+    Writer(backed_up.url).query(empty, patience=30)
+    return backed_up
 
 
 def now() -> str:
@@ -49,7 +56,6 @@ def numbers(db: Running) -> list[str]:
 
 def test_it_returns_to_each_moment_and_back(db: Running) -> None:
     writer = Writer(db.url)
-    writer.query("create table counter (n bigint primary key)")
     writer.query("insert into counter values (1)")
     first = now()
     writer.query("insert into counter values (2)")
@@ -77,7 +83,7 @@ def test_the_log_of_a_lost_primary_is_completed_by_the_next_one(db: Running) -> 
     primary.said("mv /usr/bin/pgbackrest.gone /usr/bin/pgbackrest")
     Writer(db.url).query("drop table counter", patience=30)
     db.cluster.ok("postgresql.restore", "db", f"--time={before}")
-    assert numbers(db) == ["1", "2", "3", "4"]
+    assert numbers(db) == ["3", "4"]
 
 
 def archived_row(db: Running, folder: Path, number: int) -> Path:
@@ -105,6 +111,7 @@ def test_with_damaged_or_missing_wal_the_present_data_stays(db: Running, folder:
     segment = archived_row(db, folder, 7)
     archived_row(db, folder, 8)
     rows = numbers(db)
+    intact = segment.read_bytes()
     aside = segment.rename(segment.with_name("aside"))
     assert "WAL is missing" in " ".join(db.status()["warnings"])
     moment = now()
@@ -115,6 +122,7 @@ def test_with_damaged_or_missing_wal_the_present_data_stays(db: Running, folder:
     done = db.cluster.fab("postgresql.restore", "db", f"--time={moment}")
     assert (done.exit, segment.name[:24] in done.err) == (1, True), done
     assert numbers(db) == rows
+    segment.write_bytes(intact)
     eventually(lambda: db.cluster.runs_on("app"), within=30, what="its service runs again")
     db.cluster.ok("service.remove", "app")
 
@@ -129,18 +137,30 @@ def test_the_nightly_backup_runs_on_the_primary_only(db: Running) -> None:
 
 
 def test_an_overflowing_queue_drops_no_history_file(db: Running, folder: Path) -> None:
-    for index in range(3):
-        db.cluster.machine(index).said("sed -i s/max=4GiB/max=0/ /etc/postgresql/*/db/pgbackrest.conf")
+    def change_limit(old: str, new: str) -> None:
+        for index in range(3):
+            db.cluster.machine(index).said(
+                f"sed -i s/max={old}/max={new}/ /etc/postgresql/*/db/pgbackrest.conf"
+            )
+
+    change_limit("4GiB", "0")
     before = set(folder.glob("db/archive/**/*.history"))
     db.cluster.ok("postgresql.switch", "db")
     eventually(lambda: set(folder.glob("db/archive/**/*.history")) > before, within=30, what="it is archived")
 
+    change_limit("0", "4GiB")
+    db.cluster.ok("postgresql.backup", "db")  # the dropped WAL has left a gap
 
+
+@pytest.mark.last
 def test_the_newest_backup_is_restored_without_history_files(db: Running, folder: Path) -> None:
+    db.cluster.ok("postgresql.switch", "db")
     Writer(db.url).query("insert into counter values (9)", patience=30)
     db.cluster.ok("postgresql.backup", "db")
     db.cluster.ok("postgresql.remove", "db", "--delete-data")
-    for history in folder.glob("db/archive/**/*.history"):
+    histories = list(folder.glob("db/archive/**/*.history"))
+    assert histories
+    for history in histories:
         history.unlink()
     db.cluster.ok("postgresql.restore", "db", f"--source={folder}")
     assert sql(db.cluster.machine(db.primary), "select max(n) from counter", "db") == "9"

@@ -1,4 +1,4 @@
-"""The example of the README as one file: on every provider, for several operators."""
+"""The example of the README as one file: on local machines, for several operators."""
 
 import base64
 import gzip
@@ -15,13 +15,12 @@ import pytest
 from fabfile.core.team import lock
 from fabfile.core.team.record import FORMAT
 
-from . import test_backups, test_ec2
+from . import test_backups
 from .checkout import NAME, Checkout, checkout, deploy_from_an_empty_home
 from .guestbook import ask
 from .lab import Home, call, eventually, machine
 
 pytestmark = pytest.mark.usefixtures("real_machines")
-cloud = test_ec2.cloud
 folder = test_backups.folder
 
 JOB = "  job: /usr/bin/sleep infinity\n"
@@ -44,9 +43,16 @@ def bob(alice: Checkout) -> Checkout:
     return deploy_from_an_empty_home(alice)
 
 
+def sign(operator: Checkout) -> str:
+    """Write a new entry into the guestbook, and return it."""
+    url = operator.cluster.ok("service.open", "web", "--print").out.strip()
+    entry = os.urandom(4).hex()
+    eventually(lambda: ask(url, entry.encode()), within=20, what="the guestbook takes an entry")
+    return entry
+
+
 def test_the_application_runs_and_its_plan_is_empty(alice: Checkout) -> None:
-    url = alice.cluster.ok("service.open", "web", "--print").out.strip()
-    assert ask(url, b"first") == {"id": 1}
+    assert sign(alice) in alice.page()["entries"]
     assert "no changes" in alice.up().err
 
 
@@ -60,7 +66,10 @@ def test_the_export_has_no_secrets_and_an_empty_plan(alice: Checkout) -> None:
 
 
 def test_a_second_operator_needs_only_the_repository(alice: Checkout, bob: Checkout) -> None:
-    assert bob.page() == {"greeting": "Hello", "entries": ["first"]}
+    entry = sign(alice)
+    page = bob.page()
+    assert page["greeting"] == "Hello"
+    assert entry in page["entries"]
     assert bob.cluster.id == alice.cluster.id
     assert alice.cluster.machine(1).said(f"stat -c '%a %U' {lock.FOLDER}") == "700 root"
 
@@ -243,13 +252,15 @@ def test_a_dead_holder_loses_the_lock_within_a_minute(alice: Checkout, bob: Chec
 
 
 def test_a_cluster_without_quorum_is_repaired_from_an_empty_home(alice: Checkout) -> None:
+    entry = sign(alice)
     for index in (1, 2):
         assert machine("off", alice.cluster.id, f"node{index}").exit == 0
     dave = alice.colleague("dave")
     dave.up()
-    assert dave.page()["entries"] == ["first"]
+    assert entry in dave.page()["entries"]
 
 
+@pytest.mark.last
 def test_the_size_follows_the_file_and_a_stale_home_learns_of_it(alice: Checkout, bob: Checkout) -> None:
     bob.edit("size: 3", "size: 4\nquorum-device: own")
     bob.up()
@@ -257,9 +268,12 @@ def test_the_size_follows_the_file_and_a_stale_home_learns_of_it(alice: Checkout
     assert "4 of 4 nodes online" in alice.cluster.ok("up").out
     assert "node3" in alice.fab("up").err
     assert "3 of 3 nodes online" in alice.up("--yes").out
+    bob.file.write_text(alice.file.read_text())
 
 
+@pytest.mark.last
 def test_the_file_rebuilds_a_cluster_that_has_lost_all_machines(alice: Checkout, bob: Checkout) -> None:
+    sign(alice)
     alice.cluster.ok("down", "--delete-data")
     alice.up()
     assert alice.page()["entries"] == []
@@ -268,6 +282,7 @@ def test_the_file_rebuilds_a_cluster_that_has_lost_all_machines(alice: Checkout,
     assert "no changes" in bob.cluster.ok("up").err
 
 
+@pytest.mark.last
 def test_a_link_alerts_metrics_and_backups_are_added_in_one_command(alice: Checkout, folder: Path) -> None:
     alice.edit("    postgresql:\n", f"    postgresql:\n      backup: {folder}\n")
     before = alice.file.read_text()
@@ -288,35 +303,3 @@ def test_a_link_alerts_metrics_and_backups_are_added_in_one_command(alice: Check
     assert alice.steps() == []
     assert "LINK ID 1" not in node.said("corosync-cfgtool -s")
     assert ":9100 " not in node.said("ss -Hltn")
-    alice.cluster.ok("down", "--delete-data")
-
-
-def test_the_same_file_works_on_ec2(cloud: test_ec2.Cloud, tmp_path: Path) -> None:
-    cloud.home.ok("ec2.security-create", NAME, "ec2.profile-create", NAME)
-    for name in ("bob", "eve"):
-        assert (
-            call(["ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", str(tmp_path / f"id_{name}")]).exit
-            == 0
-        )
-    provider = f"ec2: {{group: {NAME}, instance-profile: {NAME}-nodes, ttl: 8h}}\n"
-    operators = f"operators: {{bob: {tmp_path}/id_bob.pub, eve: {tmp_path}/id_eve.pub}}\n"
-    alice = checkout(cloud.home, tmp_path, provider + operators)
-    alice.up()
-    bob = deploy_from_an_empty_home(alice, SIRIKATA_CLUSTER_PEMFILE=str(tmp_path / "id_bob"))
-    assert not (bob.home.path / "clusters" / NAME / "secrets/ssh_key").exists()
-
-    ends = bob.cluster.status()["ends"]
-    bob.edit("ttl: 8h", "ttl: 20h")
-    assert len(bob.steps()) == 1
-    bob.up()
-    assert bob.cluster.status()["ends"] > ends
-    assert bob.steps() == []
-
-    eve = alice.colleague("eve", SIRIKATA_CLUSTER_PEMFILE=str(tmp_path / "id_eve"))
-    eve.cluster.ok("cluster.adopt")
-    bob.cluster.ok("operators.remove", "eve")
-    assert eve.cluster.fab("cluster.nodes.run", "true").exit == 1
-
-    bob.cluster.ok("cluster.nodes.replace", "2", timeout=3000)
-    assert "no changes" in alice.cluster.ok("up").err
-    bob.cluster.ok("down", "--delete-data")

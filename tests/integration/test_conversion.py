@@ -51,15 +51,12 @@ def marked(db: Running) -> list[str]:
     return [node for node in NODES if db.cluster.machine(node).sudo(test).exit == 0]
 
 
-def test_up_leaves_the_databases_running_and_recommends_the_conversion(old: dict[str, Running]) -> None:
+def test_up_recommends_the_conversion_which_resumes_and_keeps_everything(old: dict[str, Running]) -> None:
     db = old["db"]
     started = Writer(db.url).query("select pg_postmaster_start_time()", patience=30)
     assert "fab postgresql.convert old db" in db.cluster.ok("up").err
     assert Writer(db.url).query("select pg_postmaster_start_time()", patience=30) == started
 
-
-def test_an_interrupted_conversion_resumes_and_keeps_everything(old: dict[str, Running]) -> None:
-    db = old["db"]
     mark_standbys(db)
     with Writer(db.url) as writer:
         for step in ("clone db", "hand db over", "re-create the standby"):
@@ -82,8 +79,12 @@ def test_an_interrupted_conversion_resumes_and_keeps_everything(old: dict[str, R
     db.cluster.ok("postgresql.check-backup", "db")
 
 
+@pytest.mark.last
 def test_a_change_converts_first_while_a_node_is_dead(old: dict[str, Running]) -> None:
     shop = old["shop"]
+    shop.cluster.ok("up")
+    shop.cluster.ok("postgresql.convert", "db")
+
     # A tablespace leaves no room for a second data directory, so the standby is cloned in its place.
     for node in NODES:
         shop.cluster.machine(node).said("install -d -o postgres -m 700 /srv/space")

@@ -7,8 +7,6 @@ import pytest
 
 from .lab import Cluster, noisy
 
-pytestmark = pytest.mark.xdist_group("faults")
-
 NODES = range(3)
 CONF = "/etc/corosync/corosync.conf"
 

@@ -206,6 +206,7 @@ def test_it_says_when_its_command_hangs_or_has_ended(dashboard: Dashboard, page:
     expect(notice).to_contain_text("does not respond")
 
 
+@pytest.mark.last
 def test_it_says_when_no_node_responds(cluster: Cluster, page: Page) -> None:
     for index in range(3):
         assert machine("link", cluster.id, f"node{index}", "down").exit == 0

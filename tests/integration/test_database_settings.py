@@ -12,8 +12,6 @@ from .database import Running, added
 from .lab import Cluster, Done, Machine, eventually, type_in
 from .writer import Writer
 
-pytestmark = pytest.mark.xdist_group("faults")
-
 DATA = "/var/lib/postgresql/17/db"
 ETC = "/etc/postgresql/17/db"
 PSQL = "cd / && runuser -u postgres -- psql -XAtq -v ON_ERROR_STOP=1"
@@ -172,6 +170,7 @@ def test_the_manual_converts_a_database_from_sql_ascii(db: Running) -> None:
     assert "SQL_ASCII" not in " ".join(db.status()["warnings"])
 
 
+@pytest.mark.last
 def test_a_file_changes_port_and_clients_and_starts_a_service_after_it(db: Running, tmp_path: Path) -> None:
     clients = "select count(*) from pg_hba_file_rules where address = '10.0.0.0'"
     db.cluster.ok("postgresql.add", "db", "--client=10.0.0.0/8")

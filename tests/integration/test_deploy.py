@@ -33,13 +33,13 @@ def succeeded(done: Done) -> Done:
 
 
 def test_it_serves_from_its_database_on_every_node(web: Guestbook) -> None:
-    assert ask(web.url, b"first") == {"id": 1}
-    assert ask(web.url)["entries"] == ["first"]
+    assert ask(web.url, b"first")["id"]
+    assert "first" in ask(web.url)["entries"]
     web.await_current_everywhere()
     assert "no changes" in web.cluster.ok("up").err
 
 
-def test_a_deployment_switches_one_copy_at_a_time_and_the_second_does_nothing(web: Guestbook) -> None:
+def test_a_deployment_switches_one_copy_at_a_time_only_once_and_can_be_rolled_back(web: Guestbook) -> None:
     former = web.current()
     web.edit()
     (web.folder / ".env").write_text("KEY=1")
@@ -55,6 +55,10 @@ def test_a_deployment_switches_one_copy_at_a_time_and_the_second_does_nothing(we
     processes = web.processes()
     assert "is unchanged" in succeeded(web.deploy()).out
     assert web.processes() == processes
+
+    assert "migrate" not in web.cluster.ok("service.rollback", "web").err
+    assert web.current() == former
+    web.await_current_everywhere()
 
 
 @pytest.mark.parametrize(
@@ -82,14 +86,6 @@ def test_a_broken_release_reaches_no_client_and_is_undone_with_its_settings(
     assert web.releases()[-1]["id"] not in web.cluster.machine(2).said(
         "ls /opt/sirikata-cluster/releases/web"
     )
-
-
-def test_a_rollback_returns_to_the_release_before(web: Guestbook) -> None:
-    first = web.releases()[0]["id"]
-    assert "migrate" not in web.cluster.ok("service.rollback", "web").err
-    assert web.current() == first
-    web.await_current_everywhere()
-    assert web.cluster.fab("service.rollback", "web").exit == 2
 
 
 @pytest.mark.parametrize(
@@ -204,6 +200,7 @@ def test_a_broken_release_does_not_survive_an_interruption(web: Guestbook, tmp_p
     cluster = web.cluster
     (tmp_path / "run").write_text("exec sleep infinity")
     cluster.ok("service.add", "single", "/bin/sh run", f"--source={tmp_path}", "--min-uptime=5")
+    assert "has no earlier release" in cluster.fab("service.rollback", "single").err
     (tmp_path / "run").write_text("sleep 2")
     with cluster.home.start("service.deploy", cluster.name, "single", str(tmp_path)) as process:
         assert any(line.startswith("restart single") for line in process.stderr)
@@ -233,7 +230,7 @@ def test_a_node_that_was_off_catches_up_by_itself(web: Guestbook) -> None:
     cluster.ok("cluster.nodes.power-off", "2")
     cluster.await_online("node0", "node1")
     cluster.ok("service.status", "db", "--wait=120")
-    cluster.ok("packages.add", "postgresql-17-pgvector,python3-markdown")
+    cluster.ok("packages.add", "python3-markdown")
     web.edit("import markdown")
     succeeded(web.deploy())
 
@@ -262,6 +259,7 @@ def test_status_warns_of_a_node_without_the_release_and_up_repairs_it(web: Guest
 
 def test_a_new_node_of_a_new_master_runs_the_service_and_the_extension(web: Guestbook) -> None:
     cluster = web.cluster
+    cluster.ok("packages.add", "postgresql-17-pgvector")
     primary = json.loads(cluster.ok("postgresql.status", "db", "--json").out)["primary"]
     psql = "cd / && runuser -u postgres -- psql -At db -c"
     cluster.machine(primary).said(f"{psql} 'create extension vector'")
@@ -281,7 +279,9 @@ def test_a_new_node_of_a_new_master_runs_the_service_and_the_extension(web: Gues
 def test_down_and_up_bring_back_the_application_with_its_data(web: Guestbook, tmp_path: Path) -> None:
     cluster = web.cluster
     cluster.ok("postgresql.backup", "db", f"--to={tmp_path}/backups")
+    url = web.url
+    eventually(lambda: ask(url, b"kept"), within=20, what="it writes")
     cluster.ok("down")
     cluster.ok("up", timeout=1800)
     web.await_current_everywhere()
-    assert "first" in ask(web.url)["entries"]
+    assert "kept" in ask(web.url)["entries"]

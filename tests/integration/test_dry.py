@@ -11,8 +11,6 @@ from tests.paths import ROOT
 
 from .lab import Cluster, machine
 
-pytestmark = pytest.mark.xdist_group("faults")
-
 # Of a node: its configuration of the cluster with the number of its changes, but not that of Pacemaker's own
 # notes; and every file that this tool puts there, with times.  The monitor writes its events at any time.
 STATE = (

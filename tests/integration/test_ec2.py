@@ -16,13 +16,12 @@ from typing import Any
 import boto3
 import pytest
 
-from tests.pages import DOCS, shape, steps
+from tests.pages import DOCS, steps
 
 from .database import url_in
 from .lab import ROOT, SUDO, Home, Machine, call, eventually, machine, next_step
 
 NAME = "web"
-pytestmark = pytest.mark.xdist_group("ec2")
 
 
 @dataclass
@@ -96,8 +95,8 @@ class Cloud:
 
 
 @pytest.fixture(scope="module")
-def cloud(real_machines: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cloud]:
-    """Three nodes and a Puppet master, from nothing in one invocation."""
+def laboratory(real_machines: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Cloud]:
+    """An empty account."""
     folder = tmp_path_factory.mktemp("cloud")
     process = subprocess.Popen([sys.executable, "-m", "tests.ec2lab", f"--env={folder}/lab.env"], cwd=ROOT)
     try:
@@ -126,13 +125,21 @@ def pipeline(commands: list[str]) -> list[str]:
     return [word for line in words for word in line[1:]]
 
 
-def test_the_lines_of_the_readme_are_one_invocation_and_print_what_it_shows(cloud: Cloud) -> None:
-    typed = steps("EC2", DOCS / "ec2.md")
-    assert len(typed) == 5
-    done = cloud.home.ok(*pipeline([command for command, _ in typed]))
-    assert shape(done.out) == [line for _, shown in typed for line in shape(shown)]
-    assert cloud.runs_on("job") == ["node1"]
-    assert cloud.tell("counts")["RunInstances"] <= 6, "the master, a node in each zone, a trial of each role"
+@pytest.fixture(scope="module")
+def launches(laboratory: Cloud) -> int:
+    """Type the first lines of the page on EC2 as one invocation; how often that has called RunInstances."""
+    laboratory.home.ok(*pipeline([command for command, _ in steps("EC2", DOCS / "ec2.md")]))
+    return int(laboratory.tell("counts")["RunInstances"])
+
+
+@pytest.fixture
+def cloud(laboratory: Cloud, launches: int) -> Cloud:
+    """Three nodes with the service `job`, and a Puppet master."""
+    return laboratory
+
+
+def test_a_cluster_needs_few_launches(launches: int) -> None:
+    assert launches <= 6, "the master, a node in each zone, a trial of each role"
 
 
 def test_members_talk_over_private_addresses_and_we_come_over_public_ones(cloud: Cloud) -> None:
@@ -271,6 +278,7 @@ def test_a_cluster_whose_files_are_lost_is_found_and_taken_back(cloud: Cloud) ->
     assert len(cloud.runs_on("job")) == 1
 
 
+@pytest.mark.last
 def test_nothing_is_left_at_the_end(cloud: Cloud) -> None:
     refused = cloud.home.fab("cluster.destroy", NAME)
     assert refused.exit == 1

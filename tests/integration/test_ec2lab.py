@@ -13,7 +13,6 @@ from tests.ec2lab.laboratory import Laboratory
 
 from .lab import ROOT, Done, call, eventually, machine
 
-pytestmark = pytest.mark.xdist_group("ec2")
 DEBIAN = IMAGES[0].id
 USER_DATA = """\
 #cloud-config
@@ -141,6 +140,7 @@ def test_a_group_keeps_out_what_it_does_not_admit(
         socket.create_connection((address, 25), timeout=0.5)
 
 
+@pytest.mark.last
 def test_stop_start_and_terminate_are_done_to_the_machine(lab: Laboratory, ec2: Any, two: list[str]) -> None:
     assert lab.hypervisor
     first, second = two

@@ -7,8 +7,6 @@ import pytest
 from .lab import Cluster, eventually, machine, next_step
 from .overlap import assert_never_twice, forget, witness
 
-pytestmark = pytest.mark.xdist_group("faults")
-
 EVERYONE = {"node0", "node1", "node2"}
 # Changes with each start of the cluster's daemons.
 STARTED = "systemctl show -P InvocationID corosync pacemaker"

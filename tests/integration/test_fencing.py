@@ -11,8 +11,6 @@ import pytest
 from .lab import Cluster, eventually
 from .test_faults import others, seen
 
-pytestmark = pytest.mark.xdist_group("faults")
-
 KEY = "/etc/sirikata-cluster/fencing.key"
 AGENT = "/usr/lib/ocf/resource.d/sirikata/service"
 CARRY_ON = 90  # seconds; Pacemaker looks anew each minute after ten attempts

@@ -2,12 +2,9 @@
 
 import shlex
 
-import pytest
-
 from .lab import Cluster, Home
 
 
-@pytest.mark.xdist_group("bookworm")
 def test_the_first_sirikata_clusters_commands_make_one_of_debian_12(home: Home) -> None:
     """In one pipeline; a service runs on what it makes."""
     pipeline = (

@@ -170,6 +170,7 @@ def test_the_listener_goes_with_the_last_machine_and_comes_with_the_first(pair: 
     assert pair.fence(0, "list", "").out.split() == ["node0", "node1"]
 
 
+@pytest.mark.last
 def test_a_removed_machine_counts_as_off(pair: Pair) -> None:
     assert machine("remove", pair.cluster, "node1").exit == 0
     assert pair.fence(0, "reboot", "node1").exit == 0

@@ -1,4 +1,4 @@
-"""Exporters on real machines of Debian 12 and 13, scraped by a real Prometheus with the shipped rules."""
+"""Exporters on real machines, scraped by a real Prometheus with the shipped rules."""
 
 import json
 import re
@@ -9,23 +9,45 @@ import pytest
 import yaml
 
 from . import prometheus
-from .lab import Cluster, Home, eventually
+from .lab import Cluster, eventually
 from .prometheus import Prometheus, fetch
 
 PORTS = (9100, 9187, 9664)
 FENCE_AGENT = "/usr/sbin/fence_sirikata_local"
 
 
-@pytest.fixture(scope="module", params=["trixie", "bookworm"])
-def cluster(request: pytest.FixtureRequest, home: Home) -> Cluster:
-    """Three nodes.  Each test builds on those before it."""
-    name = f"metrics-{request.param}"
-    home.ok("up", name, f"--suite={request.param}", timeout=1800)
-    return Cluster(home, name)
+def remove_database(cluster: Cluster) -> None:
+    if cluster.spec().get("databases"):
+        cluster.ok("postgresql.remove", "db", "--delete-data")
+
+
+@pytest.fixture(scope="module")
+def cluster(trixie: Cluster) -> Iterator[Cluster]:
+    yield trixie
+    remove_database(trixie)
+    trixie.ok("metrics.off")
 
 
 @pytest.fixture
-def server(cluster: Cluster, tmp_path: Path) -> Iterator[Prometheus]:
+def without_exporters(cluster: Cluster) -> None:
+    """No node has a database or the package of an exporter."""
+    remove_database(cluster)
+    cluster.ok("metrics.off")
+    cluster.ok("cluster.nodes.run", "sudo dpkg --purge prometheus-node-exporter")
+
+
+@pytest.fixture
+def with_metrics(cluster: Cluster) -> None:
+    cluster.ok("metrics.on")
+
+
+@pytest.fixture
+def with_database(cluster: Cluster, with_metrics: None) -> None:
+    cluster.ok("postgresql.add", "db")
+
+
+@pytest.fixture
+def server(cluster: Cluster, with_database: None, tmp_path: Path) -> Iterator[Prometheus]:
     """A Prometheus that has scraped each exporter, and evaluated the rules."""
     configuration = cluster.ok("metrics.config").out
     with prometheus.running(tmp_path, configuration, cluster.home.ok("metrics.rules").out) as running:
@@ -49,6 +71,7 @@ def plan_of_up(cluster: Cluster) -> str:
     return cluster.home.ok("--dry", "up", cluster.name).out
 
 
+@pytest.mark.usefixtures("without_exporters")
 def test_a_port_in_use_is_refused_and_nothing_changes(cluster: Cluster) -> None:
     node = cluster.machine(1)
     node.said("systemd-run --unit=holder python3 -m http.server 9100")
@@ -61,6 +84,7 @@ def test_a_port_in_use_is_refused_and_nothing_changes(cluster: Cluster) -> None:
     assert cluster.machine(0).sudo("test -e /usr/bin/prometheus-node-exporter").exit == 1
 
 
+@pytest.mark.usefixtures("without_exporters")
 def test_an_interrupted_installation_is_completed_and_exporters_listen_only_on_the_cluster_address(
     cluster: Cluster,
 ) -> None:
@@ -83,7 +107,9 @@ def test_an_interrupted_installation_is_completed_and_exporters_listen_only_on_t
     assert "nothing to do" in plan_of_up(cluster)
 
 
+@pytest.mark.usefixtures("with_metrics")
 def test_a_new_database_gets_an_exporter_that_is_no_superuser(cluster: Cluster) -> None:
+    remove_database(cluster)
     cluster.ok("postgresql.add", "db")
     for index in range(3):
         assert "\npg_up 1\n" in fetch(f"http://{address(cluster, index)}:9187/metrics")
@@ -92,6 +118,7 @@ def test_a_new_database_gets_an_exporter_that_is_no_superuser(cluster: Cluster) 
     assert cluster.machine(0).said(f'cd / && runuser -u postgres -- psql -Atc "{query}"') == "f|t"
 
 
+@pytest.mark.usefixtures("with_database")
 def test_a_replaced_node_gets_its_exporters_and_the_same_user_ids(cluster: Cluster) -> None:
     cluster.ok("cluster.nodes.replace", "2", timeout=1800)
     assert exporters(cluster, 2) == [f"{address(cluster, 2)}:{port}" for port in PORTS]
@@ -151,13 +178,16 @@ def test_faults_fire_alerts_and_up_repairs_the_exporters(cluster: Cluster, serve
     eventually(
         lambda: server.alerts("firing").keys() <= {"DiskNearlyFull"}, within=60, what="all is resolved"
     )
+    cluster.ok("alerts.remove", "command")
 
 
+@pytest.mark.usefixtures("with_database")
 def test_a_removed_database_loses_its_exporter(cluster: Cluster) -> None:
     cluster.ok("postgresql.remove", "db", "--delete-data")
     assert exporters(cluster, 0) == [f"{address(cluster, 0)}:{port}" for port in (9100, 9664)]
 
 
+@pytest.mark.usefixtures("with_metrics")
 def test_off_reaches_a_node_that_was_off_by_the_next_up(cluster: Cluster) -> None:
     cluster.ok("cluster.nodes.power-off", "2")
     assert "node2 is skipped" in cluster.ok("metrics.off").err
@@ -168,6 +198,8 @@ def test_off_reaches_a_node_that_was_off_by_the_next_up(cluster: Cluster) -> Non
 
 
 def test_the_option_of_up_does_the_same(cluster: Cluster) -> None:
+    remove_database(cluster)
+    cluster.ok("metrics.off")
     cluster.ok("up", "--metrics")
     assert len(exporters(cluster, 1)) == 2
     cluster.ok("up", "--no-metrics")

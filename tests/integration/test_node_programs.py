@@ -54,17 +54,29 @@ def assert_no_interruption(cluster: Cluster) -> Iterator[None]:
     assert "fence_event" not in node.said("stonith_admin --history '*' --output-as=xml")
 
 
-def test_the_package_replaces_single_programs_without_an_interruption(earlier: Cluster) -> None:
+@pytest.fixture(scope="module")
+def upgraded(earlier: Cluster) -> Cluster:
+    """That cluster after its first `up` by this clone, which must not interrupt anything."""
     with assert_no_interruption(earlier):
         earlier.ok("up")
-    assert "sirikata_node" in earlier.machine(0).said("cat /usr/sbin/fence_sirikata_local")
-    assert "no changes" in earlier.ok("up").err
+    return earlier
+
+
+@pytest.fixture
+def cluster(upgraded: Cluster) -> Cluster:
+    """That cluster with the programs of this clone."""
+    upgraded.ok("up")
+    return upgraded
+
+
+def test_the_package_replaces_single_programs_without_an_interruption(cluster: Cluster) -> None:
+    assert "sirikata_node" in cluster.machine(0).said("cat /usr/sbin/fence_sirikata_local")
+    assert "no changes" in cluster.ok("up").err
 
 
 def test_a_release_with_a_new_module_arrives_without_an_interruption(
-    earlier: Cluster, tmp_path: Path
+    cluster: Cluster, tmp_path: Path
 ) -> None:
-    earlier.ok("up")
     for name in ("data", "fabfile", "templates"):
         shutil.copytree(ROOT / name, tmp_path / name)
     # A mixture of both releases would fail to import one of the two names.
@@ -72,31 +84,32 @@ def test_a_release_with_a_new_module_arrives_without_an_interruption(
     (package / "commands.py").rename(package / "renamed.py")
     for module in package.rglob("*.py"):
         module.write_text(module.read_text().replace(".commands import", ".renamed import"))
-    node = earlier.machine(0)
+    node = cluster.machine(0)
     node.said(f"mkdir {PROGRAMS}/python/ancient && touch -d 2020-01-01 {PROGRAMS}/python/ancient")
 
-    with assert_no_interruption(earlier):
-        Checkout(earlier.home.path, sources=tmp_path).ok("up", earlier.name)
+    with assert_no_interruption(cluster):
+        Checkout(cluster.home.path, sources=tmp_path).ok("up", cluster.name)
 
     node.said(f"ls {PROGRAMS}/python/*/sirikata_node/renamed.py")
     assert len(node.said(f"ls {PROGRAMS}/python").split()) == 2, "this release and the previous one"
     assert ".py" not in node.said(f"ls {PROGRAMS}")
 
 
-def test_a_master_with_a_part_of_an_update_serves_none_of_it(earlier: Cluster) -> None:
+def test_a_master_with_a_part_of_an_update_serves_none_of_it(cluster: Cluster) -> None:
     package = "/etc/puppet/code/environments/*/modules/sirikata_cluster/files/python/sirikata_node"
-    earlier.machine("puppet").said(f"rm {package}/ocf.py")
-    assert "only a part of an update" in earlier.machine(1).sudo("puppet agent --test").err
+    cluster.machine("puppet").said(f"rm {package}/ocf.py")
+    assert "only a part of an update" in cluster.machine(1).sudo("puppet agent --test").err
 
 
-def test_up_repairs_a_damaged_module(earlier: Cluster) -> None:
-    node = earlier.machine(1)
+def test_up_repairs_a_damaged_module(cluster: Cluster) -> None:
+    node = cluster.machine(1)
     node.said(f"echo damaged | tee {PROGRAMS}/python/*/sirikata_node/sirikata/servermap.py")
-    earlier.ok("up")
+    cluster.ok("up")
     assert "--port" in node.said(f"{PROGRAMS}/servermap --help")
 
 
-def test_the_updated_agents_fence_a_node_and_start_its_service_elsewhere(earlier: Cluster) -> None:
-    survivor = earlier.machine(1)
+@pytest.mark.last
+def test_the_updated_agents_fence_a_node_and_start_its_service_elsewhere(cluster: Cluster) -> None:
+    survivor = cluster.machine(1)
     survivor.said("stonith_admin --fence node0")
-    eventually(lambda: earlier.runs_on("web") == ["node1"], within=120, what="the service runs on node1")
+    eventually(lambda: cluster.runs_on("web") == ["node1"], within=120, what="the service runs on node1")

@@ -45,6 +45,11 @@ def in_use(cluster: Cluster) -> set[str]:
     return {cluster.machine(index).said(f"{CURRENT}/bin/pinto --version | head -n 1") for index in range(3)}
 
 
+@pytest.fixture(scope="module")
+def second_version(fleet: Cluster, tmp_path_factory: pytest.TempPathFactory) -> Path:
+    return package(fleet.home, tmp_path_factory.mktemp("second"), "version two")
+
+
 def journal(machine: Machine, service: str, since: float) -> str:
     unit = f"sirikata-service-{service}"
     # To the microsecond: what a test finds may have been started right before it.
@@ -71,13 +76,14 @@ def versions_that_run(cluster: Cluster, since: float) -> set[str]:
 
 
 def test_a_second_version_reaches_every_node_and_restarts_one_at_a_time(
-    fleet: Cluster, tmp_path: Path
+    fleet: Cluster, second_version: Path
 ) -> None:
-    assert not any("two" in said for said in in_use(fleet))
+    if any("two" in said for said in in_use(fleet)):
+        fleet.ok("sirikata.rollback")
     (where,) = fleet.runs_on("bystander")
     bystander = "systemctl show --property=MainPID --property=InvocationID sirikata-service-bystander"
     before, begun = fleet.machine(where).said(bystander), time.time()
-    fleet.ok("sirikata.sync", str(package(fleet.home, tmp_path, "version two")))
+    fleet.ok("sirikata.sync", str(second_version))
     assert all("version two" in said for said in in_use(fleet)), in_use(fleet)
     assert versions_that_run(fleet, begun) == {TWO}
     found = gaps(fleet, begun)
@@ -98,6 +104,7 @@ def test_a_damaged_archive_leaves_the_old_version_in_place_on_every_node(
     fleet: Cluster, tmp_path: Path
 ) -> None:
     begun = time.time()
+    before = in_use(fleet)
     spec = fleet.home.path / "clusters" / fleet.name / "spec.json"
     asked = spec.read_text()
     archive = package(fleet.home, tmp_path, "version three")
@@ -108,11 +115,15 @@ def test_a_damaged_archive_leaves_the_old_version_in_place_on_every_node(
     done = fleet.fab("sirikata.sync", f"file://{there}", f"--sha256={'0' * 64}")
     assert (done.exit, "Nothing changed" in done.err) == (1, True), done
     assert spec.read_text() == asked
-    assert all("version two" in said for said in in_use(fleet))
+    assert in_use(fleet) == before
     assert gaps(fleet, begun) == []
 
 
-def test_a_rollback_that_is_interrupted_is_finished_when_it_is_run_again(fleet: Cluster) -> None:
+def test_a_rollback_that_is_interrupted_is_finished_when_it_is_run_again(
+    fleet: Cluster, second_version: Path
+) -> None:
+    if not any("two" in said for said in in_use(fleet)):
+        fleet.ok("sirikata.sync", str(second_version))
     begun = time.time()
     process = fleet.home.start("sirikata.rollback", fleet.name)
     assert process.stderr

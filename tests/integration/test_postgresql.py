@@ -14,8 +14,6 @@ from .database import Running, added
 from .lab import Cluster, eventually
 from .writer import Failed, Writer
 
-pytestmark = pytest.mark.xdist_group("faults")
-
 ETC = "/etc/postgresql/*/db"
 DATA = "/var/lib/postgresql/*/db"
 # WAL that no standby has to confirm.
@@ -27,9 +25,23 @@ UNCONFIRMED = """
 
 
 @pytest.fixture(scope="module")
-def db(trixie: Cluster) -> Iterator[Running]:
+def created(trixie: Cluster) -> Iterator[Running]:
     with added(trixie, "--role=reader", "--setting=work_mem=8MB", "--locale=sv_SE.UTF-8") as database:
         yield database
+
+
+@pytest.fixture(scope="module")
+def first_primary(created: Running) -> tuple[str, str]:
+    """The node and the timeline of the primary, before any test has moved it."""
+    primary = roles(created)[0]
+    return primary.name, sql(primary, "select timeline_id from pg_control_checkpoint()")
+
+
+@pytest.fixture
+def db(created: Running, first_primary: tuple[str, str]) -> Running:
+    """The database, when every server is current."""
+    created.await_whole()
+    return created
 
 
 def cut(db: Running, *nodes: str) -> None:
@@ -100,10 +112,9 @@ def started(server: Server) -> str:
     return sql(server, "select pg_postmaster_start_time()")
 
 
-def test_its_first_primary_stays(db: Running) -> None:
-    primary = roles(db)[0]
+def test_its_first_primary_stays(first_primary: tuple[str, str]) -> None:
     # Patroni promotes the server that it adopts, once.
-    assert (primary.name, sql(primary, "select timeline_id from pg_control_checkpoint()")) == ("node0", "2")
+    assert first_primary == ("node0", "2")
 
 
 def test_it_stores_utf8_and_sorts_by_its_locale(db: Running) -> None:
@@ -164,7 +175,7 @@ def test_its_passwords_are_in_private_files_only(db: Running) -> None:
 def test_a_standby_takes_over_from_a_primary_without_power(db: Running) -> None:
     before = db.primary
     with Writer(db.url) as writer:
-        time.sleep(1)
+        writer.await_more(after=0, within=10)
         cut(db, before)
         writer.await_more(after=time.time(), within=30)
         db.await_whole()
@@ -177,7 +188,7 @@ def test_a_standby_takes_over_from_a_primary_without_power(db: Running) -> None:
 def test_the_loss_of_a_standby_delays_commits_only_until_it_is_noticed(db: Running) -> None:
     standby = next(copy["node"] for copy in db.status()["copies"] if copy["state"] == "streaming")
     with Writer(db.url) as writer:
-        time.sleep(1)
+        writer.await_more(after=0, within=10)
         cut(db, standby)
         time.sleep(5)
         db.await_whole()
@@ -188,7 +199,7 @@ def test_the_loss_of_a_standby_delays_commits_only_until_it_is_noticed(db: Runni
 def test_it_comes_back_when_all_machines_lost_their_power(db: Running) -> None:
     everyone = [copy["node"] for copy in db.status()["copies"]]
     with Writer(db.url) as writer:
-        time.sleep(1)
+        writer.await_more(after=0, within=10)
         cut(db, *everyone)
         time.sleep(1)
         switch_on(db, *everyone)

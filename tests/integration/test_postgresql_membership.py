@@ -1,9 +1,6 @@
-"""A database while nodes come and go, on Debian 12, whose Patroni, etcd and Pacemaker differ.
+"""A database while nodes come and go, on Debian 12, whose Patroni, etcd and Pacemaker differ."""
 
-The tests change one cluster, in their order.
-"""
-
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 
 import pytest
 
@@ -14,14 +11,25 @@ from .test_postgresql import patronictl, roles, sql, started, writing
 
 
 @pytest.fixture(scope="module")
-def db(home: Home) -> Iterator[Running]:
+def db(home: Home) -> Running:
     home.ok("up", "members", "--suite=bookworm", "--profile=cloud", timeout=1800)
     cluster = Cluster(home, "members")
-    try:
-        yield Running(cluster, url_in(cluster.ok("postgresql.add", "db").out))
-    finally:
-        cluster.ok("down", "--delete-data")
-        cluster.ok("cluster.destroy")
+    return Running(cluster, url_in(cluster.ok("postgresql.add", "db").out))
+
+
+@pytest.fixture(scope="module")
+def tablespace(db: Running) -> None:
+    """The database has the table `far`, with the row 7, in a tablespace."""
+    servers = roles(db)
+    for server in servers:
+        server.machine.said("install -d -o postgres /srv/space")
+    create = "create tablespace space location '/srv/space'; create table far tablespace space as select 7;"
+    sql(servers[0], create)
+
+
+def indexes(db: Running) -> list[int]:
+    """The indexes of the three nodes.  The first is always 0."""
+    return [int(node["name"].removeprefix("node")) for node in db.cluster.status()["nodes"]]
 
 
 def etcd_nodes(db: Running) -> list[str]:
@@ -42,15 +50,9 @@ def test_it_fails_over_as_on_debian_13(db: Running, scenario: Callable[[Running]
     scenario(db)
 
 
-def test_writes_continue_while_it_grows_to_six_nodes(db: Running) -> None:
-    servers = roles(db)
-    for server in servers:
-        server.machine.said("install -d -o postgres /srv/space")
-    primary = servers[0]
-    sql(
-        primary,
-        "create tablespace space location '/srv/space'; create table far tablespace space as select 7;",
-    )
+@pytest.mark.usefixtures("tablespace")
+def test_writes_continue_while_it_grows_to_six_nodes_and_shrinks_again(db: Running) -> None:
+    primary = roles(db)[0]
     before = started(primary)
     with writing(db) as writer:
         db.cluster.ok("up", "--size=6", "--force", timeout=1800)
@@ -59,15 +61,12 @@ def test_writes_continue_while_it_grows_to_six_nodes(db: Running) -> None:
     assert [sql(server, "table far") for server in roles(db)] == ["7"] * 6
     assert etcd_nodes(db) == ["node0", "node1", "node2", "node3", "node4"]
 
-
-def test_an_asynchronous_standby_can_become_the_primary(db: Running) -> None:
+    # An asynchronous standby.
     with writing(db):
         db.cluster.ok("postgresql.switch", "db", "--index=5")
     assert db.primary == "node5"
     assert "synchronous_node_count: 2" in patronictl(roles(db)[0], "show-config")
 
-
-def test_writes_continue_while_it_shrinks_to_three_nodes(db: Running) -> None:
     with writing(db):
         db.cluster.ok("cluster.nodes.remove", "1")
         assert etcd_nodes(db) == ["node0", "node2", "node3", "node4", "node5"]
@@ -76,18 +75,24 @@ def test_writes_continue_while_it_shrinks_to_three_nodes(db: Running) -> None:
 
 
 def test_it_restarts_while_a_machine_is_terminated(db: Running) -> None:
+    _, kept, lost = indexes(db)
     with writing(db) as writer:
-        db.cluster.ok("cluster.nodes.terminate", "--index=3")
-        db.cluster.machine(0).said(f"patronictl -c {failures.ETC}/patroni restart --force db node0 node2")
+        db.cluster.ok("cluster.nodes.terminate", f"--index={lost}")
+        db.cluster.machine(0).said(
+            f"patronictl -c {failures.ETC}/patroni restart --force db node0 node{kept}"
+        )
         writer.query("insert into counter values (1) on conflict do nothing", patience=60)
-        assert "node3 joined etcd" in db.cluster.ok("up").err
+        assert f"node{lost} joined etcd" in db.cluster.ok("up").err
 
 
 def test_the_last_server_is_promoted_only_on_request(db: Running) -> None:
-    db.cluster.ok("postgresql.switch", "db", "--index=2")
+    lost = indexes(db)[1:]
+    db.await_whole()
+    if db.primary == "node0":
+        db.cluster.ok("postgresql.switch", "db", f"--index={lost[0]}")
     with writing(db):
-        failures.cut(db, "node2", "node3")
-        for index in (2, 3):
+        failures.cut(db, *(f"node{index}" for index in lost))
+        for index in lost:
             db.cluster.ok("cluster.nodes.terminate", f"--index={index}", "--force", "--delete-data")
         failed = db.cluster.fab("up", timeout=1800)
         assert (failed.exit, "postgresql.promote" in failed.err) == (1, True), failed
@@ -95,6 +100,8 @@ def test_the_last_server_is_promoted_only_on_request(db: Running) -> None:
         db.cluster.ok("postgresql.promote", "db", "0")
 
 
+@pytest.mark.last
+@pytest.mark.usefixtures("tablespace")
 def test_etcd_is_removed_with_the_last_database_and_a_hosts_own_stays(db: Running) -> None:
     host = db.cluster.machine(0)
     assert host.sudo("systemctl is-active etcd patroni || systemctl is-enabled etcd").exit != 0

@@ -4,8 +4,6 @@ import pytest
 
 from .lab import Cluster, Machine, eventually
 
-pytestmark = pytest.mark.xdist_group("faults")
-
 AUTHKEY = "/etc/corosync/authkey"
 # The daemon runs the agent at a moment of its own, which would repair what a test breaks.  A run that has
 # begun survives it.

@@ -5,14 +5,10 @@ All of them, and pairs: tests/campaign/test_fencing.py.
 
 import time
 
-import pytest
-
 from ..campaign.faults import KINDS as ALL
 from ..campaign.faults import Plan
 from ..campaign.rounds import field_of
 from .lab import Cluster
-
-pytestmark = pytest.mark.xdist_group("faults")
 
 KINDS = [
     kind

@@ -1,7 +1,6 @@
 """A Puppet master of the user's own, reached over SSH.  Two clusters share it in tests/campaign."""
 
 from collections.abc import Iterator
-from pathlib import Path
 
 import pytest
 
@@ -70,9 +69,10 @@ def test_a_master_with_settings_of_its_own_is_left_alone(person: Home, master: M
         person.fab("down", "three", "cluster.destroy", "three")
 
 
-def test_a_master_that_cannot_be_reached_is_named(person: Home, tmp_path: Path) -> None:
-    done = person.fab("up", "four", "--size=1", "--puppet-master=198.18.255.9")
+def test_a_master_that_cannot_be_reached_is_named(person: Home) -> None:
+    unused = person.environment["MASTER"].rpartition(".")[0] + ".99"
+    done = person.fab("up", "four", "--size=1", f"--puppet-master={unused}")
     assert done.exit == 1
-    assert "198.18.255.9" in done.err
+    assert unused in done.err
     assert "Traceback" not in done.err
     person.fab("down", "four", "cluster.destroy", "four")

@@ -31,14 +31,42 @@ def write_code(folder: Path, manifest: str) -> str:
     return str(folder)
 
 
-def test_a_package_comes_to_its_type_without_its_daemon(cluster: Cluster) -> None:
+@pytest.fixture(scope="module")
+def cache(cluster: Cluster) -> None:
+    """The service `cache` runs from a package that only its type of node has."""
     cluster.ok("packages.add", "memcached", "--type=cache")
+    cluster.ok("service.add", "cache", "/usr/bin/memcached -u nobody", "--on=capability:cache")
+
+
+@pytest.fixture(scope="module")
+def motd(cluster: Cluster, tmp_path_factory: pytest.TempPathFactory) -> None:
+    """The nodes have the class `motd`."""
+    cluster.ok("puppet.code", write_code(tmp_path_factory.mktemp("code"), CLASS))
+    cluster.ok("classes.add", "motd")
+
+
+@pytest.fixture(scope="module")
+def site(cluster: Cluster, tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The only page of the service `site`, in the folder that it is deployed from."""
+    page = tmp_path_factory.mktemp("site") / "index.html"
+    page.write_text("one")
+    options = (
+        f"--source={page.parent}",
+        "--ready=tcp:8080",
+        "--copies=all",
+        "--address=auto",
+        "--min-uptime=1",
+    )
+    cluster.ok("service.add", "site", "/usr/bin/python3 -m http.server 8080", *options)
+    return page
+
+
+@pytest.mark.usefixtures("cache")
+def test_a_package_comes_to_its_type_without_its_daemon(cluster: Cluster) -> None:
     assert cluster.machine(0).sudo("test -e /usr/bin/memcached").exit == 1
     node = cluster.machine(1)
     state = node.said("systemctl show --property=UnitFileState,ActiveEnterTimestampMonotonic memcached")
     assert sorted(state.split()) == ["ActiveEnterTimestampMonotonic=0", "UnitFileState=disabled"]
-
-    cluster.ok("service.add", "cache", "/usr/bin/memcached -u nobody", "--on=capability:cache")
     assert "is used by cache" in cluster.fab("packages.remove", "memcached").err
 
 
@@ -52,9 +80,8 @@ def test_unknown_packages_are_refused_at_once(cluster: Cluster) -> None:
     assert saved(cluster) == before
 
 
+@pytest.mark.usefixtures("motd")
 def test_own_classes_get_their_data_and_broken_ones_are_refused(cluster: Cluster, tmp_path: Path) -> None:
-    cluster.ok("puppet.code", write_code(tmp_path / "good", CLASS))
-    cluster.ok("classes.add", "motd")
     assert [cluster.machine(index).said("cat /etc/motd") for index in range(2)] == ["everywhere", "here"]
 
     before = saved(cluster)
@@ -64,16 +91,16 @@ def test_own_classes_get_their_data_and_broken_ones_are_refused(cluster: Cluster
     cluster.ok("puppet.agents.restart")
 
 
-def test_copies_switch_one_at_a_time(cluster: Cluster, tmp_path: Path) -> None:
-    (tmp_path / "index.html").write_text("one")
-    options = (f"--source={tmp_path}", "--ready=tcp:8080", "--copies=all", "--address=auto", "--min-uptime=1")
-    cluster.ok("service.add", "site", "/usr/bin/python3 -m http.server 8080", *options)
-    (tmp_path / "index.html").write_text("two")
-    assert "move the address of site" in cluster.ok("service.deploy", "site", str(tmp_path)).err
+def test_copies_switch_one_at_a_time(cluster: Cluster, site: Path) -> None:
+    site.write_text("two")
+    assert "move the address of site" in cluster.ok("service.deploy", "site", str(site.parent)).err
     assert [cluster.machine(index).said("curl -s localhost:8080") for index in range(2)] == ["two", "two"]
 
 
-def test_a_new_node_gets_users_files_packages_classes_and_releases(cluster: Cluster, tmp_path: Path) -> None:
+@pytest.mark.usefixtures("cache", "motd")
+def test_a_new_node_gets_users_files_packages_classes_and_releases(
+    cluster: Cluster, site: Path, tmp_path: Path
+) -> None:
     (tmp_path / "conf").mkdir()
     (tmp_path / "conf/app.conf").write_text("workers = 4")
     (tmp_path / "conf/app.conf").chmod(0o640)
@@ -87,10 +114,12 @@ def test_a_new_node_gets_users_files_packages_classes_and_releases(cluster: Clus
     assert node.said("stat -c '%a %U' /srv/app/conf/app.conf /var/lib/app").split()[1::2] == ["root", "app"]
     assert node.said("stat -c %a /srv/app/conf/app.conf") == "640"
     cluster.ok("service.status", "cache", "--wait=120")
-    assert node.said("curl -s --retry 20 --retry-connrefused localhost:8080") == "two"
+    assert node.said("curl -s --retry 20 --retry-connrefused localhost:8080") == site.read_text()
     assert "no changes" in cluster.ok("up").err
 
 
+@pytest.mark.last
+@pytest.mark.usefixtures("cache", "site")
 def test_a_removed_package_is_uninstalled(cluster: Cluster) -> None:
     cluster.ok("service.remove-all")
     cluster.ok("packages.remove", "memcached")

@@ -126,8 +126,9 @@ def test_an_installation_that_was_cut_off_is_finished(cluster: Cluster) -> None:
     assert done.out.split("\n")[-1] == "installed installed ", done
 
 
+@pytest.mark.last
 def test_a_machine_takes_its_name_by_its_place_in_the_launch(cluster: Cluster) -> None:
-    """Last: the node becomes another machine."""
+    """The node becomes another machine."""
     node = cluster.machine(0)
     names = ["node7", "node8"]
     private, public = keys.bootstrap_host_key()

@@ -1,6 +1,6 @@
 """The fencer of Debian 12 can miss the end of an agent, and then blocks its device."""
 
-from .lab import Cluster, Home, eventually
+from .lab import Cluster, eventually
 
 AGENT = "/usr/sbin/fence_sirikata_local"
 # A failing agent whose `monitor` ends just while the fencer waits for its meta-data.
@@ -18,10 +18,8 @@ exit 1
 STUCK = "ps -o stat=,etimes= --ppid $(pgrep -ox pacemaker-fence) | awk '/^Z/ && $2 > 20' | grep -q ."
 
 
-def test_up_starts_a_device_whose_fencer_missed_the_end_of_the_agent(home: Home) -> None:
-    home.ok("up", "stuck", "--suite=bookworm", timeout=1800)
-    cluster = Cluster(home, "stuck")
-    nodes = [cluster.machine(index) for index in range(3)]
+def test_up_starts_a_device_whose_fencer_missed_the_end_of_the_agent(bookworm: Cluster) -> None:
+    nodes = [bookworm.machine(index) for index in range(3)]
     for node in nodes:
         node.said("systemctl stop pacemaker")
         assert node.sudo("cat >/root/agent && chmod 755 /root/agent", stdin=BROKEN).exit == 0
@@ -36,8 +34,8 @@ def test_up_starts_a_device_whose_fencer_missed_the_end_of_the_agent(home: Home)
     for node in nodes:
         node.said(f"umount --lazy {AGENT}")
     problem = "no fence device works now"
-    eventually(lambda: problem in cluster.fab("cluster.status").out, within=120, what="its start times out")
+    eventually(lambda: problem in bookworm.fab("cluster.status").out, within=120, what="its start times out")
 
-    cluster.ok("up")
+    bookworm.ok("up")
     assert not is_stuck()
-    assert "fencing on" in cluster.ok("cluster.status").out
+    assert "fencing on" in bookworm.ok("cluster.status").out

@@ -1,8 +1,4 @@
-"""Types of nodes on three real machines: their daemons really serve, and services follow capabilities.
-
-Puppet runs once for each change, on that node alone, so that the tests go on from where the one before them
-ended.
-"""
+"""Types of nodes on three real machines: their daemons really serve, and services follow capabilities."""
 
 import json
 import re
@@ -114,7 +110,16 @@ def test_a_service_waits_for_the_node_that_has_its_capability_and_says_so(
     assert "redis is running on node1" in trixie.ok("service.status", redis, "--wait=300").out
 
 
-def test_the_service_follows_when_the_type_moves(trixie: Cluster, redis: str) -> None:
+@pytest.mark.last
+def test_services_follow_the_types_and_a_plain_node_keeps_only_the_files(
+    trixie: Cluster, redis: str, tmp_path: Path
+) -> None:
+    move_the_type_to_node2(trixie, redis)
+    make_node2_a_cdn(trixie, redis, tmp_path)
+    make_node2_plain(trixie)
+
+
+def move_the_type_to_node2(trixie: Cluster, redis: str) -> None:
     running = process(trixie, 1, redis)
     assert "redis is running on node1" in trixie.ok("cluster.nodes.set-type", "2", "redis").out
     assert process(trixie, 1, redis) == running, "it stays while it may"
@@ -124,9 +129,7 @@ def test_the_service_follows_when_the_type_moves(trixie: Cluster, redis: str) ->
     assert spec(trixie)["types"] == ["default", "default", "redis"]
 
 
-def test_a_node_of_another_type_loses_the_last_service_and_serves_files(
-    trixie: Cluster, redis: str, tmp_path: Path
-) -> None:
+def make_node2_a_cdn(trixie: Cluster, redis: str, tmp_path: Path) -> None:
     assert "cdn is running on node2" in trixie.ok("cluster.nodes.set-type", "2", "cdn").out
     assert trixie.runs_on(redis) == []
     assert [service["id"] for service in trixie.status()["services"]] == ["cdn"]
@@ -139,7 +142,7 @@ def test_a_node_of_another_type_loses_the_last_service_and_serves_files(
     assert never_ran(trixie, 2, "nginx.service")
 
 
-def test_a_plain_node_has_nothing_of_it_left_but_the_files(trixie: Cluster, redis: str) -> None:
+def make_node2_plain(trixie: Cluster) -> None:
     trixie.ok("cluster.nodes.set-type", "2", "default")
     node = trixie.machine(2)
     eventually(lambda: node.sudo("pgrep -x nginx").exit == 1, within=5, what="nginx is gone")

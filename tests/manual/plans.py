@@ -84,8 +84,8 @@ EC2_ACCOUNT = Plan(
     skipped={"pip install": "it would change the environment in which the tests run"},
 )
 
-# In the order of the tests: a page without `undo` is the last one on its cluster.
-PLANS = (
+# Each tuple has a module in tests/integration/pages.  A page without `undo` is the last on its cluster.
+OPERATIONS_PAGES = (
     Plan("fencing", undo="fab cluster.status demo --wait=300"),
     Plan("local-network", undo="true"),
     Plan("cli", undo="true"),
@@ -95,6 +95,9 @@ PLANS = (
     Plan("metrics", before={"promtool": _INSTALL_PROMETHEUS}, undo="true"),
     Plan("alerts", undo="true"),
     Plan("incident", undo=_REMOVE_SERVICES),
+    Plan("corosync", skipped={"witness.example.edu": "it names a foreign host"}),
+)
+SERVICES_PAGES = (
     Plan(
         "services",
         values={"read -rs PASSWORD": "read -rs PASSWORD <<<secret"},
@@ -110,12 +113,7 @@ PLANS = (
         undo="sirikata-cluster service.remove-all demo",
     ),
     Plan("sirikata", before={"BUILD": _BUILD_STAND_IN}, undo=_REMOVE_SERVICES),
-    Plan("nodes", undo=f"{_REMOVE_SERVICES} cluster.nodes.set-type demo 1 default"),
-    Plan("corosync", skipped={"witness.example.edu": "it names a foreign host"}),
-    Plan("postgresql-settings", undo=f"{_REMOVE_SERVICES} && {_REMOVE_DATABASE}"),
-    Plan("postgresql-import", undo=_REMOVE_DATABASE),
-    Plan("postgresql", undo="true"),
-    Plan("backups"),
+    Plan("nodes"),
     Plan("software", undo=_REMOVE_SERVICES),
     Plan(
         "deploy",
@@ -123,12 +121,32 @@ PLANS = (
         undo=f"{_REMOVE_SERVICES} && {_REMOVE_DATABASE}",
     ),
     Plan("secrets", values={"read -rs API_KEY": "read -rs API_KEY <<<secret"}),
+)
+DATABASES_PAGES = (
+    Plan("postgresql-settings", undo=f"{_REMOVE_SERVICES} && {_REMOVE_DATABASE}"),
+    Plan("postgresql-import", undo=_REMOVE_DATABASE),
+    Plan("postgresql", undo="true"),
+    Plan("backups"),
+)
+HOSTS_PAGES = (
     Plan(
         "upgrades",
         needs="nothing",
         before={"Restart and update nodes": "fab up demo --suite=bookworm"},
         skipped={"git pull": "it would change the clone under test"},
     ),
+    Plan(
+        "own-hosts",
+        needs="hosts",
+        before={"Replace a host": f"{MACHINE} remove {HOSTS} db3"},
+        skipped={
+            "example.edu": "it names foreign hosts and fence devices",
+            "Test the devices": "it needs those fence devices",
+            "Diskless SBD (not tested)": "containers have no hardware watchdog",
+        },
+    ),
+)
+EC2_PAGES = (
     Plan("migrating", needs="ec2", values={"ahoy.stanford.edu": "own"}),
     EC2_ACCOUNT,
     Plan(
@@ -144,17 +162,8 @@ PLANS = (
             "Import instances": "it names instances of the reader's account",
         },
     ),
-    Plan(
-        "own-hosts",
-        needs="hosts",
-        before={"Replace a host": f"{MACHINE} remove {HOSTS} db3"},
-        skipped={
-            "example.edu": "it names foreign hosts and fence devices",
-            "Test the devices": "it needs those fence devices",
-            "Diskless SBD (not tested)": "containers have no hardware watchdog",
-        },
-    ),
 )
+PLANS = (*OPERATIONS_PAGES, *SERVICES_PAGES, *DATABASES_PAGES, *HOSTS_PAGES, *EC2_PAGES)
 
 # Pages whose `console` blocks other tests type, which also look at the machines in between.
 TYPED_ELSEWHERE = {"tour": "tests/tour/test_tour.py", "scaling": "tests/integration/test_lifecycle.py"}

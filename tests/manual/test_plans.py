@@ -1,4 +1,4 @@
-"""Every example of the documentation either runs (tests/integration/test_pages.py) or has a reason not to."""
+"""Every example of the documentation either runs (tests/integration/pages) or has a reason not to."""
 
 import re
 

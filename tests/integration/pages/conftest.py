@@ -1,7 +1,6 @@
-"""The examples of each page, in order, with the installed command.  tests/manual/plans.py has the details."""
+"""A reader of the documentation, with the installed command."""
 
 import os
-import shutil
 from collections.abc import Iterator
 from contextlib import ExitStack
 from pathlib import Path
@@ -9,11 +8,12 @@ from pathlib import Path
 import pytest
 
 from tests.installed import install
-from tests.manual.plans import EC2_ACCOUNT, HOSTS, PLANS, Plan
+from tests.manual.plans import HOSTS, Plan
 from tests.manual.reader import Reader, open_shell
 
-from .lab import Cluster, Home, machine
-from .rig import rig
+from ..lab import Home
+from ..rig import rig
+from .examples import remove_clusters
 
 OWN_HOSTS = (
     {"name": "db1"},
@@ -58,39 +58,3 @@ def reader(plan: Plan, home: Home, venv: Path, tmp_path: Path) -> Iterator[Reade
         folder = tmp_path / "work"
         folder.mkdir()
         yield stack.enter_context(open_shell(folder, environment))
-
-
-def remove_clusters(home: Home) -> None:
-    for spec in home.path.glob("clusters/*/spec.json"):
-        machine("purge", Cluster(home, spec.parent.name).id)
-    shutil.rmtree(home.path, ignore_errors=True)
-
-
-def start_laboratory(reader: Reader) -> None:
-    """Follow the page on the EC2 account up to its first task."""
-    for step in EC2_ACCOUNT.steps():
-        if step.text.startswith("fab "):
-            return
-        reader.follow(step)
-
-
-def in_group(plan: Plan) -> object:
-    """Pages with the same needs run in one process, beside the others."""
-    return pytest.param(plan, id=plan.page, marks=pytest.mark.xdist_group(f"pages-{plan.needs}"))
-
-
-@pytest.mark.parametrize("plan", [in_group(plan) for plan in PLANS])
-def test_the_examples_work(plan: Plan, reader: Reader, home: Home) -> None:
-    with ExitStack() as cleanup:
-        cleanup.callback(remove_clusters, home)
-        if plan.needs == "demo":
-            reader.run("fab local.prepare up demo")
-        elif plan.needs == "ec2":
-            start_laboratory(reader)
-
-        for step in plan.steps():
-            reader.follow(step)
-
-        if plan.undo:
-            reader.run(plan.undo)
-            cleanup.pop_all()
