@@ -9,7 +9,7 @@ from ..core.corosync.status import LinkView, link_problems
 from ..core.ec2.lifetime import is_over
 from ..core.ec2.prices import Price, total
 from ..core.fencing.configuration import fencing_problems, in_force
-from ..core.pacemaker import views
+from ..core.pacemaker import readiness, views
 from ..core.pacemaker.foreign import foreign
 from ..core.pacemaker.reasons import holds, sentences
 from ..core.pacemaker.views import NodeView, ServiceView
@@ -171,7 +171,7 @@ def status(session: Session) -> Status:
         basics,
         coordinator=cluster.coordinator,
         failures=sentences(cluster.failures),
-        problems=[*problems, *fencing_problems(spec, cluster)],
+        problems=[*problems, *fencing_problems(spec, cluster), *readiness.problems(spec, cluster)],
         fenced=in_force(cluster),
         holds=holds(spec.name, cluster),
         foreign=foreign(cib),

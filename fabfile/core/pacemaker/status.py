@@ -24,6 +24,8 @@ _INFINITY = 1000000
 
 # The attribute of a node that names the rolling work that it is in standby for: rolling.py.
 ROLL = "sirikata-roll"
+# Followed by the id of a service: why its probe `ready` fails.  sirikata_node/service/readiness.py
+_UNREADY = "sirikata-unready-"
 
 
 class NotRunning(ClusterError):
@@ -103,6 +105,15 @@ class Failure:
 
 
 @dataclass(frozen=True, kw_only=True)
+class Unready:
+    """A failure of the probe `ready`, which the last monitor of a service on that node has found."""
+
+    resource: str
+    node: str
+    reason: str
+
+
+@dataclass(frozen=True, kw_only=True)
 class Ban:
     """A constraint that keeps a resource off a node altogether."""
 
@@ -175,6 +186,7 @@ class ClusterStatus:
     fail_counts: tuple[FailCount, ...] = ()
     fence_events: tuple[FenceEvent, ...] = ()
     halted: bool = False
+    unready: tuple[Unready, ...] = ()
 
     @property
     def devices(self) -> tuple[ResourceState, ...]:
@@ -320,7 +332,23 @@ def parse_status(xml: str) -> ClusterStatus:
             for resource in node.iterfind("resource_history[@fail-count]")
         ),
         fence_events=events(root),
+        unready=_unready(root),
     )
+
+
+def _unready(root: ET.Element) -> tuple[Unready, ...]:
+    failures = []
+    for node in root.iterfind("node_attributes/node"):
+        for attribute in node.iterfind("attribute"):
+            name = attribute.get("name", "")
+            if name.startswith(_UNREADY):
+                failure = Unready(
+                    resource=name.removeprefix(_UNREADY),
+                    node=node.get("name", ""),
+                    reason=attribute.get("value", ""),
+                )
+                failures.append(failure)
+    return tuple(failures)
 
 
 def _yes(element: ET.Element, name: str) -> bool:

@@ -9,6 +9,7 @@ from ..spec.cluster import ClusterSpec
 from ..spec.node import Node
 from ..spec.service import Service
 from ..spec.types import DEFAULT
+from . import readiness
 from .addresses import bracketed, is_address, reached
 from .reasons import holds, reasons
 from .status import RUNNING, ClusterStatus, ResourceState
@@ -37,8 +38,11 @@ class NodeView:
 class ServiceView:
     """A service.  `state`: running, starting, stopped, failed, blocked, lost, missing or unknown.
 
-    `reasons`: why it does not run, or is not monitored.  `halted`: a command has stopped it, so it is not
-    supposed to run.  `address`: where clients find it, if it has an address that follows it.
+    reasons  why it does not run, is not ready, or is not monitored
+    halted   a command has stopped it, so it is not supposed to run
+    address  where clients find it, if it has an address that follows it
+    serving  the nodes on which a service runs and is ready; `unready`: those on which its probe `ready` fails
+    copies   the number of its copies in a whole cluster; 0 if it has none, or other services decide that
     """
 
     id: str
@@ -49,10 +53,27 @@ class ServiceView:
     failover: bool = True
     halted: bool = False
     address: str = ""
+    serving: tuple[str, ...] = ()
+    unready: tuple[str, ...] = ()
+    copies: int = 0
 
     @property
     def running(self) -> bool:
         return self.state == "running"
+
+    @property
+    def degraded(self) -> bool:
+        """Whether it runs, but lacks a copy or is not ready somewhere."""
+        return self.running and (bool(self.unready) or len(self.serving) < self.copies)
+
+    @property
+    def condition(self) -> str:
+        """Its state for people: also `not ready`, or `2 of 3 ready`."""
+        if not self.degraded:
+            return self.state
+        if not self.serving:
+            return "not ready"
+        return f"{len(self.serving)} of {self.copies or len(self.serving + self.unready)} ready"
 
 
 def nodes(spec: ClusterSpec, machines: Sequence[Node], found: ClusterStatus | None) -> list[NodeView]:
@@ -144,7 +165,15 @@ def _service(spec: ClusterSpec, service: Service, found: ClusterStatus, dead: se
     runs = state == "running"
     why = tuple(holds(spec.name, found, [service.id])) if runs else reasons(spec, service, found)
     halted = resource is not None and resource.target == "Stopped"
-    return replace(unknown(service, why), state=state, node=node, halted=halted)
+    return replace(
+        unknown(service, (*why, *readiness.sentences(spec, service.id, found))),
+        state=state,
+        node=node,
+        halted=halted,
+        serving=readiness.serving_nodes(service.id, found, dead),
+        unready=tuple(readiness.failing_probes(service.id, found)),
+        copies=readiness.expected_copies(spec, service),
+    )
 
 
 def _state(resource: ResourceState | None, found: ClusterStatus) -> str:

@@ -50,7 +50,8 @@ def corrected(status: Status, view: MemberStatus) -> Status:
     for service in status.services:
         remaining = [name for name in service.node.split() if name not in lost]
         if remaining:
-            services.append(replace(service, node=" ".join(remaining)))
+            serving = tuple(name for name in service.serving if name not in lost)
+            services.append(replace(service, node=" ".join(remaining), serving=serving))
         else:
             services.append(replace(service, state="lost") if service.node else service)
     return replace(

@@ -24,7 +24,18 @@ _BACKUPS_STALE_AFTER = 120.0
 # The colour of each state of a node, a service, a database, a release or an event; any other is a warning.
 _TONES = {
     "good": ("online", "running", "primary", "streaming", "current"),
-    "bad": ("lost", "unclean", "offline", "failed", "blocked", "missing", "stopped", "read-only", "critical"),
+    "bad": (
+        "lost",
+        "unclean",
+        "offline",
+        "failed",
+        "blocked",
+        "missing",
+        "stopped",
+        "not ready",
+        "read-only",
+        "critical",
+    ),
     "plain": ("superseded", "rolled back", "info"),
 }
 
@@ -88,6 +99,8 @@ def _verdict(snapshot: Snapshot) -> str:
     servers = (snapshot.databases.value or {}).values()
     backups = (snapshot.backups.value or {}).values()
     if status.missing or status.problems or status.holds or snapshot.dangers.value:
+        return "degraded"
+    if any(service.degraded for service in status.services):
         return "degraded"
     if any(view.behind or not view.complete for view in servers) or any(view.warnings for view in backups):
         return "degraded"

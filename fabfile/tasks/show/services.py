@@ -21,7 +21,7 @@ if TYPE_CHECKING:
 
 def listed(found: "Sequence[ServiceView]") -> "RenderableType":
     """A table of services."""
-    rows = [(s.id, s.state, s.node or "-") for s in found]
+    rows = [(s.id, s.condition, s.node or "-") for s in found]
     more = {"address": [s.address for s in found], "command": [s.command for s in found]}
     return table(("service", "state", "node"), rows, more)
 

@@ -3,7 +3,7 @@
 from collections.abc import Collection, Mapping, Sequence
 from copy import deepcopy
 
-from . import dangers, nodes, resources
+from . import dangers, nodes, readiness, resources
 from .review import Event, Report, Review, listed, message
 from .state import QUORUM, State
 from .status import Status
@@ -46,6 +46,7 @@ def _with_quorum(review: Review) -> None:
     resources.follow(review)
     nodes.report(review)
     resources.report(review)
+    readiness.report(review)
     dangers.report(review)
 
     for name, member in review.state.members.items():

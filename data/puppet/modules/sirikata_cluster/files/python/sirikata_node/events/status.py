@@ -2,7 +2,7 @@
 
 import os
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from datetime import datetime, timezone
 from xml.etree import ElementTree
 from xml.etree.ElementTree import Element
@@ -38,12 +38,14 @@ class Resource:
     nodes     where it runs; of a database or a promotable service, only the primary
     wanted    Pacemaker manages it, and it is supposed to run
     starting  a start or a promotion is in progress
+    unready   why its probe `ready` fails, by the nodes on which it does: service/readiness.py
     """
 
     kind: str = "service"
     nodes: tuple[str, ...] = ()
     wanted: bool = True
     starting: bool = False
+    unready: dict[str, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True)
@@ -117,10 +119,18 @@ def parse(xml: str) -> Status | None:
                 copies.setdefault(name, []).append(element)
                 kinds[name] = _kind(top, element)
 
+    attributes = _attributes(root)
+    resources = {}
+    for name, elements in copies.items():
+        resource = _resource(kinds[name], elements, present, options)
+        reasons = attributes.get(f"sirikata-unready-{name}", {})
+        unready = {node: reasons[node] for node in resource.nodes if node in reasons}
+        resources[name] = replace(resource, unready=unready)
+
     failures = [failure for failure in root.iterfind("failures/failure") if _counts(failure)]
     return Status(
         nodes={node.get("name", ""): _node(node) for node in members},
-        resources={name: _resource(kinds[name], copies[name], present, options) for name in copies},
+        resources=resources,
         coordinator=coordinator.get("name", "") if _yes(coordinator, "present") else "",
         quorate=_yes(coordinator, "with_quorum"),
         fencing=_yes(options, "stonith-enabled"),
@@ -157,6 +167,16 @@ def _kind(top: Element, element: Element) -> str:
     if _yes(top, "multi_state"):
         return "database" if agent.endswith(("sirikata:patroni", "sirikata:postgresql")) else "promotable"
     return "service" if top.tag in ("resource", "group") else "copies"
+
+
+def _attributes(root: Element) -> dict[str, dict[str, str]]:
+    """The values of the node attributes, by name and node."""
+    attributes: dict[str, dict[str, str]] = {}
+    for node in root.iterfind("node_attributes/node"):
+        for attribute in node.iterfind("attribute"):
+            values = attributes.setdefault(attribute.get("name", ""), {})
+            values[node.get("name", "")] = attribute.get("value", "")
+    return attributes
 
 
 def _resource(kind: str, copies: list[Element], present: set[str], options: Element) -> Resource:

@@ -2,7 +2,6 @@
 
 import os
 import syslog
-import time
 
 from .. import files, ocf
 from ..commands import run
@@ -12,10 +11,6 @@ from .probes import Probe
 from .state import State, verdict
 from .systemd import Deadline, Unit
 from .validation import validate
-
-# One failed health probe does not restart a service.
-HEALTH_ATTEMPTS = 3
-HEALTH_PAUSE = 1
 
 
 def start(service: Service) -> None:
@@ -68,16 +63,17 @@ def _abandon_start(
 
 
 def monitor(service: Service) -> None:
+    deadline = Deadline(ocf.timeout(20))
     try:
-        _check_running(service)
+        _check_running(service, deadline)
     except ocf.Failed:
         readiness.withdraw(service)
         raise
     readiness.announce(service)
+    readiness.check(service, deadline)
 
 
-def _check_running(service: Service) -> None:
-    deadline = Deadline(ocf.timeout(20))
+def _check_running(service: Service, deadline: Deadline) -> None:
     unit = Unit(service.unit, deadline)
     state = unit.state()
     if state.name == "failed":
@@ -104,15 +100,8 @@ def _check_memory(state: State) -> None:
 
 def _check_health(service: Service, deadline: Deadline) -> None:
     probe = Probe(service, "health")
-    if not probe.words:
-        return
-    for attempt in range(1, HEALTH_ATTEMPTS + 1):
-        failure = probe.attempt(deadline.remaining())
-        if not failure:
-            return
-        if attempt == HEALTH_ATTEMPTS or deadline.remaining() <= HEALTH_PAUSE:
-            raise ocf.Failed(service.masked(f"the service is not healthy: {failure}"))
-        time.sleep(HEALTH_PAUSE)
+    if probe.words and (failure := probe.lasting_failure(deadline.remaining())):
+        raise ocf.Failed(service.masked(f"the service is not healthy: {failure}"))
 
 
 def stop(service: Service) -> None:

@@ -53,6 +53,7 @@ class Service:
         self.environment_file = f"{prefix}.env"
         self.running_file = f"{prefix}.runs"
         self.ready_file = f"{prefix}.runs.ready"
+        self.unready_file = f"{prefix}.unready"
 
         release = parameter("release")
         self.release_folder = layout.release_folder(name, release) if release else ""

@@ -3,11 +3,15 @@
 import os
 import pwd
 import re
+import time
 
 from ..commands import TIMED_OUT, Result, one_line, run
 from .parameters import Invalid, Service
 
 CONNECT_TIMEOUT = 5
+# One failed attempt does not count against a service that runs.
+ATTEMPTS = 3
+PAUSE = 1  # seconds
 _TCP = r"tcp:(?:(?P<host>.+):)?(?P<port>[0-9]{1,5})"
 _HTTP = r"http://(?P<host>\[.+\]|[^/:]+)(?::(?P<port>[0-9]{1,5}))?(?P<path>/.*)?"
 # Connects to a host and a port and, given a path, asks for it.  bash can do so by itself, and timeout(1) ends
@@ -65,6 +69,17 @@ class Probe:
         if self._endpoint:
             return self._connect(self._endpoint, min(timeout, CONNECT_TIMEOUT))
         return self._run_command(timeout)
+
+    def lasting_failure(self, timeout: float) -> str:
+        """Try it up to ATTEMPTS times.  Returns why the last attempt failed; empty if one succeeded."""
+        end = time.monotonic() + timeout
+        failure = self.attempt(timeout)
+        for _ in range(ATTEMPTS - 1):
+            if not failure or end - time.monotonic() <= PAUSE:
+                break
+            time.sleep(PAUSE)
+            failure = self.attempt(end - time.monotonic())
+        return failure
 
     def _connect(self, target: tuple[str, str, str], timeout: float) -> str:
         result = _run_limited(["bash", "-c", _CONNECT, "probe", *target], timeout)

@@ -1,23 +1,85 @@
-"""The node attribute by which an address finds a ready copy: fabfile/core/pacemaker/constraints.py."""
+"""The node attributes that say whether a service is ready on this node.
 
-from .. import files
+sirikata-ready-ID     its copy has started, so its address may be here: fabfile/core/pacemaker/constraints.py
+sirikata-unready-ID   why its probe `ready` fails while it runs, for the status and the alerts
+
+Attributes end with Pacemaker, so each monitor sets them again.  An equal value changes nothing.
+"""
+
+import os
+import re
+import time
+from contextlib import suppress
+
+from .. import files, ocf
 from ..commands import run
 from .parameters import Service, parameter
+from .probes import Probe
+from .systemd import Deadline
 
-TIMEOUT = 5  # seconds
+# All in seconds.
+TIMEOUT = 5
+_LONGEST_CHECK = 10  # a stop has to wait for it
+# A new reason makes Pacemaker plan again, and the output of a probe may differ each time.
+_REASON_AGE = 60
+
+_LONGEST_REASON = 200  # characters
 
 
 def announce(service: Service) -> None:
-    """Mark this node.  Each monitor repeats that, since the attribute ends with Pacemaker."""
+    """Mark this node as a place for the address."""
     if _guards_address():
         files.replace(service.ready_file, b"")
-        run("attrd_updater", f"--name=sirikata-ready-{service.name}", "--update=1", timeout=TIMEOUT)
+        _set_attribute(f"sirikata-ready-{service.name}", "--update=1")
 
 
 def withdraw(service: Service) -> None:
+    """Remove both attributes, since the service has ended or is about to."""
     if _guards_address():
-        run("attrd_updater", f"--name=sirikata-ready-{service.name}", "--delete", timeout=TIMEOUT)
+        _set_attribute(f"sirikata-ready-{service.name}", "--delete")
         files.remove(service.ready_file)
+    _clear_failure(service)
+
+
+def check(service: Service, deadline: Deadline) -> None:
+    """Run the probe `ready` of a running service, and publish its failure.  The monitor never fails by it."""
+    # The cluster waits for a monitor without an interval.
+    if parameter("CRM_meta_interval") in ("", "0") or not parameter("ready"):
+        return
+    seconds = min(deadline.remaining() - TIMEOUT, _LONGEST_CHECK)
+    if seconds < 1:
+        return
+
+    try:
+        failure = Probe(service, "ready").lasting_failure(seconds)
+    except (ocf.Failed, OSError) as error:
+        failure = str(error)
+
+    with suppress(OSError):
+        if failure:
+            _publish_failure(service, service.masked(failure))
+        else:
+            _clear_failure(service)
+
+
+def _publish_failure(service: Service, failure: str) -> None:
+    reason = files.read_text(service.unready_file)
+    if not reason or time.time() - os.path.getmtime(service.unready_file) >= _REASON_AGE:
+        # Pacemaker 2.1 damages other characters.
+        reason = re.sub(r"[^ -~]", "?", failure)[:_LONGEST_REASON]
+        files.replace(service.unready_file, reason.encode())
+    _set_attribute(f"sirikata-unready-{service.name}", f"--update={reason}")
+
+
+def _clear_failure(service: Service) -> None:
+    if os.path.exists(service.unready_file) and _set_attribute(
+        f"sirikata-unready-{service.name}", "--delete"
+    ):
+        files.remove(service.unready_file)
+
+
+def _set_attribute(name: str, change: str) -> bool:
+    return run("attrd_updater", f"--name={name}", change, timeout=TIMEOUT).ok
 
 
 def _guards_address() -> bool:
