@@ -67,11 +67,18 @@ def bare(file: ClusterFile) -> ClusterSpec:
 
 def require_new(file: ClusterFile, report: Report) -> None:
     """In a dry run, raise UsageError with the problems of a file for a cluster that does not exist yet."""
-    compare.compare(unsaved(bare(file), report), file)
+    problems: list[Problem] = []
+    # First, since the comparison saves keys, and keys without a specification look like a damaged folder.
     try:
         cluster.check_new(bare(file))
     except UsageError as error:
-        raise file.error(error.problems) from error
+        problems += error.problems
+    try:
+        compare.compare(unsaved(bare(file), report), file)
+    except UsageError as error:
+        problems += error.problems
+    if problems:
+        raise file.error(problems)
 
 
 def apply(session: Session, file: ClusterFile, consent: Consent, added: Added) -> up.Outcome:

@@ -1,0 +1,47 @@
+"""Every key of a cluster file can be planned for a cluster that does not exist yet."""
+
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from fabfile.core.files.yaml import dump
+from fabfile.flows.machines import boot
+from tests.core.clusterfile import test_edits as samples
+
+from .conftest import Fab
+
+DATABASE = {key: value for key, (value, *_) in samples.DATABASE.items() if key != "conf"}
+
+
+def with_service(*left_out: str) -> dict[str, Any]:
+    """Services with every key, except those that exclude others."""
+    keys = {key: value for key, value in samples.SERVICE.items() if key not in (*left_out, "with", "address")}
+    web = keys | {"database": "db/shop"}
+    beside = {"command": "/bin/true", "with": "other", "address": "auto"}
+    return {"services": {"other": "/bin/true", "beside": beside, "db": {"postgresql": DATABASE}, "web": web}}
+
+
+FILES: dict[str, dict[str, Any]] = {
+    "sections": samples.SECTIONS,
+    "a bound service": with_service("copies"),
+    "copies": with_service("data", "failover", "apart-from", "on"),
+}
+
+
+@pytest.mark.parametrize("key", FILES)
+def test_a_file_is_planned_from_nothing(
+    fab: Fab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, key: str
+) -> None:
+    monkeypatch.setattr(boot, "check", lambda session, roles: None)  # this host need not be able to boot it
+    monkeypatch.setenv("TOKEN", "a secret")
+    monkeypatch.setenv("URL", "http://localhost:1/hook")
+    (tmp_path / "make").mkdir()
+    (tmp_path / "make/run").write_text("true")
+    (tmp_path / "motd").write_text("hello")
+    file = tmp_path / "cluster.yaml"
+    file.write_text(dump({"name": "brand-new", **FILES[key]}))
+
+    done = fab("plan", f"--file={file}", "--check")
+    assert (done.returncode, "brand-new: save the specification" in done.stdout) == (4, True), done.stderr
+    assert not (tmp_path / "home/clusters/brand-new").exists()
