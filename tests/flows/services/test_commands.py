@@ -1,0 +1,164 @@
+"""The six commands that change a service: their results, and an interruption after each of their changes."""
+
+import itertools
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from pathlib import Path
+from typing import Any
+
+import pytest
+
+from fabfile.core.errors import ClusterError
+from fabfile.core.pacemaker import edit
+from fabfile.core.pacemaker.cib import agent_parameters
+from fabfile.core.spec.service import Service
+from fabfile.flows.releases import phase as releases
+from fabfile.flows.services import add, apply, deploy, phase, secrets
+from tests.builders import service
+from tests.flows.deployments import Deployments, deployments
+
+JOB = service("job")
+
+
+@dataclass
+class Shop:
+    """A cluster that runs the second release of `web`, with a copy on each node and the secret KEY."""
+
+    cluster: Deployments
+    folder: Path
+
+    def web(self, version: str, **changes: Any) -> Service:
+        """The service with that version of its source."""
+        self.folder.mkdir(exist_ok=True)
+        (self.folder / "version").write_text(version)
+        options = {"source": str(self.folder), "migrate": "migrate", "copies": "all", "secrets": ["KEY"]}
+        return service(**options | changes)
+
+    def add(self, wanted: Service) -> object:
+        return add.add(self.cluster.session, wanted)
+
+    def deploy(self, version: str, **settings: Any) -> Any:
+        return deploy.deploy(self.cluster.session, "web", self.web(version).source, settings)
+
+    def rollback(self, number: int | None = None) -> object:
+        return deploy.rollback(self.cluster.session, "web", number)
+
+    def apply(self, *wanted: Service) -> object:
+        return apply.apply(self.cluster.session, wanted)
+
+    def set_secret(self, value: str) -> object:
+        return secrets.set_secret(self.cluster.session, "KEY", value)
+
+    def up(self) -> None:
+        releases.PHASE.run(self.cluster.session)
+        phase.PHASE.run(self.cluster.session)
+
+    def statuses(self) -> list[str]:
+        return [release.status for release in self.cluster.saved.releases if release.service.id == "web"]
+
+    def state(self) -> dict[str, object]:
+        """What the user can see, after a check that every process runs as its service is saved."""
+        cluster = self.cluster
+        assert cluster.present == {saved.id: saved for saved in cluster.saved.services}
+        for saved in cluster.saved.services:
+            assert cluster.running(saved.id) == [agent_parameters(saved)] * (3 if saved.copies else 1)
+        assert "pending" not in self.statuses()
+        return {
+            "services": {saved.id: (saved.release, saved.env) for saved in cluster.saved.services},
+            "secrets": cluster.secrets_of("web"),
+            "stored": cluster.session.store.secret("secret-KEY"),
+        }
+
+
+@pytest.fixture
+def shop(tmp_path: Path) -> Iterator[Shop]:
+    with deployments(tmp_path / "home") as cluster:
+        made = Shop(cluster, tmp_path / "source")
+        made.set_secret("first")
+        made.add(made.web("1"))
+        made.deploy("2")
+        cluster.stops.clear()
+        cluster.migrations.clear()
+        yield made
+
+
+def lose_web(shop: Shop) -> None:
+    shop.cluster.edit(lambda cib: edit.section(cib, "resources").clear())
+
+
+@dataclass(frozen=True)
+class Command:
+    """A command, the statuses of the releases of `web` after it, and how often `web` migrates and stops."""
+
+    run: Callable[[Shop], object]
+    statuses: list[str]
+    migrations: int = 0
+    stops: int = 0
+    prepare: Callable[[Shop], object] = lambda shop: None
+
+
+UNCHANGED = ["superseded", "current"]
+DEPLOYED = ["superseded", "superseded", "current"]
+COMMANDS = {
+    "add": Command(lambda shop: shop.add(shop.web("2", service_id="api", migrate="")), UNCHANGED),
+    "deploy": Command(lambda shop: shop.deploy("3"), DEPLOYED, migrations=1, stops=3),
+    "rollback": Command(lambda shop: shop.rollback(1), ["current", "rolled back"], stops=3),
+    "apply": Command(lambda shop: shop.apply(shop.web("3"), JOB), DEPLOYED, migrations=1, stops=3),
+    "secret": Command(lambda shop: shop.set_secret("second"), UNCHANGED, stops=3),
+    "up": Command(Shop.up, UNCHANGED, stops=3, prepare=lose_web),
+}
+
+
+@pytest.mark.parametrize("name", COMMANDS)
+def test_a_command_has_its_effect_and_none_the_second_time(shop: Shop, name: str) -> None:
+    command = COMMANDS[name]
+    command.prepare(shop)
+    for _ in range(2):
+        command.run(shop)
+        shop.state()
+        assert shop.statuses() == command.statuses
+        assert (len(shop.cluster.migrations), len(shop.cluster.stops)) == (command.migrations, command.stops)
+
+
+@pytest.mark.parametrize("name", COMMANDS)
+@pytest.mark.parametrize("then", ["again", "up"])
+def test_after_any_interruption_the_command_resumes_and_up_leaves_a_whole_state(
+    shop: Shop, name: str, then: str
+) -> None:
+    command = COMMANDS[name]
+    start = shop.state()
+    command.prepare(shop)
+    restore = shop.cluster.snapshot()
+    command.run(shop)
+    end = shop.state()
+
+    for count in itertools.count():
+        restore()
+        if not shop.cluster.killed(lambda: command.run(shop), after=count):
+            break
+        if then == "again":
+            command.run(shop)
+            assert shop.state() == end, f"killed after {count} changes"
+            assert len(shop.cluster.migrations) == command.migrations
+        else:
+            shop.up()
+            assert shop.state()["secrets"] in (start["secrets"], end["secrets"])
+    assert count > 0
+
+
+@pytest.mark.parametrize(
+    ("command", "reason"),
+    [
+        (lambda shop: shop.deploy("3", env={"MODE": "exits"}), "web has returned to release 2"),
+        (lambda shop: shop.deploy("3", migrate="false"), "no such column"),
+        (lambda shop: shop.apply(shop.web("3", env={"MODE": "hangs"})), "web has returned to release 2"),
+        (lambda shop: shop.set_secret("wrong"), "web has returned to release 2"),
+    ],
+    ids=["exits", "migration", "never ready", "secret"],
+)
+def test_a_change_that_fails_is_undone(shop: Shop, command: Callable[[Shop], object], reason: str) -> None:
+    before = shop.state()
+    with pytest.raises(ClusterError, match=reason):
+        command(shop)
+    assert shop.state() == before
+    assert len(shop.cluster.stops) <= 1, "the other copies keep serving"
