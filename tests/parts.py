@@ -62,6 +62,7 @@ PARTS: dict[str, tuple[str, ...]] = {
         "test_restore_after_down.py",
         "test_conversion.py",
     ),
+    "data": ("test_data.py",),
     "alerts": (
         "test_alerts.py",
         "test_dashboard.py",

@@ -295,7 +295,32 @@ verb_remove() {
   machine_remove "$1" "$2"
 }
 
+verb_note() {
+  local note
+  note=$(cat)
+  if [[ -z $note ]]; then
+    rm -f "$STATE/notes/$1"
+    return
+  fi
+  install -d -m 0700 "$STATE/notes"
+  printf '%s\n' "$note" >"$STATE/notes/.$1"
+  sync "$STATE/notes/.$1"
+  mv -f "$STATE/notes/.$1" "$STATE/notes/$1"
+}
+
+verb_notes() {
+  local file note
+  for file in "$STATE"/notes/*; do
+    if note=$(cat "$file" 2>/dev/null); then printf '%s\t%s\n' "${file##*/}" "$note"; fi
+  done
+}
+
 verb_purge() {
+  verb_release "$1"
+  rm -f "$STATE/notes/$1"
+}
+
+verb_release() {
   local cluster=$1 machine number
   # Exclusive: what works on one of its machines holds this lock shared.
   lock 8 exclusive "$RUN/locks/cluster.$cluster"

@@ -133,6 +133,12 @@ def machines(cluster: str, look: Callable[[], Sequence[Node]]) -> Sequence[Node]
     return found or ()
 
 
+def has_left_machines(cluster: str) -> bool:
+    """Whether earlier commands change which machines a cluster has."""
+    run = current()
+    return run is not None and cluster in run.machines
+
+
 def booted(cluster: str) -> bool:
     """Whether earlier commands leave machines of a cluster."""
     run = current()

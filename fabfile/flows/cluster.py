@@ -16,7 +16,7 @@ from ..effects.providers import provider_for
 from ..effects.ssh.options import Pem
 from ..effects.ssh.private_keys import check_pem
 from ..effects.store.store import Store
-from .machines import kept
+from .machines import data_save
 from .membership import device
 from .puppet import cleanup
 from .session import Session
@@ -108,16 +108,12 @@ def destroy(session: Session) -> None:
             f"the cluster {name!r} still has machines: {', '.join(living)}. "
             f"Terminate them first: fab cluster.nodes.terminate {name}"
         )
-    saved = [kept.path(session, service) for service in session.spec.services]
-    if data := [str(path) for path in saved if path.exists()]:
-        raise ClusterError(
-            f"{name!r} has data of services, which `up` would restore: {', '.join(data)}. To go on, move or"
-            " delete these files"
-        )
+    data_save.require_no_archives(session)
 
     def clean() -> None:
         cleanup.forget_cluster(session)
         device.forget(session)
+        data_save.withdraw_note(session)
         session.provider.release(session.report)
 
     forget = Step(name, "delete the specification and the keys")

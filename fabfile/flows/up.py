@@ -12,7 +12,7 @@ from ..effects import changes
 from ..effects.waiting import wait_until
 from .alerts import phase as alerts
 from .fencing import phase as fencing
-from .machines import access, names
+from .machines import access, data_restore, names
 from .machines import phase as machines
 from .membership import phase as membership
 from .membership import release, votes
@@ -40,6 +40,7 @@ def phases(
     resources: list[Phase[Any]] = [
         capabilities.PHASE,
         network.PHASE,
+        data_restore.PHASE,
         release.PHASE,
         databases.PHASE,
     ]

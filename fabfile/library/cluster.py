@@ -241,7 +241,7 @@ class Cluster:
         consent = flows.clusterfile.apply.Consent(
             yes=yes, confirm=confirm, delete_data=delete_data, force=force
         )
-        self._open_for(file)
+        self._open_for(file, delete_data=delete_data)
         with self._launch("up", force=True) as session:
             outcome = flows.clusterfile.apply.apply(session, file, consent, added)
             return flows.status.status(outcome.session)
@@ -257,7 +257,7 @@ class Cluster:
 
         return FilePlan(preview(compare).steps, name=self.name, unmanaged=tuple(unmanaged))
 
-    def _open_for(self, file: "ClusterFile") -> None:
+    def _open_for(self, file: "ClusterFile", *, delete_data: bool = False) -> None:
         """Let this home have the cluster of a file."""
         if file.spec.name != self.name:
             raise UsageError(f"{file.path} describes the cluster {file.spec.name!r}, not {self.name!r}")
@@ -269,6 +269,8 @@ class Cluster:
         if not self.exists:
             flows.machines.boot.require_host(wanted)
             preview(lambda: flows.clusterfile.apply.require_new(file, Silent()))
+            unsaved = flows.session.unsaved(wanted, self.report, self.options)
+            flows.machines.data_restore.supersede_namesakes(unsaved, delete_data=delete_data)
             self._define(wanted)
 
     def export(self) -> str:

@@ -223,7 +223,7 @@ def set_type(c: Any, name: str, index: str, type: str) -> None:
     help={
         "index": "only this node, from 0; 'up' launches a new machine for it",
         "force": "terminate that node even if the cluster loses its quorum",
-        "delete_data": "terminate them even if they have the last copies of databases",
+        "delete_data": "give up the data of their services, and the last copies of databases",
     },
 )
 def terminate(

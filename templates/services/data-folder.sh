@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Fails if keep.sh cannot save $path.  Otherwise prints a line for each part that it would not save.
+# Fails if data-save.sh cannot save $path.  Otherwise prints a line for each part that it would not save.
 if [ ! -d "$path" ]; then
   [ ! -e "$path" ] || fail "$path is not a folder"
   [ ! -L "$path" ] || fail "$path is a link to $(readlink "$path"), which does not exist"

@@ -245,7 +245,6 @@ def test_an_unused_address_follows_the_network(address: str, facts: network.Fact
         (services.Facts({"web": service()}), []),
         (services.Facts({"web": service(command="'/bin/true'"), "theirs": service("theirs")}), []),
         (services.Facts({}), ["add"]),
-        (services.Facts({}, saved=["web"]), ["restore its data", "add"]),
         (services.Facts({"web": service(command="/bin/false")}), ["change and restart"]),
         (services.Facts({"web": service(on=1)}), ["change"]),
     ],

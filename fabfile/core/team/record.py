@@ -41,7 +41,7 @@ def is_shared(path: str, provider: str) -> bool:
     # A private key that everybody has could never be revoked.  Operators of local machines are root anyway.
     if path == _LOGIN_KEY:
         return provider == "local"
-    # The data of services are in the home only between `down` and `up`.
+    # The archives with data of services may have any size.  data.json says which home has them.
     return bool(_NAMES.fullmatch(path)) and not path.startswith("secrets/data-")
 
 

@@ -126,3 +126,14 @@ class Hypervisor(Protocol):
 
     def host_keys(self, node: Node) -> list[str]:
         """The machine's public SSH host keys, `type base64`, without SSH: from its console or its disk."""
+
+
+@runtime_checkable
+class Noticeboard(Protocol):
+    """Keeps a short text for a cluster, which every operator can read while the cluster has no machines."""
+
+    def notes(self) -> dict[str, str]:
+        """The notes of all clusters that have the name of this one, by cluster id."""
+
+    def leave_note(self, cluster_id: str, text: str, report: Report) -> None:
+        """Replace the note of one of them by a line of text; an empty one deletes it."""

@@ -71,12 +71,17 @@ def read_document(path: Path, kind: type[T], content: bytes | None = None) -> T:
         raise StoreError(f"{path} cannot be used: {error}. Correct it with an editor") from error
 
 
+def document_text(content: "DataclassInstance", *, indent: int | None) -> str:
+    """The document that holds this dataclass; without `indent`, on one line."""
+    return json.dumps({"format": FORMAT, **asdict(content)}, indent=indent)
+
+
 def write_document(path: Path, content: "DataclassInstance") -> None:
     """Replace a document by one that holds this dataclass.
 
     Raises UsageError, and keeps the old one, if the new one could not be read again.
     """
-    text = (json.dumps({"format": FORMAT, **asdict(content)}, indent=1) + "\n").encode()
+    text = f"{document_text(content, indent=1)}\n".encode()
     try:
         read_document(path, type(content), text)
     except StoreError as error:

@@ -23,7 +23,7 @@ from ...effects import changes
 from ...effects.providers import provider_for, room_problems
 from .. import cluster, ec2, options, up
 from ..facts import postgresql
-from ..machines import boot, kept
+from ..machines import boot
 from ..membership import device, remove
 from ..pacemaker import capabilities
 from ..postgresql import add, backups, restart, views
@@ -240,7 +240,6 @@ def _apply_contents(outcome: up.Outcome, file: ClusterFile, found: Comparison, a
             session = _apply_database(session, known, database, lost, added)
             outcome.changes.append(f"{'changed' if known else 'added'} the database {database.id}")
 
-    outcome.changes += kept.restore(session)
     session = _apply_services(session, file, found, outcome.changes)
 
     for database_id in plan.dropped_databases(existing, found.edits):

@@ -27,6 +27,7 @@ from ...effects import keys
 from ...effects.store import log
 from ..alerts import phase as alerts
 from ..facts import pacemaker, postgresql
+from ..machines import data_restore
 from ..postgresql import phase as databases
 from ..services import delivery
 from ..services.delivery import Delivery
@@ -65,7 +66,7 @@ def compare(session: Session, file: ClusterFile) -> Comparison:
     """Changes only the archives of the home.  Raises UsageError with every problem, each with its line."""
     existing = session.spec
     edited = edits(existing, file)
-    problems: list[Problem] = []
+    problems = data_restore.change_problems(session, file.spec.services)
     secrets = _alert_secrets(session, edited, problems)
     software = existing.software
     with _collecting(problems):

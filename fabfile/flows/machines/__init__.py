@@ -7,6 +7,7 @@ from ...core.lazy import loader
 if TYPE_CHECKING:
     from . import adopt as adopt
     from . import boot as boot
+    from . import data_restore as data_restore
     from . import imports as imports
     from . import power as power
     from . import terminate as terminate

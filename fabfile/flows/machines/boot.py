@@ -20,7 +20,7 @@ from ..nodes import credentials, elsewhere
 from ..puppet import master as puppet_master
 from ..session import Session
 from ..team import operators
-from . import contact, hosts
+from . import contact, data_restore, hosts
 
 _EC2_USER_DATA_LIMIT = 16384  # bytes, before encoding (EC2 User Guide, "Instance user data")
 
@@ -78,6 +78,8 @@ def launch(session: Session, roles: Collection[Role] = ROLES) -> tuple[list[Node
     spec = session.spec
     existing = [node for node in listed if not node.gone]
     require_access(session, existing)
+    if "node" in roles:
+        data_restore.require_present(session)
     if steps := planned(session, existing, roles):
         changes.leave(spec.name, None)
     changes.begin(*steps)

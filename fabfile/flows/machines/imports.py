@@ -23,7 +23,7 @@ from ..pacemaker import quorum
 from ..puppet import host
 from ..puppet import master as puppet_master
 from ..session import Session
-from . import contact, databases, hosts
+from . import contact, data_restore, data_save, databases, hosts
 
 RELEASE_TIMEOUT = 1800.0  # seconds without output while packages are removed
 
@@ -36,6 +36,7 @@ def import_nodes(session: Session, ids: Sequence[str], *, user: str = "", pem: s
     """
     ec2 = on_ec2(session.provider, ": only EC2 instances can be imported")
     indexes = _indexes(session, ids, user)
+    data_restore.require_present(session)
     remote = session.with_key(pem).remote
     nodes = _check_instances(session, remote, indexes, user)
     action = "set up the account, the host name and the Puppet agent, then tag it as the cluster's"
@@ -185,7 +186,10 @@ def release(session: Session, index: int, *, user: str = "", pem: str = "") -> N
             " original state. It cannot be released, only terminated"
         )
 
-    changes.begin(Step(node.name, "restore the state before its import, and remove its tags"))
+    saving = data_save.check(session, [node])
+
+    changes.begin(*saving, Step(node.name, "restore the state before its import, and remove its tags"))
+    data_save.save(session, [node])
     with session.report.step(f"release {node.name}"):
         result = remote.sudo(login, release_script(), timeout=RELEASE_TIMEOUT)
         for leftover in parse_release(result.out):

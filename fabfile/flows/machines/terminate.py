@@ -12,7 +12,7 @@ from ..nodes import charges
 from ..pacemaker import quorum, settling
 from ..puppet import cleanup
 from ..session import Session
-from . import backups, databases, kept
+from . import backups, data_removals, data_save, databases
 
 
 def terminate(session: Session, *, delete_data: bool = False) -> list[Node]:
@@ -26,7 +26,10 @@ def terminate(session: Session, *, delete_data: bool = False) -> list[Node]:
         keep = bool(machines) and not delete_data
         if keep:
             backups.require_kept(session)
-            kept.require(session, machines)
+        given_up = data_save.unsaved(session, session.spec.indexes) if delete_data else []
+        data_steps = (
+            data_save.check(session, machines) if keep else data_save.deletion_steps(session, given_up)
+        )
 
         changes.leave(session.spec.name, ())
         stored = session.spec.databases if keep else ()
@@ -34,10 +37,12 @@ def terminate(session: Session, *, delete_data: bool = False) -> list[Node]:
             Step(database.id, f"stop it, and complete its backups in {database.backup}")
             for database in stored
         ]
-        changes.begin(*storing, lambda: _steps(session, machines))
+        changes.begin(*storing, *data_steps, lambda: _steps(session, machines))
         if keep:
             backups.store(session, stored)
-            kept.save(session, machines)
+            data_save.save(session, machines)
+        data_save.give_up(session, given_up)
+        data_removals.remember(session)
 
         cleanup.forget_nodes(session)
         removed: list[Node] = []
@@ -75,17 +80,27 @@ def terminate_node(session: Session, index: int, *, force: bool = False, delete_
 
     If its machine is gone already, that is a note.  Raises UsageError for the user's own hosts, and, without
     `force`, if the cluster would lose its quorum, without `delete_data`, if the other nodes lack a copy of a
-    database; ClusterError if the services cannot move.
+    database; ClusterError if the services cannot move.  With `delete_data`, its services start without the
+    data that this home cannot restore, also if the machine is gone.
     """
     name = session.spec.name
     machines = [] if session.unused else session.machines()
-    if session.spec.provider == "adhoc":
+    idle = next((machine for machine in absent(session.spec, machines) if machine.index == index), None)
+    given_up = data_save.unsaved(session, [index]) if delete_data else []
+    is_gone = idle is not None and idle.state == "terminated"
+    is_own_host = session.spec.provider == "adhoc"
+    # An own host is never terminated, but it may wait for an archive that is lost.
+    if given_up and (is_gone or (is_own_host and data_save.is_missed(session, index))):
+        changes.begin(*data_save.deletion_steps(session, given_up))
+        data_save.give_up(session, given_up)
+        session.report.note(f"the services of node{index} will start without their data. Next: fab up {name}")
+        return idle or session.node(index)
+    if is_own_host:
         raise UsageError(
             f"{name!r} consists of your own hosts, which this tool cannot boot again. To release the host for"
             f" good: fab cluster.nodes.remove {name} {index}; to replace it: fab cluster.nodes.replace {name}"
             f" {index} --host=[user@]host[:port]"
         )
-    idle = next((machine for machine in absent(session.spec, machines) if machine.index == index), None)
     node = idle or session.node(index)
     if node.state == "terminated":
         session.report.note(f"{node.name} {described(node)}: nothing to do")
@@ -96,15 +111,18 @@ def terminate_node(session: Session, index: int, *, force: bool = False, delete_
     if not delete_data and (problem := databases.loss(session, node)):
         text = f"{problem}. If this copy is not needed: fab cluster.nodes.terminate {name} --index={index}"
         raise UsageError([Problem("", "delete_data", f"{text} {named('delete_data')}")])
-    if not delete_data:
-        kept.require(session, [node])
+    data_steps = (
+        data_save.deletion_steps(session, given_up) if delete_data else data_save.check(session, [node])
+    )
     if not force:
         settling.require_leave(session, node)
 
     changes.leave(name, [machine for machine in machines if machine.id != node.id])
-    changes.begin(_step(node, "terminate"))
-    if not delete_data:
-        kept.save(session, [node])
+    changes.begin(*data_steps, _step(node, "terminate"))
+    if delete_data:
+        data_save.give_up(session, given_up)
+    else:
+        data_save.save(session, [node])
     end_node(session, node)
     return replace(node, state="terminated")
 

@@ -12,7 +12,7 @@ from ...core.spec.node import Node
 from ...effects import changes
 from ...effects.providers import is_local, provider_for
 from ..facts import pacemaker
-from ..machines import terminate
+from ..machines import data_restore, terminate
 from ..pacemaker import configuration, quorum, settling
 from ..phase import Phase
 from ..session import Session
@@ -44,6 +44,7 @@ def clear(session: Session, release: str) -> Session:
     outdated = session.remote.fan_out(running, "check the Debian release", differs)
     if not any(outdated.values()):
         return session.save_spec(wanted)
+    data_restore.require_present(session)
     action = f"replace the machine by one with Debian {RELEASES[release]}, {release}"
     changes.begin(*(Step(name, action) for name, old in outdated.items() if old))
 

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 from ...core.errors import Problem, UsageError, named
 from .. import adhoc
-from ..machines import databases, kept, terminate
+from ..machines import data_restore, data_save, databases, terminate
 from ..pacemaker import quorum, settling
 from ..session import Session
 from . import add
@@ -30,6 +30,7 @@ def clear(session: Session, index: int, *, host: str = "", instance_type: str = 
         problems.append(Problem("", "instance_type", text))
     if problems:
         raise UsageError(problems)
+    data_restore.require_present(session)
 
     if instance_type:
         session = session.save_spec(replace(spec, ec2=replace(spec.ec2, instance_type=instance_type)))
@@ -41,8 +42,9 @@ def clear(session: Session, index: int, *, host: str = "", instance_type: str = 
     if node is not None and node.running:
         if problem := quorum.loss(session, node) or databases.loss(session, node):
             raise UsageError(problem)
+        data_save.check(session, [node])
         settling.require_leave(session, node)
-        kept.save(session, [node])
+        data_save.save(session, [node])
         terminate.end_node(session, node)
     adhoc.substitute(session, index, host)
     return session.save_spec(session.store.spec())

@@ -1,10 +1,11 @@
-"""The checks of services that need no node."""
+"""The checks of services that come before those of what their nodes offer."""
 
 from ...core.errors import UsageError
 from ...core.services.capacity import wish_problems
 from ...core.spec.capabilities import holders
 from ...core.spec.service import Service, shell_problems, validate
 from ...effects.store import log
+from ..machines import data_restore
 from ..session import Session
 
 
@@ -22,6 +23,7 @@ def check(session: Session, *wanted: Service, keep_others: bool = True) -> list[
     for service in wanted:
         problems += shell_problems(service, session.spec.service(service.id))
     problems += wish_problems([*others, *wanted], indexes, capable_nodes, session.spec.database_ids)
+    problems += data_restore.change_problems(session, wanted)
     if problems:
         raise UsageError(problems)
     return others

@@ -22,6 +22,7 @@ from ...core.spec.service_checks import is_url
 from ...core.templates import script
 from ...effects import changes, keys
 from ...effects.files.text import whole
+from ..machines import data_restore
 from ..puppet import host
 from ..releases import secrets, sources, staging
 from ..session import Session
@@ -165,6 +166,7 @@ def stage(session: Session, delivery: Delivery) -> Session:
     """
     if not delivery.services:
         return session
+    data_restore.restore(session, delivery.services)  # a migration may change the data
     session = record(session, delivery)
     subjects = [manifest.subject(service) for service in delivery.services]
 

@@ -1,4 +1,4 @@
-"""The phase of services: Pacemaker has each service of the specification, with its options and its data.
+"""The phase of services: Pacemaker has each service of the specification, with its options.
 
 Services that the specification lacks stay, and so do stops that a user has requested.
 """
@@ -18,7 +18,6 @@ from ...core.spec.node import Node
 from ...core.spec.relations import in_start_order, needed, needed_by
 from ...core.spec.service import Service
 from ..facts import pacemaker, requirements
-from ..machines import kept
 from ..pacemaker import configuration, quorum, settling
 from ..phase import Phase
 from ..session import Session
@@ -29,13 +28,11 @@ from . import addresses, running, switch
 class Facts:
     """The services in Pacemaker's configuration.
 
-    saved     the ids of those whose data are saved on this host
     roleless  the ids of those whose relations a standby satisfies
     mixed     the ids of those whose copies an interrupted deployment has left with different settings
     """
 
     present: Mapping[str, Service]
-    saved: Sequence[str] = ()
     roleless: Sequence[str] = ()
     mixed: Sequence[str] = ()
 
@@ -52,11 +49,10 @@ def gather(session: Session) -> Facts:
     services = session.spec.services
     if not services:
         return Facts({})
-    saved = [service.id for service in services if service.data and kept.path(session, service).exists()]
     cib = pacemaker.cib(session, session.running())
     roleless = change.satisfied_by_standbys(cib)
     mixed = rolling.unfinished(cib).intersection(service.id for service in services)
-    return Facts(pacemaker.services(session, session.running()), saved, sorted(roleless), sorted(mixed))
+    return Facts(pacemaker.services(session, session.running()), sorted(roleless), sorted(mixed))
 
 
 def compare(services: Sequence[Service], present: Mapping[str, Service]) -> difference.Plan:
@@ -65,8 +61,7 @@ def compare(services: Sequence[Service], present: Mapping[str, Service]) -> diff
 
 
 def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
-    steps = [Step(service_id, "restore its data") for service_id in facts.saved]
-    steps += [Step(service_id, "relate it to the promoted copy") for service_id in facts.roleless]
+    steps = [Step(service_id, "relate it to the promoted copy") for service_id in facts.roleless]
     steps += [
         Step(service_id, "give all its copies the same release and settings") for service_id in facts.mixed
     ]
@@ -81,7 +76,7 @@ def apply(session: Session, steps: Sequence[Step]) -> list[str]:
     if updated:
         settling.require_free(session, quorum.require(session), updated)
 
-    changed = kept.restore(session) if facts.saved else []
+    changed = []
     if facts.roleless:
         configuration.change(session, follow_promotions, seconds=settling.seconds_for(session.spec.services))
         changed += [f"related {service_id} to the promoted copy" for service_id in facts.roleless]

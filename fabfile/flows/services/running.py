@@ -13,6 +13,7 @@ from ...core.report import listed
 from ...core.services import change
 from ...core.spec.service import Service
 from ..facts import pacemaker
+from ..machines import data_restore
 from ..pacemaker import configuration, member, settling
 from ..session import Session
 from . import addresses, agents, views
@@ -31,6 +32,7 @@ def put(
     cluster rejects the change, or if a service does not stop; then everything is restored.
     `keep_stopped`: ids of services that only get their new configuration.
     """
+    data_restore.restore(session, new)
     nodes = session.members()
     before = ET.fromstring(pacemaker.cib(session, session.running()))
     ids = [service.id for service in new]

@@ -44,7 +44,7 @@ _INSTEAD = (
     " up NAME --provider=ec2, or fab adhoc.create NAME --host=HOST"
 )
 # The script's verbs that change nothing.
-_LOOKS = ("access", "changes", "check", "clusters", "databases", "exec", "list")
+_LOOKS = ("access", "changes", "check", "clusters", "databases", "exec", "list", "notes")
 # With 24 members on 2 processors a cluster forms, and stays when those are busy; with 32 it did not form.
 _NODES_A_PROCESSOR = 12
 # Bytes of a node while Puppet runs on it, and of a Puppet master beside the host's own.
@@ -118,12 +118,20 @@ class LocalProvider(Provider):
         return nodes
 
     def release(self, report: Report) -> Sequence[Node]:
-        _machine("purge", self.spec.id)
+        _machine("release", self.spec.id)
         return ()
 
     def leftovers(self) -> list[Step]:
         known = self.spec.id in [cluster for cluster, *_ in rows("clusters")]
         return [Step(self.spec.id, "remove its network on this host")] if known else []
+
+    def notes(self) -> dict[str, str]:
+        if _unsupported() or host.root_problems():
+            return {}
+        return {known: text for known, text in rows("notes") if known.rpartition("-")[0] == self.spec.name}
+
+    def leave_note(self, cluster_id: str, text: str, report: Report) -> None:
+        _machine("note", cluster_id, stdin=text.encode())
 
     def power_off(self, node: Node) -> None:
         _machine("off", self.spec.id, node.name, node=node.name)
