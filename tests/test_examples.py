@@ -10,8 +10,8 @@ import pytest
 import yaml
 
 from fabfile.core.services.difference import differing
-from fabfile.core.services.file import read
 from fabfile.effects.files.text import read_text
+from tests.core.clusterfile.files import services_of
 from tests.pages import DOCS
 from tests.paths import ROOT
 
@@ -34,7 +34,7 @@ def run(*command: str | Path, folder: Path = ROOT) -> str:
 
 def test_the_services_of_the_example_are_valid() -> None:
     text = (EXAMPLES / "services.yaml").read_text()
-    found = {service.id: service for service in read("services.yaml", text, nodes=range(3))}
+    found = {service.id: service for service in services_of(text)}
     assert list(found) == list(yaml.safe_load(text))
     assert (found["web"].on, found["web"].monitor, found["reporter"].beside) == (1, 20, ("web",))
 
@@ -65,8 +65,8 @@ def listed(text: str) -> str:
 def test_the_example_means_the_same_however_it_is_saved(save: Callable[[str], bytes], tmp_path: Path) -> None:
     text, saved = (EXAMPLES / "services.yaml").read_text(), tmp_path / "services.yaml"
     saved.write_bytes(save(text))
-    expected = {service.id: service for service in read("services.yaml", text, nodes=range(3))}
-    found = {service.id: service for service in read("saved", read_text(str(saved)), nodes=range(3))}
+    expected = {service.id: service for service in services_of(text)}
+    found = {service.id: service for service in services_of(read_text(str(saved)))}
     assert found.keys() == expected.keys()
     assert not [each for each in found if differing(found[each], expected[each])]
 

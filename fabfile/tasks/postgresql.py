@@ -2,13 +2,12 @@
 
 from contextlib import suppress
 from datetime import datetime
-from functools import partial
 from typing import Any
 
 from ..core.errors import shown
-from ..core.spec.database import LOCALE, PORT, Database
-from ..effects.files import text
-from . import cluster_named, node_named, options, show, task
+from ..core.spec.database import PORT, Database
+from . import accepts, cluster_named, node_named, options, show, task
+from .options import database as flags
 from .show.output import line
 
 _ID = {"id": "the database's id"}
@@ -18,63 +17,23 @@ _ID = {"id": "the database's id"}
     changes=True,
     help={
         "id": "lower-case letters and digits",
-        "address": "the address of the primary: an unused one in the nodes' network, or auto (default)",
-        "port": f"the port on every node (default {PORT})",
-        "database": "a database and the role that owns it (default: the id); may be repeated",
-        "role": "another role that may log in; may be repeated",
-        "client": "a network whose hosts may connect, beside those of the nodes: 10.0.0.0/8; may be repeated",
-        "setting": "NAME=VALUE of PostgreSQL's configuration; may be repeated",
-        "conf": "a folder of files *.conf with more of its configuration",
-        "locale": f"how a new database sorts text: en_US.UTF-8 (default {LOCALE})",
+        **flags.helps(),
         "unset": "remove a setting, a file of --conf or a client network, by its name; may be repeated",
     },
-    iterable=["database", "role", "client", "setting", "unset"],
+    iterable=[*flags.REPEATABLE, "unset"],
 )
-def add(
-    c: Any,
-    name: str,
-    id: str,
-    database: list[str],
-    role: list[str],
-    client: list[str],
-    setting: list[str],
-    address: str = "auto",
-    port: str = "",
-    conf: str = "",
-    locale: str = "",
-    unset: list[str] | None = None,
-) -> None:
+@accepts({**flags.DEFAULTS, "unset": []})
+def add(c: Any, name: str, id: str, *, unset: list[str], **arguments: Any) -> None:
     """Run PostgreSQL with a synchronous copy on every node.
 
     If the primary is lost, a standby takes over within seconds, with its address and every
     acknowledged write.  For an existing database, the given options are changed.
     """
     typed, cluster = options.parse.Typed(), cluster_named(c, name)
-    number = typed.number(port or str(PORT), "port", instead=PORT)
-    removed = list(unset or ())
-    if port:
+    wanted = flags.parse(id, arguments, typed)
+    removed = list(unset)
+    if arguments["port"]:
         removed.append("port")  # so that the default replaces another port, too
-    settings = []
-    for word in setting:
-        key, equals, value = word.partition("=")
-        settings.append((key.strip(), value.strip()))
-        if not equals:
-            typed.problem("setting", f"must be NAME=VALUE, got {shown(word)}")
-    paths = sorted(text.expanded(conf).glob("*.conf")) if conf else []
-    if conf and not paths:
-        typed.problem("conf", f"must be a folder with files *.conf, got {shown(conf)}")
-    files = [(path.name, typed.value(partial(text.read_text, str(path)), instead="")) for path in paths]
-    wanted = Database(
-        id=id,
-        address=address,
-        port=number,
-        databases=tuple(database),
-        roles=tuple(role),
-        clients=tuple(client),
-        settings=tuple(settings),
-        files=tuple(files),
-        locale=locale,
-    )
     typed.refuse(cluster.spec)
     show.postgresql.added(*cluster.add_database(wanted, unset=removed))
 

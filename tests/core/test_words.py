@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from fabfile.core import words
 from fabfile.core.pacemaker import cib
-from fabfile.core.services import file
+from tests.core.clusterfile.files import services_of
 
 # Neither a surrogate nor a NUL, which no argument can hold.
 anything = st.characters(exclude_categories=["Cs"], exclude_characters="\0")
@@ -146,6 +146,6 @@ def test_what_only_a_shell_acts_on_is_found(line: str, found: str) -> None:
 
 def test_a_command_may_take_several_lines_of_a_file() -> None:
     text = "web:\n  command: |\n    /bin/sh -c 'exit 0' \\\n      --port 80 \\\n      --name \"a b\"\n"
-    (web,) = file.read("f", text, range(3))
+    (web,) = services_of(text)
     assert words.split(web.command) == ["/bin/sh", "-c", "exit 0", "--port", "80", "--name", "a b"]
     assert words.split(cib.encode(web.command), ansi=True) == words.split(web.command)

@@ -12,6 +12,8 @@ from typing import Any
 import pytest
 
 from fabfile import Cluster
+from fabfile.core.clusterfile.read import read_services
+from fabfile.core.clusterfile.surroundings import Surroundings
 from fabfile.core.services import file as service_file
 from fabfile.effects.store.store import Store
 from tests.ec2lab.laboratory import Laboratory
@@ -98,10 +100,19 @@ def test_its_services_are_exported_and_read_again(saved: Path) -> None:
     spec = Cluster(saved.name).spec()
     if spec.services:
         text = service_file.write(spec.services)
-        again = service_file.read("services.yaml", text, spec.indexes)
+        again = read_services("services.yaml", text, Surroundings(), spec).spec.services
         assert {service.id: service for service in again} == {
-            service.id: service for service in spec.services
+            service.id: replace(service, release="", secrets_version="") for service in spec.services
         }
+
+
+@pytest.mark.parametrize("saved", [path for path in CLUSTERS if path.name == "compat-d"], indirect=True)
+def test_releases_secrets_operators_and_receivers_are_listed(saved: Path, fab: Fab) -> None:
+    releases = json.loads(fab("service.releases", saved.name, "web", "--json").stdout)
+    assert [release["status"] for release in releases] == ["superseded", "current"]
+    assert "API_KEY" in fab("secrets.list", saved.name).stdout
+    assert "ci" in fab("operators.list", saved.name).stdout.split()
+    assert {"syslog", "webhook"} <= set(fab("alerts.list", saved.name).stdout.split())
 
 
 def test_a_service_stays_that_would_be_refused_today(saved: Path, fab: Fab) -> None:
@@ -116,7 +127,7 @@ def test_it_is_changed_and_is_otherwise_the_same(saved: Path, fab: Fab) -> None:
     before, secrets = Cluster(saved.name).spec(), {path.name for path in saved.glob("secrets/*")}
     done = fab("service.remove-all", saved.name)
     assert done.returncode == 0, done
-    assert Cluster(saved.name).spec() == replace(before, services=())
+    assert Cluster(saved.name).spec() == replace(before, services=(), releases=())
     if "authkey" in secrets:
         assert "has a key" in fab("corosync.keygen", saved.name).stdout
     store = Store(saved.name)
@@ -131,6 +142,10 @@ def test_it_is_ended(saved: Path, fab: Fab) -> None:
     """Also where a launch was cut, of which this account has no instance, and where its hosts are lost."""
     hosts = range(len(Cluster(saved.name).spec().adhoc.hosts))
     lost = [word for index in hosts for word in ("adhoc.forget", saved.name, str(index))]
+    for archive in Store(saved.name).folder.glob("secrets/data-*"):
+        refused = fab("cluster.destroy", saved.name)
+        assert (refused.returncode, str(archive) in refused.stderr) == (1, True)
+        archive.unlink()
     done = fab(*lost, "down", saved.name, "cluster.destroy", saved.name)
     assert done.returncode == 0, done
     assert not Store(saved.name).folder.exists()

@@ -10,8 +10,8 @@ import pytest
 
 from fabfile import Cluster, Host, NotFound, Service, UsageError
 from fabfile.core.errors import Problem
-from fabfile.core.services import file as service_file
 from fabfile.flows.session import Session
+from tests.core.clusterfile.files import services_of
 from tests.flows import simulated
 from tests.tasks.conftest import Fab
 from tests.tasks.conftest import fab as fab
@@ -134,7 +134,7 @@ beside:
 
 
 def test_a_file_of_services_means_the_same() -> None:
-    redis, web, job, beside = service_file.read("services.yaml", SERVICES, range(3))
+    redis, web, job, beside = services_of(SERVICES)
     assert redis == Service(
         id="redis",
         command="/usr/bin/redis-server --bind ADDRESS --save '' --daemonize yes --pidfile PIDFILE",

@@ -20,6 +20,7 @@ from fabfile.core.spec.service_options import FIELDS, OPTIONS, Field, fields_of,
 from fabfile.tasks import accepts, services
 from fabfile.tasks.options import parse
 from fabfile.tasks.options.help import parameter, untyped
+from tests.core.clusterfile.files import services_of
 from tests.paths import ROOT
 
 from .conftest import Fab
@@ -107,7 +108,7 @@ def test_a_file_has_every_option() -> None:
         secrets=["KEY"],
     )
     text = file.write([whole, Service("db", "/bin/b"), Service("oh", "/bin/c")])
-    assert file.read("f", text, range(3), [Database(id="pg", address="auto")])[2] == whole
+    assert services_of(text, databases=(Database(id="pg", address="auto"),))[2] == whole
     assert set(file.plain(whole)) == {each.word for each in OPTIONS.values()} - {"id", "copies"}
 
 
@@ -177,14 +178,11 @@ def test_a_problem_is_told_in_the_words_of_where_it_was_typed(fab: Fab, tmp_path
     ]
     text = "web:\n  command: /bin/true\n  stop-timeout: 0\n  failover: no\n  with: db\n"
     with pytest.raises(UsageError) as raised:
-        file.read("services.yaml", text, range(2))
+        services_of(text, size=2)
     assert str(raised.value).splitlines() == [
-        "services.yaml:3: web: stop-timeout must be from 1 to 3600 seconds, got 0",
-        (
-            "services.yaml:4: web: without failover a service must be bound to a node. Set on to the index of"
-            " a node"
-        ),
-        "services.yaml:5: web: with names 'db', which is not a service (known: none)",
+        "s.yaml:3: web: stop-timeout must be from 1 to 3600 seconds, got 0",
+        ("s.yaml:4: web: without failover a service must be bound to a node. Set on to the index of a node"),
+        "s.yaml:5: web: with names 'db', which is not a service (known: none)",
     ]
     problems = validate(Service("web", "/bin/true", stop_timeout=0), range(2))
     assert list(map(str, problems)) == ["web: stop_timeout must be from 1 to 3600 seconds, got 0"]

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import fields
 from typing import Final
 
+from ..spec import database
 from ..spec.alerts import Alert
 from ..spec.cluster import CLUSTER_OPTIONS
 from ..spec.options import Option
@@ -21,6 +22,9 @@ def _options(section: str) -> dict[str, Option]:
 
 OPTIONS: Final[Mapping[str, Option]] = _options("")
 EC2_OPTIONS: Final[Mapping[str, Option]] = _options("ec2")
+DATABASE_OPTIONS: Final[Mapping[str, Option]] = {
+    option.word or word(option.name): option for option in database.DATABASE_OPTIONS
+}
 NEEDS: Final[Mapping[str, Kind]] = {"packages": "package", "users": "user", "classes": "class"}
 # The other keys at the top, each with its description.
 SECTIONS: Final[Mapping[str, str]] = {

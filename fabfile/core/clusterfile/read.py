@@ -1,21 +1,24 @@
-"""Read a cluster file into a specification."""
+"""Read a cluster file, or a services file, into a specification."""
 
-from collections.abc import Iterable, Mapping
+from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
 from ..errors import Problem, UsageError, named
-from ..files.yaml import Document, Path, load
-from ..postgresql import file as database_file
+from ..files.yaml import Path, line_of, load
 from ..postgresql import settings
-from ..services import file as service_file
+from ..postgresql.file import DATABASE
 from ..services.capacity import wish_problems
 from ..spec import service as services
+from ..spec.capabilities import holders
 from ..spec.cluster import MAX_INDEX, ClusterSpec, validate
 from ..spec.database import problems as database_problems
+from ..spec.service import Service
 from ..spec.service_options import WORDS
 from ..spec.software import Software
 from . import keys, variables
-from .sections import Reader, Surroundings
+from .sections import Reader
+from .services_file import as_cluster_file
+from .surroundings import Surroundings
 
 # The paths of the fields that problems name, where these differ from their keys.
 _PATHS: Mapping[str, Path] = {
@@ -23,6 +26,7 @@ _PATHS: Mapping[str, Path] = {
     **{kind: (key,) for key, kind in keys.NEEDS.items()},
     "host": ("hosts",),
 }
+_DATABASE_WORDS = {option.flag or option.name: key for key, option in keys.DATABASE_OPTIONS.items()}
 _FLAGS = ("yes", "force", "delete_data")
 
 
@@ -55,21 +59,22 @@ class ClusterFile:
         name, *inner = problem.field.split("/", 1)
         subject = problem.subject
         path: Path = _PATHS.get(name, (keys.word(name), *inner))
-        words: Mapping[str, str] = {}
-        if self.spec.service(subject):
-            words = WORDS
-            path = ("services", subject, words.get(name, name), *inner)
-        elif subject in self.spec.database_ids:
-            words = database_file.WORDS
-            path = ("services", subject, service_file.DATABASE, words.get(name, name), *inner)
+        words = WORDS
+        if ("services", subject, DATABASE) in self.lines:
+            words = _DATABASE_WORDS
+            path = ("services", subject, DATABASE, words.get(name, name), *inner)
+        elif ("services", subject) in self.lines:
+            items = [int(item) if item.isdecimal() else item for item in inner]
+            path = ("services", subject, words.get(name, name), *items)
         elif ("alerts", subject) in self.lines:
+            words = {}
             path = ("alerts", subject, name)
 
         def spell(field_name: str) -> str:
             key = words.get(field_name, keys.word(field_name))
             return f"--{key}" if field_name in _FLAGS else key
 
-        return Document(lines=dict(self.lines)).line(path), problem.spelled(spell)
+        return line_of(self.lines, path), problem.spelled(spell)
 
 
 def read(path: str, text: str, surroundings: Surroundings) -> ClusterFile:
@@ -84,10 +89,10 @@ def read(path: str, text: str, surroundings: Surroundings) -> ClusterFile:
         example = "'name: demo' and 'services:'. To write an example: fab init"
         raise _error(path, [*document.problems, (1, f"expected the keys of a cluster, such as {example}")])
 
-    unset_lines = {document.line(place) for place in variables.substitute(document, surroundings.environment)}
-    earlier = list(document.problems)
+    unset = variables.substitute(document, surroundings.variable)
     reader = Reader(document, surroundings)
     request = reader.options()
+    described, databases = reader.services()
     spec = replace(
         request,
         types=reader.types(),
@@ -95,16 +100,44 @@ def read(path: str, text: str, surroundings: Surroundings) -> ClusterFile:
         operators=reader.operators(),
         alerts=reader.alerts(),
         heartbeat=reader.values.text(("heartbeat",), reader.top.get("heartbeat")),
+        services=tuple(sorted(described, key=lambda service: service.id)),
+        databases=tuple(sorted(databases, key=lambda database: database.id)),
     )
-    spec = reader.with_services(spec)
     file = ClusterFile(path=path, spec=spec, stated=frozenset(reader.stated), lines=document.lines)
-
-    found = [*document.problems, *map(file.locate, [*reader.problems, *_problems(spec)])]
-    # A value that lacks its variable has no other problem yet.
-    found = [*earlier, *(problem for problem in found if problem[0] not in unset_lines)]
-    if found:
-        raise _error(path, found)
+    _require_valid(file, reader, unset, [*_cluster_problems(spec), *_entry_problems(spec)])
     return file
+
+
+def read_services(
+    path: str, text: str, surroundings: Surroundings, cluster: ClusterSpec, *, keep: bool = False
+) -> ClusterFile:
+    """Like read(), for a services file: the saved `cluster` with the file's services and databases, in order.
+
+    They may refer to the databases of the cluster, and with `keep` to its services.
+    """
+    document = as_cluster_file(load(text))
+    unset = variables.substitute(document, surroundings.variable)
+    reader = Reader(document, surroundings)
+    described, databases = reader.services()
+    spec = replace(cluster, services=tuple(described), databases=tuple(databases))
+    file = ClusterFile(path=path, spec=spec, lines=document.lines)
+
+    ids = {service.id for service in described}
+    kept = [service for service in cluster.services if keep and service.id not in ids]
+    _require_valid(file, reader, unset, [*_entry_problems(spec, cluster, kept), *_unapplied_options(spec)])
+    return file
+
+
+def _require_valid(
+    file: ClusterFile, reader: Reader, unset: Sequence[tuple[int, str]], problems: Iterable[Problem]
+) -> None:
+    """Raise UsageError with the errors of variables, the problems that the reader found, and these."""
+    located = [*reader.values.document.problems, *map(file.locate, [*reader.problems, *problems])]
+    # A value that lacks its variable has no other problem yet.
+    unset_lines = {line for line, _ in unset}
+    located = [*unset, *(problem for problem in located if problem[0] not in unset_lines)]
+    if located:
+        raise _error(file.path, located)
 
 
 def _error(path: str, found: Iterable[tuple[int, str]]) -> UsageError:
@@ -112,19 +145,41 @@ def _error(path: str, found: Iterable[tuple[int, str]]) -> UsageError:
     return UsageError(Problem(f"{path}:{line}", "", text) for line, text in ordered)
 
 
-def _problems(spec: ClusterSpec) -> list[Problem]:
-    """The problems that remain whichever indexes the nodes have."""
+def _cluster_problems(spec: ClusterSpec) -> list[Problem]:
     options = replace(spec, types=(), services=(), databases=(), software=Software())
     problems = validate(options)
     if spec.sirikata_sha256 and not spec.sirikata_url:
         problems.append(Problem("", "sirikata_sha256", f"a checksum needs its {named('sirikata_url')}"))
+    return problems
 
-    indexes = range(MAX_INDEX + 1)
+
+def _entry_problems(
+    spec: ClusterSpec, cluster: ClusterSpec | None = None, kept: Sequence[Service] = ()
+) -> list[Problem]:
+    """The problems of services and databases in a saved `cluster`; without one, those in any cluster."""
+    indexes: Collection[int] = cluster.indexes if cluster else range(MAX_INDEX + 1)
+    capable_nodes = holders(cluster) if cluster else None
+    saved = {service.id: service for service in cluster.services} if cluster else {}
+    database_ids = [*spec.database_ids, *(cluster.database_ids if cluster else ())]
+
+    problems: list[Problem] = []
     for service in spec.services:
-        problems += services.validate(service, indexes)
-        problems += services.shell_problems(service)
-    problems += wish_problems(spec.services, indexes, None, spec.database_ids)
+        problems += services.validate(service, indexes, capable_nodes)
+        problems += services.shell_problems(service, saved.get(service.id))
+    problems += wish_problems([*kept, *spec.services], indexes, capable_nodes, database_ids)
     problems += database_problems(spec.databases, {service.id for service in spec.services})
     for database in spec.databases:
         problems += settings.problems(database)
+    return problems
+
+
+def _unapplied_options(spec: ClusterSpec) -> list[Problem]:
+    """The options of databases that have a command of their own, which `service.apply` does not run."""
+    problems = []
+    for database in spec.databases:
+        for key, option in keys.DATABASE_OPTIONS.items():
+            if option.command and option.value_in(database):
+                command = option.command.format(name=spec.name)
+                text = f"a services file cannot set {key}. Use a cluster file, or: {command}"
+                problems.append(Problem(database.id, key, text))
     return problems

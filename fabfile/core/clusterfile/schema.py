@@ -4,8 +4,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ..adhoc import file as hosts_file
-from ..postgresql import file as database_file
-from ..services.file import DATABASE
+from ..postgresql.file import DATABASE
 from ..spec.alerts import FORMATS
 from ..spec.ec2 import KEEP_QUORUM
 from ..spec.options import Option
@@ -77,6 +76,8 @@ def _option(option: Option) -> Schema:
         kind = {"anyOf": [*_SWITCH["anyOf"], {"const": KEEP_QUORUM}]}
     elif option.name == "tags":
         kind = _TEXTS | _PAIRS | {"type": ["array", "string", "object"]}
+    elif option.is_mapping:
+        kind = _PAIRS
     elif option.is_list:
         kind = _TEXTS
     else:
@@ -92,9 +93,7 @@ def _host() -> Schema:
 
 def _service() -> Schema:
     options = {word: _field(OPTIONS[name]) for name, word in WORDS.items()}
-    kinds = {"settings": _PAIRS, "conf": _PAIRS, "port": _INTEGER}
-    kinds |= dict.fromkeys(database_file.LISTS, _TEXTS)
-    database = {key: kinds.get(key, _TEXT) for key in database_file.ALL_KEYS}
+    database = {key: _option(option) for key, option in keys.DATABASE_OPTIONS.items()}
     options[DATABASE] = _object(database) | {
         "type": ["object", "null"],
         "description": "makes this entry a PostgreSQL server with a copy on every node",
@@ -108,7 +107,7 @@ def _service() -> Schema:
 def _field(field: Field) -> Schema:
     kind = _SCALAR
     if field.type == Variables:
-        kind = _PAIRS | {"type": ["object", "array"]}
+        kind = {"type": ["object", "array"], "additionalProperties": {"anyOf": [_SCALAR, {"type": "null"}]}}
     elif field.type == Ids or field.option.split:
         kind = _TEXTS
     elif field.type is bool:

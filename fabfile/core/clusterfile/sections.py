@@ -1,44 +1,31 @@
 """The sections of a cluster file, as the parts of a specification."""
 
-from collections.abc import Callable, Mapping
-from dataclasses import dataclass, field, replace
+from collections.abc import Mapping
+from dataclasses import replace
 from typing import Any
 
 from ..adhoc import file as hosts_file
 from ..errors import Problem, UsageError, named, shown
 from ..files.yaml import Document, Path
-from ..postgresql import file as database_file
-from ..services import file as service_file
 from ..spec.alerts import Alert
 from ..spec.cluster import CLUSTER_OPTIONS, MAX_INDEX, PROVIDERS, ClusterSpec
+from ..spec.database import Database
 from ..spec.ec2 import KEEP_QUORUM
 from ..spec.host import Host
 from ..spec.operators import Operator, public_key
 from ..spec.options import Option
 from ..spec.request import new_request, with_hosts
 from ..spec.service import Service
-from ..spec.service_checks import is_url
 from ..spec.software import KeptFile, Need, Software
 from ..spec.software import problems as software_problems
 from ..spec.types import DEFAULT, type_name_problems
 from . import keys
-from .values import Values, subdocument
+from .services import ServicesReader
+from .surroundings import Surroundings
+from .values import Values
 
 # Options of machines that this tool boots.
 _NOT_FOR_HOSTS = ("suite", "user")
-
-
-@dataclass(frozen=True, kw_only=True)
-class Surroundings:
-    """What a file refers to.
-
-    absolute  returns the absolute form of a path in the file
-    read      returns the text of the file at such a path; raises UsageError
-    """
-
-    environment: Mapping[str, str] = field(default_factory=dict, repr=False)
-    absolute: Callable[[str], str] = str
-    read: Callable[[str], str] = str
 
 
 class Reader:
@@ -50,8 +37,8 @@ class Reader:
         self.stated: set[str] = set()
         self.problems: list[Problem] = []
         self._document = document
+        self._surroundings = surroundings
         self._absolute = surroundings.absolute
-        self._read = surroundings.read
 
     def options(self) -> ClusterSpec:
         """A specification with the name, the options and the hosts."""
@@ -87,18 +74,11 @@ class Reader:
     def _option(self, path: Path, option: Option, value: Any) -> Any:
         if option.name == "spot" and value == KEEP_QUORUM:
             return value
-        read: Callable[[Path, Any], Any] = self.values.text
         if option.name == "tags":
-            read = self._tags
-        elif option.name == "pem":
-            read = self._path
-        elif option.is_list:
-            read = self.values.texts
-        elif isinstance(option.default, bool):
-            read = self.values.switch
-        elif option.type is int:
-            read = self.values.integer
-        return read(path, value)
+            return self._tags(path, value)
+        if option.name == "pem":
+            return self._path(path, value)
+        return self.values.option(path, option, value)
 
     def _tags(self, path: Path, value: Any) -> tuple[str, ...]:
         """A mapping, a list of KEY=VALUE, or one such text, which may have spaces."""
@@ -208,7 +188,7 @@ class Reader:
             # Any other text is not shown, since it may be a private key.
             if not key and text.endswith(".pub"):
                 try:
-                    key = public_key(self._read(self._absolute(text)))
+                    key = public_key(self._surroundings.read(self._absolute(text)))
                 except UsageError as error:
                     self.values.refuse(("operators", name), str(error))
                     continue
@@ -227,21 +207,9 @@ class Reader:
             alerts.append(Alert(id=alert_id, **given))
         return tuple(sorted(alerts, key=lambda alert: alert.id))
 
-    def with_services(self, spec: ClusterSpec) -> ClusterSpec:
-        section = self.values.mapping(("services",), self.top.get("services"), "web: /usr/bin/app")
-        document = subdocument(self._document, ("services",), section)
-        described, problems = service_file.entries(document)
-        databases, more = database_file.entries(section)
-        self.problems += [*problems, *more]
-        self._document.problems += document.problems
-        self._document.lines.update({("services", *path): line for path, line in document.lines.items()})
-
-        described = [self._with_absolute_source(service) for service in described]
-        described.sort(key=lambda service: service.id)
-        databases.sort(key=lambda database: database.id)
-        return replace(spec, services=tuple(described), databases=tuple(databases))
-
-    def _with_absolute_source(self, service: Service) -> Service:
-        if not service.source or is_url(service.source):
-            return service
-        return replace(service, source=self._absolute(service.source))
+    def services(self) -> tuple[list[Service], list[Database]]:
+        """The services and the databases, in the order of the file."""
+        reader = ServicesReader(self.values, self._surroundings)
+        entries = reader.read(self.top.get("services"))
+        self.problems += reader.problems
+        return entries

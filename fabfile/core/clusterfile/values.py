@@ -1,12 +1,14 @@
 """Typed values from a YAML document, whose `problems` get a sentence for each value of another type."""
 
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Iterator
 from typing import Any
 
-from ..errors import hint, shown
+from ..errors import shown
 from ..files.yaml import Document, Path
 from ..services.typed import TRUTH
+from ..spec.options import Option
+from . import advice
 
 
 class Values:
@@ -65,6 +67,28 @@ class Values:
             self.expect(path, f"keys and values, such as {example!r}", value)
         return {}
 
+    def pairs(self, path: Path, value: Any) -> tuple[tuple[str, str], ...]:
+        """The names and texts of a mapping, with their blanks and line ends."""
+        pairs = []
+        for name, text in self.mapping(path, value, "name: value").items():
+            if isinstance(text, str):
+                pairs.append((name, text))
+            else:
+                self.expect((*path, name), "a single text", text)
+        return tuple(pairs)
+
+    def option(self, path: Path, option: Option, value: Any) -> Any:
+        """The value in the type of a declared option."""
+        if option.is_mapping:
+            return self.pairs(path, value)
+        if option.is_list:
+            return self.texts(path, value)
+        if isinstance(option.default, bool):
+            return self.switch(path, value)
+        if option.type is int:
+            return self.integer(path, value)
+        return self.text(path, value)
+
     def section(self, path: Path, value: Any, known: Collection[str], example: str) -> dict[str, Any]:
         """A mapping by its documented keys, which may also be spelled with capitals and underscores."""
         found: dict[str, Any] = {}
@@ -74,23 +98,31 @@ class Values:
                 self.refuse((*path, key), f"{shown(key)} sets {word} again. Keep one of them")
             elif word in known:
                 found[word] = item
-                self._respell((*path, key), (*path, word))
+                self.respell(path, key, word, item)
             elif not key.startswith("x-"):
-                self.refuse((*path, key), f"unknown key {shown(key)}. {hint(word, known)}")
+                self.refuse((*path, key), advice.unknown_key(key, known, at_the_top=not path))
         return found
 
-    def _respell(self, typed: Path, documented: Path) -> None:
-        """Let the lines below a key be found by its documented spelling."""
-        if typed == documented:
+    def respell(self, path: Path, key: str, word: str, value: Any) -> None:
+        """Let the lines of a key at `path`, and of its value, be found by its documented spelling, `word`."""
+        if key == word:
             return
-        below = subdocument(self.document, typed, None)
-        self.document.lines.update({(*documented, *path): line for path, line in below.lines.items()})
-        self.document.folded.update((*documented, *path) for path in below.folded)
+        document = self.document
+        for below in _paths(value):
+            typed = (*path, key, *below)
+            document.lines[*path, word, *below] = document.line(typed)
+            if typed in document.styles:
+                document.styles[*path, word, *below] = document.styles[typed]
 
 
-def subdocument(document: Document, root: Path, value: Any) -> Document:
-    """The part of a document at a path, which has that value."""
-    depth = len(root)
-    lines = {path[depth:]: line for path, line in document.lines.items() if path[:depth] == root}
-    folded = {path[depth:] for path in document.folded if path[:depth] == root}
-    return Document(value=value, lines=lines, folded=folded)
+def is_empty(value: Any) -> bool:
+    """Whether a value is missing or only blanks, as that of a variable may be."""
+    return value is None or (isinstance(value, str) and not value.strip())
+
+
+def _paths(value: Any) -> Iterator[Path]:
+    """The paths of a value, `()`, and of all that it contains."""
+    yield ()
+    if isinstance(value, (dict, list)):
+        for key, item in value.items() if isinstance(value, dict) else enumerate(value):
+            yield from ((key, *below) for below in _paths(item))

@@ -4,24 +4,25 @@ Unlike there, a variable that is not set is an error.
 """
 
 import re
-from collections.abc import Mapping
+from collections.abc import Callable
 from typing import Any
 
-from ..errors import shown
 from ..files.yaml import Document, Path
 
 _NAME = r"[A-Za-z_][A-Za-z0-9_]*"
 _PLAIN = re.compile(rf"\$({_NAME})")
 _BRACED = re.compile(rf"({_NAME})(?:(:?[-?+])(.*))?", re.DOTALL)
 _DEEPEST = 10  # defaults within defaults
+# Anything else after a dollar sign may be the end of a password, so messages do not show it.
+_MEANT_AS_VARIABLE = re.compile(r"""(?<![^\s=:/"'])\$[A-Z_][A-Z0-9_]*\b""")
+
+# Returns the value of a variable, or None if it is not set.
+Lookup = Callable[[str], str | None]
 
 
-def substitute(document: Document, environment: Mapping[str, str]) -> set[Path]:
-    """Replace the variables in all values of a document, once; its `problems` get the errors.
-
-    Returns the paths of the values with errors.
-    """
-    failed = set()
+def substitute(document: Document, lookup: Lookup) -> list[tuple[int, str]]:
+    """Replace the variables in all values of a document, once.  Returns the errors, each with its line."""
+    located: list[tuple[int, str]] = []
 
     def walk(value: Any, path: Path) -> Any:
         if isinstance(value, dict):
@@ -31,17 +32,15 @@ def substitute(document: Document, environment: Mapping[str, str]) -> set[Path]:
         if not isinstance(value, str):
             return value
         errors: list[str] = []
-        text = expand(value, environment, errors)
-        for error in errors:
-            failed.add(path)
-            document.problems.append((document.line(path), error))
+        text = expand(value, lookup, errors)
+        located.extend((document.line(path), error) for error in errors)
         return text
 
     document.value = walk(document.value, ())
-    return failed
+    return located
 
 
-def expand(text: str, environment: Mapping[str, str], errors: list[str], depth: int = 0) -> str:
+def expand(text: str, lookup: Lookup, errors: list[str], depth: int = 0) -> str:
     """The text with the values of its variables; `errors` gets a sentence for each one that has none."""
     parts = []
     position = 0
@@ -52,10 +51,15 @@ def expand(text: str, environment: Mapping[str, str], errors: list[str], depth: 
             if not position or depth >= _DEEPEST:
                 errors.append("'${' lacks its '}', or is nested too deeply. For a dollar sign, write $$")
                 return "".join(parts)
-            parts.append(_value(text[start + 2 : position - 1], environment, errors, depth))
+            parts.append(_value(text[start + 2 : position - 1], lookup, errors, depth))
         elif plain := _PLAIN.match(text, start):
             position = plain.end()
-            parts.append(_value(plain[1], environment, errors, depth))
+            if _MEANT_AS_VARIABLE.match(text, start) or lookup(plain[1]) is not None:
+                parts.append(_value(plain[1], lookup, errors, depth))
+            else:
+                errors.append(
+                    "a $ in this value starts a variable that is not set. For a dollar sign, write $$"
+                )
         else:
             position = start + (2 if text.startswith("$$", start) else 1)
             parts.append("$")
@@ -63,38 +67,42 @@ def expand(text: str, environment: Mapping[str, str], errors: list[str], depth: 
 
 
 def _closing(text: str, start: int) -> int:
-    """The position of the brace that closes the variable at `start`; -1 if there is none."""
-    depth = 0
-    for token in re.compile(r"\$\$|\$\{|\}").finditer(text, start):
-        if token[0] == "${":
-            depth += 1
-        elif token[0] == "}":
-            depth -= 1
-        if depth == 0:
-            return token.start()
+    """The position of the brace that closes the variable at `start`; -1 if there is none.
+
+    The braces of a default count in pairs, as those of JSON.  Without pairs, only those of variables count.
+    """
+    for tokens in (r"[{}]", r"\$\$|\$\{|\}"):
+        depth = 0
+        for token in re.compile(tokens).finditer(text, start):
+            if token[0].endswith("{"):
+                depth += 1
+            elif token[0] == "}":
+                depth -= 1
+            if depth == 0:
+                return token.start()
     return -1
 
 
-def _value(expression: str, environment: Mapping[str, str], errors: list[str], depth: int) -> str:
+def _value(expression: str, lookup: Lookup, errors: list[str], depth: int) -> str:
     """The value of what stands between the braces of a variable."""
     match = _BRACED.fullmatch(expression)
     if match is None:
         forms = "${NAME} or ${NAME:-default}; for a dollar sign, write $$"
-        errors.append(f"{shown('${' + expression + '}')} is not a variable: use {forms}")
+        errors.append(f"what follows '${{' is not a variable: use {forms}")
         return ""
     name = match[1]
     operator = match[2] or ""
     argument = match[3] or ""
-    value = environment.get(name)
+    value = lookup(name)
     if operator.startswith(":") and not value:
         value = None
 
     if operator.endswith("+"):
-        return "" if value is None else expand(argument, environment, errors, depth + 1)
+        return "" if value is None else expand(argument, lookup, errors, depth + 1)
     if value is not None:
         return value
     if operator.endswith("-"):
-        return expand(argument, environment, errors, depth + 1)
+        return expand(argument, lookup, errors, depth + 1)
     if argument:
         errors.append(f"the variable {name} is not set: {argument}")
     else:

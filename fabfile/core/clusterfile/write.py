@@ -95,7 +95,7 @@ def _file(kept: KeptFile, relative: Relative) -> dict[str, Any]:
 def _services(spec: ClusterSpec, relative: Relative) -> dict[str, Any]:
     section = {}
     for database in spec.databases:
-        section[database.id] = database_file.entry(database, database_file.ALL_KEYS)
+        section[database.id] = database_file.entry(database)
     for service in sorted(spec.services, key=lambda service: service.id):
         if service.source and not is_url(service.source):
             service = replace(service, source=relative(service.source))

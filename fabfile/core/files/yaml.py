@@ -11,14 +11,14 @@ long.
 
 import json
 import re
-from collections.abc import Iterable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass, field
-from typing import Any
+from typing import Any, Literal
 
 import yaml
 
 from .. import limits
-from ..errors import Problem, shown
+from ..errors import shown
 
 # Lists and mappings inside of each other, the outermost counted: a Compose file has six.
 DEEPEST = 6
@@ -45,6 +45,8 @@ _SPACED = re.compile(
 _PAIR = re.compile(r"(?<!\\)\\u[dD][89abAB][0-9a-fA-F]{2}\\u[dD][c-fC-F][0-9a-fA-F]{2}")
 
 Path = tuple[str | int, ...]
+# How a text was written: after `>`; without quotes on several lines; not at all, as in `key:`.
+Style = Literal["folded", "wrapped", "blank"]
 
 
 @dataclass
@@ -54,19 +56,23 @@ class Document:
     value     mappings, lists and texts; None when the file cannot be read
     lines     the line, from 1, by path: of a key or of an item in a list
     problems  the problems of the YAML syntax: the line and a sentence
-    folded    the paths of the texts in the folded style, `>`
+    styles    by path, of the texts that have one
     """
 
     value: Any = None
     lines: dict[Path, int] = field(default_factory=dict)
     problems: list[tuple[int, str]] = field(default_factory=list)
-    folded: set[Path] = field(default_factory=set)
+    styles: dict[Path, Style] = field(default_factory=dict)
 
     def line(self, path: Path) -> int:
-        """The line of what is at that path, or of the nearest thing around it."""
-        while path and path not in self.lines:
-            path = path[:-1]
-        return self.lines.get(path, 1)
+        return line_of(self.lines, path)
+
+
+def line_of(lines: Mapping[Path, int], path: Path) -> int:
+    """The line of what is at that path, or of the nearest thing around it."""
+    while path and path not in lines:
+        path = path[:-1]
+    return lines.get(path, 1)
 
 
 class _TooLarge(Exception):
@@ -105,8 +111,12 @@ def load(text: str) -> Document:
     try:
         yaml.reader.Reader(text)  # libyaml counts bytes
         _check_size(text)
-        node = yaml.compose(text, Loader=_LOADER)
-        found.value = _plain(node, (), found, _Budget()) if node is not None else None
+        documents = [node for node in yaml.compose_all(text, Loader=_LOADER) if _style(node) != "blank"]
+        if len(documents) > 1:
+            line = documents[1].start_mark.line + 1
+            return Document(problems=[(line, "another document starts here. Delete the --- above it")])
+        if documents:
+            found.value = _plain(documents[0], (), found, _Budget())
     except _TooLarge as error:
         return Document(problems=[error.args])
     except yaml.MarkedYAMLError as error:
@@ -138,26 +148,6 @@ def _check_size(text: str) -> None:
 def inside(field: str, key: str) -> str:
     """The field of a Problem for one key of a field that is a mapping; without a key the field itself."""
     return f"{field}/{key}" if key else field
-
-
-def located(
-    name: str, document: Document, problems: Iterable[Problem], words: Mapping[str, str]
-) -> list[Problem]:
-    """Problems of a document, with its own, by line, in the words of the file.
-
-    `name` is what the file is called; a problem's subject is a key at the top, `words` the keys below it by
-    field.
-    """
-
-    def path(problem: Problem) -> Path:
-        field, *key = problem.field.split("/", 1)
-        return (problem.subject, words.get(field, field), *key)
-
-    found = [
-        (document.line(path(each)), each.spelled(lambda field: words.get(field, field))) for each in problems
-    ]
-    lines = sorted([*document.problems, *found], key=lambda each: each[0])
-    return [Problem(f"{name}:{line}", "", text) for line, text in lines]
 
 
 class _Dumper(yaml.SafeDumper):
@@ -196,6 +186,8 @@ def _sentence(error: yaml.MarkedYAMLError, text: str) -> tuple[int, str]:
         said = "something follows a value in quotes: put all of it in quotes"
     elif "expected key" in said or "mapping values are not allowed" in said:
         said = "this line is not indented like those that it belongs to"
+    elif "undefined alias" in said or "while scanning an alias" in str(error.context):
+        said = "a value that starts with * needs quotes, unless it names an anchor (&) above"
     elif "<document start>" in said:
         said = "unexpected text after the end. Write sections as 'name:', not as '[name]'"
     elif error.context and error.problem and error.context_mark:
@@ -206,11 +198,13 @@ def _sentence(error: yaml.MarkedYAMLError, text: str) -> tuple[int, str]:
 def _plain(node: yaml.Node, path: Path, found: Document, budget: _Budget) -> Any:
     line = node.start_mark.line + 1
     if node.tag not in _KINDS:
-        found.problems.append((found.line(path), f"the tag {node.tag!r} is not supported: leave it out"))
+        # It is not shown: it may be a password.
+        text = "YAML reads a word that starts with ! as a tag. Put the value in quotes, or leave the tag out"
+        found.problems.append((found.line(path), text))
     if isinstance(node, yaml.ScalarNode):
         budget.spend(line, characters=len(node.value))
-        if node.style == ">":
-            found.folded.add(path)
+        if style := _style(node):
+            found.styles[path] = style
         return None if not node.style and node.value in _NULL else node.value
     if len(path) >= DEEPEST:  # an alias may even hold itself
         found.problems.append((line, "nested deeper than anything that belongs here"))
@@ -221,6 +215,16 @@ def _plain(node: yaml.Node, path: Path, found: Document, budget: _Budget) -> Any
             found.lines[*path, index] = item.start_mark.line + 1
         return [_plain(item, (*path, index), found, budget) for index, item in enumerate(node.value)]
     return _mapping(node, path, found, budget)
+
+
+def _style(node: yaml.Node) -> Style | None:
+    if not isinstance(node, yaml.ScalarNode):
+        return None
+    if node.style:
+        return "folded" if node.style == ">" else None
+    if not node.value:
+        return "blank"
+    return "wrapped" if node.end_mark.line > node.start_mark.line else None
 
 
 def _mapping(node: yaml.Node, path: Path, found: Document, budget: _Budget) -> dict[str, Any]:

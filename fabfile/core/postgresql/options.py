@@ -4,37 +4,52 @@ from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from ..errors import Problem, named
-from ..spec.database import LOCALE, PORT, Database
+from ..spec.database import DATABASE_OPTIONS, LOCALE, PORT, Database
 
 
 def removable(database: Database) -> set[str]:
     """The names by which its options can be unset: settings in lower case, files, networks, and `port`."""
-    return {*_settings(database), *dict(database.files), *database.clients, "port"}
+    database = _normalized(database)
+    return {*dict(database.settings), *dict(database.files), *database.clients, "port"}
 
 
 def merged(known: Database, given: Database, unset: Collection[str] = ()) -> Database:
     """An existing database without the options in `unset`, and then with the given ones."""
+    known = _without(_normalized(known), unset)
+    given = _normalized(given)
+    values = {}
+    for option in DATABASE_OPTIONS:
+        old = option.value_in(known)
+        new = option.value_in(given)
+        if not option.in_place or new == option.default:
+            continue
+        if option.is_mapping:
+            new = tuple((dict(old) | dict(new)).items())
+        elif option.is_list:
+            new = tuple(dict.fromkeys((*old, *new)))
+        values[option.name] = new
+    return replace(known, **values)
+
+
+def _without(database: Database, unset: Collection[str]) -> Database:
     unset_settings = {name.lower() for name in unset}
-    settings = {name: value for name, value in _settings(known).items() if name not in unset_settings}
-    files = {name: text for name, text in known.files if name not in unset}
-    clients = [client for client in known.clients if client not in unset]
     return replace(
-        known,
-        port=given.port if given.port != PORT or "port" in unset else known.port,
-        databases=tuple(dict.fromkeys((*known.databases, *given.databases))),
-        roles=tuple(dict.fromkeys((*known.roles, *given.roles))),
-        clients=tuple(dict.fromkeys((*clients, *given.clients))),
-        settings=tuple((settings | _settings(given)).items()),
-        files=tuple((files | dict(given.files)).items()),
+        database,
+        port=PORT if "port" in unset else database.port,
+        clients=tuple(client for client in database.clients if client not in unset),
+        settings=tuple((name, value) for name, value in database.settings if name not in unset_settings),
+        files=tuple((name, text) for name, text in database.files if name not in unset),
     )
 
 
-def _settings(database: Database) -> dict[str, str]:
-    return {name.lower(): value for name, value in database.settings}
+def _normalized(database: Database) -> Database:
+    """With each setting once and in lower case, since PostgreSQL ignores the case of their names."""
+    settings = {name.lower(): value for name, value in database.settings}
+    return replace(database, settings=tuple(settings.items()))
 
 
 def absent(known: Database, entry: Database) -> set[str]:
-    """What an entry of a services file unsets by leaving it out.  It cannot name the files of `--conf`."""
+    """What an entry of a services file unsets by leaving it out.  The files of `--conf` stay."""
     return removable(replace(known, files=())) - removable(entry) | {"port"}
 
 
@@ -57,9 +72,16 @@ def differences(before: Database, after: Database) -> list[str]:
 
 
 def _described(database: Database) -> dict[str, str]:
-    options = [f"port {database.port}"]
-    options += [f"database {name}" for name in database.databases]
-    options += [f"role {name}" for name in database.roles]
-    options += [f"client {network}" for network in database.clients]
-    options += [f"{name}={value}" for name, value in _settings(database).items()]
-    return dict.fromkeys(options, "") | dict(database.files)
+    """A line for each value that can change, with the text of a file, which is not shown."""
+    database = _normalized(database)
+    lines = []
+    for option in DATABASE_OPTIONS:
+        value = option.value_in(database)
+        if not option.in_place or option.name == "files":
+            continue
+        if option.is_mapping:
+            lines += [f"{name}={text}" for name, text in value]
+        else:
+            items = value if option.is_list else [value]
+            lines += [f"{option.flag or option.name} {item}" for item in items]
+    return dict.fromkeys(lines, "") | dict(database.files)

@@ -113,6 +113,14 @@ def pair(item: Any) -> tuple[str, Any]:
     return item[key], rest["value"] if list(rest) == ["value"] else rest
 
 
+def empty_option(field: Field) -> str:
+    """The problem of an option without a value, as a predicate of its name."""
+    if field.required:
+        return "is empty"
+    default = f", {field.shown_default}" if field.shown_default else ""
+    return f"is empty. Write its value, or leave it out for the default{default}"
+
+
 def _value(field: Field, given: Any, problems: list[Problem]) -> Any:
     """The typed value, converted; if it is invalid, the default, with an entry in `problems`."""
     if field.type == Variables and given not in (None, ""):
@@ -120,10 +128,7 @@ def _value(field: Field, given: Any, problems: list[Problem]) -> Any:
     try:
         if given is not None and given != "" and not str(given).isspace():
             return _single(field, given)
-        text = "is empty"
-        if not field.required:
-            default = f", {field.shown_default}" if field.shown_default else ""
-            text += f". Write its value, or leave it out for the default{default}"
+        text = empty_option(field)
     except (AttributeError, KeyError, TypeError, ValueError):
         text = f"must be {_MUST_BE.get(field.type, _PLACE)}"
         text += f", got {shown(given)}" if isinstance(given, str) else ""

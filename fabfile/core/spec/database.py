@@ -3,10 +3,12 @@
 import ipaddress
 import re
 from collections.abc import Collection, Iterator, Sequence
-from dataclasses import dataclass
+from dataclasses import MISSING, dataclass, replace
+from typing import Any, Final
 
 from .. import limits
 from ..errors import Problem, named, shown
+from .options import declared, option, value_problems
 
 PORT = 5432
 LOCALE = "C.UTF-8"
@@ -18,46 +20,96 @@ LEAST_NODES = 3
 _NAME = re.compile(r"[a-z_][a-z0-9_-]{0,62}")
 _RESERVED = {"postgres", "template0", "template1", "replicator", "public"}
 _SETTING = re.compile(r"[A-Za-z_][A-Za-z0-9_]*(\.[A-Za-z_][A-Za-z0-9_]*)*")
-_LOCALE = re.compile(r"(C|[a-z]{2,3}_[A-Z]{2})\.UTF-8")
-_FOLDER = re.compile(r"(/[A-Za-z0-9._-]+)+")
-_BUCKET = re.compile(
-    r"s3://[a-z0-9][a-z0-9.-]+(/[A-Za-z0-9._-]+)*(\?(region|endpoint)=[A-Za-z0-9.:-]+(&(region|endpoint)=[A-Za-z0-9.:-]+)?)?"
-)
+_FOLDER = r"(/[A-Za-z0-9._-]+)+"
+_PARAMETER = r"(region|endpoint)=[A-Za-z0-9.:-]+"
+_BUCKET = rf"s3://[a-z0-9][a-z0-9.-]+(/[A-Za-z0-9._-]+)*(\?{_PARAMETER}(&{_PARAMETER})?)?"
+
+
+def _is_name(name: str) -> bool:
+    return bool(_NAME.fullmatch(name)) and name not in _RESERVED and not name.startswith("pg_")
+
+
+def _network_error(text: str) -> str:
+    """Why a text is no network, as the end of a sentence; empty if it is one."""
+    try:
+        ipaddress.ip_network(text)
+    except ValueError as error:
+        return f" ({error})"
+    return ""
+
+
+_NAMES: Final[dict[str, Any]] = {
+    "valid": _is_name,
+    "expected": "a name of lower-case letters, digits, _ and -, which PostgreSQL does not use itself",
+}
 
 
 @dataclass(frozen=True, kw_only=True)
 class Database:
     """A PostgreSQL server with a copy on every node.
 
-    id         its name in the cluster
-    version    the major version of PostgreSQL, on which its files depend
-    address    the IP address that follows the primary
-    port       where it listens on every node
-    databases  the databases in it, each with a role of the same name that owns it
-    roles      more roles that may log in
-    clients    networks whose hosts may connect, in addition to the nodes' own: 10.0.0.0/8
-    settings   of PostgreSQL, by name
-    files      more configuration: names and texts of files in the format of postgresql.conf
-    backup     where its backups are: a folder that all nodes have, or s3://BUCKET/FOLDER
-    locale     how its databases sort and classify text, such as en_US.UTF-8; empty: C.UTF-8
+    id       its name in the cluster
+    version  the major version of PostgreSQL, on which its files depend
+
+    The other fields are options.  The flags of `postgresql.add`, the keys of files and their schema follow
+    from these declarations.  `settings` and `files` are pairs of a name and a text.
     """
 
     id: str
-    address: str
+    address: str = option(
+        MISSING, "the address of the primary: an unused one in the nodes' network", unset="auto"
+    )
     version: int = 0
-    port: int = PORT
-    databases: tuple[str, ...] = ()
-    roles: tuple[str, ...] = ()
-    clients: tuple[str, ...] = ()
-    settings: tuple[tuple[str, str], ...] = ()
-    files: tuple[tuple[str, str], ...] = ()
-    backup: str = ""
-    locale: str = ""
+    port: int = option(
+        PORT,
+        "the port on every node",
+        in_place=True,
+        valid=lambda port: 1024 <= port <= 65535,
+        expected="from 1024 to 65535",
+    )
+    databases: tuple[str, ...] = option(
+        (), "a database and the role that owns it", unset="the id", flag="database", in_place=True, **_NAMES
+    )
+    roles: tuple[str, ...] = option((), "another role that may log in", flag="role", in_place=True, **_NAMES)
+    clients: tuple[str, ...] = option(
+        (),
+        "a network whose hosts may connect, beside those of the nodes: 10.0.0.0/8",
+        flag="client",
+        in_place=True,
+        valid=lambda text: not _network_error(text),
+        expected="a network such as 10.0.0.0/8",
+        hint=_network_error,
+    )
+    settings: tuple[tuple[str, str], ...] = option(
+        (), "NAME=VALUE of PostgreSQL's configuration", flag="setting", in_place=True
+    )
+    files: tuple[tuple[str, str], ...] = option(
+        (), "files *.conf with more of its configuration", flag="conf", word="conf", in_place=True
+    )
+    backup: str = option(
+        "",
+        "the place of its backups: a folder that all nodes have, or s3://BUCKET/FOLDER",
+        flag="to",
+        command="fab postgresql.backup {name} ID --to=PLACE",
+        pattern=f"{_FOLDER}|{_BUCKET}",
+        expected="the path of a folder, or s3://BUCKET/FOLDER, to which ?region=REGION and &endpoint=HOST"
+        " may be added",
+    )
+    locale: str = option(
+        "",
+        "how a new database sorts text: en_US.UTF-8",
+        unset=LOCALE,
+        pattern=r"(C|[a-z]{2,3}_[A-Z]{2})\.UTF-8",
+        expected="a locale with UTF-8, such as en_US.UTF-8",
+    )
 
     @property
     def logins(self) -> tuple[str, ...]:
         """All roles that may log in."""
         return tuple(dict.fromkeys((*self.databases, *self.roles)))
+
+
+DATABASE_OPTIONS: Final = tuple(declared(Database))
 
 
 def majority(size: int) -> int:
@@ -69,7 +121,9 @@ def problems(databases: Sequence[Database], services: Collection[str]) -> Iterat
     """Every problem of a cluster's databases, beside services of those ids."""
     for database in databases:
         others = [each for each in databases if each is not database]
-        for check in (_general(database, others, services), _names(database), _settings(database)):
+        for problem in value_problems(database, DATABASE_OPTIONS):
+            yield replace(problem, subject=database.id)
+        for check in (_general(database, others, services), _settings(database)):
             yield from (Problem(database.id, field, text) for field, text in check)
 
 
@@ -81,35 +135,12 @@ def _general(
         yield "id", f"must be lower-case letters and digits, at most 31, got {shown(database.id)}"
     if database.id in services or database.id in [each.id for each in others]:
         yield "id", "is the id of a service or another database: choose another id"
-    if not 1024 <= database.port <= 65535:
-        yield "port", f"{named('port')} must be from 1024 to 65535, got {database.port}"
     if same := [each.id for each in others if each.port == database.port]:
         yield "port", f"{named('port')} {database.port} belongs to {same[0]}: choose another port"
-    if database.backup and not (_FOLDER.fullmatch(database.backup) or _BUCKET.fullmatch(database.backup)):
-        wanted = (
-            "must be the path of a folder, or s3://BUCKET/FOLDER, to which ?region=REGION and &endpoint=HOST"
-        )
-        yield "to", f"{named('to')} {wanted} may be added, got {shown(database.backup)}"
-
-
-def _names(database: Database) -> Iterator[tuple[str, str]]:
-    for field, names in (("database", database.databases), ("role", database.roles)):
-        for name in names:
-            if not _NAME.fullmatch(name) or name in _RESERVED or name.startswith("pg_"):
-                wanted = "a name of lower-case letters, digits, _ and -, which PostgreSQL does not use itself"
-                yield field, f"{named(field)} must be {wanted}, got {shown(name)}"
-    for client in database.clients:
-        try:
-            ipaddress.ip_network(client)
-        except ValueError as error:
-            yield "client", f"{named('client')} must be a network such as 10.0.0.0/8: {error}"
 
 
 def _settings(database: Database) -> Iterator[tuple[str, str]]:
     """Only their form: a saved specification must open, whatever postgresql/settings.py refuses."""
-    if database.locale and not _LOCALE.fullmatch(database.locale):
-        wanted = "a locale with UTF-8, such as en_US.UTF-8"
-        yield "locale", f"{named('locale')} must be {wanted}, got {shown(database.locale)}"
     for name, value in database.settings:
         if not _SETTING.fullmatch(name) or not limits.is_line(value):
             got = shown(f"{name}={value}")

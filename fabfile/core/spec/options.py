@@ -1,4 +1,4 @@
-"""How an option of a cluster is declared: as a field of Specification or Ec2Options, made by option()."""
+"""How an option is declared: as a field of Specification, Ec2Options or Database, made by option()."""
 
 import re
 from collections.abc import Callable, Iterable
@@ -18,7 +18,7 @@ TASKS: Final = {
 
 @dataclass(frozen=True, kw_only=True)
 class Option:
-    """An option of a cluster.
+    """An option of a cluster or of a database.
 
     From its field:
     name      its name in Python
@@ -36,6 +36,8 @@ class Option:
     tasks     the tasks that have a flag for it, as far as they serve its provider
     singular  the flag of a list, which is repeated for each item; empty: commas separate the items
     off       the word that sets it back to its default
+    flag      of a database: its name in commands and problems, if that is not `name`
+    word      of a database: its key in files, if that is not `name`
 
     How it changes on an existing cluster; by default, it cannot:
     in_place  whether `up` changes it
@@ -63,6 +65,8 @@ class Option:
     tasks: tuple[str, ...] = tuple(TASKS)
     singular: str = ""
     off: str = ""
+    flag: str = ""
+    word: str = ""
 
     in_place: bool = False
     command: str = ""
@@ -82,6 +86,11 @@ class Option:
     @property
     def is_list(self) -> bool:
         return get_origin(self.type) is tuple
+
+    @property
+    def is_mapping(self) -> bool:
+        """Whether it is a list of names with their texts."""
+        return bool(self.type == tuple[tuple[str, str], ...])
 
     def applies_to(self, provider: str) -> bool:
         """Whether clusters of that provider have it."""
@@ -135,10 +144,11 @@ def value_problems(owner: object, options: Iterable[Option], verb: str = "must b
 
 def _invalid(declaration: Option, value: object, verb: str) -> Problem:
     expected = declaration.expected or f"one of {', '.join(declaration.choices)}"
-    text = f"{named(declaration.name)} {verb} {expected}, got {shown(value)}"
+    name = declaration.flag or declaration.name
+    text = f"{named(name)} {verb} {expected}, got {shown(value)}"
     if declaration.hint:
         text += declaration.hint(value)
-    return Problem("", declaration.name, text)
+    return Problem("", name, text)
 
 
 def as_text(value: object) -> str:

@@ -8,7 +8,6 @@ from pathlib import Path
 
 from ...core.clusterfile import read, schema, write
 from ...core.clusterfile.read import ClusterFile
-from ...core.clusterfile.sections import Surroundings
 from ...core.errors import ClusterError, Problem, UsageError, named
 from ...core.preview import Step
 from ...core.services.change import halted
@@ -17,7 +16,8 @@ from ...core.spec.database import Database
 from ...core.spec.service import Service
 from ...core.spec.service_checks import AUTO
 from ...core.templates import render
-from ...effects import changes, keys
+from ...effects import changes
+from ...effects.files import surroundings
 from ...effects.files import text as files
 from ...effects.store import log
 from ..facts import pacemaker
@@ -30,14 +30,7 @@ _LOCAL_NETWORKS = ("198.18.", "198.19.")
 
 def load(path: str) -> ClusterFile:
     """The cluster of a file, with the variables of this process.  Raises UsageError with every problem."""
-    text = files.read_text(path)
-    folder = str(Path(files.whole(path)).parent)
-    surroundings = Surroundings(
-        environment=keys.environment(),
-        absolute=lambda inner: files.whole(inner, folder),
-        read=files.read_text,
-    )
-    file = read.read(path, text, surroundings)
+    file = read.read(path, files.read_text(path), surroundings.of_file(path))
     log.conceal(value for service in file.spec.services for _, value in service.env)
     return file
 

@@ -4,11 +4,13 @@ from collections.abc import Callable, Mapping
 from contextlib import suppress
 from dataclasses import replace
 
+from ...core.clusterfile.read import read_services
 from ...core.errors import UsageError
 from ...core.postgresql import file, options
 from ...core.postgresql.status import DatabaseView
 from ...core.services.difference import Plan
 from ...effects import changes
+from ...effects.files import surroundings
 from ...effects.files import text as files
 from ..services import apply
 from ..session import Session
@@ -28,15 +30,17 @@ def apply_file(
     """Run the databases of a file, and then exactly its services.
 
     No database is removed.  `added` receives each new or changed one with its new passwords; otherwise like
-    services.apply.apply_file().
+    services.apply.apply().  UsageError has the problems of the file with their lines.
     """
     text = files.read_text(path)
-    databases = file.read(path, text)
+    described = read_services(path, text, surroundings.of_file(path), session.spec, keep=keep_others)
+    services = described.spec.services
+    databases = described.spec.databases
     if databases:
         # Problems of the services are reported before anything changes.
         new = [database for database in databases if database.id not in session.spec.database_ids]
         planned = replace(session.spec, databases=(*session.spec.databases, *new))
-        apply.apply_file(replace(session, spec=planned), path, keep_others=keep_others, compare=True)
+        apply.apply(replace(session, spec=planned), services, keep_others=keep_others, compare=True)
     for database in databases:
         known = next((each for each in session.spec.databases if each.id == database.id), None)
         unset = options.absent(known, database) if known else set()
@@ -48,9 +52,9 @@ def apply_file(
         except UsageError as error:
             if any(problem.subject != database.id for problem in error.problems):
                 raise
-            raise UsageError(file.with_lines(path, text, error.problems)) from error
+            raise described.error(error.problems) from error
         session = replace(session, spec=session.store.spec())
-    return apply.apply_file(session, path, keep_others=keep_others, show=show)
+    return apply.apply(session, services, keep_others=keep_others, show=show)
 
 
 def export(session: Session) -> str:

@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import replace
-from pathlib import Path
 
 from ...core.errors import ClusterError, NodeError, UsageError
 from ...core.pacemaker.status import RUNNING, ClusterStatus
@@ -11,12 +10,8 @@ from ...core.services import file as service_file
 from ...core.services import rolling
 from ...core.services.change import foreign, halted, id_problems
 from ...core.services.difference import Plan, differing, plan
-from ...core.spec.capabilities import holders
-from ...core.spec.database import Database
 from ...core.spec.service import Service, shell_problems
-from ...core.spec.service_checks import is_url
 from ...effects import changes
-from ...effects.files import text as files
 from ..facts import pacemaker
 from ..pacemaker import configuration, quorum, settling
 from ..session import Session
@@ -28,31 +23,6 @@ from .hosts import check_hosts
 _ON_THE_NODE = {"address", "command", "ready", "health", "user", "cwd", "cpu", "source"}
 # The number of services for which the reasons of a failure are looked up.
 _EXPLAINED = 10
-
-
-def apply_file(
-    session: Session,
-    path: str,
-    *,
-    keep_others: bool = False,
-    compare: bool = False,
-    show: Callable[[Plan], None] = lambda plan: None,
-) -> Plan:
-    """Like `apply`, with the services of a file; UsageError has its problems with their lines."""
-    kept = session.spec.services if keep_others else ()
-    capable_nodes = holders(session.spec)
-    text = files.read_text(path)
-    others: list[Service | Database] = [*kept, *session.spec.databases]
-    wanted = service_file.read(path, text, session.spec.indexes, others, capable_nodes, session.spec.services)
-    wanted = [_with_source_beside(service, path) for service in wanted]
-    return apply(session, wanted, keep_others=keep_others, compare=compare, show=show)
-
-
-def _with_source_beside(service: Service, path: str) -> Service:
-    """A service of the file at that path, to which a relative source is relative."""
-    if not service.source or is_url(service.source):
-        return service
-    return replace(service, source=files.whole(service.source, str(Path(files.whole(path)).parent)))
 
 
 def apply(

@@ -7,8 +7,8 @@ import pytest
 
 from fabfile.core.clusterfile import keys, plan
 from fabfile.core.clusterfile.edits import edits
+from fabfile.core.clusterfile.keys import DATABASE_OPTIONS
 from fabfile.core.errors import UsageError
-from fabfile.core.postgresql import file as database_file
 from fabfile.core.services import difference
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.host import Host
@@ -215,7 +215,7 @@ DATABASE: dict[str, tuple[Any, str, str]] = {
 }
 
 
-@pytest.mark.parametrize("key", database_file.ALL_KEYS)
+@pytest.mark.parametrize("key", DATABASE_OPTIONS)
 def test_an_option_of_a_database(key: str) -> None:
     value, there, back = DATABASE[key]
     entries = ({"address": "10.0.0.9"}, {"address": "10.0.0.9", key: value})

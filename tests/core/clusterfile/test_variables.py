@@ -24,12 +24,15 @@ ENVIRONMENT = {"A": "a", "EMPTY": "", "DOLLARS": "${A}$$"}
         ("${A:+x}|${EMPTY:+x}|${EMPTY+x}", "x||x"),
         ("${A:?needed}", "a"),
         ("${DOLLARS}", "${A}$$"),
+        ('${A:-{"b":{}}}|${UNSET:-{"b":{}}}', 'a|{"b":{}}'),
+        ("${A:-$${B}}|${UNSET:-$${B}}", "a|${B}"),
+        ("${UNSET:-{} ${A}", "{ a"),
         ("5$ $1 $(date) $", "5$ $1 $(date) $"),
     ],
 )
 def test_a_variable_is_replaced_once(text: str, value: str) -> None:
     errors: list[str] = []
-    assert expand(text, ENVIRONMENT, errors) == value
+    assert expand(text, ENVIRONMENT.get, errors) == value
     assert errors == []
 
 
@@ -47,13 +50,13 @@ def test_a_variable_is_replaced_once(text: str, value: str) -> None:
 )
 def test_a_variable_without_a_value_is_an_error(text: str, error: str) -> None:
     errors: list[str] = []
-    expand(text, ENVIRONMENT, errors)
+    expand(text, ENVIRONMENT.get, errors)
     assert error in errors[0]
 
 
 @given(st.text(alphabet="${}A:-"))
 def test_any_text_can_be_escaped(text: str) -> None:
-    assert expand(escape(text), {}, []) == text
+    assert expand(escape(text), ENVIRONMENT.get, []) == text
 
 
 def test_a_value_cannot_change_the_structure_of_the_file() -> None:

@@ -9,8 +9,8 @@ from hypothesis import strategies as st
 
 from fabfile.core.adhoc.file import read as read_hosts
 from fabfile.core.files.yaml import load
-from fabfile.core.services.file import read as read_services
 from fabfile.core.spec.host import Host
+from tests.core.clusterfile.files import services_of
 
 
 def test_a_mapping_takes_the_keys_of_one_that_it_merges() -> None:
@@ -23,7 +23,7 @@ def test_a_mapping_takes_the_keys_of_one_that_it_merges() -> None:
           <<: *base
           monitor: 7
         """
-    base, web = read_services("f", textwrap.dedent(text), range(3))
+    base, web = services_of(textwrap.dedent(text))
     assert (web.command, web.monitor, web.env) == ("/bin/true", 7, (("A", "b"),))
     assert base.monitor == 5
 

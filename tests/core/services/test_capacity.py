@@ -9,10 +9,10 @@ import pytest
 from fabfile.core.errors import UsageError
 from fabfile.core.services import capacity
 from fabfile.core.services.capacity import crowd_problems, message_problems, wish_problems
-from fabfile.core.services.file import read
 from fabfile.core.spec.cluster import validate
 from fabfile.core.spec.service import Service
 from tests.builders import service, spec
+from tests.core.clusterfile.files import services_of
 from tests.core.spec.test_relations import pinned
 
 THREE = [service("a"), service("b", apart_from=("a",)), service("c", apart_from=("a", "b"))]
@@ -109,9 +109,9 @@ def test_a_file_is_told_the_line() -> None:
         " b]\n"
     )
     with pytest.raises(UsageError) as caught:
-        read("f.yaml", text, range(2))
+        services_of(text, size=2)
     problem = str(caught.value)
-    assert problem.startswith("f.yaml:7: c: a, b and c can never all run")
+    assert problem.startswith("s.yaml:7: c: a, b and c can never all run")
 
 
 def test_a_specification_that_has_one_already_can_still_be_read_and_repaired() -> None:

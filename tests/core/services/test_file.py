@@ -10,14 +10,15 @@ from hypothesis import strategies as st
 from fabfile.core import words
 from fabfile.core.errors import UsageError
 from fabfile.core.services.difference import differing, plan
-from fabfile.core.services.file import read, write
+from fabfile.core.services.file import write
 from fabfile.core.spec.relations import set_problems
 from fabfile.core.spec.service import Service, validate
+from tests.core.clusterfile.files import services_of
 
 
 def problems(text: str, *others: Service) -> list[str]:
     with pytest.raises(UsageError) as raised:
-        read("s.yaml", text, range(3), others, {"redis": (1,)})
+        services_of(text, keep=True, services=others, types=("default", "redis"))
     return [str(one) for one in raised.value.problems]
 
 
@@ -47,7 +48,7 @@ db:
 oh: {command: /usr/bin/oh, on: any, after: []}
 cache: {command: /usr/bin/cache, on: "capability:redis"}
 """
-    web, db, oh, cache = read("s.yaml", text, range(3))
+    web, db, oh, cache = services_of(text, types=("redis",))
     assert cache == Service(id="cache", command="/usr/bin/cache", on="capability:redis")
     assert web == Service(id="web", command="/usr/bin/web --port 80")
     assert oh == Service(id="oh", command="/usr/bin/oh")
@@ -85,7 +86,7 @@ cache: {command: /usr/bin/cache, on: "capability:redis"}
         ("a: [b\n", 2, "not valid YAML"),
         ("a: /bin/true\n\tb: c\n", 2, "not valid YAML"),
         ("a: /bin/true\nb: '\x07'\n", 2, "U+0007"),
-        ("a: /bin/true\n---\nb: /bin/true\n", 2, "another document"),
+        ("a: /bin/true\n---\nb: /bin/true\n", 3, "another document"),
         ("[" * 1500, 1, "nested too deeply"),
         ("a:\n  command: /bin/true\n  env: &x\n    A: *x\n", 3, "nested deeper"),
         ("a: /bin/true\nb: /bin/true\na: /bin/true\n", 3, "'a' is a duplicate key, first in line 1"),
@@ -107,7 +108,7 @@ cache: {command: /usr/bin/cache, on: "capability:redis"}
         (
             "a:\n  command: /bin/true\n  env: {A: null}\n",
             3,
-            "a: env has no value for A: an empty value is ''",
+            "a: env has no value for A. Export A, or write its value; an empty value is ''",
         ),
         (
             "a:\n  command: /bin/true\n  env:\n  - A=1\n  - B:\n    - 2\n",
@@ -134,7 +135,7 @@ cache: {command: /usr/bin/cache, on: "capability:redis"}
             3,
             "a: 'comand' is not an option of a service. Did you mean",
         ),
-        ("a:\n  command: /bin/true\n  zzz: 1\n", 3, "Known: command, on, user"),
+        ("a:\n  command: /bin/true\n  zzz: 1\n", 3, "To list the options"),
         ("a:\n  command: /bin/true\n\n  start_timeout: 0\n", 4, "a: start-timeout must be from 1 to 3600"),
         ("a:\n  command: /bin/true\n  stop-timeout: 1\n  stop_timeout: 2\n", 4, "sets stop-timeout again"),
         (
@@ -175,7 +176,7 @@ cache: {command: /usr/bin/cache, on: "capability:redis"}
         ("a:\n  command: /bin/true\n  failover: no\n", 3, "Set on to the index of a node"),
         ("a:\n  command: /bin/true\n  user: [root]\n", 3, "a: user must be a single text"),
         ("a:\n  command: /bin/true\n  after: {b: c}\n", 3, "a: after must be an id or a list of ids"),
-        ("a:\n  command: /bin/true\n  env: [A]\n", 3, "a: env expects KEY=VALUE, got 'A'"),
+        ("a:\n  command: /bin/true\n  env: [A B]\n", 3, "a: env expects KEY=VALUE"),
         (
             "a:\n  command: /bin/true\n  env:\n    A: 1\n    B: [2]\n",
             5,
@@ -227,7 +228,7 @@ def test_what_only_a_shell_runs_is_refused_with_the_command_line_that_runs_it() 
     ],
 )
 def test_folded_and_indented_lines_continue_a_command(text: str) -> None:
-    [service] = read("s.yaml", text, range(3))
+    [service] = services_of(text)
     assert words.split(service.command) == ["/bin/web", "--root", "/srv", "a b"]
 
 
@@ -238,8 +239,8 @@ def test_shell_syntax_in_a_folded_command_is_refused() -> None:
 
 def test_what_a_cluster_has_is_not_judged_again_and_is_written_in_quotes() -> None:
     stored = Service("web", "/bin/a > /b")
-    assert read("s.yaml", "web: /bin/a > /b\n", range(3), stored=[stored]) == [stored]
-    (again,) = read("s.yaml", write([stored]), range(3))
+    assert services_of("web: /bin/a > /b\n", services=(stored,)) == [stored]
+    (again,) = services_of(write([stored]))
     assert again.command == "/bin/a '>' /b"
     assert not differing(stored, again)
 
@@ -343,13 +344,13 @@ services:
 )
 def test_what_has_one_meaning_is_accepted_however_it_is_written(text: str) -> None:
     stay = [Service("db", "/bin/db"), Service("oh", "/bin/oh")]
-    found = {service.id: service for service in read("s.yaml", text, range(3), stay)}
+    found = {service.id: service for service in services_of(text, keep=True, services=stay)}
     assert not differing(replace(found["web"], cpu="0.5"), ALL)
 
 
 def test_options_that_services_share_are_no_service() -> None:
     text = "x-common: &common\n  monitor: 5\nweb:\n  <<: *common\n  command: /bin/true\nx-ray: /bin/true\n"
-    assert read("s.yaml", text, range(3)) == [
+    assert services_of(text) == [
         Service("web", "/bin/true", monitor=5),
         Service("x-ray", "/bin/true"),
     ]
@@ -360,24 +361,24 @@ def test_a_compose_file_of_containers_is_told_what_a_service_is() -> None:
 services:
   web:
     image: python:3
-    command: /bin/sh -c 'echo $$HOME ${TAG:-1}'
+    command: /bin/sh -c 'echo $$HOME ${TAG}'
     deploy: {resources: {limits: {memory: 1G}}}
 volumes: {data: }
 """
     assert [problem.split(". ")[0] for problem in problems(text)] == [
         "s.yaml:4: web: 'image' is not an option of a service",
-        "s.yaml:5: web: Compose would replace ${TAG:-1}",
+        "s.yaml:5: the variable TAG is not set",
         "s.yaml:6: web: 'deploy' is not an option of a service",
-        "s.yaml:7: 'volumes' has no meaning here: a service is a program on the nodes, not in a container",
+        "s.yaml:7: unknown key 'volumes'",
     ]
-    (web,) = read("s.yaml", "services: {web: {command: /bin/sh -c 'echo $$HOME'}}", range(3))
+    (web,) = services_of("services: {web: {command: /bin/sh -c 'echo $$HOME'}}")
     assert web.command == "/bin/sh -c 'echo $HOME'"
 
 
 def test_a_file_may_name_and_contradict_services_that_stay() -> None:
     kept = Service(id="db", command="/bin/true", apart_from=("web",))
     text = "web:\n  command: /bin/true\n  after: db\n"
-    assert [service.id for service in read("s.yaml", text, range(3), [kept])] == ["web"]
+    assert [service.id for service in services_of(text, keep=True, services=[kept])] == ["web"]
     (problem,) = problems(text + "  with: db\n", kept)
     assert problem.startswith("s.yaml:4: ")
     assert "apart" in problem
@@ -385,7 +386,9 @@ def test_a_file_may_name_and_contradict_services_that_stay() -> None:
 
 def test_a_service_of_the_file_takes_the_place_of_the_one_that_stays() -> None:
     kept = Service(id="web", command="/bin/true", on=1)
-    assert read("s.yaml", "web: /bin/false\n", range(3), [kept]) == [Service(id="web", command="/bin/false")]
+    assert services_of("web: /bin/false\n", keep=True, services=[kept]) == [
+        Service(id="web", command="/bin/false")
+    ]
 
 
 def test_what_is_written_is_in_one_order_and_short() -> None:
@@ -400,7 +403,7 @@ def test_what_is_written_is_in_one_order_and_short() -> None:
         == "# for people\n\ndb:\n  command: /usr/bin/db\n  on: 1\n  env:\n    PORT: '80'\n  failover: false\n"
         "  after:\n  - web\n\nweb: /usr/bin/web 'a b'\n"
     )
-    assert read("s.yaml", write([]), range(3)) == []
+    assert services_of(write([])) == []
 
 
 # What users may have to write, and what YAML has a meaning of its own for.
@@ -461,7 +464,7 @@ def sets_of_services(draw: st.DrawFn) -> list[Service]:
 @settings(max_examples=60)
 @given(sets_of_services())
 def test_what_is_written_is_read_as_the_same(services: list[Service]) -> None:
-    again = read("s.yaml", write(services, ["a comment"]), range(3))
+    again = services_of(write(services, ["a comment"]))
     assert again == sorted(services, key=lambda service: service.id)
 
 

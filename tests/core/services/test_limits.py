@@ -8,8 +8,8 @@ from pathlib import Path
 import pytest
 
 from fabfile.core.errors import UsageError
-from fabfile.core.services.file import read
 from fabfile.effects.files.text import read_text
+from tests.core.clusterfile.files import services_of
 
 # The options of the service with that number.
 SHAPES: dict[str, Callable[[int], str]] = {
@@ -26,7 +26,7 @@ def seconds_to_check(count: int, options: Callable[[int], str]) -> float:
     text = "".join(f"s{n}: {{command: /bin/true, {options(n)}}}\n" for n in range(count))
     started = time.process_time()
     with suppress(UsageError):
-        read("s.yaml", text, range(3))
+        services_of(text)
     return time.process_time() - started
 
 
@@ -54,7 +54,7 @@ def nested_aliases() -> str:
 )
 def test_a_file_beyond_a_limit_is_refused_in_one_sentence(text: Callable[[], str], limit: str) -> None:
     with pytest.raises(UsageError, match=limit) as raised:
-        read("s.yaml", text(), range(3))
+        services_of(text())
     assert len(raised.value.problems) == 1
 
 

@@ -20,7 +20,7 @@ from fabfile.effects.ssh.options import Access
 from fabfile.effects.ssh.runner import Remote
 from fabfile.effects.store.store import Store
 from fabfile.flows.nodes import transfer
-from fabfile.flows.services import apply
+from fabfile.flows.postgresql import apply
 from fabfile.flows.session import Session
 from fabfile.flows.sirikata import packages
 from tests.builders import nodes, spec

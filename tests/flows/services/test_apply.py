@@ -8,6 +8,7 @@ import pytest
 from fabfile.core.errors import ClusterError, UsageError
 from fabfile.effects.changes import DryRun
 from fabfile.effects.store import log
+from fabfile.flows.postgresql.apply import apply_file
 from fabfile.flows.services import apply
 from tests.builders import service
 from tests.flows.simulated import CONFIGURE, Cluster, actions
@@ -44,7 +45,7 @@ def test_no_log_holds_the_variables_of_a_file(tmp_path: Path, monkeypatch: pytes
     monkeypatch.setenv("SIRIKATA_CLUSTER_HOME", str(tmp_path))
     file = tmp_path / "services.yaml"
     file.write_text("new:\n  command: /bin/true\n  env: {PASSWORD: hunter22}\n")
-    apply.apply_file(Cluster().session, str(file))
+    apply_file(Cluster().session, str(file))
     assert log.without_secrets("it said hunter22") == "it said …"
 
 

@@ -1,0 +1,184 @@
+"""The section `services`: its services and databases, with the options that their classes declare."""
+
+import re
+from dataclasses import replace
+from typing import Any
+
+from .. import words
+from ..errors import Problem, shown
+from ..files.yaml import Path
+from ..postgresql.file import DATABASE
+from ..services import typed
+from ..spec.database import Database
+from ..spec.service import Service, Variables
+from ..spec.service_checks import AUTO, is_url
+from ..spec.service_options import OPTIONS, Field
+from . import advice, keys
+from .surroundings import Surroundings
+from .values import Values, is_empty
+
+# More than Pacemaker can schedule, and few enough to be checked in seconds.
+MOST_SERVICES = 5000
+_OPPOSITE = {"yes": "no", "true": "no", "no": "yes", "false": "yes"}
+# The start of a second variable in one text.  On one line it needs capitals: `DSN=host=db user=app` is one.
+_NEXT_VARIABLE = re.compile(r"\s[A-Za-z_]\w*=")
+_NEXT_CAPITALS = re.compile(r"\s[A-Z_][A-Z0-9_]*=")
+
+
+class ServicesReader:
+    """Reads the entries of the section.  Problems of their form go to the document, others to `problems`."""
+
+    def __init__(self, values: Values, surroundings: Surroundings) -> None:
+        self.problems: list[Problem] = []
+        self._values = values
+        self._document = values.document
+        self._surroundings = surroundings
+
+    def read(self, value: Any) -> tuple[list[Service], list[Database]]:
+        """The unchecked services and databases, in the order of the file."""
+        section = self._values.mapping(("services",), value, "web: /usr/bin/app")
+        if len(section) > MOST_SERVICES:
+            text = f"the file has {len(section):,} entries, but the limit is {MOST_SERVICES:,} services"
+            self._values.refuse(("services",), text)
+            return [], []
+
+        services = []
+        databases = []
+        for entry_id, entry in section.items():
+            if is_database(entry):
+                databases.append(self._database(entry_id, entry))
+            elif not is_shared(entry_id, entry):
+                services.append(self._service(entry_id, entry))
+        return services, databases
+
+    def _database(self, database_id: str, entry: dict[str, Any]) -> Database:
+        for key in entry:
+            if key != DATABASE and not key.startswith("x-"):
+                self._refuse(database_id, (key,), f"is a database, which has no {shown(key)}")
+
+        path = ("services", database_id, DATABASE)
+        section = self._values.section(path, entry[DATABASE], keys.DATABASE_OPTIONS, "databases: [shop]")
+        given: dict[str, Any] = {"address": AUTO}
+        for key, value in section.items():
+            option = keys.DATABASE_OPTIONS[key]
+            converted = self._values.option((*path, key), option, value)
+            if converted not in (None, "", ()):
+                given[option.name] = converted
+        database = Database(id=database_id, **given)
+
+        # Problems name a setting in lower case.
+        for name, _ in database.settings:
+            line = self._document.line((*path, "settings", name))
+            self._document.lines[*path, "settings", name.lower()] = line
+        return replace(database, backup=database.backup.rstrip("/"))
+
+    def _service(self, service_id: str, entry: Any) -> Service:
+        if isinstance(entry, dict):
+            given = self._options(service_id, entry)
+        else:
+            given = {"command": self._unfolded(("services", service_id), entry)}
+        if "command" not in given:
+            self._refuse(service_id, (), "has no command")
+
+        service, problems = typed.service(service_id, given)
+        self.problems += [replace(problem, subject=service_id) for problem in problems]
+        if service.source and not is_url(service.source):
+            return replace(service, source=self._surroundings.absolute(service.source))
+        return service
+
+    def _options(self, service_id: str, entry: dict[str, Any]) -> dict[str, Any]:
+        """The values of the options that are not empty, by field."""
+        given = {}
+        seen = set()
+        for key, value in entry.items():
+            field = typed.option(key)
+            if key.startswith("x-") or (key.lower() == "restart" and value in ("always", "unless-stopped")):
+                continue
+            if field is None:
+                self._refuse(service_id, (key,), advice.unknown_option(key))
+            elif field.name in seen:
+                self._refuse(service_id, (key,), f"{shown(key)} sets {field.word} again. Keep one of them")
+            else:
+                seen.add(field.name)
+                self._values.respell(("services", service_id), key, field.word, value)
+                if field.required or not is_empty(value):
+                    given[field.name] = self._value(service_id, key, field, value)
+        return given
+
+    def _value(self, service_id: str, key: str, field: Field, value: Any) -> Any:
+        if typed.turns_off(key):
+            return _OPPOSITE.get(str(value).lower(), value)
+        if field.option.split:
+            return self._unfolded(("services", service_id, key), value)
+        if field.type == Variables:
+            return self._variables(service_id, key, value)
+        if isinstance(value, list):
+            return [item for item in value if not is_empty(item)]
+        return value
+
+    def _unfolded(self, path: Path, command: Any) -> Any:
+        """A command line after `>` as one line: YAML keeps the line breaks around further indented lines."""
+        if self._document.styles.get(path) != "folded" or not words.shell_syntax(command):
+            return command
+        if words.shell_syntax(command.replace("\n", " ")):
+            return command  # quoting would hide the shell syntax from its check
+        return words.join(words.split(command))
+
+    def _variables(self, service_id: str, key: str, value: Any) -> Any:
+        """The variables of a service.  As in Compose, one without a value has that of this host."""
+        if isinstance(value, dict):
+            return self._filled(service_id, (key,), value)
+
+        items: dict[Path, Any] = {(key,): value}
+        if isinstance(value, list):
+            items = {(key, index): item for index, item in enumerate(value)}
+        variables = []
+        for place, item in items.items():
+            if isinstance(item, dict) and len(item) == 1:
+                item = self._filled(service_id, place, item)
+            elif isinstance(item, str) and item.isidentifier():
+                item = self._filled(service_id, place, {item: None})
+            elif isinstance(item, str):
+                self._require_one_variable(service_id, place, item)
+            if not is_empty(item):
+                variables.append(item)
+        return variables
+
+    def _filled(self, service_id: str, place: Path, variables: dict[str, Any]) -> dict[str, Any]:
+        filled = dict(variables)
+        for name, value in variables.items():
+            is_blank = self._document.styles.get(("services", service_id, *place, name)) == "blank"
+            if not (name.isidentifier() and (value is None or is_blank)):
+                continue
+            of_this_host = self._surroundings.variable(name)
+            if of_this_host is None:
+                remedy = f"Export {name}, or write its value; an empty value is ''"
+                self._refuse(service_id, (*place, name), f"env has no value for {name}. {remedy}")
+            filled[name] = of_this_host or ""
+        return filled
+
+    def _require_one_variable(self, service_id: str, place: Path, text: str) -> None:
+        """YAML joins lines that lack their dashes into one text."""
+        is_item = isinstance(place[-1], int)
+        is_wrapped = self._document.styles.get(("services", service_id, *place)) == "wrapped"
+        if is_wrapped or (not is_item and "\n" in text):
+            has_several = _NEXT_VARIABLE.search(text)
+        else:
+            has_several = None if is_item else _NEXT_CAPITALS.search(text)
+        if has_several:
+            remedy = "Put each on a line of its own, as '- NAME=VALUE' or 'NAME: VALUE'"
+            self._refuse(service_id, place, f"env has several variables in one text. {remedy}")
+
+    def _refuse(self, entry_id: str, place: Path, text: str) -> None:
+        self._values.refuse(("services", entry_id, *place), f"{entry_id}: {text}")
+
+
+def is_database(entry: Any) -> bool:
+    return isinstance(entry, dict) and DATABASE in entry
+
+
+def is_shared(entry_id: str, entry: Any) -> bool:
+    """Whether an entry contains shared options instead of a service: `x-common: &common {monitor: 5}`."""
+    if not entry_id.startswith("x-") or not isinstance(entry, (dict, list)):
+        return False
+    return all((typed.option(key) or typed.similar(key)) is not OPTIONS["command"] for key in map(str, entry))
