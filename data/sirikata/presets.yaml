@@ -1,5 +1,6 @@
 # Sirikata's services as data: what `fab sirikata.PRESET NAME` runs.  To add a preset, add it here, and its command line as
-# templates/sirikata/PRESET.j2, one word a line; a task for it, with its options, is generated.
+# templates/sirikata/PRESET.j2, one word a line ('' for an empty one); a task for it, with its options, is generated.
+# The words of an option named extra are added to the command line, and replace options of the same names.
 #
 # Texts with {{ }} are Jinja2 templates.  They may use the settings, the preset's ports, the options above them, and
 #   name cluster size    the preset, the cluster's name, its number of nodes
@@ -9,6 +10,7 @@
 #   serving(END)         the id of the cluster's service that has that HOST:PORT, or nothing
 #   host(END) port_of(END)     the halves of HOST:PORT
 #   running('space')     the number of services of that preset
+#   setting_of('pinto', 'type')     an option in the command line of that preset's first service, or nothing
 #   layout_of(n) region_of(layout) cells(layout)   a grid of n regions; the part of space that it divides; n again
 #   words(TEXT)          the words of a text, as a shell splits them
 #
@@ -20,12 +22,15 @@
 #   options    what the user may choose: help (a noun phrase), and optionally default, choices, like (a regular
 #              expression), shared (a preset whose running services decide it)
 #   checks     combinations that are not possible: when, and the message (say)
+#   warnings   the same, for those that are possible but known to fail
 #   after      ids of services that must run before it starts, and without which it is stopped
+#   after_all  a preset: the same for each of its services, also for those that are added later
 #   node       the node it prefers, from 0, or any, or capability:WORD; pinned: whether it runs nowhere else
 #   private    whether it runs only on nodes whose address is private, as it knows no password
 #   map        an entry of a server map that is a file on every node: MAP NUMBER PORT PORT
 #   health     the probe that says whether it serves, at its start and while it runs
 #   log        the file that it writes to
+#   stop_timeout   the seconds after which a service that does not stop is killed
 
 settings:
   tools: /usr/lib/sirikata-cluster
@@ -55,6 +60,7 @@ presets:
     id: cdn
     program: /usr/sbin/nginx
     ports: { port: 80 }
+    port_option: set=PORT
     # Its configuration is on nodes of that type only.
     node: capability:cdn
     health: "http://ADDRESS:{{ port }}/.healthy"
@@ -73,7 +79,12 @@ presets:
     ports: { port: 6789, commander: 9100 }
     options:
       type: { help: the kind of queries it answers, choices: [solidangle, manual], default: solidangle }
-      extra: { help: "more options for the program, quoted as one word" }
+      extra: { help: "more options for the program, quoted as one word; they replace those of the same names" }
+    checks:
+      - when: "{{ setting_of('space', 'pinto') == ('master' if type == 'manual' else 'master-manual') }}"
+        say: >-
+          the running spaces cannot use a pinto of the type {{ type }}. To change both, which restarts them: fab
+          sirikata.world {{ cluster }} --type={{ type }}
     health: "http://ADDRESS:{{ commander }}/meta.commands"
     log: "{{ log_file }}"
 
@@ -81,17 +92,21 @@ presets:
     summary: Run cseg, which divides the space
     id: cseg
     program: "{{ root }}/bin/cseg"
-    # The first is for the spaces; the others would be for several cseg servers among themselves.
+    # The first is for the spaces.  The others are its entry in the map of cseg servers: it listens on internal + 10000 only.
     ports: { port: 6234, internal: 6235, external: 6236 }
     port_option: cseg-service-tcp-port
     options:
       spaces: { help: the planned number of space servers, like: '[1-9][0-9]{0,2}', default: "{{ running('space') or 1 }}" }
       layout: { help: "the grid of regions, powers of two, for example <2,1,1>", like: '<[1-9][0-9]*(,[1-9][0-9]*){2}>', default: "{{ layout_of(spaces) }}", shared: space }
       region: { help: the part of space that is divided, default: "{{ region_of(layout) }}", shared: space }
-      extra: { help: "more options for the program, quoted as one word" }
+      extra: { help: "more options for the program, quoted as one word; they replace those of the same names" }
     checks:
       - when: "{{ cells(layout) not in (1, 2, 4, 8, 16, 32, 64, 128, 256, 512) }}"
         say: "cseg divides the space in halves, so a layout of {{ layout }} is not possible: use powers of two, for example <2,2,1>"
+      - when: "{{ internal | int > 55535 }}"
+        say: "cseg listens on its internal port + 10000, so that port can be 55535 at most, got {{ internal }}"
+    # It mostly ignores TERM, and has nothing to save.
+    stop_timeout: 6
     # Its address is in a file that is read once.
     map: "cseg 1 {{ internal }} {{ external }}"
     node: "{{ size - 1 }}"
@@ -117,20 +132,29 @@ presets:
       pinto: { help: "the HOST:PORT of pinto, or local to run without it (default: the cluster's)", default: "{{ end('pinto') }}" }
       redis: { help: "the HOST:PORT of redis, or local to run without it (default: the cluster's)", default: "{{ end('redis') }}" }
       prefix: { help: the prefix of its keys in redis, default: "{{ cluster }}-" }
-      extra: { help: "more options for the program, quoted as one word" }
+      cdn: &cdn
+        help: "the HOST:PORT of the CDN (default: the cluster's, or else localhost:80)"
+        like: '[A-Za-z0-9.-]+:[0-9]{1,5}'
+        default: "{{ end('cdn') if running('cdn') else 'localhost:80' }}"
+      extra: { help: "more options for the program, quoted as one word; they replace those of the same names" }
     checks:
       - when: "{{ n > cells(layout) }}"
         say: >-
           {{ id }} has no region in the layout {{ layout }} of the running spaces. To change the layout, which restarts
           them: fab sirikata.world {{ cluster }} --spaces={{ n }}
-    # Without pinto, spaces would reconnect only at their next update; without cseg they do not start.  To redis they
-    # reconnect by themselves.
-    after: "{{ serving(pinto) }} {{ 'cseg' if cseg == 'client' else '' }}"
+      - when: "{{ cseg == 'client' and external | int > 55535 }}"
+        say: "with cseg, {{ id }} also listens on its external port + 10000, so that port can be 55535 at most, got {{ external }}"
+    warnings:
+      - when: "{{ cseg == 'client' }}"
+        say: with --cseg=client, a space of Sirikata 0.0.25 aborts when an object enters it. Use --cseg=uniform for that version
+    # A space does not write the keys again that redis has lost, and connects to pinto again only at its next update.
+    after: "{{ serving(redis) }} {{ serving(pinto) }} {{ 'cseg' if cseg == 'client' else '' }}"
     # With a map in a file a space is found on its node only: the others read the file once.
     pinned: "{{ servermap == 'tabular' }}"
     node: "{{ (n - 1) % size }}"
     map: "{{ 'servermap %s %s %s' % (n, internal, external) if servermap == 'tabular' else '' }}"
-    health: "http://ADDRESS:{{ commander }}/meta.commands"
+    # Its commander knows this command only once the space listens for object hosts.
+    health: "http://ADDRESS:{{ commander }}/space.server.objects.count"
     log: "{{ log_file }}"
 
   oh:
@@ -146,7 +170,10 @@ presets:
         default: sqlite
       factory: { help: the factory of the first objects, default: csv }
       plugins: { help: "the plugins to load in place of the default ones" }
-      extra: { help: "more options for the program, quoted as one word" }
+      cdn: *cdn
+      extra: { help: "more options for the program, quoted as one word; they replace those of the same names" }
+    # It never retries a refused or lost connection, so only a restart brings its objects back.
+    after_all: space
     pinned: "{{ storage == 'sqlite' }}"
     node: "{{ (size - n) % size }}"
     health: "http://ADDRESS:{{ commander }}/meta.commands"
@@ -163,7 +190,10 @@ world:
     storage: { help: the storage of objects, choices: [sqlite, cassandra], default: sqlite }
     public: { help: "whether redis may listen on a public address, though it has no password", choices: ["no", "yes"], default: "no" }
     layout: { help: "the grid of regions, for example <2,2,1>", like: '<[1-9][0-9]*(,[1-9][0-9]*){2}>' }
-    region: { help: the part of space that is divided }
+    # Objects outside of it cannot enter, so a resize keeps it.
+    region: { help: "the part of space that is divided (default: that of the running spaces)", shared: space }
+    type: { help: the kind of queries that pinto answers, choices: [solidangle, manual], default: solidangle }
+    cdn: { help: "the HOST:PORT of the CDN (default: the cluster's, or else localhost:80)", like: '[A-Za-z0-9.-]+:[0-9]{1,5}' }
   start:
     redis: "1"
     servermap: "{{ 1 if servermap == 'http' else 0 }}"
@@ -171,3 +201,8 @@ world:
     cseg: "{{ 1 if cseg == 'client' else 0 }}"
     space: "{{ spaces }}"
     oh: "{{ hosts }}"
+  # Services of these presets keep no data.  Those that a world does not need are removed, if the user states that option.
+  removable:
+    servermap: servermap
+    cseg: cseg
+    space: spaces

@@ -17,7 +17,7 @@ from ..core.spec.absence import absent_master, described
 from ..core.spec.node import Node, master, members
 from ..effects.waiting import wait_until
 from . import inventory
-from .facts import pacemaker, requirements
+from .facts import pacemaker, requirements, sirikata
 from .facts.corosync import links, quorum_device
 from .nodes import elsewhere
 from .session import Session
@@ -38,6 +38,7 @@ class Status:
     links    the links between its members, if a second link was requested
     holds    obstacles for Pacemaker, such as a node in standby, each with the command that removes it
     foreign  constraints and options in Pacemaker's configuration that were made by other tools
+    objects  the number of objects in each space of a Sirikata world; None for one that does not answer
     price    the price of its machines; None if they are free of charge
     ends     when they expire, `2026-01-31T18:00Z`; empty: never
     """
@@ -58,6 +59,7 @@ class Status:
     holds: list[str] = field(default_factory=list)
     foreign: list[str] = field(default_factory=list)
     links: list[LinkView] = field(default_factory=list)
+    objects: dict[str, int | None] = field(default_factory=dict)
 
     @property
     def missing(self) -> list[str]:
@@ -121,7 +123,8 @@ def status(session: Session) -> Status:
     nodes = members(machines)
     lost = _lost_nodes(session, machines)
     running = [node for node in nodes if node.running]
-    # First, since it asks for Pacemaker's status in the same command.
+    # First, since these ask for Pacemaker's status in the same command.
+    objects = sirikata.objects(session, running)
     shortcomings = [] if running and session.key_problem() else requirements.shortcomings(session, running)
     look = pacemaker.look(session, nodes)
     cluster = look.found
@@ -162,6 +165,7 @@ def status(session: Session) -> Status:
         price=total(prices.values()) if prices else None,
         ends=ends,
         links=link_views,
+        objects=objects,
     )
     if cluster is None:
         return basics

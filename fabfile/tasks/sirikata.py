@@ -103,6 +103,8 @@ def _preset_task(preset: str, summary: str, helps: Mapping[str, str]) -> Any:
 def _show_plan(cluster: str, wanted: "Sequence[Planned]") -> None:
     """The equivalent commands in order, then the constraints and the server maps."""
     for item in wanted:
+        for service_id in item.removes:
+            line(f"# {service_id} is removed first")
         line(_command(cluster, item.service))
     line("")
     for service in (item.service for item in wanted):
@@ -134,7 +136,7 @@ def _command(cluster: str, service: "Service") -> str:
     if not service.failover:
         words.append("--no-failover")
     words += [f"--after={other}" for other in service.after]
-    for option in ("health", "log", "monitor", "start_timeout"):
+    for option in ("health", "log", "monitor", "start_timeout", "stop_timeout"):
         if getattr(service, option) != getattr(type(service), option, ""):
             words.append(f"--{option.replace('_', '-')}={getattr(service, option)}")
     return shlex.join(words)

@@ -1,105 +1,216 @@
-"""A world of the stand-in on three real machines, where processes and nodes die.
+"""A world of the stand-ins on three real machines keeps its objects, while processes and nodes die."""
 
-An object host counts what is answered.
-"""
-
-import itertools
-import re
+import hashlib
+import json
 import time
 from collections.abc import Iterator
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
 
 from ..measured import Row
-from ..sirikata import answers
+from ..sirikata import pack
 from .lab import Cluster, eventually, machine
 
-SPACES = 2
-SERVICES = ("redis", "servermap", "pinto", "space1", "space2", "oh1")
+NODES = ("node0", "node1", "node2")
+# The spaces that the stand-in's scene fills, with their objects.
+HALVES = {"space1": 2, "space2": 2}
+QUARTERS = {"space1": 1, "space2": 1, "space3": 1, "space4": 1}
+_LIST_OBJECTS = """for n in 1 2 3 4; do
+  list=$(curl -fsm 5 localhost:$((8999 + n))/space.server.objects.list) && echo "space$n $list"
+done; true"""
 
 
 @dataclass
 class World:
-    """A world that runs, as its object host sees it, whichever node that runs on."""
+    """A world with one kind of server map, as its spaces and Redis see it."""
 
     cluster: Cluster
-    begun: float = field(default_factory=time.time)
+    servermap: str
 
-    def lines(self, last: int) -> list[str]:
-        """What each node's file of answers ends with."""
-        command = f"tail -n {last} /var/lib/sirikata/oh1/answers 2>/dev/null"
-        return [self.cluster.machine(index).sudo(command).out for index in range(3)]
+    def run(self, *options: str) -> None:
+        self.cluster.ok("sirikata.world", f"--servermap={self.servermap}", *options)
 
-    def serves(self) -> bool:
-        """Whether every space has answered within two seconds, and lacked nothing."""
-        now = time.time()
-        fresh = [one for one in answers.parse("".join(self.lines(40))) if one.at > now - 2]
-        return {one.server for one in fresh} == set(range(1, SPACES + 1)) and all(one.whole for one in fresh)
+    def objects(self) -> dict[str, list[str]]:
+        """The ids of the objects in each space that answers."""
+        objects: dict[str, list[str]] = {}
+        for node in NODES:
+            for line in self.cluster.machine(node).sudo(_LIST_OBJECTS).out.splitlines():
+                space, _, listing = line.partition(" ")
+                objects.setdefault(space, []).extend(json.loads(listing)["objects"])
+        return objects
 
-    def gone_since(self, moment: float) -> float:
-        """Wait until it serves again; for how many seconds on end it did not."""
-        calm = 0
-        # What was answered before the harm was done says nothing.
-        done = time.time()
+    def ids(self) -> set[str]:
+        return {name for names in self.objects().values() for name in names}
 
-        def back() -> bool:
-            nonlocal calm
-            calm = calm + 1 if time.time() > done + 2 and self.serves() else 0
-            return calm >= 4
+    def await_objects(self, expected: dict[str, int] = HALVES, *, former: set[str] | None = None) -> float:
+        """Wait until the spaces have those objects, none of them with a `former` id; returns when.
 
-        eventually(back, within=90, what="the world serves again, without a person")
-        found = answers.parse("".join(self.lines(3000)))
-        return answers.longest(found, SPACES, moment, time.time() - 2)
+        Redis must have a key for each of them.
+        """
+        ids: set[str] = set()
 
-    def invocations(self, service: str) -> set[str]:
-        """What systemd calls the runs of a service, on all nodes."""
-        ask = f"systemctl show --value --property=InvocationID sirikata-service-{service}"
-        return {self.cluster.machine(index).sudo(ask).out.strip() for index in range(3)} - {""}
+        def is_whole() -> bool:
+            objects = self.objects()
+            ids.clear()
+            ids.update(*objects.values())
+            counts = {space: len(names) for space, names in objects.items()}
+            return counts == expected and ids.isdisjoint(former or ())
+
+        eventually(is_whole, within=45, what=f"the world has its objects: {expected}")
+        moment = time.monotonic()
+        (node,) = self.cluster.runs_on("redis")
+        keys = " ".join(f"{self.cluster.name}-{name}" for name in ids)
+        assert self.cluster.machine(node).said(f"redis-cli exists {keys}") == str(len(ids))
+        return moment
 
     def addresses(self, service: str) -> set[str]:
         """Where the nodes look for a service."""
         ask = f"getent hosts {service}.service.{self.cluster.name}"
-        return {self.cluster.machine(index).sudo(ask).out.partition(" ")[0] for index in range(3)}
+        return {self.cluster.machine(node).sudo(ask).out.partition(" ")[0] for node in NODES}
 
     def kill(self, service: str) -> None:
-        """All processes of a service, at once; until the cluster has seen it, and started it again."""
+        """All processes of a service, at once; returns when the cluster has started it again."""
+        ask = f"systemctl show --value --property=InvocationID sirikata-service-{service}"
+
+        def invocations() -> set[str]:
+            return {self.cluster.machine(node).sudo(ask).out.strip() for node in NODES} - {""}
+
         (node,) = self.cluster.runs_on(service)
-        before = self.invocations(service)
+        before = invocations()
         self.cluster.machine(node).said(f"systemctl kill --signal=SIGKILL sirikata-service-{service}")
-        eventually(lambda: self.invocations(service) - before, within=60, what=f"{service} is started again")
+        eventually(lambda: invocations() - before, within=60, what=f"{service} is started again")
 
-
-def lively(world: World) -> None:
-    world.cluster.await_online()
-    eventually(world.serves, within=90, what="the world serves")
+    def alerts(self, since: float) -> list[str]:
+        events = json.loads(self.cluster.ok("cluster.timeline", "--json").out)
+        return [event["text"] for event in events if event["kind"] == "alert" and event["time"] >= since]
 
 
 @pytest.fixture(scope="module")
-def world(sirikata: Cluster, table: list[Row]) -> Iterator[World]:
-    """A whole world; each test leaves it serving, with every node online."""
-    done = sirikata.ok("sirikata.world", f"--spaces={SPACES}", "--storage=cassandra")
-    assert done.seconds < 80, "a start waited for a service that could only start after it"
-    found = World(sirikata)
-    eventually(found.serves, within=60, what="the world serves")
-    table.append(
-        ("fab sirikata.world: two spaces, redis, map, pinto, object host", done.seconds, "beside other tests")
-    )
+def cluster(sirikata: Cluster) -> Iterator[Cluster]:
+    yield sirikata
+    sirikata.ok("service.remove-all")
+
+
+def _whole_world(cluster: Cluster, servermap: str) -> World:
+    """A world of two spaces, whatever the last test has left."""
+    world = World(cluster, servermap)
+    world.run("--spaces=2")
+    world.await_objects()
+    return world
+
+
+@pytest.fixture
+def world(cluster: Cluster) -> World:
+    return _whole_world(cluster, "http")
+
+
+@pytest.fixture(scope="module", params=["http", "tabular"])
+def servermap(request: pytest.FixtureRequest) -> str:
+    """The tests of one kind run after each other, so the world changes its map only once."""
+    return str(request.param)
+
+
+@pytest.fixture
+def each_world(cluster: Cluster, servermap: str) -> World:
+    return _whole_world(cluster, servermap)
+
+
+def test_a_new_world_has_its_objects_and_raises_no_alert(cluster: Cluster, servermap: str) -> None:
+    cluster.ok("service.remove-all")
+    world = World(cluster, servermap)
+    began = time.time()
+    world.run()
+    world.await_objects()
+    status = cluster.status()
+    assert (status["objects"], status["failures"], world.alerts(began)) == (HALVES, [], [])
+    assert "objects: 2 in space1, 2 in space2" in cluster.ok("cluster.status").out
+
+    ids = world.ids()
+    world.run()
+    assert world.ids() == ids, "the same command restarts nothing"
+
+
+@pytest.mark.parametrize("service", ["space2", "redis", "pinto", "oh1"])
+def test_the_objects_return_after_a_process_is_killed(
+    each_world: World, service: str, table: list[Row]
+) -> None:
+    former = each_world.ids()
+    began = time.monotonic()
+    each_world.kill(service)
+    seconds = each_world.await_objects(former=former) - began
+    table.append((f"the objects are back after {service} is killed", seconds, each_world.servermap))
+
+
+@pytest.mark.parametrize("node", NODES)
+def test_the_objects_return_after_a_power_cut(each_world: World, node: str, table: list[Row]) -> None:
+    cluster = each_world.cluster
+    services = [service for service in cluster.status()["services"] if service["node"] == node]
+    restarts = any(service["id"] != "servermap" for service in services)
+    former = each_world.ids() if restarts else None
+
+    began = time.monotonic()
+    assert machine("off", cluster.id, node).exit == 0
     try:
-        yield found
+        if all(service["failover"] for service in services):
+            seconds = each_world.await_objects(former=former) - began
+            table.append((f"the objects are back while {node} has no power", seconds, each_world.servermap))
+        cluster.await_online(*(other for other in NODES if other != node))
     finally:
-        sirikata.ok("service.remove-all")
+        assert machine("on", cluster.id, node).exit == 0
+    cluster.await_online()
+    each_world.await_objects(former=former)
 
 
-def test_a_world_runs_by_one_command_and_again_changes_nothing(world: World) -> None:
-    ids = [view["id"] for view in world.cluster.status()["services"]]
-    assert ids == list(SERVICES)
-    before = world.cluster.machine(0).said("cibadmin --query --scope resources")
-    world.cluster.ok("sirikata.world", f"--spaces={SPACES}", "--storage=cassandra")
-    assert world.cluster.machine(0).said("cibadmin --query --scope resources") == before
-    orders = world.cluster.machine(0).said("cibadmin --query --scope constraints | grep rsc_order")
-    assert len(re.findall('first="pinto"', orders)) == SPACES
+def test_the_objects_return_after_a_new_version_and_a_rollback(each_world: World, tmp_path: Path) -> None:
+    cluster = each_world.cluster
+    build = pack.lay_out(tmp_path / "build", f"a {each_world.servermap} version")
+    cluster.home.ok("sirikata.package", str(build), f"--output={tmp_path}/new.tar.bz2")
+    for command in (["sirikata.sync", f"{tmp_path}/new.tar.bz2"], ["sirikata.rollback"]):
+        former = each_world.ids()
+        cluster.ok(*command)
+        each_world.await_objects(former=former)
+
+
+def test_the_objects_return_after_the_world_has_grown_and_shrunk(each_world: World) -> None:
+    each_world.run("--spaces=4")
+    each_world.await_objects(QUARTERS)
+    refused = each_world.cluster.fab("sirikata.world", f"--servermap={each_world.servermap}")
+    assert (refused.exit, "To keep or remove it, state --spaces" in refused.err) == (2, True), refused
+
+    each_world.run("--spaces=2")
+    each_world.await_objects()
+    assert each_world.cluster.status()["objects"] == HALVES
+
+
+def test_a_killed_server_map_costs_no_object(world: World) -> None:
+    ids = world.ids()
+    world.kill("servermap")
+    world.cluster.ok("cluster.status", "--wait=300")
+    assert world.ids() == ids
+
+
+def test_servers_use_the_clusters_cdn_which_answers_their_lookups(world: World, tmp_path: Path) -> None:
+    cluster = world.cluster
+    (tmp_path / "box.dae").write_text("a mesh")
+    cluster.ok("cluster.nodes.set-type", "1", "cdn")
+    try:
+        cluster.ok("cluster.nodes.put", str(tmp_path / "box.dae"), "/var/lib/sirikata/cdn/", "--sudo")
+        world.run()
+        host = cluster.machine(2)
+        options = json.loads(host.said("curl -fs localhost:9200/stand-in.options"))
+        assert (options["cdn.host"], options["crashreport"]) == (f"cdn.service.{cluster.name}", "")
+
+        url = f"http://{options['cdn.host']}:{options['cdn.service']}"
+        checksum = hashlib.sha256(b"a mesh").hexdigest()
+        headers = host.said(f"curl -fsI {url}/dns/box.dae").splitlines()
+        assert {f"Hash: {checksum}", "File-Size: 6"} <= set(headers)
+        assert not [header for header in headers if header.startswith(("Content-Length", "Transfer-"))]
+        assert host.said(f"curl -fs {url}/download/{checksum}") == "a mesh"
+    finally:
+        cluster.ok("cluster.nodes.set-type", "1", "default")
+        cluster.ok("cluster.nodes.run", "sudo rm -f /var/lib/sirikata/cdn/box.dae")
 
 
 def test_programs_run_as_a_user_without_rights_and_every_node_knows_where(world: World) -> None:
@@ -148,61 +259,6 @@ def test_a_member_may_post_to_the_server_map_and_nobody_else(world: World) -> No
     )
 
 
-@pytest.mark.parametrize("service", SERVICES)
-def test_a_world_whose_process_is_killed_serves_again(world: World, service: str, table: list[Row]) -> None:
-    lively(world)
-    moment = time.time()
-    world.kill(service)
-    gone = world.gone_since(moment)
-    table.append(
-        (
-            f"a world is gone when {service} is killed (looked at every 4 s)",
-            gone,
-            "by its object host's answers, beside other tests",
-        )
-    )
-    assert service in ("redis", "servermap") or gone > 0, "its object host would have noticed"
-    eventually(lambda: len(world.cluster.runs_on(service)) == 1, within=30, what=f"one node runs {service}")
-
-
-def test_a_world_whose_node_loses_its_power_serves_again(world: World, table: list[Row]) -> None:
-    lively(world)
-    (node,) = world.cluster.runs_on("space1")
-    there = [one for one in SERVICES if world.cluster.runs_on(one) == [node]]
-    moment = time.time()
-    assert machine("off", world.cluster.id, node).exit == 0
-    try:
-        gone = world.gone_since(moment)
-    finally:
-        assert machine("on", world.cluster.id, node).exit == 0
-    table.append(
-        (
-            f"a world is gone when a node loses its power ({', '.join(there)} on it)",
-            gone,
-            "beside other tests",
-        )
-    )
-    world.cluster.await_online()
-
-
-def test_the_object_host_never_ran_twice(world: World) -> None:
-    """By all that it wrote through the tests above: no two nodes have answers of the same time."""
-    lively(world)
-    texts = world.lines(100_000)
-    spans = sorted(span for node, text in enumerate(texts) for span in spells(answers.parse(text), node))
-    assert len(spans) > 1, "it was killed, so it wrote more than once"
-    pairs = itertools.pairwise(spans)
-    assert [(one, other) for one, other in pairs if other[0] < one[1] and one[2] != other[2]] == []
-
-
-def spells(found: list[answers.Answer], node: int) -> Iterator[tuple[float, float, int]]:
-    """From when to when that node's file was written to without a pause of more than a second."""
-    times = [one.at for one in found]
-    breaks = [n for n in range(1, len(times)) if times[n] - times[n - 1] > 1]
-    for begin, end in itertools.pairwise([0, *breaks, len(times)] if times else []):
-        yield times[begin], times[end - 1], node
-
-
 def test_one_more_space_is_one_short_command_when_it_has_a_region(world: World) -> None:
     done = world.cluster.fab("sirikata.space")
     assert done.exit == 2
@@ -210,11 +266,12 @@ def test_one_more_space_is_one_short_command_when_it_has_a_region(world: World) 
     assert "--spaces=3" in done.err
 
 
-def test_a_program_that_fails_is_explained_by_its_last_words(world: World) -> None:
-    done = world.cluster.fab("sirikata.oh", "--extra=--colour=red", "--storage=cassandra")
+def test_a_program_that_aborts_is_explained_by_its_last_words(world: World) -> None:
+    """The options of its map replace ours, and are read when a daemon would have no standard error."""
+    done = world.cluster.fab("sirikata.oh", "--extra=--servermap-options=--colour=red")
     try:
-        assert done.exit == 1
-        assert "unknown option --colour" in done.err
+        assert (done.exit, "unknown option --colour" in done.err) == (1, True), done
+        assert "unknown option --colour" in world.cluster.ok("service.logs", "oh2").out
     finally:
         world.cluster.ok("service.remove", "oh2")
 

@@ -6,6 +6,15 @@ import shutil
 from pathlib import Path
 
 BIN = Path(__file__).resolve().parent / "bin"
+# Four objects: two in each half of a world, and one in each quarter.
+SCENE = """\
+objtype,pos_x,pos_y,pos_z,meshURI
+mesh,-900,-100,0,
+mesh,-100,100,0,
+mesh,100,-100,0,
+mesh,900,100,0,
+"""
+OBJECTS = 4
 
 
 def lay_out(folder: Path, version: str = "") -> Path:
@@ -13,7 +22,7 @@ def lay_out(folder: Path, version: str = "") -> Path:
 
     Its programs tell another version where one is given.
     """
-    for name in ("bin", "lib", "share"):
+    for name in ("bin", "lib"):
         (folder / name).mkdir(parents=True)
     for file in BIN.iterdir():
         if file.is_file():
@@ -24,5 +33,7 @@ def lay_out(folder: Path, version: str = "") -> Path:
             re.sub("^VERSION = ", f'VERSION = "{version} of the " ', common.read_text(), flags=re.MULTILINE)
         )
     (folder / "lib" / "README").write_text("The stand-in needs no libraries.\n")
-    (folder / "share" / "README").write_text("The stand-in has no data.\n")
+    scenes = folder / "share" / "sirikata" / "scenes"
+    scenes.mkdir(parents=True)
+    (scenes / "sirikata.db").write_text(SCENE)
     return folder

@@ -146,7 +146,10 @@ def test_a_service_is_known_by_its_name_before_it_starts(
 def test_the_log_of_the_last_run_is_kept(run: list[str], pacemaker: Pacemaker, tmp_path: Path) -> None:
     log = tmp_path / "var/log/sirikata/pinto.log"
     for text in ("one", "two"):
-        assert call(run, pacemaker, "--", "/bin/sh", "-c", f"echo {text} >{log}").returncode == 0
+        assert (
+            call(run, pacemaker, "--", "/bin/sh", "-c", f"echo {text} >{log}", f"--log-file={log}").returncode
+            == 0
+        )
     assert log.read_text() == "two\n"
     assert log.with_suffix(".log.1").read_text() == "one\n"
 
@@ -164,7 +167,8 @@ def test_root_follows_no_link_of_a_program(
     if link.suffix == ".1":
         link.with_suffix("").write_text("the last run\n")
     os.lchown(link, NOBODY, NOBODY)
-    done = call(run, pacemaker, "--user=nobody", "--", "/bin/echo", "started")
+    log_file = f"--log-file={tmp_path}/var/log/sirikata/pinto.log"
+    done = call(run, pacemaker, "--user=nobody", "--", "/bin/echo", log_file)
     assert (done.returncode, done.stdout) == (1, "")
     assert f"{link} is a link that root did not make: remove it" in done.stderr
     assert (secret.read_text(), secret.stat().st_uid, link.parent.stat().st_uid) == ("secret\n", 0, 0)

@@ -20,6 +20,7 @@ def test_a_dry_run_prints_the_commands_in_their_order_and_the_constraints(fab: F
     started = re.findall(r"^fab service\.add demo (\S+) ", done.stdout, re.MULTILINE)
     assert started == ["redis", "servermap", "pinto", "space1", "space2", "space3", "space4", "oh1"]
     assert "space3 starts after pinto, and stops when pinto stops\n" in done.stdout
+    assert "oh1 starts after space4, and stops when space4 stops\n" in done.stdout
     assert "oh1 runs on node2 only\n" in done.stdout
 
 
@@ -31,6 +32,11 @@ def test_the_commands_of_a_dry_run_are_understood_by_the_task_that_they_name(fab
         done = fab(*shlex.split(line.replace(" demo ", " nope "))[1:])
         assert done.stderr.count("no cluster 'nope'") == 1, done
     assert "server 2 of the map servermap is node1, ports 6668 and 6669" in printed
+
+
+def test_a_world_with_cseg_is_warned_of_once(fab: Fab) -> None:
+    done = fab("sirikata.world", "demo", "--dry-run", "--cseg=client")
+    assert (done.returncode, done.stderr.count("aborts when an object enters")) == (0, 1), done
 
 
 def test_one_preset_alone_names_what_it_lacks(fab: Fab) -> None:

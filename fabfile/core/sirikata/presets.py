@@ -2,7 +2,7 @@
 
 import math
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -16,6 +16,8 @@ from ..spec.service import Service
 from ..spec.types import CAPABILITY
 from ..spec.types import place as parse_place
 from ..templates import fill, render
+from .arguments import extra_problems, with_extra
+from .arguments import setting as setting
 
 # Options of every preset's task.
 _COMMON = ("on", "number", "dry_run")
@@ -41,7 +43,7 @@ class Option:
 
 @dataclass(frozen=True, kw_only=True)
 class Check:
-    """An impossible combination: its condition, and the message; both are templates."""
+    """An impossible or unwise combination: its condition, and the message; both are templates."""
 
     when: str
     say: str
@@ -58,7 +60,9 @@ class Preset:
     port_option: str = "port"
     options: dict[str, Option] = field(default_factory=dict)
     checks: tuple[Check, ...] = ()
+    warnings: tuple[Check, ...] = ()
     after: str = ""
+    after_all: str = ""
     node: str = "any"
     pinned: str = ""
     private: str = ""
@@ -67,6 +71,7 @@ class Preset:
     log: str = ""
     monitor: int = 4
     start_timeout: int = 90
+    stop_timeout: int = Service.stop_timeout
 
     @property
     def numbered(self) -> bool:
@@ -87,10 +92,14 @@ class Preset:
 
 @dataclass(frozen=True, kw_only=True)
 class World:
-    """A whole world: its options, and the number of services of each preset, in the order of their start."""
+    """A whole world: its options, and the number of services of each preset, in the order of their start.
+
+    removable  the presets whose surplus services are removed, each with the option that has to ask for that
+    """
 
     options: dict[str, Option]
     start: dict[str, str]
+    removable: dict[str, str] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -117,13 +126,15 @@ class Planned:
     """A service of a preset.
 
     `program` is required on its nodes, `entry` must be installed on all nodes beforehand; `private`: whether
-    it must not listen on a public address.
+    it must not listen on a public address; `removes`: the ids of services that must be gone before it starts.
     """
 
     service: Service
     program: str
     entry: MapEntry | None = None
     private: bool = False
+    warnings: tuple[str, ...] = ()
+    removes: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -139,6 +150,10 @@ class Place:
         """The same with more services, which replace those with the same ids."""
         new = {service.id for service in services}
         return replace(self, known=(*(service for service in self.known if service.id not in new), *services))
+
+    def without(self, ids: Collection[str]) -> "Place":
+        """The same without those services."""
+        return replace(self, known=tuple(service for service in self.known if service.id not in ids))
 
     def name(self, service_id: str) -> str:
         """The host name by which all nodes reach the service, as in sirikata_node.sirikata.places."""
@@ -186,6 +201,8 @@ def _faults(table: Presets, name: str) -> Iterator[str]:
     for key, option in preset.options.items():
         if option.shared and option.shared not in table.presets:
             yield f"{name}: {key}: no preset {option.shared!r}"
+    if preset.after_all and preset.after_all not in table.presets:
+        yield f"{name}: after_all: no preset {preset.after_all!r}"
     yield from _pattern_faults(name, preset.options)
 
 
@@ -221,35 +238,82 @@ def plan(
         raise UsageError(Problem("", "", f"the preset {name} cannot be rendered: {error}")) from error
 
 
+def followers(table: Presets, name: str, service_id: str, place: Place) -> list[Planned]:
+    """The existing services that have to start after a new service of a preset, with that order added."""
+    planned = []
+    for follower, preset in table.presets.items():
+        if preset.after_all != name:
+            continue
+        for service in _services_of(table, follower, place):
+            if service_id not in service.after:
+                ordered = replace(service, after=(*service.after, service_id))
+                planned.append(Planned(service=ordered, program=words.split(service.command)[0]))
+    return planned
+
+
 def plan_world(table: Presets, given: Mapping[str, str], place: Place) -> list[Planned]:
-    """The services of a whole world, in the order of their start.
+    """The services of a whole world, in the order of their start; the first one `removes` the surplus.
 
     Existing services of the world are planned again.  Raises UsageError with every problem, also if the
-    cluster has more services of a preset than the world.
+    cluster has more services of a preset than the world, and they may not be removed.
     """
+    preferred = {name: value for name, value in given.items() if value}
+    for name, option in table.world.options.items():
+        if option.shared and name not in preferred:
+            preferred[name] = _setting_of(table, option.shared, name, place)
     values = {"size": place.size, "cluster": place.cluster}
-    chosen, problems = _choose("world", table.world.options, given, values)
+    chosen, problems = _choose("world", table.world.options, preferred, values)
     if problems:
         raise UsageError(problems)
+
     counts = {name: int(fill(text, **chosen)) for name, text in table.world.start.items()}
-    remedy = f"is not part of this world. To remove it: fab service.remove {place.cluster}"
-    surplus = [
-        Problem("", "", f"{service.id} exists, but {remedy} {service.id}")
-        for service in place.known
-        for name, count in counts.items()
-        if (table.presets[name].number(service.id) or 0) > count
-    ]
-    if surplus:
-        raise UsageError(surplus)
+    surplus = _surplus(table, counts, given, place)
     ids = {table.presets[name].service_id(n) for name, count in counts.items() for n in range(1, count + 1)}
-    here = replace(place, known=tuple(service for service in place.known if service.id not in ids))
+    here = place.without({*ids, *surplus})
+
     planned: list[Planned] = []
     for name, count in counts.items():
         options = {key: chosen[key] for key in table.presets[name].options if chosen.get(key)}
         for n in range(1, count + 1):
             planned.append(plan(table, name, options, here, number=n))
             here = here.with_([planned[-1].service])
-    return planned
+    return [replace(planned[0], removes=surplus), *planned[1:]]
+
+
+def _surplus(
+    table: Presets, counts: Mapping[str, int], given: Mapping[str, str], place: Place
+) -> tuple[str, ...]:
+    """The ids of the services beyond those counts.  Raises UsageError for those that may not be removed."""
+    ids = []
+    problems = []
+    for name, count in counts.items():
+        option = table.world.removable.get(name, "")
+        for service in _services_of(table, name, place):
+            if (table.presets[name].number(service.id) or 0) <= count:
+                continue
+            if given.get(option):
+                ids.append(service.id)
+                continue
+            remedy = f"To remove it: fab service.remove {place.cluster} {service.id}"
+            if option:
+                remedy = f"To keep or remove it, state {named(option)}"
+            problems.append(Problem("", "", f"{service.id} exists, but is not part of this world. {remedy}"))
+    if problems:
+        raise UsageError(problems)
+    return tuple(ids)
+
+
+def _services_of(table: Presets, name: str, place: Place) -> list[Service]:
+    """The existing services of a preset, by number."""
+    numbers = {service.id: table.presets[name].number(service.id) for service in place.known}
+    services = [service for service in place.known if numbers[service.id]]
+    return sorted(services, key=lambda service: numbers[service.id] or 0)
+
+
+def _setting_of(table: Presets, name: str, option: str, place: Place) -> str:
+    """An option of the first service of a preset; empty without one."""
+    services = _services_of(table, name, place)
+    return setting(services[0].command, option) if services else ""
 
 
 class _Planner:
@@ -271,6 +335,7 @@ class _Planner:
             "end": self._end,
             "serving": lambda end: ids.get(end.rpartition(":")[0], ""),
             "running": lambda preset: len(self._services(preset)),
+            "setting_of": lambda preset, option: _setting_of(table, preset, option, place),
             "host": lambda end: end.rpartition(":")[0],
             "port_of": lambda end: end.rpartition(":")[2],
             "layout_of": layout,
@@ -304,18 +369,19 @@ class _Planner:
         chosen, wrong = _choose(self.id, self.preset.options, preferred, self.values)
         self.values |= chosen
         if not problems + wrong:
-            problems = [
-                Problem("", "", self._fill(check.say))
-                for check in self.preset.checks
-                if self._holds(check.when)
-            ]
+            problems = [Problem("", "", text) for text in self._messages(self.preset.checks)]
+            problems += extra_problems(self.id, self._extra())
         if problems + wrong:
             raise UsageError(problems + wrong)
 
     def planned(self, on: str) -> Planned:
         """The service with the chosen values."""
         preset = self.preset
-        command = render(f"sirikata/{self.values['name']}.j2", **self.values).splitlines()
+        lines = render(f"sirikata/{self.values['name']}.j2", **self.values).splitlines()
+        command = ["" if line == "''" else line for line in lines if line]
+        after = self._fill(preset.after).split()
+        if preset.after_all:
+            after += [service.id for service in self._services(preset.after_all)]
         wanted = on or self._fill(preset.node)
         pinned = self._holds(preset.pinned)
         if pinned and not wanted.isdecimal():
@@ -323,27 +389,36 @@ class _Planner:
             raise UsageError(Problem(self.id, "on", text))
         service = Service(
             id=self.id,
-            command=words.join([line for line in command if line]),
+            command=words.join(with_extra(command, self._extra())),
             on=parse_place(wanted),
             failover=not pinned,
             health=self._fill(preset.health),
             log=self._fill(preset.log),
-            after=tuple(dict.fromkeys(self._fill(preset.after).split())),
+            after=tuple(dict.fromkeys(after)),
             monitor=preset.monitor,
             start_timeout=preset.start_timeout,
+            stop_timeout=preset.stop_timeout,
         )
         entry = None
         if preset.map and (line := self._fill(preset.map)):
             name, number, internal, external = line.split()
             entry = MapEntry(map=name, number=int(number), internal=int(internal), external=int(external))
-        program, private = self._fill(preset.program), self._holds(preset.private)
-        return Planned(service=service, program=program, entry=entry, private=private)
+        return Planned(
+            service=service,
+            program=self._fill(preset.program),
+            entry=entry,
+            private=self._holds(preset.private),
+            warnings=self._messages(preset.warnings),
+        )
+
+    def _extra(self) -> list[str]:
+        return _words(self.values.get("extra", ""))
+
+    def _messages(self, checks: Sequence[Check]) -> tuple[str, ...]:
+        return tuple(self._fill(check.say) for check in checks if self._holds(check.when))
 
     def _services(self, name: str) -> list[Service]:
-        """The existing services of a preset, by number."""
-        numbers = {service.id: self.table.presets[name].number(service.id) for service in self.place.known}
-        found = [service for service in self.place.known if numbers[service.id]]
-        return sorted(found, key=lambda service: numbers[service.id] or 0)
+        return _services_of(self.table, name, self.place)
 
     def _end(self, name: str) -> str:
         """HOST:PORT of the only service of a preset.  Raises UsageError if it does not exist."""
@@ -362,18 +437,6 @@ class _Planner:
 
     def _holds(self, condition: str) -> bool:
         return self._fill(condition).lower() in ("true", "1", "yes")
-
-
-def setting(command: str, name: str) -> str:
-    """The value of an option in the command line of a preset's service: --NAME=VALUE or --NAME VALUE."""
-    split = words.split(command)
-    split = split[split.index("--") + 1 :] if "--" in split else split
-    for word, following in zip(split, [*split[1:], ""], strict=True):
-        if word.startswith(f"--{name}="):
-            return word.partition("=")[2]
-        if word == f"--{name}":
-            return following
-    return ""
 
 
 def _choose(

@@ -10,7 +10,7 @@ from ...core.pacemaker.views import ServiceView
 from ...core.preview import Step
 from ...core.services import requirements
 from ...core.services.capacity import wish_problems
-from ...core.sirikata.presets import Place, Planned, Presets, parse_presets, plan, plan_world
+from ...core.sirikata.presets import Place, Planned, Presets, followers, parse_presets, plan, plan_world
 from ...core.spec.capabilities import holders, may_run
 from ...core.spec.names import is_public
 from ...core.spec.node import Node
@@ -22,6 +22,7 @@ from ..pacemaker import member, quorum
 from ..services import apply, views
 from ..services.hosts import answered
 from ..session import Session
+from . import shrink
 
 TABLE = ROOT / "data" / "sirikata" / "presets.yaml"
 
@@ -47,18 +48,26 @@ def planned(
         items = plan_world(table(), given, place)
     else:
         items = [plan(table(), name, given, place, number=number, on=on)]
+        items += followers(table(), name, items[0].service.id, place)
     wanted = [item.service for item in items]
+    remaining = place.without(_surplus(items)).with_(wanted).known
     problems = []
     for service in wanted:
         problems += validate(service, spec.indexes, capable_nodes)
-    problems += wish_problems(place.with_(wanted).known, spec.indexes, capable_nodes, spec.database_ids)
+    problems += wish_problems(remaining, spec.indexes, capable_nodes, spec.database_ids)
     if problems:
         raise UsageError(problems)
+    for warning in dict.fromkeys(text for item in items for text in item.warnings):
+        session.report.warn(warning)
     return items
 
 
+def _surplus(wanted: Sequence[Planned]) -> list[str]:
+    return [service_id for item in wanted for service_id in item.removes]
+
+
 def start(session: Session, wanted: Sequence[Planned]) -> list[ServiceView]:
-    """Run the services, all by one change of the cluster.
+    """Remove the surplus services, then run the wanted ones, all by one change of the cluster.
 
     Services that already run as wanted are not changed.  May be interrupted and repeated.  Raises UsageError,
     before anything is changed, if nodes lack the programs, or if a service without a password would listen on
@@ -68,6 +77,8 @@ def start(session: Session, wanted: Sequence[Planned]) -> list[ServiceView]:
     quorum.require(session)
     _check_addresses(session, wanted)
     _check_programs(session, nodes, wanted)
+    if surplus := _surplus(wanted):
+        session = shrink.remove(session, surplus)
     _publish_places(session, nodes, wanted)
     apply.apply(session, [item.service for item in wanted], keep_others=True)
     changes.begin()

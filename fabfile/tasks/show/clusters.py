@@ -136,6 +136,9 @@ def status_parts(found: "Status") -> "list[RenderableType]":
     ]
     if found.services:
         parts += ["", listed(found.services)]
+    if found.objects:
+        counts = [f"{'unknown' if n is None else n} in {space}" for space, n in found.objects.items()]
+        parts += ["", f"objects: {', '.join(counts)}"]
     if found.device is not None and found.device.address:
         parts += ["", device_text(found.device)]
     if found.links:

@@ -11,6 +11,7 @@ from fabfile.core.sirikata.presets import (
     Place,
     Planned,
     Presets,
+    followers,
     layout,
     parse_presets,
     plan,
@@ -72,13 +73,78 @@ def test_a_world_starts_in_the_order_in_which_it_needs_itself() -> None:
 
 
 def test_spaces_start_after_what_they_do_not_find_again_by_themselves() -> None:
-    assert world()["space1"].service.after == ("pinto",)
-    assert world(cseg="client")["space2"].service.after == ("pinto", "cseg")
-    local = plan(TABLE, "space", {"pinto": "local"}, running("redis", "servermap"))
+    assert world()["space1"].service.after == ("redis", "pinto")
+    assert world(cseg="client")["space2"].service.after == ("redis", "pinto", "cseg")
+    local = plan(TABLE, "space", {"pinto": "local", "redis": "local"}, running("redis", "servermap"))
     assert local.service.after == ()
     elsewhere = plan(TABLE, "space", {"pinto": "10.0.0.9:6789"}, running("redis", "servermap", "pinto"))
-    assert elsewhere.service.after == ()
+    assert elsewhere.service.after == ("redis",)
     assert "--pinto-options=--host=10.0.0.9 --port=6789" in words(elsewhere)
+
+
+@pytest.mark.parametrize("servermap", ["http", "tabular"])
+def test_object_hosts_start_after_every_space(servermap: str) -> None:
+    planned = world(spaces="3", hosts="2", servermap=servermap)
+    assert planned["oh1"].service.after == planned["oh2"].service.after == ("space1", "space2", "space3")
+
+
+def test_an_object_host_also_starts_after_a_space_that_is_added_later() -> None:
+    place = running("redis", "servermap", "pinto", "space1")
+    host = plan(TABLE, "oh", {"factory": "mine"}, place).service
+    (ordered,) = followers(TABLE, "space", "space2", place.with_([host]))
+    assert (ordered.service.after, ordered.service.command) == (("space1", "space2"), host.command)
+    assert followers(TABLE, "space", "space1", place.with_([host])) == []
+
+
+@pytest.mark.parametrize("service", ["pinto", "cseg", "space1", "oh1"])
+def test_sirikatas_programs_stay_in_the_foreground_and_report_no_crash(service: str) -> None:
+    planned = world(cseg="client")[service]
+    assert words(planned)[1:3] == ["--crashreport", ""]
+    assert not [word for word in words(planned) if word.startswith(("--daemon", "--log-file", "--pid-file"))]
+    assert planned.service.log == f"/var/log/sirikata/{service}.log"
+
+
+@pytest.mark.parametrize("service", ["space1", "oh1"])
+def test_servers_use_the_cdn_that_is_given_else_the_clusters_else_none(service: str) -> None:
+    def cdn(place: Place, **given: str) -> list[str]:
+        return [word for word in words(world(place, **given)[service]) if word.startswith("--cdn.")]
+
+    with_cdn = EMPTY.with_([plan(TABLE, "cdn", {"port": "8000"}, EMPTY).service])
+    assert cdn(with_cdn, cdn="cdn.example.org:81") == ["--cdn.host=cdn.example.org", "--cdn.service=81"]
+    assert cdn(with_cdn) == ["--cdn.host=cdn.service.demo", "--cdn.service=8000"]
+    assert cdn(EMPTY) == ["--cdn.host=localhost", "--cdn.service=80"]
+
+
+@pytest.mark.parametrize(
+    ("extra", "expected"),
+    [
+        ("--loglevel=debug", ["--crashreport", "", "--port=6789", "--loglevel=debug"]),
+        ("--port=7", ["--crashreport", "", "--port=7"]),
+        ("--port 7 --crashreport=http://a/b", ["--port", "7", "--crashreport=http://a/b"]),
+        ("--user=x", ["--crashreport", "", "--port=6789", "--user=x"]),
+    ],
+)
+def test_extra_options_replace_those_of_the_program(extra: str, expected: list[str]) -> None:
+    planned = plan(TABLE, "pinto", {"extra": extra}, EMPTY)
+    assert [word for word in words(planned)[1:] if not word.startswith(("--type", "--command"))] == expected
+    assert "--user=sirikata" in planned.service.command
+
+
+def test_spaces_and_object_hosts_speak_the_protocol_of_their_pinto() -> None:
+    planned = world(type="manual")
+    assert {"--pinto=master-manual", "--prox=libprox-manual"} <= set(words(planned["space2"]))
+    assert "--oh.query-processor=manual" in words(planned["oh1"])
+    assert "manual" not in " ".join(one.service.command for one in world().values())
+    assert "fab sirikata.world demo --type=manual" in refused("pinto", running("space1"), type="manual")
+    assert "--type=solidangle" in refused("pinto", running("space1", type="manual"))
+
+
+def test_a_space_with_cseg_comes_with_a_warning() -> None:
+    (warning,) = world(cseg="client")["space1"].warnings
+    assert "aborts when an object enters" in warning
+    assert [one.warnings for one in world().values() if one.warnings] == []
+    place = running("redis", "servermap", "pinto", "cseg", cseg="client")
+    assert "55535 at most, got 60000" in refused("space", place, external="60000")
 
 
 def test_spaces_in_a_file_stay_on_their_nodes_and_others_move() -> None:
@@ -172,6 +238,12 @@ def test_everything_that_is_missing_is_reported_at_once() -> None:
         ("pinto", {"port": "70000"}, "port must be a port from 1 to 65535, got '70000'"),
         ("pinto", {"extra": "--name=grüße"}, "printable ASCII"),
         ("pinto", {"extra": "--name='open"}, "quote that is not closed"),
+        ("pinto", {"extra": "--a=1 --a 2"}, "has '--a' 2 times"),
+        ("pinto", {"extra": "--crashreport="}, "write --crashreport ''"),
+        ("pinto", {"extra": "--daemon=true"}, "cannot set --daemon"),
+        ("pinto", {"extra": "--command.commander-options=--port=1"}, "the commander's port is an option"),
+        ("oh", {"cdn": "http://cdn"}, "cdn must be the HOST:PORT of the CDN"),
+        ("cseg", {"internal": "60000"}, "55535 at most, got 60000"),
         ("pinto", {"on": "first"}, "'first'"),
         ("pinto", {"number": "2"}, "a cluster can have only one pinto"),
         ("cseg", {"layout": "<3,1,1>"}, "powers of two"),
@@ -186,17 +258,32 @@ def test_a_wrong_choice_is_refused(name: str, given: dict[str, str], said: str) 
     assert said in refused(name, on=given.get("on", ""), number=number, **rest)
 
 
-def test_a_world_that_would_leave_a_space_over_is_refused() -> None:
-    place = EMPTY.with_([one.service for one in world(spaces="3").values()])
-    with pytest.raises(UsageError, match="space3 exists, but is not part of this world"):
-        plan_world(TABLE, {"spaces": "2"}, place)
+def test_a_world_removes_surplus_services_only_if_their_option_is_stated() -> None:
+    place = EMPTY.with_([one.service for one in world(spaces="4", cseg="client").values()])
+    with pytest.raises(UsageError) as caught:
+        plan_world(TABLE, {"hosts": "0"}, place)
+    assert str(caught.value).splitlines() == [
+        "cseg exists, but is not part of this world. To keep or remove it, state cseg",
+        "space3 exists, but is not part of this world. To keep or remove it, state spaces",
+        "space4 exists, but is not part of this world. To keep or remove it, state spaces",
+        "oh1 exists, but is not part of this world. To remove it: fab service.remove demo oh1",
+    ]
+    small = world(place, spaces="2", cseg="uniform", servermap="tabular")
+    assert small["redis"].removes == ("servermap", "cseg", "space3", "space4")
+    assert small["oh1"].service.after == ("space1", "space2")
 
 
-def test_a_world_may_grow_and_takes_its_other_services_along_unchanged() -> None:
-    small = world()
-    grown = world(EMPTY.with_([one.service for one in small.values()]), spaces="3")
-    assert [one for one in small if grown[one] != small[one]] == ["space1", "space2"]
-    assert "--layout=<3,1,1>" in words(grown["space1"])
+def test_a_world_may_grow_and_divides_the_same_region() -> None:
+    small = world(spaces="4")
+    place = EMPTY.with_([one.service for one in small.values()])
+    grown = world(place, spaces="5")
+    assert grown["pinto"] == small["pinto"]
+    assert {"--layout=<5,1,1>", "--region=<<-1000,-1000,-500>,<1000,1000,500>>"} <= set(
+        words(grown["space5"])
+    )
+    assert "--region=<<0,0,0>,<9,9,9>>" in words(
+        world(place, spaces="4", region="<<0,0,0>,<9,9,9>>")["space1"]
+    )
 
 
 def test_a_world_that_runs_is_planned_as_it_is() -> None:
@@ -222,6 +309,7 @@ def test_a_setting_is_read_from_the_program_and_not_from_what_runs_it() -> None:
     assert setting("/run --port=1 -- /bin/x --port=2", "port") == "2"
     assert setting("/bin/x --port 3", "port") == "3"
     assert setting("/bin/x", "port") == ""
+    assert setting("/run --set=PORT=1 -- /bin/x", "set=PORT") == "1"
 
 
 # --- a table that the user has changed ---

@@ -1,9 +1,9 @@
 """What the stand-ins for Sirikata's programs have in common: options, the background, signals, server maps,
 the commander.
 
-They are no Sirikata: they simulate nothing.  They take the options of the real programs, refuse all others,
-go to the background, write PID and log files, obey signals, use the same ports, and find each other in the
-same server maps, so that a cluster which runs them would run the real ones.
+They simulate no world, but follow Sirikata 0.0.25 (commit 3a0d54a8) wherever a cluster has to do with it:
+options, ports, logs, signals, server maps, commands, and connections that are never opened again.  Comments
+name the files of Sirikata that show each habit.  They contact no CDN, and report no crash.
 """
 
 import http.client
@@ -12,7 +12,6 @@ import json
 import os
 import random
 import resource
-import select
 import shlex
 import signal
 import socket
@@ -20,11 +19,12 @@ import socketserver
 import sys
 import threading
 import time
+from typing import NoReturn
 
 VERSION = "stand-in for Sirikata's {name}, which simulates nothing (sirikata-cluster's tests)"
 LOADING = 0.3  # seconds between the PID file and the network, as plugins load
 SIGNALS = {signal.SIGTERM, signal.SIGINT, signal.SIGHUP}
-SHUTDOWN = 5  # seconds until a shutdown is forced
+SHUTDOWN = 5  # seconds: a shutdown lasts until its timer forces it (libcore/src/service/Context.cpp)
 
 # What all programs take: {name: (kind, default)}.
 COMMON = {
@@ -37,36 +37,43 @@ COMMON = {
     "layout": ("text", "<1,1,1>"),
     "servermap": ("text", "local"),
     "servermap-options": ("text", ""),
+    "crashreport": ("text", "Sirikata's default"),
+    "cdn.host": ("text", "Sirikata's default"),
+    "cdn.service": ("text", "http"),
 }
 COMMANDER = {"command.commander": ("text", ""), "command.commander-options": ("text", "")}
 
 
-def give_up(text):
-    """End as a C++ program does whose options cannot be parsed."""
+def give_up(text) -> NoReturn:
+    """End as a C++ program does after an exception or a failed assertion: its last words bypass the log."""
     print(text, file=sys.stderr, flush=True)
     resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
     os.abort()
 
 
 def parse(words, known):
-    """--NAME=VALUE or --NAME VALUE as {NAME: VALUE}; a truth value needs its `=`."""
-    values = {name: default for name, (_, default) in known.items()}
+    """--NAME=VALUE or --NAME VALUE as {NAME: VALUE}, by the rules of Boost.Program_options."""
+    values = {}
     words = list(words)
     while words:
-        name, equals, value = words.pop(0).partition("=")
-        if not name.startswith("--") or name[2:] not in known:
-            give_up(f"unknown option {name}")
-        kind = known[name[2:]][0]
+        option, equals, value = words.pop(0).partition("=")
+        name = option.removeprefix("--")
+        if name == option or name not in known:
+            give_up(f"unknown option {option}")
+        if name in values:
+            give_up(f"option '{option}' cannot be specified more than once")
+        if (equals and not value) or not (equals or words):
+            give_up(f"the required argument for option '{option}' is missing")
         if not equals:
-            if kind == "bool" or not words:
-                give_up(f"the required argument for option '{name}' is missing")
             value = words.pop(0)
-        if kind == "bool" and value not in ("true", "false"):
-            give_up(f"the argument ('{value}') for option '{name}' is invalid")
-        if kind == "number" and not value.isdecimal():
-            give_up(f"the argument ('{value}') for option '{name}' is invalid")
-        values[name[2:]] = value
-    return values
+
+        kind = known[name][0]
+        if (kind == "bool" and value not in ("true", "false")) or (
+            kind == "number" and not value.isdecimal()
+        ):
+            give_up(f"the argument ('{value}') for option '{option}' is invalid")
+        values[name] = value
+    return {name: default for name, (_, default) in known.items()} | values
 
 
 def nested(text, **defaults):
@@ -91,9 +98,12 @@ class Program:
                 )
             )
             sys.exit(0)
-        self.name, self.options, self.started = name, parse(sys.argv[1:], known), time.time()
-        self.facts = lambda: {}
-        self._ending = threading.Event()
+        self.name = name
+        self.options = parse(sys.argv[1:], known)
+        self.commands = {"context.shutdown": self.shut_down, "stand-in.options": lambda: self.options}
+        self.commands["meta.commands"] = lambda: {"commands": sorted(self.commands)}
+        self.ending = threading.Event()
+        self._log = sys.stderr
         self._background()
         # A thread takes signals: a handler could come while the main thread holds the lock that it needs.
         signal.pthread_sigmask(signal.SIG_BLOCK, SIGNALS)
@@ -107,7 +117,7 @@ class Program:
         return self.options[name]
 
     def log(self, *words):
-        print(f"{time.time():.3f}", self.name, *words, flush=True)
+        print(f"{time.time():.3f}", self.name, *words, file=self._log, flush=True)
 
     def fail(self, text):
         """End with an error."""
@@ -121,18 +131,21 @@ class Program:
         """Call it again and again, until the end."""
 
         def loop():
-            while not self._ending.wait(seconds):
+            while not self.ending.wait(seconds):
                 function()
 
         self.thread(loop)
 
-    def serve(self, port, answer):
-        """Answer each line of each connection to a port with a line."""
+    def serve(self, port, answer, closed=lambda connection: None):
+        """Answer each line of each connection to a port with `answer(line, connection)`."""
 
         class Handler(socketserver.StreamRequestHandler):
             def handle(self):
-                for line in self.rfile:
-                    self.wfile.write(answer(line.decode().strip()).encode() + b"\n")
+                try:
+                    for line in self.rfile:
+                        self.wfile.write(answer(line.decode().strip(), self).encode() + b"\n")
+                finally:
+                    closed(self)
 
         class Server(socketserver.ThreadingTCPServer):
             allow_reuse_address = daemon_threads = True
@@ -145,36 +158,38 @@ class Program:
         self.thread(server.serve_forever)
         self.log("listens on", port)
 
+    def shut_down(self):
+        self.ending.set()
+        return {}
+
     def wait(self):
-        """Run until a signal or the commander ends it."""
-        self._ending.wait()
+        """Run until a signal or a command ends it."""
+        self.ending.wait()
         self.log("shuts down")
-        time.sleep(float(os.environ.get("STANDIN_SHUTDOWN", "0.1")))
+        time.sleep(SHUTDOWN)
         if self["pid-file"] and os.path.exists(self["pid-file"]):
             os.unlink(self["pid-file"])
         os._exit(0)
 
     def _background(self):
-        if self["log-file"]:
-            log = os.open(self["log-file"], os.O_WRONLY | os.O_CREAT | os.O_TRUNC, 0o644)
-            os.dup2(log, 1)
-            os.dup2(log, 2)
+        """Standard error never reaches the log file (libcore/src/util/Logging.cpp)."""
         if self["daemon"] == "true":
             if os.fork():
                 os._exit(0)
             os.setsid()
             nothing = os.open(os.devnull, os.O_RDWR)
-            for stream in (0,) if self["log-file"] else (0, 1, 2):
+            for stream in (0, 1, 2):
                 os.dup2(nothing, stream)
+        if self["log-file"]:
+            self._log = open(self["log-file"], "w")  # noqa: SIM115
         if self["pid-file"]:
             with open(self["pid-file"], "w") as file:
                 file.write(f"{os.getpid()}\n")
 
     def _signals(self):
-        """The first asks it to end, which is forced after a while; the second ends it."""
+        """The first asks it to end; the second ends it."""
         signal.sigwait(SIGNALS)
-        self._ending.set()
-        self.thread(lambda: (time.sleep(SHUTDOWN), os._exit(1)))
+        self.shut_down()
         os._exit(128 + signal.sigwait(SIGNALS))
 
     def _command(self):
@@ -184,12 +199,7 @@ class Program:
 
         class Handler(http.server.BaseHTTPRequestHandler):
             def do_GET(self):
-                commands = {
-                    "/meta.commands": lambda: ["context.shutdown", "meta.commands", "stand-in.facts"],
-                    "/stand-in.facts": program.facts,
-                    "/context.shutdown": dict,
-                }
-                command = commands.get(self.path)
+                command = program.commands.get(self.path[1:])
                 text = json.dumps(
                     command() if command else {"error": f"Handler not found for {self.path[1:]}"}
                 ).encode()
@@ -197,8 +207,6 @@ class Program:
                 self.send_header("Content-Length", str(len(text)))
                 self.end_headers()
                 self.wfile.write(text)
-                if self.path == "/context.shutdown":
-                    program._ending.set()
 
             do_POST = do_GET  # noqa: N815
 
@@ -256,10 +264,11 @@ class ServerMap:
             return (1, "127.0.0.1", 7777 + (side == "external")) if number in (None, 1) else None
         if self.kind == "tabular":
             known = {n: line for n, line in enumerate(self._lines, 1) if line[0]}
-            line = known.get(number or (random.choice(list(known)) if known else 0))
+            number = number or random.choice(list(known) or [0])
+            line = known.get(number)
             return (number, line[0], int(line[1 if side == "internal" else 2])) if line else None
         host, port, path = self._ends[side]
-        connection = http.client.HTTPConnection(host, port, timeout=1)
+        connection = http.client.HTTPConnection(host, port, timeout=10)
         try:
             connection.request("GET", path + (f"?server={number}" if number else ""))
             answer = connection.getresponse()
@@ -290,45 +299,19 @@ class ServerMap:
         return None
 
 
-class Peer:
-    """A connection that is opened when it is needed, and anew when it broke."""
+class Connection:
+    """A connection that is opened once.  Raises OSError."""
 
-    def __init__(self, where, *, timeout=1.0):
-        self._where, self._timeout, self._socket, self._rest = where, timeout, None, b""
-        self.end = ""
-
-    @property
-    def up(self):
-        """Whether it is connected, as far as one can tell without a word."""
-        if self._socket is None:
-            return False
-        readable, _, _ = select.select([self._socket], [], [], 0)
-        try:
-            return not readable or bool(self._socket.recv(1, socket.MSG_PEEK))
-        except OSError:
-            return False
+    def __init__(self, host, port):
+        self._file = socket.create_connection((host, int(port))).makefile("rw", newline="")
+        self._lock = threading.Lock()
 
     def ask(self, line):
-        """Say a line, hear a line.  Raises OSError; then the next one connects anew."""
-        try:
-            if self._socket is None:
-                host, port = self._where()
-                self.end = f"{host}:{port}"
-                self._socket = socket.create_connection((host, int(port)), self._timeout)
-                self._rest = b""
-            self._socket.sendall(line.encode() + b"\n")
-            while b"\n" not in self._rest:
-                more = self._socket.recv(4096)
-                if not more:
-                    raise ConnectionResetError("the other side closed the connection")
-                self._rest += more
-        except OSError:
-            self.close()
-            raise
-        answer, _, self._rest = self._rest.partition(b"\n")
-        return answer.decode().strip()
-
-    def close(self):
-        if self._socket is not None:
-            self._socket.close()
-            self._socket = None
+        """Say a line, hear a line.  Raises OSError."""
+        with self._lock:
+            self._file.write(f"{line}\r\n")
+            self._file.flush()
+            answer = self._file.readline()
+        if not answer:
+            raise ConnectionResetError("the other side closed the connection")
+        return answer.strip()

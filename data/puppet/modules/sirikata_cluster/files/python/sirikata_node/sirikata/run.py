@@ -65,11 +65,11 @@ def create_folders(service: str, account: pwd.struct_passwd) -> None:
         sticky.give_folder(f"{parent}/{service}", account.pw_uid, account.pw_gid)
 
 
-def prepare_log(service: str, account: pwd.struct_passwd) -> None:
-    """Sirikata's programs empty their log when they start, so the previous one is kept as ID.log.1."""
+def prepare_log(service: str, account: pwd.struct_passwd, arguments: list[str]) -> None:
+    """With --log-file, Sirikata's programs empty their log at their start, so it is kept as ID.log.1."""
     log = f"{sticky.LOGS}/{service}.log"
     sticky.claim_file(log, account.pw_gid)
-    if os.path.getsize(log):
+    if f"--log-file={log}" in arguments and os.path.getsize(log):
         sticky.claim_file(f"{log}.1")
         shutil.copyfile(log, f"{log}.1")
 
@@ -170,7 +170,7 @@ def main(arguments: list[str]) -> int:
 
     try:
         create_folders(options.id, account)
-        prepare_log(options.id, account)
+        prepare_log(options.id, account, options.argument)
         if options.fill:
             write_configuration(options)
 

@@ -1,0 +1,67 @@
+"""Counts the objects of the spaces and object hosts that run on this node, by asking their commanders.
+
+sirikata.objects   prints the counts as JSON, by the id of a service
+"""
+
+import http.client
+import json
+import os
+import re
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing
+from glob import glob
+from typing import Any
+
+from ..files import read_text
+
+UNITS = "/sys/fs/cgroup/system.slice"
+TIMEOUT = 2  # seconds
+
+# The ids of their services: data/sirikata/presets.yaml.
+SPACE = re.compile("space[1-9][0-9]*")
+HOST = re.compile("oh[1-9][0-9]*")
+_COMMANDER = re.compile("\0--command.commander-options=--port=([0-9]+)\0")
+
+
+def counts() -> dict[str, int]:
+    """The objects of each service; one that does not answer is left out."""
+    services = []
+    for folder in sorted(glob(f"{UNITS}/sirikata-service-*.service")):
+        service = os.path.basename(folder).removeprefix("sirikata-service-").removesuffix(".service")
+        if SPACE.fullmatch(service) or HOST.fullmatch(service):
+            services.append(service)
+
+    with ThreadPoolExecutor() as pool:
+        answers = dict(zip(services, pool.map(_count, services), strict=True))
+    return {service: count for service, count in answers.items() if count is not None}
+
+
+def _count(service: str) -> int | None:
+    port = _commander_port(service)
+    if port is None:
+        return None
+    try:
+        if SPACE.fullmatch(service):
+            return int(_ask(port, "space.server.objects.count")["objects"]["active"])
+        return len(_ask(port, "oh.objects.list")["objects"])
+    except (OSError, http.client.HTTPException, ValueError, LookupError, TypeError):
+        return None
+
+
+def _commander_port(service: str) -> int | None:
+    for pid in read_text(f"{UNITS}/sirikata-service-{service}.service/cgroup.procs").split():
+        if match := _COMMANDER.search(read_text(f"/proc/{pid}/cmdline")):
+            return int(match[1])
+    return None
+
+
+def _ask(port: int, command: str) -> Any:
+    with closing(http.client.HTTPConnection("127.0.0.1", port, timeout=TIMEOUT)) as connection:
+        connection.request("GET", f"/{command}")
+        return json.load(connection.getresponse())
+
+
+def main(arguments: list[str]) -> int:
+    json.dump(counts(), sys.stdout)
+    return 0
