@@ -166,9 +166,9 @@ def _wait_moved(session: Session, node: Node, services: list[Service]) -> None:
 
 
 def _is_as_added(session: Session, service: Service, kind: str) -> bool:
-    """Whether a service is as set_type() adds it."""
+    """Whether a service is as set_type() adds it.  Its command line depends on the version of this tool."""
     try:
         (made,) = presets.planned(session, TYPES[kind].preset, {}, on=f"{CAPABILITY}{kind}")
     except UsageError:
         return False
-    return not differing(service, made.service)
+    return set(differing(service, made.service)) <= {"command"}
