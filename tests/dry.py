@@ -8,16 +8,19 @@ from subprocess import CompletedProcess
 
 from fabric.main import make_program
 
+from fabfile.core.report import Silent
 from fabfile.effects.ssh import connection
+from fabfile.flows.sirikata import packages
 from fabfile.tasks.show import dry_run
 
 # Each task as it is typed for the cluster {name}.  Those before it in its row make what it needs, in the same
-# dry run.
+# dry run.  Some rows name a service `job` or a database `db` that runs.
 _SERVICE = "service.add {name} web /bin/sleep&1d"
 _KEY = "ssh-ed25519&AAAAC3NzaC1lZDI1NTE5AAAAIGz0Qe3S8oYc0m3yVq1P0lq9b7Jm3b5cO8mP1rT2uV4w"
+_FENCING = "hosts: [{host: db0, fence: {agent: fence_ipmilan, ip: 192.0.2.9}}]\n"
 ROWS: dict[str, str] = {
     "adhoc.create": "adhoc.create other --host=192.0.2.7",
-    "adhoc.fence": "adhoc.fence {name} --file=/dev/null",
+    "adhoc.fence": "adhoc.fence {name} --file={folder}/fencing.yaml",
     "adhoc.forget": "adhoc.forget {name} 0",
     "adhoc.replace": "adhoc.replace {name} 0 192.0.2.8",
     "alerts.add": "alerts.add {name} --command=true",
@@ -28,7 +31,7 @@ ROWS: dict[str, str] = {
     "classes.list": "classes.list {name}",
     "classes.remove": "classes.add {name} motd classes.remove {name} motd",
     "cluster.adopt": "cluster.adopt other",
-    "cluster.create": "cluster.create other 2 own key --region=us-east-1",
+    "cluster.create": "cluster.create other 2 own key --region=eu-central-1",
     "cluster.dashboard": "cluster.dashboard {name}",
     "cluster.destroy": "cluster.nodes.terminate {name} cluster.destroy {name}",
     "cluster.export": "cluster.export {name}",
@@ -64,15 +67,15 @@ ROWS: dict[str, str] = {
     "corosync.rotate-key": "corosync.rotate-key {name}",
     "corosync.status": "corosync.status {name}",
     "down": "down {name} up {name}",
-    "ec2.audit": "ec2.audit --region=us-east-1",
+    "ec2.audit": "ec2.audit --region=eu-central-1",
     "ec2.check": "ec2.check {name}",
-    "ec2.profile-create": "ec2.profile-create {name} --region=us-east-1",
-    "ec2.profile-delete": "ec2.profile-delete {name} --region=us-east-1",
+    "ec2.profile-create": "ec2.profile-create {name} --region=eu-central-1",
+    "ec2.profile-delete": "ec2.profile-delete spare --region=eu-central-1",
     "ec2.policy": "ec2.policy",
     "ec2.puppet-master-boot": "ec2.puppet-master-boot {name}",
-    "ec2.remove": "ec2.remove i-0123456789abcdef0 --region=us-east-1",
-    "ec2.security-create": "ec2.security-create other --ssh-from=192.0.2.0/24 --region=us-east-1",
-    "ec2.security-delete": "ec2.security-delete other --region=us-east-1",
+    "ec2.remove": "ec2.remove {instance} --region=eu-central-1",
+    "ec2.security-create": "ec2.security-create other --ssh-from=192.0.2.0/24 --region=eu-central-1",
+    "ec2.security-delete": "ec2.security-delete spare --region=eu-central-1",
     "fencing.confirm": "fencing.confirm {name} 1",
     "fencing.history": "fencing.history {name}",
     "fencing.off": "fencing.off {name}",
@@ -98,7 +101,7 @@ ROWS: dict[str, str] = {
     "packages.list": "packages.list {name}",
     "packages.remove": "packages.add {name} hello packages.remove {name} hello",
     "plan": "plan --file=docs/examples/cluster.yaml",
-    "postgresql.add": "postgresql.add {name} db",
+    "postgresql.add": "postgresql.add {name} new --port=5433",
     "postgresql.backup": "postgresql.backup {name} db --to=/srv/backups",
     "postgresql.check-backup": "postgresql.check-backup {name} db",
     "postgresql.convert": "postgresql.convert {name} db",
@@ -124,18 +127,18 @@ ROWS: dict[str, str] = {
     "service.deploy": f"{_SERVICE} service.deploy {{name}} web {{build}}",
     "service.export": "service.export {name}",
     "service.list": "service.list {name}",
-    "service.logs": f"{_SERVICE} service.logs {{name}} web",
+    "service.logs": "service.logs {name} job",
     "service.migrate": f"{_SERVICE} --source={{build}} --migrate=true service.migrate {{name}} web",
     "service.move": f"{_SERVICE} service.move {{name}} web 1",
     "resource.add": "resource.add {name} dummy ocf:pacemaker:Dummy&fake=1",
     "resource.agents": "resource.agents {name}",
-    "service.open": f"{_SERVICE} service.open {{name}} web --print",
+    "service.open": "service.open {name} job --print",
     "service.releases": f"{_SERVICE} --source={{build}} service.releases {{name}} web",
     "service.remove": f"{_SERVICE} service.remove {{name}} web",
     "service.remove-all": f"{_SERVICE} service.remove-all {{name}}",
     "service.restart": f"{_SERVICE} service.restart {{name}} web",
-    "service.rollback": f"{_SERVICE} --source={{build}} service.rollback {{name}} web --to=1",
-    "service.status": "service.status {name} web",
+    "service.rollback": "service.rollback {name} job",
+    "service.status": "service.status {name} job",
     "sirikata.cdn": "sirikata.cdn {name}",
     "sirikata.cseg": "sirikata.cseg {name}",
     "sirikata.oh": "sirikata.oh {name}",
@@ -145,8 +148,8 @@ ROWS: dict[str, str] = {
     "sirikata.redis": "sirikata.redis {name}",
     "sirikata.rollback": "sirikata.rollback {name}",
     "sirikata.servermap": "sirikata.servermap {name}",
-    "sirikata.space": "sirikata.space {name}",
-    "sirikata.sync": "sirikata.sync {name} http://192.0.2.9/sirikata.tar.bz2",
+    "sirikata.space": "sirikata.space {name} --pinto=node0:6789 --redis=node0:6379",
+    "sirikata.sync": "sirikata.sync {name} {folder}/archive.tar.bz2",
     "sirikata.world": "sirikata.world {name}",
     "up": "up {name}",
     "users.add": "users.add {name} app",
@@ -181,6 +184,8 @@ def prepare(folder: Path) -> None:
     program = folder / "build" / "bin" / "space"
     program.write_text("#!/bin/sh\n")
     program.chmod(0o755)
+    packages.pack(str(folder / "build"), str(folder / "archive.tar.bz2"), Silent())
+    (folder / "fencing.yaml").write_text(_FENCING)
 
 
 def fab(*arguments: str) -> "CompletedProcess[str]":

@@ -1,4 +1,4 @@
-"""`fab --dry` with every task against a cluster that runs, and against an account on EC2: nothing changes."""
+"""`fab --dry` with every task against a cluster that runs: nothing changes."""
 
 import json
 from collections.abc import Iterator
@@ -8,9 +8,13 @@ import pytest
 
 from tests import dry
 from tests.paths import ROOT
+from tests.tasks.previews import ON_EC2
 
 from .lab import Cluster, machine
 
+# Tasks that need something that this cluster lacks.  tests/tasks/test_dry.py checks what they print.
+REFUSED = {task for task in dry.ROWS if task.startswith(("adhoc.", "postgresql.", "sirikata."))}
+REFUSED |= {"fencing.confirm", "quorum.device", "service.rollback"}
 # Of a node: its configuration of the cluster with the number of its changes, but not that of Pacemaker's own
 # notes; and every file that this tool puts there, with times.  The monitor writes its events at any time.
 STATE = (
@@ -36,6 +40,14 @@ def _close() -> Iterator[None]:
     dry.close()
 
 
+@pytest.fixture
+def job(trixie: Cluster) -> Iterator[None]:
+    trixie.ok("service.add", "job", "/usr/bin/python3 -m http.server 8080", "--ready=tcp:8080")
+    yield
+    trixie.ok("service.remove", "job")
+
+
+@pytest.mark.usefixtures("job")
 def test_no_task_changes_a_cluster_that_runs(
     trixie: Cluster, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -47,40 +59,12 @@ def test_no_task_changes_a_cluster_that_runs(
     before, files = machines(trixie), [dry.files(trixie.home.path), dry.files(tmp_path)]
     said = {}
     for task in dry.ROWS:
-        if task not in AWS:
+        if task not in ON_EC2:
             said[task] = dry.fab("--dry", *dry.typed(task, tmp_path, trixie.name, uid))
     assert [dry.files(trixie.home.path), dry.files(tmp_path)] == files
     assert machines(trixie) == before
-    previewed = {task: done.stdout for task, done in said.items() if "dry run of" in done.stdout}
     refused = {task: done.stderr for task, done in said.items() if done.returncode}
     assert set(refused) <= REFUSED, refused
-    assert set(previewed) >= PREVIEWED
-
-
-# What needs an account on AWS; what may be refused, on a cluster of this kind or without Sirikata.
-AWS = {"cluster.adopt", "ec2.audit", "ec2.remove", "ec2.security-create", "ec2.security-delete"}
-AWS |= {"ec2.profile-create", "ec2.profile-delete"}
-REFUSED = {
-    "adhoc.fence",
-    "adhoc.forget",
-    "adhoc.replace",
-    "cluster.nodes.import",
-    "cluster.nodes.release",
-    "ec2.check",
-    "fencing.confirm",
-}
-REFUSED |= {"ec2.puppet-master-boot", "quorum.device"}
-REFUSED |= {"postgresql.backup", "postgresql.check-backup", "postgresql.restore"}
-REFUSED |= {"postgresql.convert", "postgresql.restart", "postgresql.rotate-password"}
-REFUSED |= {"postgresql.promote", "postgresql.remove", "postgresql.status", "postgresql.switch"}
-REFUSED |= {
-    "service.open",
-    "service.status",
-    "sirikata.cdn",
-    "sirikata.cseg",
-    "sirikata.oh",
-    "sirikata.pinto",
-}
-REFUSED |= {"sirikata.rollback", "sirikata.servermap", "sirikata.space", "sirikata.sync", "sirikata.world"}
-PREVIEWED = {"adhoc.create", "cluster.destroy", "cluster.nodes.power-on", "corosync.distribute", "down"}
-PREVIEWED |= {"puppet.update", "service.add", "service.apply", "service.move", "local.purge", "up"}
+    for task in set(said) - REFUSED:
+        assert said[task].stdout, task
+    assert said["up"].stdout == "dry run of up: nothing to do\n"

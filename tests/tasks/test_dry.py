@@ -1,4 +1,4 @@
-"""`fab --dry` changes nothing, whatever the task; here on clusters without machines."""
+"""`fab --dry` changes nothing, whatever the task; here on a cluster whose nodes are simulated."""
 
 import os
 from collections.abc import Iterator
@@ -18,8 +18,24 @@ from tests.builders import spec
 from tests.pages import DOCS, steps
 from tests.paths import ROOT
 
+from . import running
+from .previews import ON_EC2, PRINTED
+
 # What the script of local machines is called with to look; every other verb changes something.
-LOOKS = {"changes", "check", "clusters", "databases", "list"}
+LOOKS = {"access", "changes", "check", "clusters", "databases", "list", "notes"}
+# The commands for nodes that change nothing, though they are not sent as questions.
+READS = (
+    ":",
+    "TZ=UTC0 crm_mon",
+    "corosync/common.sh corosync/show-file.sh",
+    "fencing/check.sh",
+    "fencing/metadata.sh",
+    "puppet/master-differing.sh",
+    "services/agents.sh",
+    "services/log.sh",
+    "sirikata/version.sh",
+    "systemctl is-active",
+)
 
 
 @pytest.fixture
@@ -58,17 +74,27 @@ def verbs(monkeypatch: pytest.MonkeyPatch, said: dict[str, str]) -> Iterator[lis
 
 def test_every_task_has_a_row() -> None:
     assert set(dry.ROWS) == set(ns.task_names)
+    assert sorted(dry.ROWS) == sorted([*PRINTED, *ON_EC2]), "update tests/tasks/previews.py"
 
 
-@pytest.mark.parametrize("task", dry.ROWS)
-def test_no_task_changes_a_file_or_a_machine(home: Path, tmp_path: Path, verbs: list[str], task: str) -> None:
-    assert dry.fab("local.create", "demo", "3").returncode == 0
+@pytest.mark.usefixtures("home", "verbs")
+@pytest.mark.parametrize("task", PRINTED)
+def test_a_task_shows_its_result_and_changes_no_file_and_no_machine(
+    tmp_path: Path, said: dict[str, str], monkeypatch: pytest.MonkeyPatch, task: str
+) -> None:
+    spec, nodes = running.cluster_for(task)
+    running.save(spec)
+    running.connect(nodes, monkeypatch)
+    said.update(running.listing(spec, nodes))
     dry.prepare(tmp_path)
-    arguments = dry.typed(task, tmp_path, "demo")
     before = dry.files(tmp_path)
-    done = dry.fab("--dry", *arguments)
-    assert done.returncode in (0, 1, 2), done
+
+    done = dry.fab("--dry", *dry.typed(task, tmp_path, spec.name, spec.uid))
+
+    assert done.returncode == 0, done.stderr
+    assert PRINTED[task] in done.stdout
     assert dry.files(tmp_path) == before
+    assert [script for script in nodes.scripts if not script.startswith(READS)] == []
 
 
 @pytest.mark.parametrize("task", [task for task in dry.ROWS if "{name}" in dry.ROWS[task]])
