@@ -8,6 +8,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
+from .. import words
 from ..files.yaml import Document, Path
 from ..postgresql.file import DATABASE
 from ..services import typed
@@ -103,6 +104,8 @@ def _listed_entries(path: Path, items: Any) -> list[_Entry]:
     entries = []
     for index, item in enumerate(items):
         entry_id, value = typed.pair(item)
+        if isinstance(value, list) and all(isinstance(word, str) for word in value):
+            value = words.join(value)  # a command, even if the id starts with x-
         entries.append(
             _Entry(entry_id, value, (*path, index, entry_id) if len(item) == 1 else (*path, index))
         )

@@ -164,6 +164,10 @@ def test_a_dollar_sign_in_a_services_file_means_what_it_did(text: str) -> None:
     assert services_of(text) == [Service("web", "/bin/sh -c 'echo $HOME $$'")]
 
 
+def test_an_item_of_a_list_is_a_service_whatever_its_id() -> None:
+    assert services_of("- x-ray: [/bin/echo, a b]") == [Service("x-ray", "/bin/echo 'a b'")]
+
+
 @pytest.mark.parametrize("form", ["%s", "services: {%s}"])
 def test_the_settings_in_a_services_file_keep_their_dollar_signs(form: str) -> None:
     text = form % """db: {postgresql: {settings: {search_path: '"$user", public'}}}"""
