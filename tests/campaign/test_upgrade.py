@@ -18,7 +18,7 @@ pytestmark = [
 COUNT = "/bin/sh -c 'n=0; while :; do n=$((n+1)); echo $n; sleep 0.1; done'"
 
 
-@pytest.mark.parametrize("commit", ["7b5083f", "577fbf9"])
+@pytest.mark.parametrize("commit", ["7b5083f", "577fbf9", "92cf168"])
 def test_an_upgrade_interrupts_no_service(home: Home, tmp_path: Path, commit: str) -> None:
     if call(["git", "cat-file", "-e", f"{commit}^{{commit}}"], cwd=ROOT).exit:
         pytest.skip(f"the history of this clone does not have {commit}")
