@@ -8,7 +8,7 @@ import stat
 import tarfile
 import zlib
 from collections.abc import Callable, Sequence
-from contextlib import closing
+from contextlib import closing, suppress
 from pathlib import Path
 
 from ...core.errors import Problem, UsageError, named
@@ -23,6 +23,17 @@ _KINDS = {
     stat.S_IFBLK: "a device",
     stat.S_IFIFO: "a pipe",
     stat.S_IFSOCK: "a socket",
+}
+ZSTANDARD = "compressed with Zstandard"
+# What a file is that tarfile cannot read, by its first bytes.
+_FOREIGN = {
+    b"\x28\xb5\x2f\xfd": ZSTANDARD,
+    b"\x50\x2a\x4d\x18": ZSTANDARD,  # pzstd starts with a skippable frame
+    b"\x04\x22\x4d\x18": "compressed with LZ4",
+    b"7z\xbc\xaf": "a 7z archive",
+    b"Rar!": "a RAR archive",
+    b"<!DOCTYPE": "a web page",
+    b"<!doctype": "a web page",
 }
 
 
@@ -112,8 +123,11 @@ def write(folder: str, entries: Sequence[Entry], output: str) -> tuple[str, int]
     return sha256, path.stat().st_size
 
 
-def read(path: str, remedy: str = "Make one: fab sirikata.package") -> list[Entry]:
-    """The entries of an archive, of any compression that nodes can unpack.  Raises UsageError."""
+def read(path: str, remedy: str = "Make one: fab sirikata.package", *, name: str = "") -> list[Entry]:
+    """The entries of an archive, of any compression that nodes can unpack.
+
+    Raises UsageError, which calls it `name`, by default its path.
+    """
     try:
         with tarfile.open(path_of(path, "archive", "the archive"), "r:*") as tar:
             found = [_entry(member) for member in tar]
@@ -125,8 +139,16 @@ def read(path: str, remedy: str = "Make one: fab sirikata.package") -> list[Entr
         if isinstance(error, OSError) and error.errno is not None:
             raise UsageError(f"cannot read {path}: {error.strerror}") from error
         reason = str(error).partition(":")[0] or type(error).__name__
-        text = f"{path} is not a tar archive, or is damaged ({reason}). {remedy}"
-        raise UsageError(text) from error
+        what = foreign_format(expanded(path)) or f"not a tar archive, or is damaged ({reason})"
+        raise UsageError(f"{name or path} is {what}. {remedy}") from error
+
+
+def foreign_format(path: Path) -> str:
+    """What a file is, if it has a well-known format that read() lacks; else empty."""
+    start = b""
+    with suppress(OSError, ValueError), path.open("rb") as file:
+        start = file.read(16)
+    return next((what for magic, what in _FOREIGN.items() if start.startswith(magic)), "")
 
 
 def _entry(member: tarfile.TarInfo) -> Entry:

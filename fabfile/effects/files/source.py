@@ -2,24 +2,21 @@
 
 import hashlib
 import os
-import shutil
-import stat
-import tarfile
-import zipfile
-import zlib
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
+from contextlib import suppress
 from http.client import HTTPException
 from pathlib import Path
-from typing import IO
 from urllib.request import urlopen
 
-from pathspec import GitIgnoreSpec
-
 from ...core.errors import Problem, UsageError
+from ...core.files import ignore
+from ...core.files.ignore import Rule
+from ...core.releases import exposure
 from ...core.releases.entries import Entry, as_problems, by_path, faults
 from ...core.spec.service_checks import is_url
 from . import archive
 from .text import path_of, read_text, writing
+from .unpack import unpack
 
 IGNORE_FILE = ".deployignore"
 # Left out at any depth: a history, and secrets.
@@ -41,44 +38,25 @@ def as_folder(source: str, scratch: Path, progress: Callable[[int], None]) -> Pa
         return path
     if not path.exists():
         raise UsageError(Problem("", "source", f"there is no folder or archive {source}"))
-
-    folder = scratch / "unpacked"
-    folder.mkdir()
-    if zipfile.is_zipfile(path) and not tarfile.is_tarfile(path):
-        _unpack_zip(source, path, folder)
-    else:
-        _unpack_tar(source, path, folder)
-
-    # Most archives have their content in one folder, which is named after the version.
-    top = list(folder.iterdir())
-    if len(top) == 1 and top[0].is_dir() and top[0].name != "bin":
-        return top[0]
-    return folder
+    return unpack(source, path, scratch)
 
 
 def scan(source: str, folder: Path) -> list[Entry]:
     """The entries of a folder that are not ignored, each folder before its content.  Raises UsageError."""
-    ignore_file = folder / IGNORE_FILE
-    patterns = read_text(str(ignore_file)).splitlines() if ignore_file.is_file() else []
-    try:
-        ignored = GitIgnoreSpec.from_lines(patterns)
-    except ValueError as error:
-        raise UsageError(
-            Problem(str(ignore_file), "source", f"{error}. Its syntax is that of .gitignore")
-        ) from error
 
-    def walk(prefix: str) -> Iterator[Entry]:
+    def walk(prefix: str, outer_rules: Sequence[Rule]) -> Iterator[Entry]:
+        rules = [*outer_rules, *_deploy_rules(folder, prefix)]
         for name in sorted(os.listdir(folder / prefix)):
             entry = archive.entry_at(f"{folder}/{prefix}{name}", prefix + name)
-            slash = "/" if entry.kind == "folder" else ""
-            if name in ALWAYS_IGNORED or (patterns and ignored.match_file(entry.path + slash)):
+            rule = ignore.deciding(rules, entry.path, is_folder=entry.kind == "folder")
+            if name in ALWAYS_IGNORED or (rule and not rule.keeps):
                 continue
             yield entry
-            if slash:
-                yield from walk(entry.path + slash)
+            if entry.kind == "folder":
+                yield from walk(f"{entry.path}/", rules)
 
     try:
-        entries = list(walk(""))
+        entries = list(walk("", []))
     except OSError as error:
         raise UsageError(Problem("", "source", f"cannot read {error.filename}: {error.strerror}")) from error
     if not entries:
@@ -87,6 +65,48 @@ def scan(source: str, folder: Path) -> list[Entry]:
     if texts:
         raise UsageError(as_problems(source, texts))
     return entries
+
+
+def _deploy_rules(top: Path, prefix: str) -> list[Rule]:
+    """The rules of the ignore file in a folder below `top`.  Raises UsageError."""
+    file = top / prefix / IGNORE_FILE
+    if not file.is_file():
+        return []
+    rules, invalid_lines = ignore.parse(read_text(str(file)), prefix)
+    if invalid_lines:
+        text = "a pattern cannot end with a backslash. As in .gitignore, write / after a folder"
+        raise UsageError(Problem(f"{file}:{line}", "source", text) for line in invalid_lines)
+    return rules
+
+
+def exposure_warning(folder: Path, entries: Sequence[Entry]) -> str:
+    """A warning of likely secrets and databases that no `!` in an ignore file asks for; empty without any."""
+    suspects = exposure.suspects(entry.path for entry in entries if entry.kind == "file")
+    unasked = []
+    for path in suspects:
+        rules = [rule for prefix in _folders_of(path) for rule in _deploy_rules(folder, prefix)]
+        if not ignore.deciding(rules, path, is_folder=False):
+            unasked.append(path)
+    if not unasked:
+        return ""
+    return exposure.warning(unasked, [path for path in unasked if _is_ignored_by_git(folder, path)])
+
+
+def _is_ignored_by_git(folder: Path, path: str) -> bool:
+    """Whether a `.gitignore` of the source, or of the repository around it, excludes a file."""
+    folder = folder.resolve()
+    top = next((outer for outer in (folder, *folder.parents) if os.path.lexists(outer / ".git")), folder)
+    path = (folder / path).relative_to(top).as_posix()
+    rules = []
+    for prefix in _folders_of(path):
+        with suppress(UsageError):  # most folders have none
+            rules += ignore.parse(read_text(str(top / prefix / ".gitignore")), prefix)[0]
+    return ignore.excludes(rules, path)
+
+
+def _folders_of(path: str) -> list[str]:
+    """The folders that contain a path, from the top: "", "a/" and "a/b/" for a/b/c."""
+    return ["", *(path[: index + 1] for index, character in enumerate(path) if character == "/")]
 
 
 def _download(source: str, path: Path, progress: Callable[[int], None]) -> Path:
@@ -106,72 +126,3 @@ def _download(source: str, path: Path, progress: Callable[[int], None]) -> Path:
         text = f"the checksum of {url} is {digest.hexdigest()}, not {expected}: check both"
         raise UsageError(Problem("", "source", text))
     return path
-
-
-def _unpack_tar(source: str, path: Path, folder: Path) -> None:
-    entries = archive.read(str(path), "Name a folder, a tar archive or a zip file")
-    with tarfile.open(path, "r:*") as tar:
-        members = tar.getmembers()
-        _require_safe(source, entries, sum(member.size for member in members), folder)
-        for entry, member in zip(entries, members, strict=True):
-            if entry.kind == "hard link":
-                content = tar.extractfile(member)
-                entry = Entry(path=entry.path, kind="file", executable=entry.executable)
-            else:
-                content = tar.extractfile(member) if entry.kind == "file" else None
-            _create(folder, entry, content)
-
-
-def _unpack_zip(source: str, path: Path, folder: Path) -> None:
-    try:
-        with zipfile.ZipFile(path) as packed:
-            members = packed.infolist()
-            entries = [_zip_entry(packed, member) for member in members]
-            _require_safe(source, entries, sum(member.file_size for member in members), folder)
-            for entry, member in zip(entries, members, strict=True):
-                _create(folder, entry, packed.open(member) if entry.kind == "file" else None)
-    except (zipfile.BadZipFile, zlib.error, EOFError, RuntimeError) as error:
-        raise UsageError(Problem("", "source", f"cannot unpack {source}: {error}")) from error
-
-
-def _zip_entry(packed: zipfile.ZipFile, member: zipfile.ZipInfo) -> Entry:
-    path = member.filename.removeprefix("./").rstrip("/")
-    mode = member.external_attr >> 16
-    if member.is_dir():
-        return Entry(path=path, kind="folder")
-    if stat.S_ISLNK(mode):
-        return Entry(path=path, kind="link", target=packed.open(member).read(4096).decode(errors="replace"))
-    return Entry(path=path, kind="file", executable=bool(mode & 0o111))
-
-
-def _require_safe(source: str, entries: list[Entry], size: int, folder: Path) -> None:
-    """Raise UsageError unless all entries stay in the folder, and fit there."""
-    texts = list(faults(by_path(entries)))
-    # A later entry would hide an earlier link from the check above.
-    kinds: dict[str, str] = {}
-    for entry in entries:
-        if kinds.setdefault(entry.path, entry.kind) != entry.kind or "/./" in f"/{entry.path}/":
-            texts.append(f"{entry.path!r} is ambiguous: pack the archive again")
-    free = shutil.disk_usage(folder).free
-    if 2 * size > free:
-        texts.append(f"it needs {2 * size >> 20} MiB in {folder.parent}, but {free >> 20} MiB are free")
-    if texts:
-        raise UsageError(as_problems(source, texts))
-
-
-def _create(folder: Path, entry: Entry, content: IO[bytes] | None) -> None:
-    path = folder / entry.path
-    if not path.parent.resolve().is_relative_to(folder.resolve()) and entry.path:
-        raise UsageError(Problem("", "source", f"{entry.path!r} would be unpacked outside of its folder"))
-    with writing(path):
-        if entry.kind == "folder":
-            path.mkdir(parents=True, exist_ok=True)
-            return
-        path.parent.mkdir(parents=True, exist_ok=True)
-        path.unlink(missing_ok=True)
-        if content is None:
-            path.symlink_to(entry.target)
-            return
-        with path.open("xb") as file:
-            shutil.copyfileobj(content, file, _CHUNK)
-        path.chmod(0o755 if entry.executable else 0o644)

@@ -28,6 +28,8 @@ def read(session: Session, location: str, subject: str) -> Content:
     with session.store.scratch() as scratch, session.report.step(f"read the source of {subject}"):
         folder = source.as_folder(location, scratch, show_download)
         entries = source.scan(location, folder)
+        if warning := source.exposure_warning(folder, entries):
+            session.report.warn(f"{subject}: {warning}")
         names, sizes = objects.describe(folder, entries)
         total = sum(sizes[name] for name in names.values())
         paths = {name: f"{folder}/{path}" for path, name in names.items()}

@@ -2,6 +2,7 @@
 
 import io
 import os
+import re
 import tarfile
 import zipfile
 from pathlib import Path
@@ -10,6 +11,7 @@ import pytest
 
 from fabfile.core.errors import UsageError
 from fabfile.core.spec.release import Content
+from fabfile.effects.files.unpack import zstd
 from fabfile.flows.releases import sources
 from fabfile.flows.session import Session
 from sirikata_node.releases import archives, layout, tree
@@ -103,6 +105,116 @@ def test_a_tar_archive_and_a_zip_file_are_the_same_release_as_their_folder(
         sources.read(session, str(tmp_path / name), "web").index for name in ("app", "app.tar.xz", "app.zip")
     }
     assert len(indexes) == 1
+
+
+def paths_in(session: Session, source: Path, monkeypatch: pytest.MonkeyPatch) -> set[str]:
+    release = assembled(
+        session, sources.read(session, str(source), "web"), source.parent / "node", monkeypatch
+    )
+    return {path.relative_to(release).as_posix() for path in release.rglob("*")}
+
+
+def write_zip(path: Path, names: list[str], system: int = 3) -> Path:
+    with zipfile.ZipFile(path, "w") as packed:
+        for name in names:
+            member = zipfile.ZipInfo(name)
+            member.create_system = system
+            packed.writestr(member, "")
+    return path
+
+
+def tar_of(*names: str) -> bytes:
+    content = io.BytesIO()
+    with tarfile.open(fileobj=content, mode="w") as tar:
+        for name in names:
+            tar.addfile(tarfile.TarInfo(name))
+    return content.getvalue()
+
+
+@pytest.mark.parametrize(
+    ("names", "system", "paths"),
+    [
+        (["app/a", "__MACOSX/", "__MACOSX/._app", "__MACOSX/app/._a", ".DS_Store"], 3, {"a"}),
+        (["app\\a", "app\\lib\\b", "app\\empty\\"], 0, {"a", "lib", "lib/b", "empty"}),
+        (["a", "lib\\b"], 3, {"a", "lib", "lib/b"}),
+        (["app/a\\x2db.mount"], 3, {"a\\x2db.mount"}),
+    ],
+    ids=["Finder", "PowerShell", "only backslashes", "a backslash in a name"],
+)
+def test_zip_files_of_other_systems_have_the_files_that_their_users_see(
+    session: Session,
+    tmp_path: Path,
+    monkeypatch: pytest.MonkeyPatch,
+    names: list[str],
+    system: int,
+    paths: set[str],
+) -> None:
+    assert paths_in(session, write_zip(tmp_path / "app.zip", names, system), monkeypatch) == paths
+
+
+@pytest.mark.parametrize(("stored", "name"), [("ü".encode(), "ü"), ("üß".encode("cp437"), "üß")])
+def test_a_name_in_a_zip_file_is_read_in_its_encoding(
+    session: Session, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, stored: bytes, name: str
+) -> None:
+    packed = write_zip(tmp_path / "app.zip", ["name-XX"])
+    packed.write_bytes(packed.read_bytes().replace(b"name-XX", b"name-" + stored))
+    assert paths_in(session, packed, monkeypatch) == {f"name-{name}"}
+
+
+def test_backslashes_do_not_lead_out_of_the_folder(session: Session, tmp_path: Path) -> None:
+    with pytest.raises(UsageError, match="outside of its folder"):
+        sources.read(session, str(write_zip(tmp_path / "app.zip", ["..\\a"], 0)), "web")
+
+
+def test_a_tar_archive_of_macos_is_entered_also_with_zstandard(
+    session: Session, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    (tmp_path / "app.tar.zst").write_bytes(zstd.compress(tar_of("./._app", "app/._a", "app/a")))
+    assert paths_in(session, tmp_path / "app.tar.zst", monkeypatch) == {"a"}
+
+
+@pytest.mark.parametrize(
+    ("content", "problem"),
+    [
+        (zstd.compress(tar_of("a"))[:-3], "cannot unpack APP"),
+        (zstd.compress(b"text"), "APP is not a tar archive"),
+        (b"7z\xbc\xaf\x27\x1c", "APP is a 7z archive. Name a folder"),
+    ],
+    ids=["cut", "no tar", "7z"],
+)
+def test_a_file_that_cannot_be_unpacked_is_called_what_it_is(
+    session: Session, tmp_path: Path, content: bytes, problem: str
+) -> None:
+    (tmp_path / "app").write_bytes(content)
+    with pytest.raises(UsageError, match=re.escape(problem.replace("APP", str(tmp_path / "app")))):
+        sources.read(session, str(tmp_path / "app"), "web")
+
+
+def warnings_of(folder: Path) -> list[str]:
+    session = scripted(spec(), nodes())[0]
+    sources.read(session, str(folder), "web")
+    return list(session.report.warnings)  # type: ignore[attr-defined]
+
+
+def test_likely_secrets_and_databases_get_a_warning_until_the_ignore_file_decides(app: Path) -> None:
+    for name in (".env.example", "cacert.pem", ".env.production", "sub/dev.sqlite3"):
+        (app / name).touch()
+    [warning] = warnings_of(app)
+    assert warning.startswith("web: .env.production, sub/dev.sqlite3 may hold secrets or a database")
+    assert ".gitignore" not in warning
+
+    (app / ".deployignore").write_text(".env.*\n!dev.sqlite3\n")
+    assert warnings_of(app) == []
+
+
+@pytest.mark.parametrize(("place", "pattern"), [("..", "/app/sub/"), (".", "*.sqlite3"), ("sub", "/dev.*")])
+def test_the_warning_says_which_of_them_git_ignores(app: Path, place: str, pattern: str) -> None:
+    (app / ".git").rename(app.parent / ".git")
+    (app / place / ".gitignore").write_text(pattern)
+    for name in ("id_rsa", "sub/dev.sqlite3"):
+        (app / name).touch()
+    [warning] = warnings_of(app)
+    assert ".gitignore excludes sub/dev.sqlite3, but only .deployignore counts" in warning
 
 
 ESCAPES = {

@@ -1,0 +1,124 @@
+"""Ignore files, as in gitignore(5).
+
+pathspec matches a pattern against the parents of a path too, and so departs from git for `*`, `!*/`, `!*.py`.
+Here a pattern only matches the path itself, and callers do not enter an ignored folder, as git does not.
+"""
+
+import re
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import dataclass
+
+_TOKEN = re.compile(
+    r"""(?P<folders>(?<![^/])\*{2,}/)
+      | (?P<rest>(?<![^/])\*{2,}\Z)
+      | (?P<star>\*+)
+      | \[(?P<negated>[!^]?+)(?P<members>\]?+(?:\[:\w*:\]|\\.|[^\]\\])*+)\]
+      | (?P<invalid>\[|\\\Z)
+      | \\?(?P<literal>.)""",
+    re.VERBOSE | re.DOTALL,
+)
+_MEMBER = re.compile(r"\[:(?P<name>\w*):\]|\\?(?P<first>.)(?:-\\?(?P<last>.))?", re.DOTALL)
+_CLASSES = {
+    "alnum": "a-zA-Z0-9",
+    "alpha": "a-zA-Z",
+    "blank": r" \t",
+    "cntrl": r"\x00-\x1f\x7f",
+    "digit": "0-9",
+    "graph": "!-~",
+    "lower": "a-z",
+    "print": " -~",
+    "punct": r"!-/:-@\[-`{-~",
+    "space": r" \t\n\r",
+    "upper": "A-Z",
+    "xdigit": "0-9a-fA-F",
+}
+
+
+@dataclass(frozen=True, kw_only=True)
+class Rule:
+    """A line of an ignore file.  `keeps`: it starts with `!`."""
+
+    paths: re.Pattern[str]
+    keeps: bool
+    only_folders: bool
+
+
+def parse(text: str, folder: str = "") -> tuple[list[Rule], list[int]]:
+    """The rules of an ignore file, and the numbers of the lines that end with a backslash.
+
+    These match nothing, like other invalid patterns, but were probably meant as a folder of Windows.
+
+    `folder` is the path of the file's folder with a slash at its end, or empty at the top.
+    """
+    rules = []
+    unfinished = []
+    for number, line in enumerate(text.split("\n"), start=1):
+        line = re.sub(r"(\\.)| +\Z", lambda match: match[1] or "", line)  # spaces at the end, unless escaped
+        if not line or line.startswith("#"):
+            continue
+        if (len(line) - len(line.rstrip("\\"))) % 2:
+            unfinished.append(number)
+        with suppress(ValueError):
+            rules.append(_rule(line, folder))
+    return rules, unfinished
+
+
+def deciding(rules: Sequence[Rule], path: str, *, is_folder: bool) -> Rule | None:
+    """The last rule that matches a path itself.  Those of deeper ignore files must come later."""
+    path = _as_bytes(path)
+    for rule in reversed(rules):
+        if (is_folder or not rule.only_folders) and rule.paths.fullmatch(path):
+            return rule
+    return None
+
+
+def excludes(rules: Sequence[Rule], path: str) -> bool:
+    """Whether a file is ignored, by its own name or with one of its folders."""
+    parts = path.split("/")
+    for depth in range(1, len(parts) + 1):
+        rule = deciding(rules, "/".join(parts[:depth]), is_folder=depth < len(parts))
+        if rule and not rule.keeps:
+            return True
+    return False
+
+
+def _as_bytes(text: str) -> str:
+    """A character for each byte, since `?` and `[…]` match bytes."""
+    return text.encode(errors="surrogateescape").decode("latin-1")
+
+
+def _rule(line: str, folder: str) -> Rule:
+    """Raises ValueError if the pattern is invalid."""
+    pattern = _as_bytes(line.removeprefix("!").removesuffix("/"))
+    expression = re.escape(_as_bytes(folder))
+    if "/" not in pattern:
+        expression += "(?:.*/)?"
+    expression += "".join(map(_expression, _TOKEN.finditer(pattern.removeprefix("/"))))
+    paths = re.compile(expression, re.DOTALL)
+    return Rule(paths=paths, keeps=line.startswith("!"), only_folders=line.endswith("/"))
+
+
+def _expression(token: re.Match[str]) -> str:
+    if token["invalid"]:
+        raise ValueError(token[0])
+    if token["folders"]:
+        return "(?:.*/)?"
+    if token["rest"]:
+        return ".*"
+    if token["star"]:
+        return "[^/]*"
+    if token["members"]:
+        members = "".join(map(_member, _MEMBER.finditer(token["members"])))
+        return f"(?!/)[{'^' if token['negated'] else ''}{members}]"
+    return "[^/]" if token[0] == "?" else re.escape(token["literal"])
+
+
+def _member(member: re.Match[str]) -> str:
+    if member["name"] is not None:
+        if member["name"] not in _CLASSES:
+            raise ValueError(member[0])
+        return _CLASSES[member["name"]]
+    first = member["first"]
+    last = max(first, member["last"] or first)
+    return f"{re.escape(first)}-{re.escape(last)}"
