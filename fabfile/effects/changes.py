@@ -19,6 +19,7 @@ from ..core.spec.service import Service
 T = TypeVar("T")
 
 _current: "ContextVar[DryRun | None]" = ContextVar("dry_run", default=None)
+_journal: ContextVar[list[Step] | None] = ContextVar("journal", default=None)
 
 
 class Ended(Exception):
@@ -76,8 +77,22 @@ def active() -> bool:
 
 def announce(*steps: Step) -> None:
     """Steps that come next, and change nothing but the home."""
+    shown = [step.shown() for step in steps]
     if run := current():
-        run.steps += steps
+        run.steps += shown
+    if (entries := _journal.get()) is not None:
+        entries += shown
+
+
+@contextmanager
+def journal() -> Iterator[list[Step]]:
+    """The steps that the block announces, also in a real run.  A journal around this one gets none of them."""
+    entries: list[Step] = []
+    token = _journal.set(entries)
+    try:
+        yield entries
+    finally:
+        _journal.reset(token)
 
 
 @contextmanager
@@ -95,9 +110,12 @@ def begin(*steps: Step | Callable[[], Iterable[Step]]) -> None:
 
     What it costs to find steps out, as a function, is spent in dry runs alone.
     """
-    if run := current():
-        for each in steps:
-            run.steps += [each] if isinstance(each, Step) else each()
+    for step in steps:
+        if isinstance(step, Step):
+            announce(step)
+        elif active():
+            announce(*step())
+    if active():
         raise Ended
 
 

@@ -15,6 +15,8 @@ from ..spec.service import Service
 
 # The `target-role` of a stopped resource.
 ROLE = "target-role"
+# Marks a service that is stopped only for a switch.  After an interruption, the next command starts it.
+PAUSED = "sirikata-paused"
 _NAMING = ("rsc", "with-rsc", "first", "then")
 # The prefix of attributes by which services publish their addresses (sirikata_node.sirikata.places).
 _PLACES, _PLACE = "sirikata.places", "sirikata-place-"
@@ -22,8 +24,11 @@ _PLACES, _PLACE = "sirikata.places", "sirikata-place-"
 
 def halted(cib: str) -> set[str]:
     """The ids of our services that a command has stopped."""
-    primitives = ET.fromstring(cib).iter("primitive")
-    return {each.get("id", "") for each in primitives if is_own(each) and edit.meta(each, ROLE) == "Stopped"}
+    ids = set()
+    for primitive in ET.fromstring(cib).iter("primitive"):
+        if is_own(primitive) and edit.meta(primitive, ROLE) == "Stopped" and not edit.meta(primitive, PAUSED):
+            ids.add(primitive.get("id", ""))
+    return ids
 
 
 def satisfied_by_standbys(cib: str) -> set[str]:
@@ -74,6 +79,7 @@ def put(cib: ET.Element, services: Sequence[Service], nodes: Sequence[Node], age
         for operation in primitive.iterfind(f"operations/op[@description='{ADVISED}']"):
             del operation.attrib["description"]
         edit.set_meta(primitive, ROLE, None)
+        edit.set_meta(primitive, PAUSED, None)
 
     # Constraints of an earlier resource of that name, from any tool, are removed with it.
     added = ids - present.keys()
@@ -152,6 +158,13 @@ def halt(cib: ET.Element, ids: Collection[str], before: Collection[str] = ()) ->
             actions = {"first-action": "stop", "then-action": "start", "symmetrical": "false"}
             ET.SubElement(constraints, "rsc_order", order | actions)
     edit.put(cib, orders)
+
+
+def pause(cib: ET.Element, service_id: str) -> None:
+    """Stop a service until put() gives it other settings."""
+    for primitive in edit.primitives(cib, [service_id]):
+        edit.set_meta(primitive, ROLE, "Stopped")
+        edit.set_meta(primitive, PAUSED, "true")
 
 
 def drop(cib: ET.Element, ids: Collection[str]) -> None:

@@ -32,6 +32,27 @@ class Changed:
             return True
         return any(cib.is_rewritten(getattr(self.merged, field)) for field in _COMMANDS)
 
+    @property
+    def may_move(self) -> bool:
+        """Whether the change may forbid its present node.  A new preference moves nothing."""
+        before = self.before
+        after = self.after
+        is_restricted = not after.failover or isinstance(after.on, str)
+        if is_restricted and (before.on, before.failover) != (after.on, after.failover):
+            return True
+        return not (
+            set(after.beside) <= set(before.beside) and set(after.apart_from) <= set(before.apart_from)
+        )
+
+    def step(self) -> Step:
+        """The change as a step of a plan."""
+        details = tuple(self.lines())
+        if self.restarts:
+            return Step(self.after.id, "change and restart", details, effect="restart")
+        if self.may_move:
+            return Step(self.after.id, "change, and move it if its node no longer fits", details, "restart")
+        return Step(self.after.id, "change", details)
+
     def lines(self) -> list[str]:
         found = ["stopped by a command -> running"] if self.halted else []
         for field in differing(self.before, self.after):
@@ -59,16 +80,20 @@ class Changed:
 
 @dataclass(frozen=True, kw_only=True)
 class Plan:
-    """The planned changes; `wanted` are all services that the cluster then has by its specification."""
+    """The planned changes; `wanted` are all services that the cluster then has by its specification.
+
+    `others`: the steps for databases and secrets, and for services whose options stay as they are.
+    """
 
     wanted: tuple[Service, ...]
     added: tuple[Service, ...] = ()
     changed: tuple[Changed, ...] = ()
     removed: tuple[Service, ...] = ()
+    others: tuple[Step, ...] = ()
 
     @property
     def empty(self) -> bool:
-        return not (self.added or self.changed or self.removed)
+        return not (self.added or self.changed or self.removed or self.others)
 
     @property
     def touched(self) -> tuple[Service, ...]:
@@ -76,7 +101,7 @@ class Plan:
         return (*self.added, *(change.merged for change in self.changed))
 
     def lines(self) -> list[str]:
-        found = []
+        found = [f"~ {step.subject}: {step.action}" for step in self.others]
         for service in self.added:
             found += [f"+ {service.id}", *(f"    {line}" for line in described(service))]
         for change in self.changed:
@@ -85,13 +110,9 @@ class Plan:
         return found + [f"- {service.id}: {visible(service.command)}" for service in self.removed]
 
     def steps(self) -> list[Step]:
-        steps = [Step(service.id, "add", tuple(described(service))) for service in self.added]
-        for change in self.changed:
-            details = tuple(change.lines())
-            if change.restarts:
-                steps.append(Step(change.after.id, "change and restart", details, effect="restart"))
-            else:
-                steps.append(Step(change.after.id, "change", details))
+        steps = list(self.others)
+        steps += [Step(service.id, "add", tuple(described(service))) for service in self.added]
+        steps += [change.step() for change in self.changed]
         for service in self.removed:
             steps.append(Step(service.id, f"stop and remove: {visible(service.command)}", effect="delete"))
         return steps

@@ -15,6 +15,7 @@ from ..pacemaker.cib import PREVIOUS, agent_parameters
 from ..pacemaker.status import ClusterStatus, Failure, parse_status
 from ..spec.agents import agent_of
 from ..spec.service import Service
+from .change import PAUSED
 
 # The parameters of our agent, by the name of a node.
 Parameters = Mapping[str, Mapping[str, str]]
@@ -44,9 +45,13 @@ def outdated(cib: str, target: Service, nodes: Collection[str]) -> dict[str, Map
 
 
 def unfinished(cib: str) -> set[str]:
-    """The ids of the services whose rolling update has not reached all nodes."""
-    ids = [attributes.get("id", "") for attributes in edit.parse(cib).iter("instance_attributes")]
-    return {set_id.partition(PREVIOUS)[0] for set_id in ids if PREVIOUS in set_id}
+    """The ids of the services whose switch has not reached all nodes."""
+    ids = set()
+    for primitive in edit.parse(cib).iter("primitive"):
+        sets = [attributes.get("id", "") for attributes in primitive.iterfind("instance_attributes")]
+        if edit.meta(primitive, PAUSED) or any(PREVIOUS in set_id for set_id in sets):
+            ids.add(primitive.get("id", ""))
+    return ids
 
 
 def hold_back(cib: ET.Element, service_id: str, waiting: Parameters) -> None:

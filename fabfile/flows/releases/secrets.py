@@ -64,6 +64,11 @@ def with_version(session: Session, service: Service, unsaved: Unsaved | None = N
     return replace(service, secrets_version=secrets.version_of(values, key(session) if values else b""))
 
 
+def is_stale(session: Session, service: Service) -> bool:
+    """Whether the secrets of a service have other values than those of its version, such as a new URL."""
+    return with_version(session, service) != service
+
+
 def key(session: Session) -> bytes:
     """The key of the versions of secrets, which is generated once."""
     if session.store.secret(_KEY) is None:

@@ -7,6 +7,7 @@ from ...core.errors import ClusterError, NodeError, NodeFailures, UsageError
 from ...core.pacemaker.cib import agent_parameters
 from ...core.releases import manifest
 from ...core.releases.manifest import Failure
+from ...core.spec.capabilities import may_run
 from ...core.spec.node import Node
 from ...core.spec.release import Release
 from ...core.spec.service import Service
@@ -117,12 +118,20 @@ def prune(session: Session) -> None:
 
 
 def migrate(
-    session: Session, node: Node, service: Service, deployment: str, unsaved: secrets.Unsaved | None = None
+    session: Session,
+    nodes: Sequence[Node],
+    service: Service,
+    deployment: str,
+    unsaved: secrets.Unsaved | None = None,
 ) -> None:
-    """Run a service's migration on a node that has staged it, once for each `deployment`.
+    """Run a service's migration on one of the nodes that have staged it, once for each `deployment`.
 
     Raises ClusterError with its output.
     """
+    node = next((node for node in nodes if may_run(session.spec, service, node.index)), None)
+    if node is None:
+        name = session.spec.name
+        raise ClusterError(f"no node that may run {service.id} is online. To repair: fab up {name}")
     request = {
         "service": service.id,
         "parameters": {**agent_parameters(service), "CRM_meta_on_node": node.name},

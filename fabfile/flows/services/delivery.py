@@ -182,8 +182,7 @@ def stage(session: Session, delivery: Delivery) -> Session:
             pending = history.with_status(session.spec, service.id, "pending")
             is_new = service.id in delivery.contents and _has_new_release(session, service)
             if pending and is_new and service.migrate:
-                node = migration_node(session, service, nodes)
-                staging.migrate(session, node, service, staging.deployment_name(pending), delivery.secrets)
+                staging.migrate(session, nodes, service, staging.deployment_name(pending), delivery.secrets)
     return session
 
 

@@ -184,7 +184,7 @@ def migrate(session: Session, service_id: str) -> None:
     delivery.require_possible(session, Delivery([service]))
     changes.begin(Step(service_id, f"migrate: {service.migrate}"))
     nodes = staging.stage(session, service_id, [manifest.subject(service)])
-    staging.migrate(session, delivery.migration_node(session, service, nodes), service, keys.mark())
+    staging.migrate(session, nodes, service, keys.mark())
 
 
 def _saved(session: Session, service_id: str) -> Service:

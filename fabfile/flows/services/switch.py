@@ -51,6 +51,8 @@ def forward(session: Session, target: Service) -> None:
         with session.report.step(f"undo the interrupted change of {target.id}"):
             back(session, saved)
         began = look(session, target)
+    if not began.starts:
+        began = _pause(session, target)
     watched: set[str] = set()
 
     def watch(nodes: Sequence[str], before: Activity) -> None:
@@ -58,6 +60,26 @@ def forward(session: Session, target: Service) -> None:
         _await_start(session, target, nodes, before, watched, began)
 
     _roll(session, target, began, watch)
+
+
+def _pause(session: Session, service: Service) -> Activity:
+    """End the starts of a service that runs nowhere: their failures must not count for its next settings."""
+    with session.report.step(f"end the attempts to start {service.id}"):
+        pause = partial(change.pause, service_id=service.id)
+        _surviving(session, partial(configuration.change, session, pause, seconds=0))
+        _abort_and_forget(session, service)
+    return look(session, service)
+
+
+def _abort_and_forget(session: Session, service: Service) -> None:
+    """Wait until the cluster has settled, without the starts and the failures of other settings."""
+    running.abort_starts(session, [service.id])
+    settle = partial(configuration.until, session, seconds=settling.seconds_for([service]))
+    status = _surviving(session, settle)
+    # Failures of the other release would keep the service off its nodes.
+    if any(count.resource == service.id for count in status.fail_counts):
+        _surviving(session, lambda: member.run(session, session.running(), forget_script([service.id])))
+        _surviving(session, settle)
 
 
 def _was_begun(session: Session, saved: Service, target: Service, now: Activity) -> bool:
@@ -70,17 +92,7 @@ def _was_begun(session: Session, saved: Service, target: Service, now: Activity)
 
 def back(session: Session, target: Service) -> None:
     """Switch to settings that are known to work, from any state.  The caller checks the result."""
-
-    def settle(nodes: Sequence[str], before: Activity) -> None:
-        running.abort_starts(session, [target.id])
-        seconds = settling.seconds_for([target])
-        status = _surviving(session, partial(configuration.until, session, seconds=seconds))
-        # Failures of the other release would keep the service off its nodes.
-        if any(count.resource == target.id for count in status.fail_counts):
-            _surviving(session, lambda: member.run(session, session.running(), forget_script([target.id])))
-            _surviving(session, partial(configuration.until, session, seconds=seconds))
-
-    _roll(session, target, look(session, target), settle)
+    _roll(session, target, look(session, target), lambda nodes, before: _abort_and_forget(session, target))
 
 
 def _roll(

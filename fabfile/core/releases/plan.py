@@ -1,0 +1,284 @@
+"""The plan for every change of services: what to stage, migrate, configure, switch and remove."""
+
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+
+from ..errors import Problem, UsageError
+from ..preview import Step
+from ..services import difference
+from ..services.difference import Changed, described, differing
+from ..services.rolling import is_switched
+from ..spec.agents import visible
+from ..spec.cluster import ClusterSpec
+from ..spec.relations import in_start_order
+from ..spec.release import Content, Release
+from ..spec.service import Service
+from . import history
+from .steps import Activate, Add, Change, GiveUp, Migrate, Remove, Restore, Save, SaveSecret, Stage, Switch
+
+# A change of one of these fields makes a new release.  Secrets change without a deployment.
+_RELEASED = frozenset(history.SETTINGS) - {"source", "secrets_version"}
+
+
+@dataclass(frozen=True, kw_only=True)
+class Goal:
+    """The services that a command wants, with the ids of their releases and the versions of their secrets.
+
+    contents       the files of those whose source was read, by id
+    secrets        new values, by name
+    rollback       the earlier release that one of them returns to; no migration runs for it
+    remove_others  whether the other services of the specification are removed
+    remove_strays  whether also those are removed that only Pacemaker has
+    start_stopped  whether those that a command has stopped are started
+    add_missing    whether those that Pacemaker lacks are added; else they are only saved
+    """
+
+    services: Sequence[Service]
+    contents: Mapping[str, Content] = field(default_factory=dict)
+    secrets: Mapping[str, str] = field(default_factory=dict, repr=False)
+    rollback: Release | None = None
+    remove_others: bool = False
+    remove_strays: bool = False
+    start_stopped: bool = False
+    add_missing: bool = True
+
+
+@dataclass(frozen=True, kw_only=True)
+class Facts:
+    """The services in Pacemaker's configuration, and what the home has of them.
+
+    present     the services, by id
+    halted      the ids of those that a command has stopped
+    unfinished  the ids of those whose switch was interrupted, so that their copies may differ
+    running     the ids of those that run
+    lost        the ids of those whose current release lacks an archive in the home
+    stale       the ids of those whose saved version of secrets is not that of the stored values
+    secrets     the stored values of the goal's secrets, by name
+    """
+
+    present: Mapping[str, Service] = field(default_factory=dict)
+    halted: Collection[str] = ()
+    unfinished: Collection[str] = ()
+    running: Collection[str] = ()
+    lost: Collection[str] = ()
+    stale: Collection[str] = ()
+    secrets: Mapping[str, str] = field(default_factory=dict, repr=False)
+
+
+def plan(spec: ClusterSpec, goal: Goal, facts: Facts) -> list[Step]:
+    """The steps to the goal.  Raises UsageError with the deployments that could not be undone."""
+    if problems := _irreversible(goal, facts):
+        raise UsageError(problems)
+
+    deliveries: list[Step] = []
+    changes: list[Step] = []
+    for service in goal.services:
+        deliveries += _delivery_steps(spec, goal, facts, service)
+        changes += _change_steps(spec, goal, facts, service)
+    # Those that are not running are in nobody's way, and a failure of theirs undoes nothing.
+    changes.sort(key=lambda step: (isinstance(step, Switch), isinstance(step, Switch) and not step.may_undo))
+
+    steps = [*_secret_steps(goal, facts), *_abandoned(spec, goal, deliveries), *deliveries, *changes]
+    steps += _dependent_restarts(spec, goal, facts, changes)
+    if goal.rollback:
+        action = f"make release {goal.rollback.number} the current one"
+        steps.append(Activate(goal.rollback.service.id, action, release=goal.rollback))
+    for service in differences(spec, goal, facts).removed:
+        action = f"stop and remove: {visible(service.command)}"
+        is_configured = service.id in facts.present
+        steps.append(Remove(service.id, action, (), "delete", service=service, is_configured=is_configured))
+    return steps
+
+
+def differences(spec: ClusterSpec, goal: Goal, facts: Facts) -> difference.Plan:
+    """How the goal differs from Pacemaker's configuration."""
+    halted = facts.halted if goal.start_stopped else ()
+    known = dict(facts.present) if goal.remove_strays else {}
+    known |= {service.id: service for service in spec.services}
+    return difference.plan(
+        goal.services, facts.present, list(known.values()), halted=halted, keep_others=not goal.remove_others
+    )
+
+
+def _irreversible(goal: Goal, facts: Facts) -> list[Problem]:
+    """The deployments whose resources would be replaced at the same time."""
+    problems = []
+    for service in goal.services:
+        present = facts.present.get(service.id)
+        if present is None or service.id not in goal.contents:
+            continue
+        if present.release not in ("", service.release) and not is_switched(present, service):
+            text = (
+                "its release changes together with its copies, address or data, so a failure could not be"
+                " undone. First deploy the source (fab service.deploy), then apply the rest"
+            )
+            problems.append(Problem(service.id, "source", text))
+    return problems
+
+
+def _secret_steps(goal: Goal, facts: Facts) -> list[Step]:
+    return [
+        secret_step(name, value, replaces=name in facts.secrets)
+        for name, value in goal.secrets.items()
+        if facts.secrets.get(name) != value
+    ]
+
+
+def secret_step(name: str, value: str, *, replaces: bool) -> SaveSecret:
+    """The step that gives a secret its first value, or another one."""
+    if replaces:
+        return SaveSecret(
+            name, "replace the value of this secret", consent="terminal", value=value, replaces=True
+        )
+    return SaveSecret(name, "save its value", value=value, replaces=False)
+
+
+def _abandoned(spec: ClusterSpec, goal: Goal, deliveries: Sequence[Step]) -> list[Step]:
+    """The unfinished deployments that no new one resumes or replaces, except those of other services."""
+    deployed = {step.subject for step in deliveries if isinstance(step, Stage) and step.content}
+    others = {service.id for service in spec.services} - {service.id for service in goal.services}
+    return [
+        GiveUp(service_id, "give up its unfinished deployment")
+        for service_id in history.unsettled(spec)
+        if service_id not in deployed | others
+    ]
+
+
+def _is_new_release(spec: ClusterSpec, goal: Goal, facts: Facts, service: Service) -> bool:
+    """Whether the history gets an entry for a service."""
+    if service.id not in goal.contents:
+        return False
+    saved = spec.service(service.id)
+    if saved is None or history.content_of(spec, saved) is None or service.id in facts.lost:
+        return True
+    return not _RELEASED.isdisjoint(differing(saved, service))
+
+
+def _delivery_steps(spec: ClusterSpec, goal: Goal, facts: Facts, service: Service) -> list[Step]:
+    """The steps that prepare the nodes and the database for a service."""
+    saved = spec.service(service.id) or Service(service.id, "")
+    is_new = _is_new_release(spec, goal, facts, service)
+    if is_new or service.release not in ("", saved.release):
+        action = f"stage the release {service.release} on its nodes"
+    elif service.secrets_version not in ("", saved.secrets_version):
+        action = "stage its secrets on its nodes"
+    else:
+        return []
+
+    content = goal.contents[service.id] if is_new else None
+    runs = service.id in facts.running
+    steps: list[Step] = [Stage(service.id, action, service=service, content=content, runs=runs)]
+    is_migrated = (saved.release, saved.migrate) == (service.release, service.migrate)
+    if is_new and service.migrate and not is_migrated:
+        steps.append(Migrate(service.id, f"migrate: {service.migrate}", service=service))
+    return steps
+
+
+def _change_steps(spec: ClusterSpec, goal: Goal, facts: Facts, service: Service) -> list[Step]:
+    """The steps that bring a service into Pacemaker's configuration and into the specification."""
+    saved = spec.service(service.id)
+    present = facts.present.get(service.id)
+    is_halted = service.id in facts.halted
+
+    if present is None and goal.add_missing:
+        return [Add(service.id, "add", tuple(described(service)), service=service)]
+    if present and saved and not is_halted and _needs_switch(saved, present, service, facts):
+        return [*_placement_steps(saved, present, service), _switch_step(spec, facts, saved, service)]
+    if present and is_halted and not goal.start_stopped and differing(present, service):
+        change = Changed(before=present, after=service)
+        action = "change it, and leave it stopped"
+        details = tuple(change.lines())
+        return [
+            Change(service.id, action, details, service=service, configured=change.merged, stays_stopped=True)
+        ]
+    if present and (differing(present, service) or (is_halted and goal.start_stopped)):
+        return [_plain_change(Changed(before=present, after=service, halted=is_halted), service)]
+
+    is_released = goal.rollback or _is_new_release(spec, goal, facts, service)
+    if saved is None or differing(saved, service) or is_released:
+        return [Save(service.id, "save its definition", service=service)]
+    return []
+
+
+def _plain_change(change: Changed, saved: Service) -> Change:
+    step = change.step()
+    return Change(
+        step.subject, step.action, step.details, step.effect, service=saved, configured=change.merged
+    )
+
+
+def _restarts(before: Service, after: Service) -> bool:
+    return bool(differing(before, after)) and Changed(before=before, after=after).restarts
+
+
+def _needs_switch(saved: Service, present: Service, wanted: Service, facts: Facts) -> bool:
+    if not (is_switched(saved, wanted) and is_switched(present, wanted)):
+        return False
+    # After an interruption, the cluster may have settings that were never saved.
+    return wanted.id in facts.unfinished or _restarts(present, wanted) or _restarts(saved, wanted)
+
+
+def _placement_steps(saved: Service, present: Service, wanted: Service) -> list[Step]:
+    """A service gets its place and its relations before its switch: they may name services that come or go."""
+    placed = history.with_settings(wanted, saved)
+    change = Changed(before=present, after=history.with_settings(wanted, present))
+    if differing(change.before, change.after):
+        return [_plain_change(change, placed)]
+    if differing(saved, placed):
+        return [Save(wanted.id, "save its definition", service=placed)]
+    return []
+
+
+def _switch_step(spec: ClusterSpec, facts: Facts, saved: Service, wanted: Service) -> Step:
+    if _RELEASED.union({"secrets_version"}).isdisjoint(differing(saved, wanted)):
+        details = _setting_lines(facts.present[wanted.id], wanted)
+        return Restore(wanted.id, "restore its release and settings", details, "restart", service=wanted)
+
+    action = "change and restart its copies one at a time" if wanted.copies else "change and restart"
+    may_undo = _has_worked(spec, facts, saved)
+    return Switch(
+        wanted.id, action, _setting_lines(saved, wanted), "restart", service=wanted, may_undo=may_undo
+    )
+
+
+def _setting_lines(before: Service, wanted: Service) -> tuple[str, ...]:
+    return tuple(Changed(before=before, after=history.with_settings(before, wanted)).lines())
+
+
+def _has_worked(spec: ClusterSpec, facts: Facts, saved: Service) -> bool:
+    """Whether the saved state of a service has worked, and can be restored."""
+    if saved.id in facts.stale or (saved.source and not saved.release):
+        return False
+    if saved.id in facts.running:
+        return True
+    if saved.release:
+        current = history.with_status(spec, saved.id, "current")
+        return current is None or current.proven
+    # Without a history, only a failure with these very settings speaks against them.
+    return _restarts(saved, facts.present[saved.id])
+
+
+def _dependent_restarts(spec: ClusterSpec, goal: Goal, facts: Facts, changes: Sequence[Step]) -> list[Step]:
+    """Pacemaker also restarts the services that start after one that restarts."""
+    services = {} if goal.remove_others else {service.id: service for service in spec.services}
+    services |= {service.id: service for service in goal.services}
+    restarted = {step.subject for step in changes if step.effect == "restart"}
+
+    steps = []
+    for service in in_start_order(list(services.values())):
+        causes = [other for other in service.after if other in restarted]
+        if causes and service.id in facts.running and service.id not in restarted:
+            restarted.add(service.id)
+            steps.append(Step(service.id, f"restart, since it starts after {causes[0]}", effect="restart"))
+    return steps
+
+
+def with_known_source(spec: ClusterSpec, goal: Goal) -> Goal:
+    """The goal in which the same files from another place, such as a colleague's checkout, are no change."""
+    services = []
+    for service in goal.services:
+        saved = spec.service(service.id)
+        if saved and saved.release and saved.release == service.release:
+            service = replace(service, source=saved.source)
+        services.append(service)
+    return replace(goal, services=services)

@@ -1,0 +1,92 @@
+"""The steps that change services.  Each holds what flows/services/reconcile.py needs to take it."""
+
+from dataclasses import dataclass, field
+
+from ..preview import Step
+from ..spec.release import Content, Release
+from ..spec.service import Service
+
+
+@dataclass(frozen=True, kw_only=True)
+class SaveSecret(Step):
+    """Save the secret of the subject's name.  `replaces`: it has another value now."""
+
+    value: str = field(repr=False)
+    replaces: bool
+
+
+@dataclass(frozen=True, kw_only=True)
+class GiveUp(Step):
+    """Record the unfinished deployment of the subject as interrupted."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Stage(Step):
+    """Give the nodes the release and the secrets of a service.
+
+    content  the files of a new release; None if the history has its release, or it has none
+    runs     whether the service runs now, which proves its current release
+    """
+
+    service: Service
+    content: Content | None
+    runs: bool
+
+
+@dataclass(frozen=True, kw_only=True)
+class Migrate(Step):
+    service: Service
+
+
+@dataclass(frozen=True, kw_only=True)
+class Activate(Step):
+    """Make an earlier release the current one, when its service is saved."""
+
+    release: Release
+
+
+@dataclass(frozen=True, kw_only=True)
+class Save(Step):
+    """Save a service in the specification.  So do the steps that derive from this one."""
+
+    service: Service
+
+
+@dataclass(frozen=True, kw_only=True)
+class Add(Save):
+    """Add a service to Pacemaker's configuration."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Change(Save):
+    """Change a service in Pacemaker's configuration, without watching it.
+
+    configured     the service as Pacemaker gets it, in the present spelling of unchanged values
+    stays_stopped  whether a command has stopped it, and this one does not start it
+    """
+
+    configured: Service
+    stays_stopped: bool = False
+
+
+@dataclass(frozen=True, kw_only=True)
+class Restore(Save):
+    """Return a service to its saved release and settings, from any state."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Switch(Save):
+    """Restart a service with another release or other settings, and watch that it stays up.
+
+    `may_undo`: its saved state has worked, so it returns there after a failure.
+    """
+
+    may_undo: bool
+
+
+@dataclass(frozen=True, kw_only=True)
+class Remove(Step):
+    """Stop and forget a service.  `is_configured`: Pacemaker has it."""
+
+    service: Service
+    is_configured: bool

@@ -1,0 +1,90 @@
+"""Turn the services that a command names into its goal: read their sources and their secrets."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from ...core import limits
+from ...core.errors import Problem, UsageError, named
+from ...core.releases import history, index
+from ...core.releases.plan import Goal
+from ...core.releases.secrets import database_problems
+from ...core.spec.release import Content
+from ...core.spec.service import Service
+from ...core.spec.service_checks import is_url
+from ...effects import keys
+from ...effects.files.text import whole
+from ..releases import secrets, sources
+from ..session import Session
+
+
+def read(session: Session, services: Sequence[Service], *, renew_secrets: bool = False) -> Goal:
+    """The goal of running valid services.  Raises UsageError with every problem.
+
+    `renew_secrets`: variables of the environment also replace the secrets that the cluster has.
+    """
+    problems: list[Problem] = []
+    unsaved: dict[str, str] = {}
+    contents = {}
+    released = []
+    for service in services:
+        problems += database_problems(service, session.spec.databases)
+        problems += _take_secrets(session, service, unsaved, renew=renew_secrets)
+        service = replace(service, release="")
+        if service.source:
+            if not is_url(service.source):
+                service = replace(service, source=whole(service.source))
+            try:
+                contents[service.id] = _read_source(session, service)
+            except UsageError as error:
+                problems += [
+                    replace(problem, subject=problem.subject or service.id) for problem in error.problems
+                ]
+                continue
+            service = replace(service, release=index.release_id(contents[service.id].index, service))
+        released.append(service)
+    if problems:
+        raise UsageError(problems)
+    return with_versions(session, Goal(services=released, contents=contents, secrets=unsaved))
+
+
+def with_versions(session: Session, goal: Goal) -> Goal:
+    """The goal with the versions of its secrets, which also cover the present URLs of the databases."""
+    services = [secrets.with_version(session, service, goal.secrets) for service in goal.services]
+    return replace(goal, services=services)
+
+
+def _take_secrets(
+    session: Session, service: Service, unsaved: dict[str, str], *, renew: bool
+) -> list[Problem]:
+    """Add the secrets that the cluster lacks, from the environment.  Returns the problems of missing ones."""
+    problems = []
+    for name in service.secrets:
+        stored = secrets.value(session, name)
+        offered = keys.of_environment(name)
+        command = f"fab secrets.set {session.spec.name} {name}"
+        if (stored is None or renew) and offered not in ("", stored) and limits.is_utf8(offered):
+            unsaved[name] = offered
+        elif stored is None:
+            text = f"{named('secrets')} names {name}, which is unknown. Export that variable, or: {command}"
+            problems.append(Problem(service.id, "secrets", f"{text} --file=FILE"))
+        elif offered and offered != stored:
+            session.report.warn(f"the secret {name} keeps its value. To take that of the variable: {command}")
+    return problems
+
+
+def _read_source(session: Session, service: Service) -> Content:
+    known = session.spec.service(service.id)
+    deployed = history.content_of(session.spec, known) if known and known.source == service.source else None
+    if deployed and is_stored(session, deployed):
+        if is_url(service.source):
+            return deployed
+        if not Path(service.source).exists():
+            session.report.warn(f"{service.source} does not exist, so {service.id} keeps its files")
+            return deployed
+    return sources.read(session, service.source, service.id)
+
+
+def is_stored(session: Session, content: Content) -> bool:
+    """Whether the home has all archives of a release."""
+    return all(session.store.archive(sha256) for sha256, _ in content.archives)

@@ -1,0 +1,335 @@
+"""The only code that stages, migrates, configures, switches, saves, undoes and prunes services.
+
+A command or a phase states its Goal, core/releases/plan.py turns that into steps, and execute() takes them.
+"""
+
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, replace
+from datetime import UTC, datetime
+
+from ...core.errors import ClusterError, NodeError, NodeFailures
+from ...core.pacemaker.status import RUNNING, ClusterStatus
+from ...core.preview import Step, of_kind
+from ...core.releases import history, manifest
+from ...core.releases.plan import Goal
+from ...core.releases.steps import (
+    Activate,
+    Add,
+    Change,
+    GiveUp,
+    Migrate,
+    Remove,
+    Restore,
+    Save,
+    SaveSecret,
+    Stage,
+    Switch,
+)
+from ...core.report import listed
+from ...core.spec.service import Service
+from ...effects import changes
+from ..pacemaker import configuration, quorum, settling
+from ..releases import secrets, staging
+from ..session import Session
+from . import addresses, failures, hosts, planning, running, switch, views
+
+
+@dataclass(frozen=True)
+class Result:
+    """The steps that were taken, and the cluster after them."""
+
+    steps: Sequence[Step]
+    session: Session
+    status: ClusterStatus
+
+
+def run(session: Session, goal: Goal) -> Result:
+    """Plan, check and take the steps to a goal.  A dry run ends here.  Raises like execute()."""
+    steps = planning.steps(session, goal)
+    begin(session, steps)
+    return execute(session, steps)
+
+
+def begin(session: Session, steps: Sequence[Step]) -> None:
+    """Raise the obstacles to the steps, and announce them.  A dry run ends here."""
+    planning.require_possible(session, steps)
+    if changes.active():
+        rehearse(session, steps)
+    changes.begin(*steps)
+
+
+def rehearse(session: Session, steps: Sequence[Step]) -> None:
+    """In a dry run, leave the result of the steps for the commands that follow."""
+    session = _record(session, steps)
+    removed = [step.subject for step in of_kind(steps, Remove)]
+    services = [step.service for step in of_kind(steps, Save)]
+    _save_secrets(session, steps)
+    _save(session, steps, services, removed)
+    configured = [step.service for step in of_kind(steps, Save) if type(step) is not Save]
+    changes.leave_services(session.spec.name, removed, configured)
+
+
+def execute(session: Session, steps: Sequence[Step]) -> Result:
+    """Take the steps.  May be interrupted: the next plan has the rest, or the way back.
+
+    Raises ClusterError if one fails, after the deployments were undone.  Services that were only added or
+    changed stay, whether they run or not: see require_running().
+    """
+    before = session
+    with _giving_up_on_error(session, steps):
+        session = _stage(session, steps)
+        session, status = _configure(session, steps)
+        _restore(session, steps)
+        session = _switch(session, steps)
+        session = _correct(session, steps)
+        _change_stopped(session, steps)
+
+    if status is None or any(isinstance(step, Restore | Switch) for step in steps):
+        status = quorum.require(session)
+    saved = {step.subject for step in of_kind(steps, Save)}
+    proven = history.prove(session.spec, saved - set(_idle(status, saved)))
+    if proven != session.spec:
+        session = session.save_spec(proven)
+    if of_kind(steps, Stage) or _manifest_differs(session, before):
+        staging.prune(session)
+    return Result(steps, session, status)
+
+
+def require_running(result: Result, ids: Sequence[str]) -> None:
+    """Wait for services to run.  Raises ClusterError with the reasons of those that do not."""
+    session = result.session
+    status = result.status
+    # Those that the steps have started were waited for already.
+    started = {step.subject for step in result.steps if isinstance(step, Add | Change | Restore)}
+    if not started.issuperset(_idle(status, ids)):
+        services = [service for service in session.spec.services if service.id in ids]
+        with session.report.step("wait until the services run"):
+            status = configuration.until(session, running=ids, seconds=settling.seconds_for(services))
+    if idle := _idle(status, ids):
+        raise failures.not_running(session, idle)
+
+
+def _idle(status: ClusterStatus, ids: Collection[str]) -> list[str]:
+    """The ids of those services that do not run."""
+    started = set()
+    for resource in status.resources:
+        if resource.role in RUNNING and resource.nodes and not resource.failed:
+            started.add(resource.id)
+    return [service_id for service_id in ids if service_id not in started]
+
+
+@contextmanager
+def _giving_up_on_error(session: Session, steps: Sequence[Step]) -> Iterator[None]:
+    """Record the deployments as failed, and prune their files, if the block fails."""
+    ids = [step.subject for step in of_kind(steps, Stage)]
+    try:
+        yield
+    except KeyboardInterrupt:
+        if ids:
+            session.report.warn(
+                f"the change of {listed(ids)} is not complete. To resume, run the same command again; to"
+                f" return to the last good state: fab up {session.spec.name}"
+            )
+        raise
+    except ClusterError:
+        if ids:
+            session = session.reload()
+            session = session.save_spec(history.settle(session.spec, ids, "failed"))
+            staging.prune(session)
+        raise
+
+
+def _record(session: Session, steps: Sequence[Step]) -> Session:
+    """Save the deployments as pending."""
+    spec = session.spec
+    now = datetime.now(UTC).strftime("%Y-%m-%d %H:%M:%S")
+    for step in of_kind(steps, Stage):
+        if step.runs:
+            spec = history.prove(spec, [step.subject])
+        if step.content:
+            spec = history.begin(spec, step.service, step.content, now)
+    return session if spec == session.spec else session.save_spec(spec)
+
+
+def _stage(session: Session, steps: Sequence[Step]) -> Session:
+    """Give every node the releases and the secrets, and run the migrations.  No service changes."""
+    services = [step.service for step in of_kind(steps, Stage)]
+    if not services:
+        return session
+    session = _record(session, steps)
+    unsaved = _unsaved(steps)
+
+    title = listed([service.id for service in services])
+    subjects = [manifest.subject(service) for service in services]
+    try:
+        nodes = staging.stage(session, title, subjects, services, unsaved)
+    except NodeFailures as error:
+        raise ClusterError(f"{error}\nNo service was changed") from error
+    hosts.check_staged(session, nodes, services)
+
+    for step in of_kind(steps, Migrate):
+        pending = history.with_status(session.spec, step.subject, "pending")
+        assert pending is not None
+        staging.migrate(session, nodes, step.service, staging.deployment_name(pending), unsaved)
+    return session
+
+
+def _configure(session: Session, steps: Sequence[Step]) -> tuple[Session, ClusterStatus | None]:
+    """Add, change and remove services by one change of the cluster.  Returns its status after that change.
+
+    They are saved first, so that the same command or `up` completes the change after an interruption.  If the
+    cluster refuses it, the specification is restored.
+    """
+    services = [step.service for step in of_kind(steps, Save) if not _is_saved_last(step)]
+    added = [step.service for step in of_kind(steps, Add)]
+    changed = [step.configured for step in of_kind(steps, Change) if not step.stays_stopped]
+    removals = of_kind(steps, Remove)
+    leaving = [step.service for step in removals if step.is_configured]
+    # Removed services stay known until they are gone, without relations that would keep others from running.
+    unrelated = [replace(step.service, after=(), beside=(), apart_from=()) for step in removals]
+
+    before = session
+    _save_secrets(session, _secrets_for(services, steps))
+    session = _save(session, steps, [*services, *unrelated])
+    status = None
+    former = list(before.spec.services)
+    if added or changed or leaving:
+        former += planning.present(session).values()
+        try:
+            status = running.put(session, [*added, *changed], leaving)
+        except ClusterError as error:
+            if _was_refused(session, added, error):
+                before.save_spec(before.spec)
+            raise
+        copied = [service for service in added if service.copies and not _idle(status, [service.id])]
+        if copied:
+            status = configuration.until(session, seconds=settling.seconds_for(copied))
+
+    session = _save(session, steps, (), [step.subject for step in removals])
+    addresses.release(session, former)
+    return session, status
+
+
+def _is_saved_last(step: Save) -> bool:
+    """Whether the service of a step keeps its saved state until the switches have succeeded."""
+    return isinstance(step, Switch) or (isinstance(step, Change) and step.stays_stopped)
+
+
+def _secrets_for(services: Sequence[Service], steps: Sequence[Step]) -> list[SaveSecret]:
+    """The secrets that those services need, except new values that a failed switch would have to take back."""
+    needed = {name for service in services for name in service.secrets}
+    on_trial = {name for step in of_kind(steps, Switch) if step.may_undo for name in step.service.secrets}
+    return [
+        step
+        for step in of_kind(steps, SaveSecret)
+        if step.subject in needed and not (step.replaces and step.subject in on_trial)
+    ]
+
+
+def _was_refused(session: Session, added: Sequence[Service], error: ClusterError) -> bool:
+    """Whether the cluster is unchanged after an error, as opposed to only its answer being lost."""
+    if added:
+        return running.refused(session, [service.id for service in added])
+    return not isinstance(error, NodeError) or bool(error.said)
+
+
+def _restore(session: Session, steps: Sequence[Step]) -> None:
+    for step in of_kind(steps, Restore):
+        with session.report.step(f"restore the release and the settings of {step.subject}"):
+            switch.back(session, step.service)
+
+
+def _switch(session: Session, steps: Sequence[Step]) -> Session:
+    """Switch the services that have worked, one after the other, then save them.  If one fails, all return."""
+    begun: list[Service] = []
+    try:
+        for step in of_kind(steps, Switch):
+            if step.may_undo:
+                begun.append(step.service)
+                switch.forward(session, step.service)
+    except switch.DidNotStayUp as error:
+        lines = failures.explain(session, begun[-1], error)
+        for service in reversed(begun):
+            lines.append(_undo(session, service.id))
+        raise ClusterError(secrets.masked(session, "\n".join(lines), begun, _unsaved(steps))) from error
+
+    _save_secrets(session, steps)
+    stopped = [step.service for step in of_kind(steps, Change) if step.stays_stopped]
+    return _save(session, steps, [*begun, *stopped])
+
+
+def _undo(session: Session, service_id: str) -> str:
+    """Switch a service back to its saved state.  Returns the result as a sentence."""
+    saved = session.spec.service(service_id)
+    assert saved is not None
+    current = history.with_status(session.spec, service_id, "current")
+    target = f"release {current.number}" if current else "its former settings"
+    try:
+        with session.report.step(f"return {service_id} to {target}"):
+            switch.back(session, saved)
+        view = views.find(session, service_id)
+    except ClusterError as error:
+        return f"{service_id} could not return to {target}: {error}. To try again: fab up {session.spec.name}"
+    place = f" on {view.node}" if view.node else ""
+    return f"{service_id} has returned to {target}, and is {view.state}{place}"
+
+
+def _correct(session: Session, steps: Sequence[Step]) -> Session:
+    """Save and switch the services that have no way back, such as those that have never worked."""
+    services = [step.service for step in of_kind(steps, Switch) if not step.may_undo]
+    session = _save(session, steps, services)
+    lines = []
+    for service in services:
+        try:
+            switch.forward(session, service)
+        except switch.DidNotStayUp as error:
+            lines += failures.explain(session, service, error)
+            lines.append(f"{service.id} keeps its new settings, since it has no working ones to return to")
+    if lines:
+        raise ClusterError(secrets.masked(session, "\n".join(lines), services))
+    return session
+
+
+def _change_stopped(session: Session, steps: Sequence[Step]) -> None:
+    services = [step.configured for step in of_kind(steps, Change) if step.stays_stopped]
+    if services:
+        running.put(session, services, keep_stopped=[service.id for service in services])
+
+
+def _unsaved(steps: Sequence[Step]) -> dict[str, str]:
+    return {step.subject: step.value for step in of_kind(steps, SaveSecret)}
+
+
+def _save_secrets(session: Session, steps: Sequence[Step]) -> None:
+    secrets.save(session, _unsaved(steps))
+
+
+def _save(
+    session: Session, steps: Sequence[Step], services: Sequence[Service], removed: Collection[str] = ()
+) -> Session:
+    """Save services with their releases as the current ones, and forget the removed ones, in one write."""
+    by_id = {service.id: service for service in (*session.spec.services, *services)}
+    spec = replace(session.spec, services=tuple(by_id[key] for key in by_id if key not in removed))
+
+    # A service that only gets its place now has its release after its switch.
+    targets = {step.subject: step.service for step in of_kind(steps, Save)}
+    complete = [service.id for service in services if targets.get(service.id) == service]
+    for step in of_kind(steps, Activate):
+        if step.subject in complete:
+            spec = history.activate(spec, step.release, former="rolled back")
+    abandoned = [step.subject for step in of_kind(steps, GiveUp)]
+    spec = history.settle(spec, [*complete, *abandoned, *removed], "interrupted")
+    return session if spec == session.spec else session.save_spec(spec)
+
+
+def _manifest_differs(session: Session, before: Session) -> bool:
+    is_needed = manifest.is_needed(before.spec) or manifest.is_needed(session.spec)
+    return is_needed and staging.render(session) != staging.render(before)
+
+
+def prune_removed(session: Session, before: Session, ids: Collection[str]) -> None:
+    """Delete the releases and the files of secrets of services that the specification no longer has."""
+    session = _save(session, (), (), ids)
+    if any(node.running for node in session.members()) and _manifest_differs(session, before):
+        staging.prune(session)
