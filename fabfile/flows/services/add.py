@@ -13,7 +13,7 @@ from ...effects import changes
 from ..facts import pacemaker
 from ..pacemaker import configuration, quorum, settling
 from ..session import Session
-from . import addresses, delivery, deploy, hosts, phase, running
+from . import addresses, delivery, deploy, goals, hosts, phase, running
 from .checks import check
 
 
@@ -35,7 +35,7 @@ def add(session: Session, service: Service) -> ServiceView:
     present = pacemaker.services(session, nodes)
 
     if service.id in present and saved and saved.release and differing(saved, service) == ["release"]:
-        return deploy.update(session, prepared).service
+        return deploy.update(session, goals.read(session, [service])).service
     if service.id in present and is_saved:
         changes.begin()
         # An earlier call was interrupted after the cluster had accepted the service: it only remains to wait

@@ -5,11 +5,12 @@ from dataclasses import dataclass, replace
 from typing import Any
 
 from ...core.errors import ClusterError, NotFound, Problem, UsageError, named
+from ...core.pacemaker.status import ClusterStatus
 from ...core.pacemaker.views import ServiceView
 from ...core.preview import Step
 from ...core.releases import history, manifest
+from ...core.releases.plan import Goal, with_known_source
 from ...core.services import change, rolling
-from ...core.services.difference import Changed, differing
 from ...core.spec.release import Release
 from ...core.spec.service import Service
 from ...effects import changes, keys
@@ -17,9 +18,8 @@ from ..facts import pacemaker
 from ..pacemaker import quorum, settling
 from ..releases import secrets, staging
 from ..session import Session
-from . import delivery, hosts, running, switch, views
+from . import goals, hosts, planning, reconcile, running, views
 from .checks import check
-from .delivery import Delivery
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -95,35 +95,18 @@ def deploy(session: Session, service_id: str, source: str, settings: Mapping[str
     return, with the reason and the log.
     """
     wanted = with_changes(session, service_id, source, settings)
-    return update(session, delivery.prepare(session, [wanted]))
+    return update(session, goals.read(session, [wanted]))
 
 
-def update(session: Session, prepared: Delivery) -> Deployed:
-    """Like deploy(), for one service that was prepared."""
-    [wanted] = prepared.services
-    saved = _saved(session, wanted.id)
-    nodes = session.running()
-    hosts.look(session, nodes, [wanted])
-    present = _require_switchable(session, wanted.id)
+def update(session: Session, goal: Goal) -> Deployed:
+    """Like deploy(), for a goal of one service."""
+    [wanted] = goal.services
+    hosts.look(session, session.running(), [wanted])
+    _require_switchable(session, wanted.id)
 
-    is_unfinished = _is_unfinished(session, wanted.id)
-    content = history.content_of(session.spec, wanted)
-    is_lost = content is None or not all(session.store.archive(sha256) for sha256, _ in content.archives)
     # The same files from another place are no change.
-    differences = {*differing(saved, wanted), *differing(present, wanted)} - {"source"}
-    if not (differences or is_unfinished or is_lost):
-        changes.begin()
-        return _result(session, wanted.id, changed=False)
-
-    delivery.require_possible(session, prepared)
-    hosts.check_hosts(session, nodes, [wanted])
-    changes.begin(*delivery.steps(session, prepared), _switch_step(saved, wanted))
-    session = delivery.stage(session, prepared)
-    with delivery.giving_up_on_error(session, prepared.ids):
-        delivery.switch_all(session, prepared)
-    session = delivery.save(session, prepared, proven=True)
-    staging.prune(session)
-    return _result(session, wanted.id, changed=True)
+    unmoved = with_known_source(session.spec, goal)
+    return _reach(session, goal if planning.steps(session, unmoved) else unmoved)
 
 
 def rollback(session: Session, service_id: str, number: int | None = None) -> Deployed:
@@ -134,28 +117,25 @@ def rollback(session: Session, service_id: str, number: int | None = None) -> De
     saved = _saved(session, service_id)
     current = history.with_status(session.spec, service_id, "current")
     if current and number in (None, current.number) and _is_unfinished(session, service_id):
-        return _give_up(session, saved)
+        _require_switchable(session, service_id)
+        return _reach(session, Goal(services=[saved]))
     release = _earlier(session, service_id, number)
     if release == current:
         changes.begin()
-        return _result(session, service_id, changed=False)
+        return _result(session, quorum.require(session), service_id, changed=False)
     wanted = secrets.with_version(session, history.with_settings(saved, release.service))
     if lacking := [name for name in wanted.secrets if secrets.value(session, name) is None]:
         text = f"release {release.number} needs the secret {lacking[0]}. To set it: fab secrets.set"
         raise UsageError(Problem(service_id, "", f"{text} {session.spec.name} {lacking[0]}"))
     check(session, wanted)
     _require_switchable(session, service_id)
-    prepared = Delivery([wanted])
-    delivery.require_possible(session, prepared)
+    return _reach(session, Goal(services=[wanted], rollback=release))
 
-    changes.begin(_switch_step(saved, wanted))
-    session = delivery.stage(session, prepared)
-    with delivery.giving_up_on_error(session, prepared.ids):
-        delivery.switch_all(session, prepared)
-    activated = history.activate(session.spec, release, former="rolled back")
-    session = delivery.save(replace(session, spec=activated), prepared, proven=True)
-    staging.prune(session)
-    return _result(session, service_id, changed=True)
+
+def _reach(session: Session, goal: Goal) -> Deployed:
+    [wanted] = goal.services
+    result = reconcile.run(session, goal)
+    return _result(result.session, result.status, wanted.id, changed=bool(result.steps))
 
 
 def _is_unfinished(session: Session, service_id: str) -> bool:
@@ -164,24 +144,13 @@ def _is_unfinished(session: Session, service_id: str) -> bool:
     return service_id in mixed or history.with_status(session.spec, service_id, "pending") is not None
 
 
-def _give_up(session: Session, saved: Service) -> Deployed:
-    """Return from an interrupted deployment to the current release, which is the last good one."""
-    _require_switchable(session, saved.id)
-    changes.begin(Step(saved.id, "give up its unfinished deployment"))
-    with session.report.step(f"return {saved.id} to its current release"):
-        switch.back(session, saved)
-    session = session.save_spec(history.settle(session.spec, [saved.id], "interrupted"))
-    staging.prune(session)
-    return _result(session, saved.id, changed=True)
-
-
 def migrate(session: Session, service_id: str) -> None:
     """Run the migration of a service's current release again.  Raises UsageError if it has none."""
     service = _saved(session, service_id)
     if not service.migrate:
         remedy = f"fab service.deploy {session.spec.name} {service_id} SOURCE --migrate=SCRIPT"
         raise UsageError(Problem(service_id, "", f"has no migration. To set one: {remedy}"))
-    delivery.require_possible(session, Delivery([service]))
+    planning.require_suppliers(session, [service])
     changes.begin(Step(service_id, f"migrate: {service.migrate}"))
     nodes = staging.stage(session, service_id, [manifest.subject(service)])
     staging.migrate(session, nodes, service, keys.mark())
@@ -198,18 +167,16 @@ def _saved(session: Session, service_id: str) -> Service:
     return service
 
 
-def _require_switchable(session: Session, service_id: str) -> Service:
-    """The service as the cluster has it.  Raises ClusterError if Pacemaker would not restart it."""
+def _require_switchable(session: Session, service_id: str) -> None:
+    """Raise ClusterError if Pacemaker would not restart a service."""
     name = session.spec.name
     settling.require_free(session, quorum.require(session), [service_id])
-    present = pacemaker.services(session, session.running()).get(service_id)
-    if present is None:
+    if service_id not in planning.present(session):
         raise ClusterError(f"the cluster does not know {service_id}. To add it again: fab up {name}")
     if service_id in change.halted(pacemaker.cib(session, session.running())):
         raise ClusterError(
             f"a command has stopped {service_id}. To start it: fab service.restart {name} {service_id}"
         )
-    return present
 
 
 def _earlier(session: Session, service_id: str, number: int | None) -> Release:
@@ -227,12 +194,7 @@ def _earlier(session: Session, service_id: str, number: int | None) -> Release:
     )
 
 
-def _switch_step(saved: Service, wanted: Service) -> Step:
-    action = "restart its copies one at a time" if wanted.copies else "restart"
-    return Step(wanted.id, action, tuple(Changed(before=saved, after=wanted).lines()))
-
-
-def _result(session: Session, service_id: str, *, changed: bool) -> Deployed:
+def _result(session: Session, status: ClusterStatus, service_id: str, *, changed: bool) -> Deployed:
     current = history.with_status(session.spec, service_id, "current")
-    view = running.require_running(session, quorum.require(session), service_id)
+    view = running.require_running(session, status, service_id)
     return Deployed(service=view, number=current.number if current else 0, changed=changed)
