@@ -13,7 +13,7 @@ from ...effects import changes
 from ..facts import pacemaker
 from ..pacemaker import settling
 from ..session import Session
-from . import addresses, delivery, views
+from . import addresses, reconcile, views
 from . import running as services
 
 
@@ -82,4 +82,4 @@ def _remove(session: Session, ids: Sequence[str]) -> None:
                 before.save_spec(before.spec)
                 raise
     addresses.release(session, [*before.spec.services, *present.values()])
-    delivery.tidy(session, before)
+    reconcile.prune_removed(session, before, ids)

@@ -1,12 +1,13 @@
 """Set, list and remove the secrets of a cluster; a change restarts the services that use it."""
 
-from dataclasses import dataclass
+from collections.abc import Mapping
+from dataclasses import dataclass, replace
 
 from ...core import limits
 from ...core.errors import NotFound, Problem, UsageError, named, shown
 from ...core.preview import Step
+from ...core.releases.plan import Goal, secret_step
 from ...core.report import listed
-from ...core.services import change
 from ...core.spec import alerts
 from ...core.spec.service import Service
 from ...core.spec.service_checks import secret_names
@@ -14,12 +15,9 @@ from ...effects import changes, keys
 from ...effects.files.text import SECRET, expanded, read_secret
 from ...effects.store import log
 from ..alerts import receivers
-from ..facts import pacemaker
-from ..pacemaker import quorum, settling
-from ..releases import secrets, staging
+from ..releases import secrets
 from ..session import Session
-from . import delivery, running
-from .delivery import Delivery
+from . import goals, planning, reconcile
 
 
 @dataclass(frozen=True)
@@ -57,45 +55,28 @@ def set_secret(session: Session, name: str, value: str = "", file: str = "") -> 
 
 
 def _save(session: Session, name: str, value: str) -> list[str] | None:
-    unsaved = {name: value}
-    users = [secrets.with_version(session, service, unsaved) for service in _users(session, name)]
+    is_same = secrets.value(session, name) == value
+    users = _users(session, name)
     if not users or not any(node.running for node in session.members()):
-        is_same = secrets.value(session, name) == value
-        delivery.save(session, Delivery(users, secrets=unsaved), proven=False)
-        changes.begin(*([] if is_same else [Step(name, "save its value")]))
+        # `up` gives the services the new version of their secrets.
+        step = secret_step(name, value, replaces=secrets.value(session, name) is not None)
+        secrets.save(session, {name: value})
+        changes.begin(*([] if is_same else [step]))
         return None if is_same else []
 
-    settling.require_free(session, quorum.require(session), [service.id for service in users])
-    cib = pacemaker.cib(session, session.running())
-    present = pacemaker.services(session, session.running())
-    outdated = [
-        service for service in users if service.id in present and _is_outdated(session, service, present)
-    ]
-    if not outdated and secrets.value(session, name) == value:
-        changes.begin()
+    goal = goals.with_versions(session, Goal(services=users, secrets={name: value}, add_missing=False))
+    present = planning.present(session)
+    outdated = [service for service in goal.services if _is_outdated(session, service, present)]
+    result = reconcile.run(session, replace(goal, services=outdated))
+    if not result.steps:
         return None
-
-    halted = change.halted(cib)
-    restarted = Delivery([service for service in outdated if service.id not in halted], secrets=unsaved)
-    delivery.require_possible(session, restarted)
-    changes.begin(
-        Step(name, "save its value"), *(Step(service_id, "restart") for service_id in restarted.ids)
-    )
-    with delivery.giving_up_on_error(session, restarted.ids):
-        staging.stage(session, name, (), users, unsaved)
-        delivery.switch_all(session, restarted)
-    session = delivery.save(session, Delivery(users, secrets=unsaved), proven=False)
-    if stopped := [service for service in outdated if service.id in halted]:
-        running.put(session, stopped, keep_stopped=halted)
-    staging.prune(session)
-    return restarted.ids
+    return [step.subject for step in result.steps if step.effect == "restart"]
 
 
-def _is_outdated(session: Session, service: Service, present: dict[str, Service]) -> bool:
+def _is_outdated(session: Session, service: Service, present: Mapping[str, Service]) -> bool:
     """Whether the cluster or the specification has another version of a service's secrets."""
-    return (
-        service not in session.spec.services or present[service.id].secrets_version != service.secrets_version
-    )
+    configured = present.get(service.id, service)
+    return service not in session.spec.services or configured.secrets_version != service.secrets_version
 
 
 def remove(session: Session, name: str) -> None:
