@@ -4,8 +4,6 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Literal, TypeVar
 
-from .report import listed
-
 # What allows a step: the answer at a terminal, if there is one; that answer or `yes`; only `delete_data`.
 Approval = Literal["", "terminal", "yes", "delete_data"]
 
@@ -51,7 +49,7 @@ def summary(steps: Iterable[Step]) -> list[str]:
         names = subjects.setdefault(step.action.partition(": ")[0], [])
         if step.subject not in names:
             names.append(step.subject)
-    return [f"{listed(names)}: {action}" for action, names in subjects.items()]
+    return [f"{', '.join(names)}: {action}" for action, names in subjects.items()]
 
 
 @dataclass(frozen=True)

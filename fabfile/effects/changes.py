@@ -86,7 +86,7 @@ def announce(*steps: Step) -> None:
 
 @contextmanager
 def journal() -> Iterator[list[Step]]:
-    """The steps that the block announces, also in a real run.  A journal around this one gets none of them."""
+    """The steps that the block announces, also in a real run.  An outer journal gets none of them."""
     entries: list[Step] = []
     token = _journal.set(entries)
     try:
@@ -100,9 +100,11 @@ def unannounced() -> Iterator[None]:
     """Leave the steps that the block announces out of a dry run."""
     run = current()
     before = list(run.steps) if run else []
-    yield
-    if run:
-        run.steps = before
+    try:
+        yield
+    finally:
+        if run:
+            run.steps = before
 
 
 def begin(*steps: Step | Callable[[], Iterable[Step]]) -> None:

@@ -25,7 +25,6 @@ if TYPE_CHECKING:
     from . import membership as membership
     from . import metrics as metrics
     from . import nodes as nodes
-    from . import options as options
     from . import overview as overview
     from . import pacemaker as pacemaker
     from . import postgresql as postgresql
@@ -33,6 +32,7 @@ if TYPE_CHECKING:
     from . import releases as releases
     from . import services as services
     from . import session as session
+    from . import settings as settings
     from . import sirikata as sirikata
     from . import software as software
     from . import status as status

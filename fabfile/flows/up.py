@@ -1,30 +1,37 @@
-"""Create or repair a whole cluster: apply its phases in order, until none of them has a step left."""
+"""Create, change or repair a whole cluster: apply its phases in order, until none of them has a step left."""
 
-from collections.abc import Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ..core.errors import ClusterError
-from ..core.preview import Preview, Step
+from ..core.clusterfile.wanted import Wanted
+from ..core.consent import Consent
+from ..core.errors import ClusterError, UsageError
+from ..core.preview import Preview, Step, summary
 from ..core.releases import manifest
 from ..core.spec.cluster import ClusterSpec
 from ..effects import changes
 from ..effects.waiting import wait_until
+from . import settings
 from .alerts import phase as alerts
 from .fencing import phase as fencing
 from .machines import access, data_restore, names
 from .machines import phase as machines
 from .membership import phase as membership
-from .membership import release, votes
+from .membership import release, shrink, votes
 from .metrics import phase as metrics
 from .pacemaker import capabilities
 from .phase import Phase
+from .postgresql import edits as wanted_databases
 from .postgresql import phase as databases
+from .postgresql.edits import Added
 from .puppet import phase as puppet
 from .releases import phase as releases
 from .services import network
 from .services import phase as services
 from .session import Session
+from .software import phase as software
 from .team import operators
 
 # A phase can disturb an earlier one, so a pass that had steps is followed by another.
@@ -32,100 +39,209 @@ _PASSES = 2
 # Seconds for the last change to show in the facts: Pacemaker starts a fence device after it has accepted it.
 _SETTLE_TIMEOUT = 15.0
 
+Phases = Sequence[Phase[Any]]
 
-def phases(
-    spec: ClusterSpec, timeout: float | None = None, *, with_services: bool = True
-) -> list[Phase[Any]]:
-    """The phases, in order.  Each may rely on the results of those before it."""
-    resources: list[Phase[Any]] = [
+
+@dataclass
+class Run:
+    """One `up`.
+
+    timeout  seconds for machines to respond; the default depends on the provider
+    added    receives each new database with its passwords
+    steps    those that it has taken so far
+    """
+
+    session: Session
+    wanted: Wanted = field(default_factory=Wanted)
+    consent: Consent = field(default_factory=Consent)
+    timeout: float | None = None
+    added: Added = lambda view, passwords: None
+    steps: list[Step] = field(default_factory=list)
+
+
+def phases(run: Run) -> list[Phase[Any]]:
+    """The phases after that of settings, in order.  Each may rely on the results of those before it.
+
+    Additions come before the services and removals after them, so that no service lacks what it needs.
+    """
+    wanted = run.wanted
+    foundations: list[Phase[Any]] = [
         capabilities.PHASE,
         network.PHASE,
         data_restore.PHASE,
         release.PHASE,
         databases.PHASE,
     ]
-    if with_services:
-        resources += [releases.PHASE, services.PHASE]
-    needs_puppet = spec.types or spec.databases or spec.software or manifest.is_needed(spec)
+    additions: list[Phase[Any]] = []
+    removals: list[Phase[Any]] = []
+    if wanted.software is not None:
+        additions.append(software.additions(wanted.software))
+    if wanted.databases is not None:
+        additions.append(wanted_databases.additions(wanted.databases, run.added))
+        removals.append(wanted_databases.removals(wanted.databases))
+    if wanted.software is not None:
+        removals.append(software.removals(wanted.software))
+
+    # Unless services have to leave them first, nodes go before anything is spent on their repair.
+    keeps_services = wanted.services is None
+    leaving = shrink.phase(wanted.leaving, is_first=keeps_services)
+    early = [*foundations, releases.PHASE, services.PHASE] if keeps_services else foundations
     return [
-        machines.phase(timeout),
+        *([leaving] if keeps_services else []),
+        machines.phase(run.timeout),
         operators.PHASE,
         access.PHASE,
-        membership.phase(early=[] if needs_puppet else resources),
+        membership.phase(_while_puppet_starts(run, early)),
         names.PHASE,
         puppet.PHASE,
         votes.PHASE,
         fencing.PHASE,
         alerts.PHASE,
-        *resources,
+        *foundations,
+        *additions,
+        releases.PHASE,
+        services.phase(wanted.services),
+        *removals,
+        *([] if keeps_services else [leaving]),
         metrics.PHASE,
     ]
 
 
-@dataclass
-class Outcome:
-    """The cluster after `up`, and the changes, one sentence each."""
+def _while_puppet_starts(run: Run, early: Phases) -> Callable[[Session], None]:
+    """What new local nodes do while their Puppet server starts: those phases, unless they need Puppet."""
 
-    session: Session
-    changes: list[str]
+    def apply_early(session: Session) -> None:
+        if not _needs_puppet(session.spec):
+            for phase in early:
+                _apply(run, phase, session.reload())
+
+    return apply_early
 
 
-def bring_up(session: Session, first: Phase[Any] | None = None, *, timeout: float | None = None) -> Outcome:
-    """Apply the specification to the cluster.  Raises ClusterError with the differences that remain.
+def _needs_puppet(spec: ClusterSpec) -> bool:
+    return bool(spec.types or spec.databases or spec.software) or manifest.is_needed(spec)
 
-    `first`: a phase that edits the specification, and runs once.  `timeout`: seconds for machines to respond.
+
+def bring_up(run: Run) -> Run:
+    """Make the cluster as it is wanted, and report the steps.  May be interrupted and repeated.
+
+    Raises UsageError before any change, unless only the nodes can find the problem; ClusterError with the
+    differences that remain.  A dry run announces the same steps, and ends here.
     """
-    outcome = Outcome(session, [])
-    if first:
-        _apply([first], outcome)
-    return finish(outcome, timeout)
-
-
-def finish(outcome: Outcome, timeout: float | None = None) -> Outcome:
-    """Apply all phases after the changes of an outcome, and report the result."""
-    ordered = phases(outcome.session.spec, timeout)
-    converge(ordered, outcome)
-
-    session = outcome.session
-    for phase in ordered:
-        phase.warn(session)
-    session.report.note(f"{session.spec.name} is up: " + ("; ".join(outcome.changes) or "no changes"))
-    return outcome
-
-
-def converge(ordered: Sequence[Phase[Any]], outcome: Outcome) -> None:
-    """Apply phases until none has a step left, and update the outcome.  A dry run ends here."""
-    for _ in range(_PASSES):
-        had_steps = _apply(ordered, outcome)
+    first = settings.phase(run.wanted)
+    ordered = phases(run)
+    foreseen = _forecast(run, [first, *ordered])
+    if changes.active():
+        _rehearse(run, [first, *ordered], foreseen)
         changes.begin()
-        if not had_steps:
-            return
-    _require_no_steps(batched(outcome.session, ordered), ordered)
+    run.consent.require([step for steps in foreseen.values() for step in steps])
 
-
-def _apply(ordered: Sequence[Phase[Any]], outcome: Outcome) -> bool:
-    """Plan and apply each phase once, and update the outcome.  Returns whether any phase had a step."""
-    had_steps = False
+    with _announcing(run):
+        _apply(run, first, run.session)
+        _converge(run, ordered)
     for phase in ordered:
-        steps = phase.steps(batched(outcome.session, ordered))
-        if not steps:
+        phase.warn(run.session)
+    _report(run)
+    return run
+
+
+def _forecast(run: Run, ordered: Phases) -> dict[Phase[Any], list[Step]]:
+    """The steps from the saved specification to the wanted one, as far as they are known at the start."""
+    session = _batched(run.session, ordered)
+    foreseen = {}
+    for phase in ordered:
+        if phase.forecast is None:
             continue
-        had_steps = True
-        if changes.active():
+        with _as_problems_of_input(run, phase):
+            steps = phase.forecast(session)
+        foreseen[phase] = steps
+        if steps:
+            # Without the batch, whose questions would be about things that do not exist yet.
+            session = replace(session, spec=phase.predict(session.spec, steps), batch=())
+    return foreseen
+
+
+def _rehearse(run: Run, ordered: Phases, foreseen: Mapping[Phase[Any], Sequence[Step]]) -> None:
+    """Announce the steps of all phases.  Repairs are left out from where they depend on missing machines."""
+    session = run.session
+    is_known = True
+    for phase in ordered:
+        try:
+            if phase in foreseen:
+                steps = foreseen[phase]
+            else:
+                steps = phase.steps(_batched(session, ordered)) if is_known else []
             changes.announce(*steps)
-            phase.rehearse(outcome.session, steps)
-        else:
-            outcome.changes += phase.apply(outcome.session, steps)
-        outcome.session = outcome.session.reload()
-    return had_steps
+            if steps and is_known:
+                with _as_problems_of_input(run, phase):
+                    phase.rehearse(session, steps)
+                session = session.reload()
+        except changes.Ended:
+            is_known = False
 
 
-def batched(session: Session, ordered: Sequence[Phase[Any]]) -> Session:
+def _converge(run: Run, ordered: Phases) -> None:
+    """Apply the phases until none has a step left."""
+    for _ in range(_PASSES):
+        taken = len(run.steps)
+        for phase in ordered:
+            _apply(run, phase, run.session, ordered)
+        if len(run.steps) == taken:
+            return
+    _require_no_steps(_batched(run.session, ordered), ordered)
+
+
+def _apply(run: Run, phase: Phase[Any], session: Session, batch: Phases = ()) -> None:
+    """Plan a phase, and take its steps.  One that could not be foreseen needs consent like any other."""
+    with _as_problems_of_input(run, phase):
+        steps = phase.steps(_batched(session, batch))
+    if not steps:
+        return
+    run.consent.require(steps)
+    run.steps += [step.shown() for step in steps]
+    with _as_problems_of_input(run, phase):
+        phase.apply(session, steps)
+    run.session = session.reload()
+
+
+@contextmanager
+def _as_problems_of_input(run: Run, phase: Phase[Any]) -> Iterator[None]:
+    """Give the problems of a phase that applies a part of a file the lines of that file."""
+    try:
+        yield
+    except UsageError as error:
+        if phase.forecast is None or run.wanted.error is None:
+            raise
+        raise run.wanted.error(error.problems) from error
+
+
+@contextmanager
+def _announcing(run: Run) -> Iterator[None]:
+    """Give the timeline the steps of the phases, instead of those of the flows that they call."""
+    try:
+        with changes.journal():
+            yield
+    finally:
+        changes.announce(*run.steps)
+
+
+def _batched(session: Session, ordered: Phases) -> Session:
     """The session that asks the questions of all phases as soon as it has to ask one."""
     return replace(session, batch=[phase.questions for phase in ordered])
 
 
-def _require_no_steps(session: Session, ordered: Sequence[Phase[Any]]) -> None:
+def _report(run: Run) -> None:
+    name = run.session.spec.name
+    report = run.session.report
+    if not run.steps:
+        report.note(f"{name} is up: no changes")
+        return
+    report.note(f"{name} is up, after these steps:")
+    for line in summary(run.steps):
+        report.note(f"  {line}")
+
+
+def _require_no_steps(session: Session, ordered: Phases) -> None:
     """Raise ClusterError with the steps that remain."""
     remaining: list[Step] = []
 

@@ -10,9 +10,10 @@ from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, Unpack
 from fabric import Group, ThreadingGroup
 
 from .. import flows
+from ..core.consent import Consent
 from ..core.errors import UsageError
 from ..core.pacemaker.rolling import Kind, Work
-from ..core.preview import FilePlan
+from ..core.preview import FilePlan, summary
 from ..core.report import Report, Silent
 from ..core.spec.cluster import DEFAULT_SIZE, ClusterSpec, ProviderName, new_spec, require_valid
 from ..core.spec.database import Database
@@ -68,6 +69,7 @@ if TYPE_CHECKING:
     from ..flows.sirikata.rollout import RolledOut
     from ..flows.sirikata.types import Typed
     from ..flows.status import Status
+    from ..flows.up import Run
     from ..flows.watch import Event
 
 P = ParamSpec("P")
@@ -216,9 +218,8 @@ class Cluster:
                 flows.machines.boot.require_room(wanted)
             self._define(wanted)
         with self._launch("up", force=force) as session:
-            options = flows.options.phase(request, force=force, shrink=shrink)
-            outcome = flows.up.bring_up(session, options)
-            return flows.status.status(outcome.session)
+            requested = flows.settings.requested(session, request, force=force, shrink=shrink)
+            return _status_after(flows.up.Run(session, requested, Consent(yes=shrink)))
 
     # The cluster file
 
@@ -229,22 +230,20 @@ class Cluster:
         yes: bool = False,
         delete_data: bool = False,
         force: bool = False,
-        confirm: "Callable[[Sequence[Step]], bool]" = lambda steps: False,
+        confirm: "Callable[[Sequence[Step]], bool] | None" = None,
         added: "Callable[[DatabaseView, Mapping[str, str]], None]" = lambda found, passwords: None,
     ) -> "Status":
         """Make the cluster match the result of read_cluster_file(); create or adopt it if this home lacks it.
 
-        `yes`: allow the removal of nodes and services; otherwise `confirm` is asked.  `delete_data`: allow
-        that of databases.  `added` receives each new database with its passwords.  Raises UsageError with
-        every edit that cannot be applied.
+        `yes`: allow the steps that delete something or undo a command; otherwise `confirm` is asked,
+        also before a secret is replaced.  `delete_data`: allow the removal of databases.  `added` receives
+        each new database with its passwords.  Raises UsageError with every edit that cannot be applied.
         """
-        consent = flows.clusterfile.apply.Consent(
-            yes=yes, confirm=confirm, delete_data=delete_data, force=force
-        )
+        consent = Consent(yes=yes, delete_data=delete_data, confirm=confirm)
         self._open_for(file, delete_data=delete_data)
         with self._launch("up", force=True) as session:
-            outcome = flows.clusterfile.apply.apply(session, file, consent, added)
-            return flows.status.status(outcome.session)
+            run = flows.clusterfile.apply.apply(session, file, consent, added, force=force)
+            return flows.status.status(run.session)
 
     def plan(self, file: "ClusterFile") -> "FilePlan":
         """The steps of apply(), from the file and the live cluster; changes nothing."""
@@ -253,7 +252,11 @@ class Cluster:
         def compare() -> None:
             self._open_for(file)
             with self._change("plan") as session:
-                unmanaged.extend(flows.clusterfile.apply.preview(session, file))
+                try:
+                    flows.clusterfile.apply.apply(session, file, Consent(), lambda *_: None, force=True)
+                except changes.Ended:
+                    # Afterwards, since the plan has asked all questions by one command.
+                    unmanaged.extend(flows.clusterfile.apply.unmanaged(session))
 
         return FilePlan(preview(compare).steps, name=self.name, unmanaged=tuple(unmanaged))
 
@@ -263,7 +266,7 @@ class Cluster:
             raise UsageError(f"{file.path} describes the cluster {file.spec.name!r}, not {self.name!r}")
         if self.exists:
             return
-        wanted = flows.clusterfile.apply.bare(file)
+        wanted = flows.clusterfile.wanted.without_contents(file)
         with flows.session.locked(self.name, "up") as store:
             flows.adopt.adopt_if_present(store, wanted, self.report, self.options)
         if not self.exists:
@@ -345,7 +348,7 @@ class Cluster:
 
     def _repair(self) -> list[str]:
         with self._launch("cluster.watch") as session:
-            return flows.up.bring_up(session).changes
+            return summary(flows.up.bring_up(flows.up.Run(session)).steps)
 
     def nodes(self) -> list[Node]:
         """The present nodes, by index, without the Puppet master."""
@@ -368,8 +371,7 @@ class Cluster:
         more machines than this host has resources for.
         """
         with self._launch("cluster.nodes.boot", force=force) as session:
-            outcome = flows.up.bring_up(session, timeout=timeout)
-            return flows.status.status(outcome.session)
+            return _status_after(flows.up.Run(session, timeout=timeout))
 
     def launch(self, *, force: bool = False) -> "Inventory":
         """Start every machine that does not run, without waiting.  Returns all machines."""
@@ -455,8 +457,7 @@ class Cluster:
         """
         with self._launch("cluster.nodes.add", force=force) as session:
             session = flows.membership.add.nodes(session, count, hosts, force=force)
-            outcome = flows.up.bring_up(session)
-            return flows.status.status(outcome.session)
+            return _status_after(flows.up.Run(session))
 
     def remove_node(self, index: int) -> "Status":
         """Remove a node for good, after its services have moved; its name is never used again.
@@ -477,8 +478,7 @@ class Cluster:
         with self._launch("cluster.nodes.replace") as session:
             clear = flows.membership.replace.clear
             session = clear(session, index, host=host, instance_type=instance_type)
-            outcome = flows.up.bring_up(session)
-            return flows.status.status(outcome.session)
+            return _status_after(flows.up.Run(session))
 
     def change_release(self, release: str) -> "Status":
         """Replace all machines by machines of a newer Debian release, `trixie`.
@@ -488,8 +488,7 @@ class Cluster:
         """
         with self._launch("cluster.roll") as session:
             session = flows.membership.release.clear(session, release)
-            outcome = flows.up.bring_up(session)
-            return flows.status.status(outcome.session)
+            return _status_after(flows.up.Run(session))
 
     def roll(
         self,
@@ -1043,6 +1042,10 @@ class Cluster:
         account is already gone.
         """
         return self._do("cluster.nodes.release", flows.machines.imports.release, index, user=user, pem=pem)
+
+
+def _status_after(run: "Run") -> "Status":
+    return flows.status.status(flows.up.bring_up(run).session)
 
 
 def overview(report: Report | None = None, config: "Config | None" = None) -> list[dict[str, Any]]:

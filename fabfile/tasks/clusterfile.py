@@ -74,10 +74,13 @@ def schema(c: Any) -> None:
     text(library.clusterfile.schema())
 
 
+def has_terminal() -> bool:
+    """Whether a person can answer a question."""
+    return bool(sys.stdin and sys.stdin.isatty() and sys.stderr.isatty())
+
+
 def confirm(steps: Sequence[Step]) -> bool:
     """Ask the user at a terminal whether these steps may be taken."""
-    if not (sys.stdin and sys.stdin.isatty() and sys.stderr.isatty()):
-        return False
     for step_line in Preview(tuple(steps)).lines(effects=True):
         streams.err(step_line)
     streams.err("Type yes to go on:")

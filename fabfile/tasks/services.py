@@ -7,6 +7,7 @@ from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from ..core.preview import summary
 from ..core.spec.service_options import OPTIONS
 from . import accepts, cluster_named, node_named, options, show, task
 from .options.help import REPEATABLE, SERVICE_HELP, parameter, untyped
@@ -55,7 +56,8 @@ def apply(c: Any, name: str, file: str, dry_run: bool = False, keep: bool = Fals
         return
     found = act()
     counts = {"added": found.added, "changed": found.changed, "removed": found.removed}
-    done = ", ".join(f"{len(some)} {what}" for what, some in counts.items() if some)
+    phrases = [f"{len(some)} {what}" for what, some in counts.items() if some]
+    done = ", ".join([*phrases, *summary(found.others)])
     rest = "all services of the file are running" if found.wanted else "no services are left"
     line(f"{name}: {done or 'no changes'}; {rest}")
 

@@ -19,7 +19,7 @@ if TYPE_CHECKING:
     help={
         **flags.helps("up"),
         "file": "make the cluster match this cluster file, which also has its name",
-        "yes": "confirm that nodes and services are removed, by --size or by --file",
+        "yes": "confirm the steps of --size or --file that delete something, or undo a command",
         "delete_data": "confirm that databases which --file lacks are deleted, or that saved data are lost",
     },
     iterable=flags.repeatable("up"),
@@ -38,7 +38,7 @@ def up(c: Any, name: str, *, force: bool, yes: bool, file: str, delete_data: boo
             yes=yes,
             delete_data=delete_data,
             force=force,
-            confirm=clusterfile.confirm,
+            confirm=clusterfile.confirm if clusterfile.has_terminal() else None,
             added=clusterfile.show_database,
         )
         show.clusters.status(status)

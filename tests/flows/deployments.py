@@ -79,6 +79,7 @@ class Deployments(Cluster):
     staged      the releases and files of secrets that the nodes have
     migrations  the service and the script of each migration that ran
     stops       the id of the service of each process that ran and was stopped
+    changes     the number of changes of the cluster and the home
     patience    the number of changes after which the command is killed; negative: it is not
     """
 
@@ -95,6 +96,7 @@ class Deployments(Cluster):
     starts: int = 0
     patience: int = -1
     commands: int = 0
+    changes: int = 0
     access: Access = field(default_factory=Access)
 
     @property
@@ -168,6 +170,7 @@ class Deployments(Cluster):
         if self.patience == 0:
             raise Killed
         self.patience -= 1
+        self.changes += 1
 
     def forget(self, node: Node) -> None: ...
 

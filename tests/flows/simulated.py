@@ -137,6 +137,9 @@ class Cluster:
     def save_secret(self, name: str, content: bytes) -> None:
         self.secrets[name] = content
 
+    def secret_names(self, prefix: str) -> list[str]:
+        return sorted(name.removeprefix(prefix) for name in self.secrets if name.startswith(prefix))
+
     def forget_secret(self, name: str) -> None:
         self.secrets.pop(name, None)
 

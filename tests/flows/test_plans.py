@@ -5,6 +5,7 @@ from typing import Any
 
 import pytest
 
+from fabfile.core.clusterfile.plan import node_removals
 from fabfile.core.corosync import config
 from fabfile.core.corosync.device import DeviceView
 from fabfile.core.corosync.status import MemberStatus
@@ -13,9 +14,10 @@ from fabfile.core.fencing import configuration
 from fabfile.core.fencing.device import Device, Fencing
 from fabfile.core.pacemaker.status import ClusterStatus, MemberState, ResourceState
 from fabfile.core.preview import Preview, Step
+from fabfile.core.releases import plan as planner
 from fabfile.core.spec.ec2 import Ec2Options
 from fabfile.core.spec.request import new_request
-from fabfile.flows import options
+from fabfile.flows import settings
 from fabfile.flows.fencing import phase as fencing
 from fabfile.flows.machines import names
 from fabfile.flows.machines import phase as machines
@@ -26,6 +28,8 @@ from fabfile.flows.puppet import phase as puppet
 from fabfile.flows.services import network
 from fabfile.flows.services import phase as services
 from tests.builders import nodes, service, spec
+
+from .fakes import opened
 
 PAIR = spec(size=2)
 
@@ -39,10 +43,10 @@ def lines(steps: list[Step]) -> list[str]:
     [
         ({"size": 5}, {}, []),
         ({}, {"size": 3, "link": "off"}, []),
-        ({}, {"size": 5}, ["demo: grow to 5 nodes: node3, node4 join"]),
-        ({}, {"size": 1}, ["demo: shrink to 1 node: remove node1, node2"]),
-        ({}, {"link": "10.1.0.0/24"}, ["demo: add a second link over 10.1.0.0/24"]),
-        ({"link": "own"}, {"link": "off"}, ["demo: remove the second link"]),
+        ({}, {"size": 5}, ["node3: add it", "node4: add it"]),
+        ({}, {"size": 2}, ["node2: move its services away, and terminate its machine"]),
+        ({}, {"link": "10.1.0.0/24"}, ["demo: change link: (unset) -> 10.1.0.0/24"]),
+        ({"link": "own"}, {"link": "off"}, ["demo: change link: own -> (unset)"]),
         ({"provider": "ec2", "ec2": Ec2Options(ttl="8h")}, {}, []),
         (
             {"provider": "ec2", "ec2": Ec2Options(ttl="8h")},
@@ -52,12 +56,19 @@ def lines(steps: list[Step]) -> list[str]:
         (
             {"provider": "ec2"},
             {"ec2.instance_profile": "web"},
-            ["demo: save the instance profile web"],
+            ["demo: change instance-profile: (unset) -> web"],
         ),
     ],
 )
-def test_stated_options_are_saved(existing: dict[str, Any], stated: dict[str, Any], steps: list[str]) -> None:
-    assert lines(options.plan(spec(**existing), new_request("demo", stated))) == steps
+def test_stated_options_are_saved(
+    monkeypatch: pytest.MonkeyPatch, existing: dict[str, Any], stated: dict[str, Any], steps: list[str]
+) -> None:
+    monkeypatch.setattr(settings, "problems_of", lambda session, target: [])  # it asks the provider
+    session = opened(spec(**existing))
+    wanted = settings.requested(session, new_request("demo", stated), force=True, shrink=True)
+    assert (
+        lines([*settings.phase(wanted).steps(session), *node_removals(session.spec, wanted.leaving)]) == steps
+    )
 
 
 @pytest.mark.parametrize(
@@ -240,14 +251,15 @@ def test_an_unused_address_follows_the_network(address: str, facts: network.Fact
 
 
 @pytest.mark.parametrize(
-    ("facts", "actions"),
+    ("present", "actions"),
     [
-        (services.Facts({"web": service()}), []),
-        (services.Facts({"web": service(command="'/bin/true'"), "theirs": service("theirs")}), []),
-        (services.Facts({}), ["add"]),
-        (services.Facts({"web": service(command="/bin/false")}), ["change and restart"]),
-        (services.Facts({"web": service(on=1)}), ["change"]),
+        ({"web": service()}, []),
+        ({"web": service(command="'/bin/true'"), "theirs": service("theirs")}, []),
+        ({}, ["add"]),
+        ({"web": service(command="/bin/false")}, ["change and restart"]),
+        ({"web": service(on=1)}, ["change"]),
     ],
 )
-def test_services_are_compared_by_their_options(facts: services.Facts, actions: list[str]) -> None:
+def test_services_are_compared_by_their_options(present: dict[str, Any], actions: list[str]) -> None:
+    facts = services.Facts(planner.Goal(services=[service()]), planner.Facts(present=present))
     assert [step.action for step in services.plan(spec(services=(service(),)), facts)] == actions

@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from fabfile.core.errors import ClusterError, NodeError
+from fabfile.core.errors import ClusterError, NodeError, UsageError
 from fabfile.core.look import Question
 from fabfile.core.preview import Step
 from fabfile.core.result import Result
@@ -23,10 +23,9 @@ from .fakes import FakeRemote, opened
 def adding(missing: list[str], then: Callable[[Session], object] = lambda session: None) -> Phase[Any]:
     """A phase with a step for each item of the list, which it empties."""
 
-    def apply(session: Session, steps: Sequence[Step]) -> list[str]:
+    def apply(session: Session, steps: Sequence[Step]) -> None:
         missing.clear()
         then(session)
-        return [f"added {step.subject}" for step in steps]
 
     return Phase(
         gather=lambda session: missing,
@@ -35,10 +34,15 @@ def adding(missing: list[str], then: Callable[[Session], object] = lambda sessio
     )
 
 
+def bring_up(session: Session) -> list[str]:
+    """The subjects of the steps that `up` takes."""
+    return [step.subject for step in up.bring_up(up.Run(session)).steps]
+
+
 @pytest.fixture
 def phases(monkeypatch: pytest.MonkeyPatch) -> list[Phase[Any]]:
     ordered: list[Phase[Any]] = []
-    monkeypatch.setattr(up, "phases", lambda spec, timeout: ordered)
+    monkeypatch.setattr(up, "phases", lambda run: ordered)
     monkeypatch.setattr(up, "_SETTLE_TIMEOUT", 0)
     return ordered
 
@@ -46,15 +50,19 @@ def phases(monkeypatch: pytest.MonkeyPatch) -> list[Phase[Any]]:
 def test_phases_are_applied_in_order_and_a_second_run_changes_nothing(phases: list[Phase[Any]]) -> None:
     phases += [adding(["db"]), adding([]), adding(["web"])]
     session = opened(spec())
-    up.bring_up(session)
-    up.bring_up(session)
-    assert session.report.notes == ["demo is up: added db; added web", "demo is up: no changes"]
+    bring_up(session)
+    bring_up(session)
+    assert session.report.notes == [
+        "demo is up, after these steps:",
+        "  db, web: add",
+        "demo is up: no changes",
+    ]
 
 
 def test_a_phase_that_a_later_one_has_disturbed_is_applied_again(phases: list[Phase[Any]]) -> None:
     files = ["file"]
     phases += [adding(files), adding(["db"], then=lambda session: files.append("file"))]
-    assert up.bring_up(opened(spec())).changes == ["added file", "added db", "added file"]
+    assert bring_up(opened(spec())) == ["file", "db", "file"]
 
 
 def test_steps_that_remain_are_the_error_and_do_not_stop_later_phases(phases: list[Phase[Any]]) -> None:
@@ -62,7 +70,7 @@ def test_steps_that_remain_are_the_error_and_do_not_stop_later_phases(phases: li
     phases += [replace(adding(["device"]), apply=lambda session, steps: []), adding(services)]
     session = opened(spec())
     with pytest.raises(ClusterError, match=r"These steps remain:\n  device: add\nCheck") as caught:
-        up.bring_up(session)
+        bring_up(session)
     assert caught.value.exit_code == 1
     assert services == []
     assert session.report.notes == []
@@ -71,7 +79,7 @@ def test_steps_that_remain_are_the_error_and_do_not_stop_later_phases(phases: li
 def test_a_warning_does_not_make_it_fail(phases: list[Phase[Any]]) -> None:
     phases.append(replace(adding(["web"]), warnings=lambda spec, facts: ["no device"]))
     session = opened(spec())
-    up.bring_up(session)
+    bring_up(session)
     assert session.report.warnings == ["no device"]
 
 
@@ -79,14 +87,15 @@ def test_a_dry_run_lists_the_steps_of_all_phases_and_applies_none(phases: list[P
     databases = ["db"]
     phases += [adding(databases), adding(["web"])]
     session = opened(spec())
-    assert changes.DryRun().preview(lambda: up.bring_up(session)).lines() == ["db: add", "web: add"]
+    assert changes.DryRun().preview(lambda: bring_up(session)).lines() == ["db: add", "web: add"]
     assert databases == ["db"]
 
 
 def test_each_phase_finds_the_specification_that_the_one_before_has_saved(phases: list[Phase[Any]]) -> None:
     links: list[str] = []
+    phases.append(adding(["link"], then=lambda session: session.save_spec(spec(link="own"))))
     phases.append(adding(["web"], then=lambda session: links.append(session.spec.link)))
-    up.bring_up(opened(spec()), adding(["link"], then=lambda session: session.save_spec(spec(link="own"))))
+    bring_up(opened(spec()))
     assert links == ["own"]
 
 
@@ -110,12 +119,12 @@ def test_the_questions_of_all_phases_take_one_command_for_each_machine(phases: l
         )
 
     phases += [asking("uname"), asking("id"), asking("uname")]
-    up.bring_up(replace(opened(spec(), nodes(2)), remote=Remote()))
+    bring_up(replace(opened(spec(), nodes(2)), remote=Remote()))
     assert commands == [("node0", ["uname", "id"]), ("node1", ["uname", "id"])]
 
 
 def test_databases_start_before_the_services_that_may_need_them() -> None:
-    ordered = up.phases(spec())
+    ordered = up.phases(up.Run(opened(spec())))
     assert ordered.index(up.databases.PHASE) < ordered.index(up.services.PHASE)
 
 
@@ -135,4 +144,29 @@ def test_a_machine_that_is_slower_than_the_others_is_waited_for(phases: list[Pha
             apply=lambda session, steps: ["reached node1"],
         )
     )
-    assert up.bring_up(replace(opened(spec(), nodes(2)), remote=Remote())).changes == []
+    assert bring_up(replace(opened(spec(), nodes(2)), remote=Remote())) == []
+
+
+def test_a_deletion_that_could_not_be_foreseen_needs_consent(phases: list[Phase[Any]]) -> None:
+    strays = ["web"]
+
+    def plan(spec: object, names: list[str]) -> list[Step]:
+        return [Step(name, "remove", effect="delete") for name in names]
+
+    phases.append(replace(adding(strays), plan=plan))
+    with pytest.raises(UsageError, match="needs a confirmation: web: remove"):
+        bring_up(opened(spec()))
+    assert strays == ["web"]
+
+
+def test_the_timeline_gets_the_steps_that_were_begun_and_not_those_of_inner_flows(
+    phases: list[Phase[Any]],
+) -> None:
+    def fail(session: Session) -> None:
+        changes.begin(Step("db", "an inner step"))
+        raise ClusterError("it broke")
+
+    phases += [adding(["db"], then=fail), adding(["web"])]
+    with changes.journal() as steps, pytest.raises(ClusterError, match="it broke"):
+        bring_up(opened(spec()))
+    assert steps == [Step("db", "add")]

@@ -1,18 +1,27 @@
 """The events of a command that has changed a cluster."""
 
+import textwrap
+from collections.abc import Sequence
+
+from ..preview import Step, summary
 from ..spec.cluster import ClusterSpec
 
+_LONGEST = 400  # characters of the steps in an event
 _OUTCOMES = {"current": "is current", "failed": "failed", "interrupted": "was interrupted"}
 
 # The fields of an event; `age` stands for its time, since the clock of this host may differ from the nodes'.
 Record = dict[str, str | float]
 
 
-def command(task: str, user: str, seconds: float, *, failed: bool) -> Record:
-    """The event of a command that began that many seconds ago."""
+def command(task: str, user: str, seconds: float, steps: Sequence[Step], *, failed: bool) -> Record:
+    """The event of a command that began that many seconds ago, with the steps that it has begun."""
     record: Record = {"kind": "command", "subject": task, "user": user, "age": seconds}
+    detail = textwrap.shorten("; ".join(summary(steps)), _LONGEST, placeholder=" …")
     if failed:
-        record |= {"severity": "warning", "detail": "it failed"}
+        record["severity"] = "warning"
+        detail = f"it failed. Its steps: {detail}" if detail else "it failed"
+    if detail:
+        record["detail"] = detail
     return record
 
 

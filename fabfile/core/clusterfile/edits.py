@@ -1,7 +1,7 @@
 """The edits that turn an existing cluster into that of a file; or why they are refused."""
 
-from collections.abc import Iterator, Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
 from typing import Any
 
 from ..errors import Problem, named, shown
@@ -31,15 +31,13 @@ _CHANGED_BY_FILE = ("fencing", "quorum_device", "ec2.pem")
 class Edits:
     """What a file changes in a specification, apart from its software and its services.
 
-    options    the new values, by key; without the size
-    grown      the specification with these options, and with the file's new nodes, node types, operators,
-               alerts and settings of hosts
+    grown      the specification with the file's options, new nodes, node types, operators, alerts and
+               settings of hosts
     leaving    the indexes of the nodes to remove, in that order
     databases  those of the file, as the cluster will have them
     final      `grown` with the file's services and databases, and without the nodes that leave
     """
 
-    options: Mapping[str, Any] = field(default_factory=dict)
     grown: ClusterSpec
     leaving: Sequence[int] = ()
     databases: Sequence[Database] = ()
@@ -60,7 +58,9 @@ def edits(existing: ClusterSpec, file: ClusterFile) -> Edits:
     if set(wanted.alerts) != set(spec.alerts):
         spec = replace(spec, alerts=wanted.alerts)
     spec = replace(spec, heartbeat=wanted.heartbeat)
-    databases = [_database(existing, entry, problems) for entry in wanted.databases]
+    databases = [completed(existing, entry) for entry in wanted.databases]
+    for entry in wanted.databases:
+        problems += _database_problems(existing, entry)
 
     final = replace(spec, services=(), databases=tuple(databases))
     for index in leaving:
@@ -70,7 +70,7 @@ def edits(existing: ClusterSpec, file: ClusterFile) -> Edits:
     problems += _final_problems(existing, final)
     if problems:
         raise file.error(problems)
-    return Edits(options=options, grown=spec, leaving=leaving, databases=databases, final=final)
+    return Edits(grown=spec, leaving=leaving, databases=databases, final=final)
 
 
 def _options(existing: ClusterSpec, file: ClusterFile, problems: list[Problem]) -> dict[str, Any]:
@@ -148,19 +148,30 @@ def _types(
     return tuple(by_index.get(index, DEFAULT) for index in range(last + 1))
 
 
-def _database(existing: ClusterSpec, entry: Database, problems: list[Problem]) -> Database:
+def completed(existing: ClusterSpec, entry: Database) -> Database:
     """A database of the file, with what the cluster has chosen for it."""
-    known = next((database for database in existing.databases if database.id == entry.id), None)
-    # A restored database has the databases of its backup.
-    if not entry.databases and (known is None or known.databases):
-        entry = replace(entry, databases=(entry.id,))
+    known = existing.database(entry.id)
+    entry = _with_default_database(known, entry)
     if known is None:
         return entry
-
-    problems += database_options.problems(known, replace(entry, locale=entry.locale or LOCALE))
-    problems += _lasting(known, entry)
     merged = database_options.merged(known, entry, unset(known, entry))
     return replace(merged, backup=entry.backup)
+
+
+def _with_default_database(known: Database | None, entry: Database) -> Database:
+    # A restored database has the databases of its backup.
+    if not entry.databases and (known is None or known.databases):
+        return replace(entry, databases=(entry.id,))
+    return entry
+
+
+def _database_problems(existing: ClusterSpec, entry: Database) -> list[Problem]:
+    known = existing.database(entry.id)
+    if known is None:
+        return []
+    entry = _with_default_database(known, entry)
+    fixed = database_options.problems(known, replace(entry, locale=entry.locale or LOCALE))
+    return [*fixed, *_lasting(known, entry)]
 
 
 def unset(known: Database, wanted: Database) -> set[str]:

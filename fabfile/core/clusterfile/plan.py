@@ -1,7 +1,7 @@
 """The plan of a cluster file: its edits as steps."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 
 from ..postgresql import options as database_options
 from ..preview import Step
@@ -12,18 +12,49 @@ from ..spec.host import Host
 from ..spec.node import node_name
 from ..spec.options import as_text
 from ..spec.software import Software
-from .edits import Edits
 from .keys import word
 
 
-def setting_steps(existing: ClusterSpec, edits: Edits) -> list[Step]:
-    """The steps from an existing specification to `edits.grown`."""
-    wanted = edits.grown
-    steps = []
-    for key, value in edits.options.items():
-        option = CLUSTER_OPTIONS[key]
-        if key != "ec2.pem":  # each operator has an own one
-            values = f"{as_text(option.value_in(existing)) or '(unset)'} -> {as_text(value) or '(unset)'}"
+@dataclass(frozen=True)
+class RestartLifetime(Step):
+    """Let the machines exist for the wanted time from now on."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class PutDatabase(Step):
+    """Add a database, or change its options.  `is_lost`: it is known, but no machine has its data."""
+
+    database: Database
+    is_lost: bool = False
+
+
+@dataclass(frozen=True)
+class RestartDatabase(Step):
+    """Restart the servers of the subject, one at a time."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class BackUp(Step):
+    place: str
+
+
+@dataclass(frozen=True, kw_only=True)
+class RemoveNode(Step):
+    index: int
+
+
+def setting_steps(existing: ClusterSpec, wanted: ClusterSpec, *, renew_lifetime: bool = False) -> list[Step]:
+    """The steps to other options, more nodes, and other types, operators and receivers."""
+    steps: list[Step] = []
+    for key, option in CLUSTER_OPTIONS.items():
+        before = option.value_in(existing)
+        after = option.value_in(wanted)
+        # Each operator has a private key of their own, and new nodes have a step each.
+        is_silent = key == "ec2.pem" or (key == "size" and after > before)
+        if key == "ec2.ttl" and after and (renew_lifetime or after != before):
+            steps.append(RestartLifetime(existing.name, f"restart its lifetime: {after}"))
+        elif after != before and not is_silent:
+            values = f"{as_text(before) or '(unset)'} -> {as_text(after) or '(unset)'}"
             steps.append(Step(existing.name, f"change {word(option.name)}: {values}"))
 
     for index in wanted.indexes:
@@ -31,13 +62,16 @@ def setting_steps(existing: ClusterSpec, edits: Edits) -> list[Step]:
         host = wanted.hosts.get(index)
         if index not in existing.indexes:
             steps.append(Step(name, f"add it: {host}" if host else "add it"))
-        elif host and _shared(host) != _shared(existing.hosts[index]):
+        elif host and (index not in existing.hosts or _shared(host) != _shared(existing.hosts[index])):
             steps.append(Step(name, f"change the settings of {host}"))
         if node_type(existing, index) != node_type(wanted, index):
             types = f"{node_type(existing, index)} -> {node_type(wanted, index)}"
             steps.append(Step(name, f"change its type: {types}"))
 
     steps += _by_name("operator", _operators(existing), _operators(wanted))
+    for operator in wanted.operators:
+        if operator.key in existing.revoked:
+            steps.append(Step(operator.name, "accept its key again, which was revoked", consent="yes"))
     steps += _by_name("receiver of alerts", _receivers(existing), _receivers(wanted))
     if wanted.heartbeat != existing.heartbeat:
         steps.append(Step(existing.name, f"change heartbeat: {wanted.heartbeat or '(unset)'}"))
@@ -93,38 +127,43 @@ def database_steps(
 
     `pending`: the settings that its servers apply only after a restart.
     """
-    steps = []
-    if known is None or is_lost:
-        action = "create it again, empty: its data are lost" if is_lost else "add this PostgreSQL server"
-        steps.append(Step(wanted.id, action, (f"databases: {', '.join(wanted.databases)}",)))
-    elif differences := database_options.differences(known, wanted):
+    steps: list[Step] = []
+    details = (f"databases: {', '.join(wanted.databases)}",)
+    if known is None:
+        steps.append(PutDatabase(wanted.id, "add this PostgreSQL server", details, database=wanted))
+    elif is_lost:
+        action = "create it again, empty: no machine has its data"
+        steps.append(PutDatabase(wanted.id, action, details, consent="yes", database=wanted, is_lost=True))
+    elif differences := tuple(database_options.differences(known, wanted)):
         same_server = replace(known, databases=wanted.databases, roles=wanted.roles, clients=wanted.clients)
         if database_options.differences(same_server, wanted):
             action = "change its options, and restart its servers if they need it"
-            steps.append(Step(wanted.id, action, tuple(differences), effect="restart"))
+            steps.append(PutDatabase(wanted.id, action, differences, "restart", database=wanted))
         else:
-            steps.append(Step(wanted.id, "change its options", tuple(differences)))
-    if pending and not any(step.effect == "restart" for step in steps):
-        steps.append(
-            Step(wanted.id, "restart its servers for these settings", tuple(pending), effect="restart")
-        )
+            steps.append(PutDatabase(wanted.id, "change its options", differences, database=wanted))
+    if pending and not is_lost and not any(step.effect == "restart" for step in steps):
+        action = "restart its servers for these settings"
+        steps.append(RestartDatabase(wanted.id, action, tuple(pending), "restart"))
     if wanted.backup != (known.backup if known else ""):
-        steps.append(Step(wanted.id, f"back it up to {wanted.backup}"))
+        steps.append(BackUp(wanted.id, f"back it up to {wanted.backup}", place=wanted.backup))
     return steps
 
 
-def dropped_databases(existing: ClusterSpec, edits: Edits) -> Sequence[str]:
+def database_removals(existing: ClusterSpec, wanted: Sequence[Database]) -> list[Step]:
+    staying = {database.id for database in wanted}
+    action = "stop it, and delete its data on all nodes"
     return [
-        database_id for database_id in existing.database_ids if database_id not in edits.final.database_ids
+        Step(database_id, action, effect="delete", consent="delete_data")
+        for database_id in existing.database_ids
+        if database_id not in staying
     ]
 
 
-def removal_steps(existing: ClusterSpec, edits: Edits) -> list[Step]:
-    """The removal of databases and nodes."""
-    steps = []
-    for database_id in dropped_databases(existing, edits):
-        steps.append(Step(database_id, "stop it, and delete its data on all nodes", effect="delete"))
-    for index in edits.leaving:
-        end = f"release {existing.hosts[index]}" if existing.hosts else "terminate its machine"
-        steps.append(Step(node_name(index), f"move its services away, and {end}", effect="delete"))
+def node_removals(existing: ClusterSpec, leaving: Sequence[int]) -> list[Step]:
+    steps: list[Step] = []
+    for index in leaving:
+        if index in existing.indexes:
+            end = f"release {existing.hosts[index]}" if existing.hosts else "terminate its machine"
+            action = f"move its services away, and {end}"
+            steps.append(RemoveNode(node_name(index), action, effect="delete", index=index))
     return steps

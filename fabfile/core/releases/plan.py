@@ -219,7 +219,7 @@ def _needs_switch(saved: Service, present: Service, wanted: Service, facts: Fact
 
 
 def _placement_steps(saved: Service, present: Service, wanted: Service) -> list[Step]:
-    """A service gets its place and its relations before its switch: they may name services that come or go."""
+    """A service gets its place and relations before its switch: they may name services that come or go."""
     placed = history.with_settings(wanted, saved)
     change = Changed(before=present, after=history.with_settings(wanted, present))
     if differing(change.before, change.after):

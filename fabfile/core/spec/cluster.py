@@ -256,6 +256,10 @@ class ClusterSpec(DurableState, Specification):
         owners: tuple[Service | Database, ...] = (*self.services, *self.databases)
         return {ip_of(owner.address) for owner in owners if owner.address}
 
+    def database(self, database_id: str) -> Database | None:
+        """The database of that id, or None."""
+        return next((server for server in self.databases if server.id == database_id), None)
+
     def service(self, service_id: str) -> Service | None:
         """The service of that id, or None."""
         return next((service for service in self.services if service.id == service_id), None)

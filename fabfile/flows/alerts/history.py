@@ -2,11 +2,12 @@
 
 import json
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
 
 from ...core.alerts import commands
 from ...core.errors import ClusterError, UsageError
+from ...core.preview import Step
 from ...core.spec.node import Node
 from ...core.templates import script
 from ...effects import changes, host, keys
@@ -20,20 +21,25 @@ _TIMEOUT = 3.0  # seconds that a command waits at most, if its nodes do not resp
 def recording(session: Session, task: str) -> Iterator[None]:
     """Record a command when the block ends, unless it was refused or interrupted.
 
-    Its arguments are left out, since they may contain secrets.
+    The entry has the steps that the command has announced, without what the user has typed, which may contain
+    secrets.  An `up` that found nothing to do has none.
     """
     started = time.monotonic()
-    try:
-        yield
-    except UsageError:
-        raise
-    except ClusterError:
-        _record(session, task, started, failed=True)
-        raise
-    _record(session, task, started, failed=False)
+    with changes.journal() as steps:
+        try:
+            yield
+        except UsageError:
+            if steps and task == "up":  # only the nodes found the problem, after other steps
+                _record(session, task, started, steps, failed=True)
+            raise
+        except ClusterError:
+            _record(session, task, started, steps, failed=True)
+            raise
+    if steps or task != "up":
+        _record(session, task, started, steps, failed=False)
 
 
-def _record(session: Session, task: str, started: float, *, failed: bool) -> None:
+def _record(session: Session, task: str, started: float, steps: Sequence[Step], *, failed: bool) -> None:
     """One node passes the events on to the others.  No failure of this is one of the command."""
     if changes.active():
         return
@@ -46,7 +52,8 @@ def _record(session: Session, task: str, started: float, *, failed: bool) -> Non
         mark = keys.mark()[:12]
 
         def send(node: Node) -> None:
-            records = [commands.command(task, user, time.monotonic() - started, failed=failed), *deployments]
+            age = time.monotonic() - started
+            records = [commands.command(task, user, age, steps, failed=failed), *deployments]
             # With the same ids on every node, in case two of them succeed.
             lines = [json.dumps({"id": f"{mark}{number}", **record}) for number, record in enumerate(records)]
             stdin = "\n".join(lines).encode()

@@ -1,4 +1,4 @@
-"""The cluster file: compare it with a cluster, apply it, and write it."""
+"""The cluster file: read what it names, apply it, and write it."""
 
 from typing import TYPE_CHECKING
 
@@ -6,8 +6,8 @@ from ...core.lazy import loader
 
 if TYPE_CHECKING:
     from . import apply as apply
-    from . import compare as compare
     from . import text as text
+    from . import wanted as wanted
 
 
 __getattr__ = loader(__name__)

@@ -22,7 +22,7 @@ from ...effects.files import text as files
 from ...effects.store import log
 from ..facts import pacemaker
 from ..session import Session
-from . import compare
+from . import apply
 
 SCHEMA = "cluster.schema.json"
 _LOCAL_NETWORKS = ("198.18.", "198.19.")
@@ -51,7 +51,7 @@ def export(session: Session) -> str:
             spec = replace(spec, services=tuple(services.values()))
             stopped = sorted(halted(cib))
             comments += [f"{service_id} was stopped; applying this file starts it." for service_id in stopped]
-            comments += [f"Not part of this file: {text}" for text in compare.unmanaged(session, cib)]
+            comments += [f"Not part of this file: {text}" for text in apply.unmanaged(session)]
     if spec.provider == "local":
         spec = _with_auto_addresses(spec)
     return write.write(spec, _relative, comments)

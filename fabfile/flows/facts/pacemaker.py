@@ -104,6 +104,16 @@ def cib(session: Session, nodes: Sequence[Node]) -> str:
     return answer
 
 
+def cib_if_formed(session: Session) -> str:
+    """Like cib(), for a cluster that may need repairs first: empty while no node has a configuration."""
+    if not session.store.state().certified:
+        return ""
+    try:
+        return cib(session, session.running())
+    except ClusterError:
+        return ""
+
+
 def services(session: Session, nodes: Sequence[Node]) -> dict[str, Service]:
     """The cluster's services, by id.  Raises the same errors as member()."""
     return parsed(session, cib(session, nodes), nodes)

@@ -6,7 +6,6 @@ from dataclasses import replace
 from ...core.corosync.status import parts
 from ...core.errors import Problem, UsageError, named
 from ...core.preview import Step
-from ...core.printable import plural
 from ...core.report import listed
 from ...core.services.resize import grown
 from ...core.spec.cluster import ClusterSpec, validate
@@ -17,7 +16,6 @@ from ...effects.providers import room_problems
 from ..corosync import distribute, form
 from ..fencing import setup as fencing
 from ..session import Session
-from . import remove
 
 
 def enlarge(session: Session, count: int, hosts: Sequence[str] = (), *, force: bool = False) -> Session:
@@ -38,7 +36,8 @@ def enlarge(session: Session, count: int, hosts: Sequence[str] = (), *, force: b
     if problems := _growth_problems(wanted, force=force):
         raise UsageError(problems)
 
-    changes.announce(size_step(spec, wanted.size))
+    joining = ", ".join(wanted.node_names[spec.size :])
+    changes.announce(Step(spec.name, f"grow to {wanted.size} nodes: {joining} join"))
     return session.save_spec(wanted)
 
 
@@ -83,15 +82,6 @@ def nodes(session: Session, count: int, hosts: Sequence[str] = (), *, force: boo
     return session
 
 
-def size_step(spec: ClusterSpec, size: int) -> Step:
-    """The step from the present size to another one."""
-    if size < spec.size:
-        leaving = ", ".join(spec.node_names[size:])
-        return Step(spec.name, f"shrink to {plural(size, 'node')}: remove {leaving}")
-    joining = ", ".join(replace(spec, size=size).node_names[spec.size :])
-    return Step(spec.name, f"grow to {size} nodes: {joining} join")
-
-
 def size_problems(spec: ClusterSpec, size: int, *, shrink: bool, force: bool) -> list[Problem]:
     """Why `up` cannot give a cluster that size.  `shrink`: the user has confirmed that nodes are removed."""
     if size > spec.size and spec.provider == "adhoc":
@@ -117,15 +107,6 @@ def _growth_problems(wanted: ClusterSpec, *, force: bool) -> list[Problem]:
     if not force:
         problems += room_problems(wanted)
     return problems
-
-
-def resize(session: Session, size: int) -> Session:
-    """Add nodes to the specification, or remove the nodes that joined last; see size_problems() first."""
-    if size > session.spec.size:
-        return session.save_spec(grown(session.spec, size, []))
-    for index in reversed(session.spec.indexes[size:]):
-        session = remove.remove(session, index)
-    return session
 
 
 def hosts_only(spec: ClusterSpec, field: str) -> Problem:

@@ -1,7 +1,6 @@
 """Make running machines members.  A node needs Puppet before it joins, and fencing as soon as it has."""
 
-from collections.abc import Sequence
-from typing import Any
+from collections.abc import Callable, Sequence
 
 from ...core.errors import ClusterError
 from ...core.spec.node import Node
@@ -9,17 +8,16 @@ from ...effects.ssh.fan_out import at_once
 from ..corosync import distribute, form, key, link, timing
 from ..facts import corosync
 from ..fencing import setup as fencing
-from ..phase import Phase
 from ..puppet import provision
 from ..releases import phase as releases
 from ..session import Session
 from . import add
 
 
-def make_members(session: Session, early: Sequence[Phase[Any]] = ()) -> list[str]:
+def make_members(session: Session, meanwhile: Callable[[Session], None]) -> list[str]:
     """Provision all nodes, and form, repair or enlarge their cluster.  Returns the changes.
 
-    `early`: phases that new local nodes run while their Puppet server starts.
+    `meanwhile`: what new local nodes do while their Puppet server starts.
     """
     nodes = session.members()
     changed = key.resume(session)
@@ -35,7 +33,7 @@ def make_members(session: Session, early: Sequence[Phase[Any]] = ()) -> list[str
 
     distribute.save(session)
     if provision.all_fresh(session, nodes):
-        return changed + _form_while_puppet_starts(session, nodes, early)
+        return changed + _form_while_puppet_starts(session, nodes, meanwhile)
     changed += _prepare(session)
     changed += form.form(session, nodes)
     changed += fencing.reconcile_fencing(session)
@@ -64,7 +62,7 @@ def _enlarge(session: Session, nodes: Sequence[Node], joining: Sequence[Node]) -
 
 
 def _form_while_puppet_starts(
-    session: Session, nodes: Sequence[Node], early: Sequence[Phase[Any]]
+    session: Session, nodes: Sequence[Node], meanwhile: Callable[[Session], None]
 ) -> list[str]:
     """Form a cluster of nodes whose image has Puppet's files: Java takes as long to start as all of this."""
     failures: list[ClusterError] = []
@@ -73,8 +71,7 @@ def _form_while_puppet_starts(
         changed = form.form(session, nodes)
         changed += fencing.reconcile_fencing(session)
         try:
-            for phase in early:
-                changed += phase.run(session.reload())
+            meanwhile(session)
         except ClusterError as error:
             failures.append(error)  # a broken service must not leave the nodes without Puppet
         return changed

@@ -1,6 +1,6 @@
 """The phase of membership: all nodes are online, with the present corosync.conf, key and links."""
 
-from collections.abc import Collection, Mapping, Sequence
+from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
@@ -96,10 +96,10 @@ def rehearse(session: Session, steps: Sequence[Step]) -> None:
         changes.begin()  # later phases need Pacemaker's configuration
 
 
-def phase(early: Sequence[Phase[Any]] = ()) -> Phase[Facts]:
-    """`early`: later phases that new local nodes run while their Puppet server starts."""
+def phase(meanwhile: Callable[[Session], None]) -> Phase[Facts]:
+    """`meanwhile`: runs the later phases that new local nodes can take while their Puppet server starts."""
 
     def apply(session: Session, steps: Sequence[Step]) -> list[str]:
-        return join.make_members(session, early)
+        return join.make_members(session, meanwhile)
 
     return Phase(questions=questions, gather=gather, plan=plan, apply=apply, rehearse=rehearse)

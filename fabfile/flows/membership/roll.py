@@ -40,7 +40,9 @@ def roll(session: Session, work: Work, *, on: int | None = None, hear: Hear | No
     for node in nodes[:1]:
         _require_quorum(session, node)
         settling.require_leave(session, node)
-    action = f"move its services away, {work.title}, end its standby"
+    # After a colon, so that the timeline leaves the command out.
+    title = f"run: {work.command}" if work.kind == "run" else work.title
+    action = f"move its services away, {title}, end its standby"
     changes.begin(*(Step(node.name, action) for node in nodes))
     if work.kind == "upgrade":
         try:

@@ -9,6 +9,7 @@ from ...core.errors import UsageError
 from ...core.postgresql import file, options
 from ...core.postgresql.status import DatabaseView
 from ...core.services.difference import Plan
+from ...core.spec.database import Database
 from ...effects import changes
 from ...effects.files import surroundings
 from ...effects.files import text as files
@@ -41,20 +42,35 @@ def apply_file(
         new = [database for database in databases if database.id not in session.spec.database_ids]
         planned = replace(session.spec, databases=(*session.spec.databases, *new))
         apply.apply(replace(session, spec=planned), services, keep_others=keep_others, compare=True)
-    for database in databases:
-        known = next((each for each in session.spec.databases if each.id == database.id), None)
-        unset = options.absent(known, database) if known else set()
-        try:
-            with suppress(changes.Ended):  # a dry run continues with the next one
-                view, passwords = add(session, database, unset=unset)
-                if known not in session.store.spec().databases:
-                    added(view, passwords)
-        except UsageError as error:
-            if any(problem.subject != database.id for problem in error.problems):
-                raise
-            raise described.error(error.problems) from error
-        session = replace(session, spec=session.store.spec())
-    return apply.apply(session, services, keep_others=keep_others, show=show)
+
+    with changes.journal() as steps:
+        for database in databases:
+            try:
+                _put(session, database, added)
+            except UsageError as error:
+                if any(problem.subject != database.id for problem in error.problems):
+                    raise
+                raise described.error(error.problems) from error
+            session = session.reload()
+    if not changes.active():
+        changes.announce(*steps)
+
+    def with_databases(plan: Plan) -> Plan:
+        return replace(plan, others=(*steps, *plan.others))
+
+    plan = apply.apply(
+        session, services, keep_others=keep_others, show=lambda plan: show(with_databases(plan))
+    )
+    return with_databases(plan)
+
+
+def _put(session: Session, database: Database, added: Added) -> None:
+    known = session.spec.database(database.id)
+    unset = options.absent(known, database) if known else set()
+    with suppress(changes.Ended):  # a dry run continues with the next one
+        view, passwords = add(session, database, unset=unset)
+        if known not in session.store.spec().databases:
+            added(view, passwords)
 
 
 def export(session: Session) -> str:

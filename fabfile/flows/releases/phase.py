@@ -24,13 +24,11 @@ from . import secrets, staging
 class Facts:
     """The state of releases and secrets.
 
-    rekeyed    the ids of the services whose secrets have other values now, such as the address of a database
     published  whether the master has the present manifest
     lacking    what each node has not staged
     unknown    the ids of the services whose release or secrets are missing in the cluster's folder
     """
 
-    rekeyed: Sequence[str] = ()
     published: bool = True
     lacking: Mapping[str, Collection[str]] = field(default_factory=dict)
     unknown: Sequence[str] = ()
@@ -40,15 +38,18 @@ def questions(session: Session, node: Node) -> list[Question[Any]]:
     if not manifest.is_needed(session.spec):
         return []
     if node.role == "node":
-        return [_lacking(session.spec, node)]
+        return [_lacking(session, node)]
     return [published_checksum(session.spec, manifest.FILE)]
 
 
-def _lacking(spec: ClusterSpec, node: Node) -> Question[frozenset[str]]:
+def _lacking(session: Session, node: Node) -> Question[frozenset[str]]:
+    spec = session.spec
     needs = [f"sirikata {spec.sirikata_sha256}"] if spec.sirikata_url else []
     for service in spec.services:
         if may_run(spec, service, node.index):
-            needs += requirements.staged(service)
+            # The phase of services stages the version that replaces a stale one.
+            is_stale = secrets.is_stale(session, service)
+            needs += requirements.staged(replace(service, secrets_version="") if is_stale else service)
     return requirements.lacking(needs)
 
 
@@ -62,12 +63,9 @@ def gather(session: Session) -> Facts:
         lacks_release = service.release and history.content_of(spec, service) is None
         if lacks_release or secrets.variables(session, service) is None:
             unknown.append(service.id)
-    answers = session.ask(session.running(), lambda node: _lacking(spec, node))
+    answers = session.ask(session.running(), lambda node: _lacking(session, node))
     checksum = hashlib.sha256(staging.render(session)).hexdigest()
     return Facts(
-        rekeyed=[
-            service.id for service in spec.services if secrets.with_version(session, service) != service
-        ],
         published=host.ask(session, published_checksum(spec, manifest.FILE)) == checksum,
         lacking={
             name: sorted(needs) for name, needs in answers.items() if not isinstance(needs, ClusterError)
@@ -77,8 +75,7 @@ def gather(session: Session) -> Facts:
 
 
 def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
-    steps = [Step(service_id, "give up its unfinished deployment") for service_id in history.unsettled(spec)]
-    steps += [Step(service_id, "update its secrets") for service_id in facts.rekeyed]
+    steps = []
     if not facts.published:
         steps.append(Step(spec.puppet_master or MASTER_NAME, "get the list of releases and secrets"))
     for name, needs in facts.lacking.items():
@@ -95,32 +92,19 @@ def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
     ]
 
 
-def update_specification(session: Session, steps: Sequence[Step] = ()) -> Session:
-    """Give up unfinished deployments, and give services the versions of their present secrets."""
-    spec = history.settle(session.spec, history.unsettled(session.spec), "interrupted")
-    services = tuple(secrets.with_version(session, service) for service in spec.services)
-    spec = replace(spec, services=services)
-    return session if spec == session.spec else session.save_spec(spec)
-
-
-def apply(session: Session, steps: Sequence[Step]) -> list[str]:
-    lacking = gather(session).lacking
-    changed = [f"gave up the deployment of {service_id}" for service_id in history.unsettled(session.spec)]
-    session = update_specification(session)
+def apply(session: Session, steps: Sequence[Step]) -> None:
     subjects = [manifest.SIRIKATA, *map(manifest.subject, session.spec.services)]
     try:
         staging.stage(session, "releases and secrets", subjects)
     except ClusterError as error:
         # Other services need not wait for this one.  The step remains, so `up` fails in the end.
         session.report.warn(str(error))
-        return changed
+        return
     archives.prune(session, host.find(session))
-    changed += [f"staged releases and secrets on {name}" for name, needs in lacking.items() if needs]
-    return changed or ["updated the list of releases and secrets"]
 
 
 def stage_before_joining(session: Session) -> list[str]:
-    """Stage what the specification names, and leave that unchanged.  The phase reports failures later."""
+    """Stage what the specification names.  The phase reports failures later."""
     names = [name for name, needs in gather(session).lacking.items() if needs]
     if not names:
         return []
@@ -128,11 +112,4 @@ def stage_before_joining(session: Session) -> list[str]:
     return [f"staged releases and secrets on {name}" for name in names]
 
 
-PHASE = Phase(
-    questions=questions,
-    gather=gather,
-    plan=plan,
-    apply=apply,
-    rehearse=update_specification,
-    warnings=warnings,
-)
+PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply, warnings=warnings)

@@ -57,6 +57,7 @@ def _id_taken(session: Session, service: Service) -> UsageError:
     name = session.spec.name
     text = (
         f"{name!r} already has a service {service.id!r} with other options. To change it, edit the output of"
-        f" 'fab service.export {name}' and apply it; or remove it first: fab service.remove {name} {service.id}"
+        f" 'fab service.export {name}' and apply it; or remove it first: fab service.remove {name}"
+        f" {service.id}"
     )
     return UsageError(Problem("", "id", text))

@@ -1,28 +1,18 @@
 """Apply a file of services to a cluster: the differences, and one change that removes them."""
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 
-from ...core.errors import ClusterError, NodeError, UsageError
-from ...core.pacemaker.status import RUNNING, ClusterStatus
-from ...core.releases import history, updates
+from ...core.preview import Step
+from ...core.releases import plan
 from ...core.services import file as service_file
-from ...core.services import rolling
-from ...core.services.change import foreign, halted, id_problems
-from ...core.services.difference import Plan, differing, plan
+from ...core.services.change import foreign, halted
+from ...core.services.difference import Plan
 from ...core.spec.service import Service, shell_problems
-from ...effects import changes
 from ..facts import pacemaker
-from ..pacemaker import configuration, quorum, settling
 from ..session import Session
-from . import addresses, delivery, running, views
+from . import addresses, goals, planning, reconcile
 from .checks import check
-from .hosts import check_hosts
-
-# Fields that require something of the node: a change of them requires a check of the nodes.
-_ON_THE_NODE = {"address", "command", "ready", "health", "user", "cwd", "cpu", "source"}
-# The number of services for which the reasons of a failure are looked up.
-_EXPLAINED = 10
 
 
 def apply(
@@ -45,125 +35,28 @@ def apply(
             session.report.warn(str(problem))
 
     session.running()  # without nodes, no source is read
-    prepared = delivery.prepare(session, addresses.chosen(session, wanted))
-    return apply_prepared(session, prepared, keep_others=keep_others, compare=compare, show=show)
-
-
-def apply_prepared(
-    session: Session,
-    prepared: delivery.Delivery,
-    *,
-    keep_others: bool = False,
-    compare: bool = False,
-    show: Callable[[Plan], None] = lambda plan: None,
-) -> Plan:
-    """Like apply(), with checked services whose sources and secrets were read."""
-    # The differences, and whether the nodes can run what is new
-    nodes = session.running()
-    wanted = prepared.services
-    xml = pacemaker.cib(session, nodes)
-    present = pacemaker.parsed(session, xml, session.members())
-    if problems := id_problems([service.id for service in wanted], xml):
-        raise UsageError(problems)
-    differences = plan(wanted, present, session.spec.services, halted=halted(xml), keep_others=keep_others)
-    if problems := updates.problems(differences):
-        raise UsageError(problems)
-    check_hosts(session, nodes, _with_new_requirements(differences))
+    goal = goals.read(session, addresses.chosen(session, wanted))
+    goal = replace(goal, remove_others=not keep_others, start_stopped=True)
+    facts = planning.gather(session, goal, pacemaker.cib(session, session.running()))
+    steps = plan.plan(session.spec, goal, facts)
+    differences = _with_other_steps(plan.differences(session.spec, goal, facts), steps)
     if compare:
+        planning.require_hosts(session, steps)
         show(differences)
         return differences
 
-    # What would keep the cluster from changing it
-    touched = [service.id for service in (*differences.touched, *differences.removed)]
-    status = quorum.require(session)
-    if touched:
-        settling.require_free(session, status, touched)
-    changes.leave_services(
-        session.spec.name, [service.id for service in differences.removed], differences.wanted
-    )
-
-    restarting = [change.after.id for change in differences.changed if change.restarts]
-    unsaved = [service.id for service in wanted if not history.is_saved(session.spec, service)]
-    prepared = prepared.only([*(service.id for service in differences.added), *restarting, *unsaved])
-    delivery.require_possible(session, prepared)
-
-    changes.begin(*delivery.steps(session, prepared), *differences.steps())
+    reconcile.begin(session, steps)
     show(differences)
-    before = session
-    session = delivery.stage(session, prepared)
-    now, switched = updates.postponed(differences, session.spec, rolling.unfinished(xml))
-    if not now.empty:
-        session, status = _change(session, now, present)
-    elif session.spec.services != now.wanted:
-        session = session.save_spec(replace(session.spec, services=now.wanted))
-    if started := prepared.only(set(prepared.ids) - {service.id for service in switched}).services:
-        session = delivery.save(session, replace(prepared, services=started), proven=False)
-    if switched:
-        prepared = replace(prepared, services=switched)
-        with delivery.giving_up_on_error(session, prepared.ids):
-            delivery.switch_all(session, prepared)
-        session = delivery.save(session, prepared, proven=True)
-        status = quorum.require(session.clear_cache())
-
+    result = reconcile.execute(session, steps)
     # Unchanged services have to run, too.
-    ids = [service.id for service in wanted]
-    if _idle(status, ids):
-        with session.report.step("wait until the services run"):
-            status = configuration.until(session, running=ids, seconds=settling.seconds_for(wanted))
-    if idle := _idle(status, ids):
-        raise _not_running(session, idle)
-    delivery.tidy(session, before, proven=ids)
+    reconcile.require_running(result, [service.id for service in wanted])
     return differences
 
 
-def _with_new_requirements(differences: Plan) -> list[Service]:
-    """The services that may need something new of the nodes."""
-    services = list(differences.added)
-    for change in differences.changed:
-        if _ON_THE_NODE.intersection(differing(change.before, change.after)):
-            services.append(change.after)
-    return services
-
-
-def _not_running(session: Session, ids: Sequence[str]) -> ClusterError:
-    lines = views.explained(session, ids[:_EXPLAINED])
-    if len(ids) > _EXPLAINED:
-        lines.append(f"and {len(ids) - _EXPLAINED} more do not run")
-    lines.append(f"They stay defined. To try a service again: fab service.cleanup {session.spec.name} ID")
-    return ClusterError("\n".join(lines))
-
-
-def _change(
-    session: Session, differences: Plan, present: Mapping[str, Service]
-) -> tuple[Session, ClusterStatus]:
-    """Apply the change, which is saved first: after an interruption the same command completes it.
-
-    Raises ClusterError; then the cluster and the specification are restored, unless a response was lost.
-    """
-    # Removed services stay known until they are gone, without relations that would keep others from running.
-    alone = [replace(service, after=(), beside=(), apart_from=()) for service in differences.removed]
-    before = session
-    session = session.save_spec(replace(session.spec, services=(*differences.wanted, *alone)))
-    leaving = [service for service in differences.removed if service.id in present]
-    try:
-        status = running.put(session, differences.touched, leaving)
-    except ClusterError as error:
-        lost = isinstance(error, NodeError) and not error.said  # without any output the connection broke
-        if not lost:
-            before.save_spec(before.spec)
-        raise
-    session = session.save_spec(replace(session.spec, services=differences.wanted))
-    addresses.release(session, [*before.spec.services, *present.values()])
-    return session, status
-
-
-def _idle(status: ClusterStatus, ids: Sequence[str]) -> list[str]:
-    """The ids of those services that do not run."""
-    started = set()
-    for resource in status.resources:
-        if resource.role in RUNNING and resource.nodes and not resource.failed:
-            started.add(resource.id)
-    return [service_id for service_id in ids if service_id not in started]
+def _with_other_steps(differences: Plan, steps: Sequence[Step]) -> Plan:
+    """The differences, with the steps whose subjects they do not name."""
+    named = {service.id for service in (*differences.touched, *differences.removed)}
+    return replace(differences, others=tuple(step.shown() for step in steps if step.subject not in named))
 
 
 def export(session: Session) -> str:

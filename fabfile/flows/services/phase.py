@@ -1,40 +1,48 @@
-"""The phase of services: Pacemaker has each service of the specification, with its options.
+"""The phase of services: Pacemaker has each service that is wanted, with its release and its options.
 
-Services that the specification lacks stay, and so do stops that a user has requested.
+Without a file, those are the saved ones: other services stay, and so do stops that a user has requested.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any
 
 from ...core.look import Question
 from ...core.pacemaker.constraints import follow_promotions
 from ...core.postgresql.resources import configured
-from ...core.preview import Step
-from ...core.releases.updates import postponed
-from ...core.services import change, difference, rolling
+from ...core.preview import Step, of_kind
+from ...core.releases import plan as planner
+from ...core.releases.plan import Goal
+from ...core.releases.steps import Add, Change, Restore, Switch
+from ...core.services import change
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ...core.spec.relations import in_start_order, needed, needed_by
 from ...core.spec.service import Service
+from ...core.spec.service_checks import AUTO
 from ..facts import pacemaker, requirements
-from ..pacemaker import configuration, quorum, settling
+from ..pacemaker import configuration, settling
 from ..phase import Phase
 from ..session import Session
-from . import addresses, running, switch
+from . import addresses, goals, planning, reconcile, running
+
+
+@dataclass(frozen=True)
+class Relate(Step):
+    """Let the relations of a service name the promoted instance of a resource, instead of any."""
 
 
 @dataclass(frozen=True)
 class Facts:
-    """The services in Pacemaker's configuration.
+    """The goal with its present addresses and versions of secrets, and the cluster's services.
 
-    roleless  the ids of those whose relations a standby satisfies
-    mixed     the ids of those whose copies an interrupted deployment has left with different settings
+    `roleless`: the ids of those whose relations a standby satisfies.
     """
 
-    present: Mapping[str, Service]
+    goal: Goal
+    services: planner.Facts
     roleless: Sequence[str] = ()
-    mixed: Sequence[str] = ()
 
 
 def questions(session: Session, node: Node) -> list[Question[Any]]:
@@ -45,81 +53,88 @@ def questions(session: Session, node: Node) -> list[Question[Any]]:
     return asked
 
 
-def gather(session: Session) -> Facts:
-    services = session.spec.services
-    if not services:
-        return Facts({})
-    cib = pacemaker.cib(session, session.running())
-    roleless = change.satisfied_by_standbys(cib)
-    mixed = rolling.unfinished(cib).intersection(service.id for service in services)
-    return Facts(pacemaker.services(session, session.running()), sorted(roleless), sorted(mixed))
+def _facts(session: Session, goal: Goal, cib: str) -> Facts:
+    goal = goals.with_versions(session, goal)
+    roleless = change.satisfied_by_standbys(cib) if cib and session.spec.services else ()
+    return Facts(goal, planning.gather(session, goal, cib), sorted(roleless))
 
 
-def compare(services: Sequence[Service], present: Mapping[str, Service]) -> difference.Plan:
-    """The services that Pacemaker lacks, or has with other options, in the order of their start."""
-    return difference.plan(in_start_order(services), present, known=())
+def gather_saved(session: Session) -> Facts:
+    services = in_start_order(session.spec.services)
+    cib = pacemaker.cib(session, session.running()) if services else ""
+    return _facts(session, Goal(services=services), cib)
+
+
+def gather_wanted(goal: Goal, session: Session) -> Facts:
+    goal = replace(goal, services=addresses.chosen(session, goal.services))
+    return _facts(session, goal, pacemaker.cib(session, session.running()))
+
+
+def forecast(goal: Goal, session: Session) -> list[Step]:
+    """New addresses stay `auto`, since machines and databases get theirs first."""
+    services = [with_known_address(session.spec, service) for service in goal.services]
+    return plan(
+        session.spec, _facts(session, replace(goal, services=services), pacemaker.cib_if_formed(session))
+    )
+
+
+def with_known_address(spec: ClusterSpec, service: Service) -> Service:
+    """The service with the address that was chosen for its `auto`, if it has one."""
+    saved = spec.service(service.id)
+    if service.address == AUTO and saved and saved.address:
+        return replace(service, address=saved.address)
+    return service
 
 
 def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
-    steps = [Step(service_id, "relate it to the promoted copy") for service_id in facts.roleless]
-    steps += [
-        Step(service_id, "give all its copies the same release and settings") for service_id in facts.mixed
+    steps: list[Step] = [
+        Relate(service_id, "relate it to the promoted copy") for service_id in facts.roleless
     ]
-    return steps + compare(spec.services, facts.present).steps()
+    return steps + planner.plan(spec, facts.goal, facts.services)
 
 
-def apply(session: Session, steps: Sequence[Step]) -> list[str]:
-    facts = gather(session)
-    differences = compare(_startable(session), facts.present)
-    halted = change.halted(pacemaker.cib(session, session.running()))
-    updated = [service.after.id for service in differences.changed]
-    if updated:
-        settling.require_free(session, quorum.require(session), updated)
-
-    changed = []
-    if facts.roleless:
+def _execute(session: Session, steps: Sequence[Step]) -> reconcile.Result:
+    planning.require_possible(session, steps)
+    if of_kind(steps, Relate):
         configuration.change(session, follow_promotions, seconds=settling.seconds_for(session.spec.services))
-        changed += [f"related {service_id} to the promoted copy" for service_id in facts.roleless]
-    _, switched = postponed(differences, session.spec, set(facts.mixed) - halted)
-    switched = [service for service in switched if _has_its_relations(service, facts)]
-    rest = tuple(other for other in differences.changed if other.after not in switched)
-    differences = replace(differences, changed=rest)
-    for service in switched:
-        with session.report.step(f"restore the release and the settings of {service.id}"):
-            switch.back(session, service)
-        running.require_running(session, quorum.require(session), service.id)
-        changed.append(f"restored the release and the settings of {service.id}")
-    if differences.empty:
-        return changed
-
-    updated = [service.after.id for service in differences.changed]
-
-    status = running.put(session, differences.touched, keep_stopped=halted)
-    for service in differences.touched:
-        if service.id not in halted:
-            running.require_running(session, status, service.id)
-    if updated:
-        addresses.release(session, [service.before for service in differences.changed])
-
-    changed += [f"started the service {service.id}" for service in differences.added]
-    changed += [f"restored the options of the service {service_id}" for service_id in updated]
-    return changed
+    return reconcile.execute(session, steps)
 
 
-def _startable(session: Session) -> list[Service]:
-    """The services, except those that refer to a database which Pacemaker lacks: it would refuse them all."""
+def apply_saved(session: Session, steps: Sequence[Step]) -> None:
+    blocked = _blocked(session)
+    steps = [step for step in steps if step.subject not in blocked]
+    result = _execute(session, steps)
+    for step in steps:
+        if isinstance(step, Add | Restore | Switch) or (isinstance(step, Change) and not step.stays_stopped):
+            running.require_running(result.session, result.status, step.subject)
+
+
+def apply_wanted(goal: Goal, session: Session, steps: Sequence[Step]) -> None:
+    reconcile.require_running(_execute(session, steps), [service.id for service in goal.services])
+
+
+def _blocked(session: Session) -> set[str]:
+    """The ids of the services that refer to a database which Pacemaker lacks: it would refuse the change."""
     spec = session.spec
     cib = pacemaker.cib(session, session.running())
     lost = [database_id for database_id in spec.database_ids if not configured(cib, database_id)]
-    blocked = {service_id for database_id in lost for service_id in needed_by(database_id, spec.services)}
-    if not blocked:
-        return list(spec.services)
-    return [service for service in spec.services if blocked.isdisjoint(needed(service.id, spec.services))]
+    users = {service_id for database_id in lost for service_id in needed_by(database_id, spec.services)}
+    return {
+        service.id for service in spec.services if not users.isdisjoint(needed(service.id, spec.services))
+    }
 
 
-def _has_its_relations(service: Service, facts: Facts) -> bool:
-    """Whether Pacemaker knows all that a service refers to; else they have to be added in one change."""
-    return {*service.after, *service.beside, *service.apart_from} <= facts.present.keys()
+PHASE = Phase(questions=questions, gather=gather_saved, plan=plan, apply=apply_saved)
 
 
-PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply)
+def phase(goal: Goal | None) -> Phase[Facts]:
+    """The phase for the services of a file; None: for the saved ones."""
+    if goal is None:
+        return PHASE
+    return Phase(
+        questions=questions,
+        gather=partial(gather_wanted, goal),
+        plan=plan,
+        apply=partial(apply_wanted, goal),
+        forecast=partial(forecast, goal),
+    )

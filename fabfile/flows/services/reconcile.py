@@ -29,6 +29,7 @@ from ...core.releases.steps import (
 from ...core.report import listed
 from ...core.spec.service import Service
 from ...effects import changes
+from ..machines import data_restore
 from ..pacemaker import configuration, quorum, settling
 from ..releases import secrets, staging
 from ..session import Session
@@ -157,6 +158,7 @@ def _stage(session: Session, steps: Sequence[Step]) -> Session:
     services = [step.service for step in of_kind(steps, Stage)]
     if not services:
         return session
+    data_restore.restore(session, services)  # a migration may change the data
     session = _record(session, steps)
     unsaved = _unsaved(steps)
 
@@ -217,7 +219,7 @@ def _is_saved_last(step: Save) -> bool:
 
 
 def _secrets_for(services: Sequence[Service], steps: Sequence[Step]) -> list[SaveSecret]:
-    """The secrets that those services need, except new values that a failed switch would have to take back."""
+    """The secrets that those services need, except new values that a failed switch would take back."""
     needed = {name for service in services for name in service.secrets}
     on_trial = {name for step in of_kind(steps, Switch) if step.may_undo for name in step.service.secrets}
     return [
@@ -241,7 +243,7 @@ def _restore(session: Session, steps: Sequence[Step]) -> None:
 
 
 def _switch(session: Session, steps: Sequence[Step]) -> Session:
-    """Switch the services that have worked, one after the other, then save them.  If one fails, all return."""
+    """Switch the services that have worked, one at a time, then save them.  If one fails, all return."""
     begun: list[Service] = []
     try:
         for step in of_kind(steps, Switch):

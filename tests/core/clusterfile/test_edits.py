@@ -40,7 +40,8 @@ def outcome(before: Content, after: Content) -> str:
 
     known = {database.id: database for database in existing.databases}
     present = {service.id: service for service in existing.services}
-    steps = plan.setting_steps(existing, edited) + plan.removal_steps(existing, edited)
+    steps = plan.setting_steps(existing, edited.grown) + plan.node_removals(existing, edited.leaving)
+    steps += plan.database_removals(existing, edited.databases)
     steps += plan.software_steps("demo", existing.software, file.spec.software)
     steps += difference.plan(file.spec.services, present, existing.services).steps()
     for database in edited.databases:
@@ -243,6 +244,7 @@ def test_steps_that_delete_or_restart_are_marked() -> None:
     file = parsed(LOCAL | {"services": {"a": "/bin/other"}})
     present = {service.id: service for service in before.services}
     steps = difference.plan(file.spec.services, present, before.services).steps()
-    steps += plan.removal_steps(before, edits(before, file))
+    steps += plan.database_removals(before, file.spec.databases)
+    steps += plan.node_removals(before, edits(before, file).leaving)
     effects = {step.subject: step.effect for step in steps}
     assert effects == {"a": "restart", "b": "delete", "db": "delete", "node3": "delete"}

@@ -6,8 +6,10 @@ from dataclasses import replace
 import pytest
 
 from fabfile.core.pacemaker.cib import agent_parameters, parse_services
-from fabfile.core.releases.updates import postponed
-from fabfile.core.services import change, difference, rolling
+from fabfile.core.preview import of_kind
+from fabfile.core.releases.plan import Facts, Goal, plan
+from fabfile.core.releases.steps import Add, Change, Save, Switch
+from fabfile.core.services import change, rolling
 from fabfile.core.services.capacity import wish_problems
 from fabfile.core.spec.service import Service, validate
 from tests.builders import nodes, service, spec
@@ -79,10 +81,20 @@ def test_copies_wait_for_a_primary_on_any_node(relation: dict[str, str]) -> None
 def test_a_file_changes_relations_at_once_and_releases_afterwards() -> None:
     job = service("job")
     wanted = replace(NEW, after=("job",))
-    plan = difference.plan([job, wanted], {"web": OLD}, [OLD])
-    now, switched = postponed(plan, spec(services=(OLD,)), ())
-    assert now.touched == now.wanted == (job, replace(OLD, after=("job",)))
-    assert switched == [wanted]
+    facts = Facts(present={"web": OLD}, running=["web"])
+    steps = plan(spec(services=(OLD,)), Goal(services=[job, wanted]), facts)
+    assert [(type(step), step.service) for step in of_kind(steps, Save)] == [
+        (Add, job),
+        (Change, replace(OLD, after=("job",))),
+        (Switch, wanted),
+    ]
+
+
+def test_the_services_that_start_after_a_restarted_one_are_marked_too() -> None:
+    services = (service("a"), service("b", after="a"), service("c", after="b"), service("idle", after="a"))
+    facts = Facts(present={known.id: known for known in services}, running=["a", "b", "c"])
+    steps = plan(spec(services=services), Goal(services=[service("a", "/bin/other")]), facts)
+    assert [(step.subject, step.effect) for step in steps] == [(name, "restart") for name in "abc"]
 
 
 @pytest.mark.parametrize(

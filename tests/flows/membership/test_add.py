@@ -7,7 +7,7 @@ from fabfile.core.report import Silent
 from fabfile.core.spec.host import AdhocOptions, Host
 from fabfile.core.spec.request import new_request
 from fabfile.effects.store.store import Store
-from fabfile.flows import options, session
+from fabfile.flows import session, settings
 from fabfile.flows.membership import add, remove, replace
 from tests.builders import nodes, service, spec
 from tests.flows.fakes import FakeProvider, opened
@@ -40,7 +40,7 @@ def test_a_smaller_size_names_who_would_go_and_removes_none() -> None:
     with pytest.raises(
         UsageError, match=r"node2, node3 would be removed.*fab cluster\.nodes\.remove demo INDEX"
     ):
-        options.phase(new_request("demo", {"size": 2})).run(cluster.session)
+        settings.requested(cluster.session, new_request("demo", {"size": 2}))
     assert (cluster.spec.size, cluster.ran) == (4, [])
 
 
@@ -78,5 +78,5 @@ def test_a_size_is_not_saved_if_another_option_is_refused() -> None:
     cluster = Cluster(spec=spec(link="own"))
     request = new_request("demo", {"size": 4, "link": "10.1.0.0/24"})
     with pytest.raises(UsageError, match="has a second link"):
-        options.phase(request, force=True).run(cluster.session)
+        settings.requested(cluster.session, request, force=True)
     assert cluster.spec.size == 3

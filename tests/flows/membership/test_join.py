@@ -7,9 +7,7 @@ from typing import Any
 import pytest
 
 from fabfile.core.errors import ClusterError
-from fabfile.core.preview import Step
 from fabfile.flows.membership import join
-from fabfile.flows.phase import Phase
 from tests.builders import nodes, spec
 from tests.flows.fakes import opened
 
@@ -31,16 +29,15 @@ def steps(monkeypatch: pytest.MonkeyPatch) -> list[str]:
     return steps
 
 
-def make_members(start_services: Callable[..., list[str]]) -> list[str]:
-    early = Phase(gather=lambda session: None, plan=lambda *_: [Step("web", "add")], apply=start_services)
-    return join.make_members(opened(spec(), nodes()), [early])
+def make_members(start_services: Callable[..., object]) -> list[str]:
+    return join.make_members(opened(spec(), nodes()), start_services)
 
 
 def test_nodes_are_provisioned_before_they_form_the_cluster(
     monkeypatch: pytest.MonkeyPatch, steps: list[str]
 ) -> None:
     monkeypatch.setattr(join.provision, "all_fresh", lambda session, nodes: False)
-    assert make_members(lambda *_: ["too early"]) == []
+    assert make_members(lambda *_: steps.append("too early")) == []
     assert steps == ["master", "agents", "form", "fencing"]
 
 
@@ -49,7 +46,7 @@ def test_prepared_nodes_run_their_services_while_the_master_starts(
 ) -> None:
     started = threading.Event()
     monkeypatch.setattr(join.provision, "configure", lambda session: [] if started.wait(10) else ["too late"])
-    assert make_members(lambda *_: started.set() or ["started web"]) == ["started web"]
+    assert make_members(lambda *_: started.set()) == []
     assert steps == ["place", "form", "fencing", "agents"]
 
 

@@ -11,6 +11,7 @@ import pytest
 from fabfile.core.errors import ClusterError
 from fabfile.core.pacemaker import edit
 from fabfile.core.pacemaker.cib import agent_parameters
+from fabfile.core.services import change
 from fabfile.core.spec.service import Service
 from fabfile.flows.releases import phase as releases
 from fabfile.flows.services import add, apply, deploy, phase, secrets
@@ -162,3 +163,50 @@ def test_a_change_that_fails_is_undone(shop: Shop, command: Callable[[Shop], obj
         command(shop)
     assert shop.state() == before
     assert len(shop.cluster.stops) <= 1, "the other copies keep serving"
+
+
+@pytest.mark.parametrize("command", ["deploy", "apply"])
+def test_a_changed_migration_runs_although_the_files_are_the_same(shop: Shop, command: str) -> None:
+    for _ in range(2):
+        shop.deploy("2", migrate="more") if command == "deploy" else shop.apply(shop.web("2", migrate="more"))
+    assert (shop.cluster.migrations, shop.cluster.stops) == ([("web", "more")], [])
+    assert shop.statuses() == DEPLOYED
+
+
+def with_a_start_that_hangs(shop: Shop) -> None:
+    """Add `api`, whose first release never becomes ready; Pacemaker is about to fail its next attempt."""
+    with pytest.raises(ClusterError, match="api"):
+        shop.add(shop.web("2", service_id="api", env={"MODE": "hangs"}))
+    for (service_id, _), process in shop.cluster.processes.items():
+        if service_id == "api":
+            process.state = "starting"
+            process.deadline = shop.cluster.clock.now + 10
+
+
+def test_the_correction_of_a_service_that_never_ran_is_not_blamed_for_an_earlier_start(shop: Shop) -> None:
+    with_a_start_that_hangs(shop)
+    restore = shop.cluster.snapshot()
+    for count in itertools.count():
+        restore()
+        was_killed = shop.cluster.killed(
+            lambda: shop.apply(shop.web("2"), shop.web("2", service_id="api")), count
+        )
+        shop.apply(shop.web("2"), shop.web("2", service_id="api"))
+        assert len(shop.cluster.running("api")) == 3
+        if not was_killed:
+            break
+    releases = [release for release in shop.cluster.saved.releases if release.service.id == "api"]
+    assert [release.status for release in releases] == ["failed", "current"]
+
+
+def test_a_failed_correction_does_not_return_to_a_release_that_never_ran(shop: Shop) -> None:
+    with_a_start_that_hangs(shop)
+    with pytest.raises(ClusterError, match="api keeps its new settings"):
+        shop.apply(shop.web("2"), shop.web("2", service_id="api", env={"MODE": "exits"}))
+    assert shop.cluster.present["api"].env == shop.cluster.saved.service("api").env == (("MODE", "exits"),)
+
+
+def test_a_stopped_service_gets_a_new_secret_and_stays_stopped(shop: Shop) -> None:
+    shop.cluster.edit(lambda cib: change.halt(cib, ["web"]))
+    assert shop.set_secret("second") == []
+    assert (shop.cluster.stopped, shop.cluster.present["web"]) == ({"web"}, shop.cluster.saved.service("web"))

@@ -10,6 +10,10 @@ from tests.builders import service, spec
 from tests.flows.simulated import CONFIGURE, Cluster
 
 
+def taken(cluster: Cluster) -> list[str]:
+    return [f"{step.subject}: {step.action}" for step in PHASE.run(cluster.session)]
+
+
 def edited() -> Cluster:
     """A cluster in which another tool has changed the command of a service."""
     cluster = Cluster().with_services(service())
@@ -19,7 +23,7 @@ def edited() -> Cluster:
 
 def test_services_that_a_cluster_lost_are_restored_in_one_change() -> None:
     cluster = Cluster(spec=spec(services=(service("late", after=("db",)), service("db"))))
-    assert PHASE.run(cluster.session) == ["started the service db", "started the service late"]
+    assert taken(cluster) == ["db: add", "late: add"]
     assert [script for script, _ in cluster.ran] == [CONFIGURE]
 
 
@@ -40,13 +44,13 @@ def test_services_that_a_cluster_lost_are_restored_in_one_change() -> None:
 )
 def test_a_restored_service_leaves_no_step(command: str, options: dict[str, Any]) -> None:
     cluster = Cluster(spec=spec(services=(service(command=command, **options),)))
-    assert PHASE.run(cluster.session) == ["started the service web"]
+    assert taken(cluster) == ["web: add"]
     assert PHASE.steps(cluster.session) == []
 
 
 def test_a_changed_service_gets_its_options_back() -> None:
     cluster = edited()
-    assert PHASE.run(cluster.session) == ["restored the options of the service web"]
+    assert taken(cluster) == ["web: change and restart"]
     assert cluster.present == {"web": service()}
 
 

@@ -503,7 +503,8 @@ def test_an_instance_profile_that_ec2_does_not_accept_is_not_saved(fab: Fab, lab
     # Its key pair is gone, so nothing can be launched; what runs can have the profile all the same.
     lab.account.ec2.delete_key_pair("lab-key")
     assert (
-        "save the instance profile web-nodes" in fab("--dry", "up", "web", "--instance-profile=web-nodes")[1]
+        "change instance-profile: (unset) -> web-nodes"
+        in fab("--dry", "up", "web", "--instance-profile=web-nodes")[1]
     )
     assert fab("down", "web")[0] == 0
 

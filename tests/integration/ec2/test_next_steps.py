@@ -250,7 +250,7 @@ def test_nodes_that_cannot_fence_get_a_profile(fab: Fab, lab: Laboratory) -> Non
         assert done(fab, problem, "ec2.profile-create db")[0] == 0
         code, out, err = done(fab, problem, "up db --provider=ec2", "--dry")
         assert code == 0, err
-        assert "save the instance profile db-nodes" in out
+        assert "change instance-profile: (unset) -> db-nodes" in out
     finally:
         fab("ec2.profile-delete", "db")
         lab.forget_calls()

@@ -1,0 +1,37 @@
+"""What `up` is to make of a cluster."""
+
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass, field
+
+from ..errors import Problem, UsageError
+from ..preview import Step
+from ..releases.plan import Goal
+from ..spec.cluster import ClusterSpec
+from ..spec.database import Database
+from ..spec.software import Software
+
+
+@dataclass(frozen=True, kw_only=True)
+class Wanted:
+    """The wanted specification, in the parts that phases save.  A part that is None stays as it is saved.
+
+    Plain `up` states no part, its flags state the settings and the nodes that leave, and a file states all.
+
+    settings        the saved specification with the wanted options, new nodes, types, operators and receivers
+    renew_lifetime  whether the lifetime starts again, even if it is the same
+    secrets         new values of those that the receivers need, by name
+    leaving         the indexes of the nodes to remove, in that order
+    databases       as the file has them; the cluster adds what it has chosen, such as addresses
+    undone          a step for each subject whose change by a command the file takes back
+    error           gives problems of these parts the lines of their file
+    """
+
+    settings: ClusterSpec | None = None
+    renew_lifetime: bool = False
+    secrets: Mapping[str, str] = field(default_factory=dict, repr=False)
+    leaving: Sequence[int] = ()
+    software: Software | None = None
+    databases: Sequence[Database] | None = None
+    services: Goal | None = None
+    undone: Sequence[Step] = ()
+    error: Callable[[Iterable[Problem]], UsageError] | None = None

@@ -1,0 +1,206 @@
+"""Turn a cluster file into what `up` is to make of a cluster: read all that the file names, and check it."""
+
+import json
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+from pathlib import Path
+
+from ...core.alerts import settings as alert_settings
+from ...core.clusterfile import applied
+from ...core.clusterfile.edits import Edits, edits
+from ...core.clusterfile.plan import setting_steps
+from ...core.clusterfile.read import ClusterFile
+from ...core.clusterfile.wanted import Wanted
+from ...core.corosync.device import device_problems
+from ...core.errors import Problem, UsageError, as_problems
+from ...core.preview import Step
+from ...core.releases import history
+from ...core.releases.plan import Goal, with_known_source
+from ...core.spec import software as software_checks
+from ...core.spec.cluster import ClusterSpec
+from ...core.spec.software import KeptFile, Software
+from ...effects import keys
+from ...effects.providers import provider_for, room_problems
+from ...effects.store import log
+from .. import settings
+from ..alerts import phase as alerts
+from ..machines import boot, data_restore
+from ..releases import secrets
+from ..services import goals
+from ..services.phase import with_known_address
+from ..session import Session
+from ..software import code, files
+
+# The checksums of the cluster's values after a file was last applied.  They cover secrets, too.
+_APPLIED = "applied.json"
+
+
+def without_contents(file: ClusterFile) -> ClusterSpec:
+    """The cluster that is created for a file: its options and hosts.  The rest is checked on its nodes."""
+    empty = ClusterSpec(name=file.spec.name, uid=file.spec.uid, size=file.spec.size)
+    later = ("types", "services", "databases", "software", "operators", "alerts", "heartbeat")
+    return replace(file.spec, **{name: getattr(empty, name) for name in later})
+
+
+def checked(session: Session, file: ClusterFile, *, force: bool) -> Wanted:
+    """Like read(), with the checks of the machines and their provider."""
+    saved = session.spec
+    if settings.is_unused(session) and not (saved.services or saved.software):
+        redefined = provider_for(replace(without_contents(file), uid=saved.uid), session.store).pinned()
+        session = session.reopen(redefined)
+    wanted = read(session, file)
+    target = wanted.settings
+    assert target is not None
+
+    problems = settings.problems_of(session, target)
+    if target.size > session.spec.size and not force:
+        problems += room_problems(target)
+    if target.quorum_device not in ("", session.spec.quorum_device):
+        final = edits(session.spec, file).final
+        refusals = device_problems(final, target.quorum_device, [] if session.unused else session.members())
+        problems += [Problem("", "quorum_device", text) for text in refusals]
+    if problems:
+        raise file.error(as_problems(problems))
+    if not force:
+        boot.require_room(target, session)
+    return wanted
+
+
+def read(session: Session, file: ClusterFile) -> Wanted:
+    """What a file states.  Changes only archives of the home.  Raises UsageError with every problem."""
+    existing = session.spec
+    edited = edits(existing, file)
+    problems = data_restore.change_problems(session, file.spec.services)
+    alert_secrets = _alert_secrets(session, edited, problems)
+    software = existing.software
+    with _collecting(problems):
+        software = read_software(session, file.spec.software)
+    goal = Goal(services=())
+    with _collecting(problems):
+        planned = replace(session, spec=replace(existing, databases=tuple(edited.databases)))
+        goal = goals.read(planned, file.spec.services, renew_secrets=True)
+    if problems:
+        raise file.error(problems)
+
+    goal = with_known_source(existing, goal)
+    services = tuple(with_known_address(existing, service) for service in goal.services)
+    final = replace(edited.final, services=services, software=software)
+    return Wanted(
+        settings=_with_recovered_releases(session, edited.grown, goal),
+        secrets=alert_secrets,
+        leaving=edited.leaving,
+        software=software,
+        databases=file.spec.databases,
+        services=replace(goal, remove_others=True, remove_strays=True, start_stopped=True),
+        undone=_undone(session, final, {**alert_secrets, **goal.secrets}),
+        error=file.error,
+    )
+
+
+def _with_recovered_releases(session: Session, spec: ClusterSpec, goal: Goal) -> ClusterSpec:
+    """Give releases the archives that were just packed, if theirs were lost with a Puppet master."""
+    packed = {(service.id, service.release) for service in goal.services}
+    releases = []
+    for release in spec.releases:
+        is_packed = (release.service.id, release.service.release) in packed
+        if is_packed and release in history.stored(spec) and not goals.is_stored(session, release.content):
+            release = replace(release, content=goal.contents[release.service.id])
+        releases.append(release)
+    return replace(spec, releases=tuple(releases))
+
+
+def save_local_parts(session: Session, wanted: Wanted) -> Session:
+    """Save the settings at once if they differ only in this home's matters: paths of keys, lost archives."""
+    target = wanted.settings
+    if target is None or target == session.spec or setting_steps(session.spec, target):
+        return session
+    return session.save_spec(target)
+
+
+def remember(session: Session) -> None:
+    """Note the cluster's values after a file, so that the next one can tell what commands have changed."""
+    content = json.dumps(applied.values(session.spec, _stored_secrets(session)), sort_keys=True).encode()
+    if session.store.secret(_APPLIED) != content:
+        session.store.save_secret(_APPLIED, content)
+
+
+def _undone(session: Session, final: ClusterSpec, new_secrets: dict[str, str]) -> list[Step]:
+    content = session.store.secret(_APPLIED)
+    if content is None:
+        return []
+    stored = _stored_secrets(session)
+    wanted = applied.values(final, stored | new_secrets)
+    return applied.undone(json.loads(content), applied.values(session.spec, stored), wanted)
+
+
+def _stored_secrets(session: Session) -> dict[str, str]:
+    return {name: secrets.value(session, name) or "" for name in secrets.names(session)}
+
+
+@contextmanager
+def _collecting(problems: list[Problem], field: str = "") -> Iterator[None]:
+    """Add the problems of a UsageError to a list; with `field`, as those of that key."""
+    try:
+        yield
+    except UsageError as error:
+        for problem in error.problems:
+            problems.append(Problem("", field, problem.spelled()) if field else problem)
+
+
+def _alert_secrets(session: Session, edited: Edits, problems: list[Problem]) -> dict[str, str]:
+    """The values in the environment that differ from the stored secrets of the receivers."""
+    stored = alerts.stored_secrets(session, edited.grown)
+    offered = {}
+    for _, _, name in alert_settings.needed_secrets(edited.grown):
+        value = keys.of_environment(name)
+        if value and value != stored.get(name):
+            offered[name] = value
+    log.conceal(offered.values())
+    problems += alert_settings.problems(edited.grown, stored | offered)
+    return offered
+
+
+def read_software(session: Session, wanted: Software) -> Software:
+    """The software with the contents of its files and code.  Raises UsageError.
+
+    Parts that are unchanged are those of the cluster, from wherever they were read.
+    """
+    known = session.spec.software
+    problems: list[Problem] = []
+    kept_files = []
+    for entry in wanted.files:
+        with _collecting(problems, f"files/{entry.path}"):
+            kept_files.append(_read_file(session, entry))
+    software = replace(wanted, files=tuple(kept_files))
+    if wanted.code and wanted.code == known.code and _is_gone(session, wanted.code):
+        software = replace(software, code_sha256=known.code_sha256)
+    elif wanted.code:
+        with _collecting(problems, "puppet_code"):
+            software = replace(software, code_sha256=code.pack(session, wanted.code))
+    if problems := problems + software_checks.problems(software):
+        raise UsageError(problems)
+
+    if software.code_sha256 == known.code_sha256:
+        software = replace(software, code=known.code)
+    if set(software.needs) == set(known.needs):
+        software = replace(software, needs=known.needs)
+    if set(software.files) == set(known.files):
+        software = replace(software, files=known.files)
+    return software
+
+
+def _read_file(session: Session, entry: KeptFile) -> KeptFile:
+    known = session.spec.software.files
+    for kept in known:
+        if replace(kept, entries=()) == entry and _is_gone(session, entry.source):
+            return kept
+    read, _ = files.read(session, entry.source, entry.path, sudo=entry.sudo, node_type=entry.type)
+    return next((kept for kept in known if replace(kept, source=read.source) == read), read)
+
+
+def _is_gone(session: Session, source: str) -> bool:
+    if Path(source).exists():
+        return False
+    session.report.warn(f"{source} does not exist, so the nodes keep what was read from there")
+    return True

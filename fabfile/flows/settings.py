@@ -1,0 +1,111 @@
+"""The phase of settings: the specification gets the options, nodes, operators and receivers that are wanted.
+
+It runs first, and once.  The later phases then boot new nodes, configure the second link, and so on.
+"""
+
+from collections.abc import Sequence
+from dataclasses import replace
+
+from ..core.clusterfile import plan as edits
+from ..core.clusterfile.wanted import Wanted
+from ..core.corosync.device import OFF
+from ..core.errors import UsageError
+from ..core.preview import Step, of_kind
+from ..core.releases.plan import secret_step
+from ..core.releases.steps import SaveSecret
+from ..core.services.resize import grown, removal_problems, without
+from ..core.spec.capabilities import by_name
+from ..core.spec.cluster import ClusterSpec
+from ..core.spec.request import Request
+from ..effects import changes
+from ..effects.providers import on_ec2
+from . import ec2
+from .corosync import link
+from .machines import access
+from .membership import add, device
+from .pacemaker import capabilities
+from .phase import Phase
+from .releases import secrets
+from .session import Session
+
+
+def requested(session: Session, request: Request, *, force: bool = False, shrink: bool = False) -> Wanted:
+    """What the flags of `up` ask for.  Raises UsageError with each of them that cannot be applied.
+
+    `force`: allow more nodes than this host has resources for.  `shrink`: remove surplus nodes.
+    """
+    spec = session.spec
+    target = request.apply_to(spec)
+    renew_lifetime = "ec2.ttl" in request.stated and bool(target.ec2.ttl)
+    if target == spec and not renew_lifetime:
+        return Wanted()
+
+    problems = [
+        *add.size_problems(spec, target.size, shrink=shrink, force=force),
+        *problems_of(session, target),
+    ]
+    leaving = list(reversed(spec.indexes[target.size :]))
+    remaining = spec
+    for index in leaving if shrink else ():
+        problems += removal_problems(remaining, index)
+        remaining = without(remaining, index)
+    if problems:
+        raise UsageError(problems)
+    settings = grown(target, max(spec.size, target.size))
+    return Wanted(settings=settings, renew_lifetime=renew_lifetime, leaving=leaving)
+
+
+def problems_of(session: Session, target: ClusterSpec) -> list[str]:
+    """The new values of options that the machines or their provider do not allow."""
+    problems: list[str] = []
+    problems += link.change_problems(session, target.link)
+    problems += access.change_problems(session, target)
+    profile = target.ec2.instance_profile
+    if profile != session.spec.ec2.instance_profile:
+        problems += on_ec2(session.provider).profile_problems(profile)
+    return problems
+
+
+def is_unused(session: Session) -> bool:
+    """Whether a cluster has never had a machine, so that it can get any options."""
+    state = session.store.state()
+    return not (state.used or state.taken or state.config_version or session.store.secret("bootstrap_key"))
+
+
+def _withdraw(session: Session, target: ClusterSpec) -> None:
+    """Take away what only the former settings know of."""
+    saved = session.spec
+    if saved.quorum_device not in ("", target.quorum_device):
+        device.change(session, OFF)
+
+    # Services leave a node before Puppet removes the software of its former type.
+    after = by_name(target)
+    remaining = {name: words & after[name] for name, words in by_name(saved).items() if words - after[name]}
+    if remaining and session.store.state().certified and any(node.running for node in session.members()):
+        capabilities.reconcile_capabilities(session.reload(), remaining)
+
+
+def phase(wanted: Wanted) -> Phase[list[str]]:
+    """The facts are the names of the stored secrets."""
+
+    def plan(spec: ClusterSpec, stored: Sequence[str]) -> list[Step]:
+        steps = list(wanted.undone)
+        steps += edits.setting_steps(spec, wanted.settings or spec, renew_lifetime=wanted.renew_lifetime)
+        steps += [secret_step(name, value, replaces=name in stored) for name, value in wanted.secrets.items()]
+        return steps
+
+    def apply(session: Session, steps: Sequence[Step]) -> None:
+        target = wanted.settings or session.spec
+        if not is_unused(session):
+            if of_kind(steps, edits.RestartLifetime):
+                session = ec2.with_ttl(session, target.ec2.ttl)
+            if not changes.active():
+                _withdraw(session, target)
+        secrets.save(session, {step.subject: step.value for step in of_kind(steps, SaveSecret)})
+        session.save_spec(target)
+
+    phase = Phase(gather=secrets.names, plan=plan, apply=apply)
+    # In a dry run, apply() saves to a copy of the home, where the later phases find the new settings.
+    return replace(
+        phase, rehearse=apply, forecast=phase.steps, predict=lambda spec, _: wanted.settings or spec
+    )
