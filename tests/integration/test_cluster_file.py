@@ -138,7 +138,11 @@ def test_options_software_and_secrets_change_in_one_command(alice: Checkout, tmp
     assert node.said("corosync-cmapctl -g runtime.config.totem.token").endswith("= 3650")
     assert node.said("cd /; runuser -u postgres -- psql -Atc 'show max_connections'") == "120"
     assert key in node.said("cat /home/admin/.ssh/authorized_keys")
-    assert [(step["subject"], step["effect"]) for step in second.steps()] == [("job", "restart")]
+    assert [(step["subject"], step["effect"]) for step in second.steps()] == [
+        ("TOKEN", ""),
+        ("job", ""),
+        ("job", "restart"),
+    ]
     second.up()
     assert node.said(variable) == "TOKEN=two"
 
@@ -275,7 +279,9 @@ def test_the_size_follows_the_file_and_a_stale_home_learns_of_it(alice: Checkout
 def test_the_file_rebuilds_a_cluster_that_has_lost_all_machines(alice: Checkout, bob: Checkout) -> None:
     sign(alice)
     alice.cluster.ok("down", "--delete-data")
-    alice.up()
+    refused = alice.fab("up")
+    assert (refused.exit, "db: create it again, empty" in refused.err) == (2, True), refused
+    alice.up("--yes")
     assert alice.page()["entries"] == []
     assert alice.steps() == []
     # Bob knows none of these machines.
@@ -299,7 +305,7 @@ def test_a_link_alerts_metrics_and_backups_are_added_in_one_command(alice: Check
     assert any(alice.cluster.machine(index).sudo("test -e /run/alerted").exit == 0 for index in range(3))
 
     alice.file.write_text(before)
-    alice.up()
+    alice.up("--yes")
     assert alice.steps() == []
     assert "LINK ID 1" not in node.said("corosync-cfgtool -s")
     assert ":9100 " not in node.said("ss -Hltn")

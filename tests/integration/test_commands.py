@@ -47,7 +47,7 @@ def test_up_restores_a_service_that_another_tool_has_changed(trixie: Cluster) ->
     trixie.ok("service.add", "edited", "/usr/bin/sleep 100000")
     try:
         trixie.machine(0).said(parameter.format("set") + " --parameter-value '/usr/bin/sleep 5555'")
-        assert "restored the options of the service edited" in trixie.ok("up").err
+        assert "edited: change and restart" in trixie.ok("up").err
         assert trixie.machine(0).said(parameter.format("get")) == "/usr/bin/sleep 100000"
     finally:
         trixie.ok("service.remove", "edited")

@@ -41,7 +41,7 @@ def test_after_down_only_the_latest_archive_starts_the_service(team: Team) -> No
         assert str(first) in reason
 
     shutil.copy(first, team.folder / "bob" / first.relative_to(team.folder / "alice"))
-    assert "restored the data of files" in team.ok("bob", "up", team.name).err
+    assert "files: restore its data" in team.ok("bob", "up", team.name).err
     team.check_and_write()
     team.ok("bob", "down", team.name)
     [second] = team.archives("bob")
@@ -61,7 +61,7 @@ def test_a_lost_machine_is_replaced_only_after_its_data_were_given_up(team: Team
     assert "no archive of them is known" in reason
 
     team.ok("bob", *way_out(reason))
-    assert "gave up the earlier data of files" in team.ok("alice", "up", team.name).err
+    assert "files: go on without its earlier data" in team.ok("alice", "up", team.name).err
     team.written.clear()
     team.check_and_write()
 

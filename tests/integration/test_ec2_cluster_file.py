@@ -25,7 +25,7 @@ def test_the_same_file_works_on_ec2(laboratory: test_ec2.Cloud, tmp_path: Path) 
 
     ends = bob.cluster.status()["ends"]
     bob.edit("ttl: 8h", "ttl: 20h")
-    assert len(bob.steps()) == 1
+    assert bob.steps()[0]["action"] == "restart its lifetime: 20h"
     bob.up()
     assert bob.cluster.status()["ends"] > ends
     assert bob.steps() == []

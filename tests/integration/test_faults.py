@@ -110,7 +110,7 @@ def test_without_quorum_nothing_runs_until_up_switches_the_nodes_on(trixie: Clus
         assert "no quorum" in done.err
         assert "fab up trixie" in done.err
     done = trixie.ok("up")
-    assert "booted node1" in done.err and "node2" in done.err
+    assert "node1: start" in done.err and "node2: start" in done.err
     trixie.await_online()
     eventually(lambda: len(trixie.runs_on(web)) == 1, within=30, what="it runs again")
 
@@ -120,7 +120,7 @@ def test_up_replaces_a_machine_that_is_gone(trixie: Cluster) -> None:
     ran = trixie.fab("cluster.nodes.run", "hostname")
     assert (ran.exit, sorted(ran.out.splitlines())) == (3, ["node0: node0", "node2: node2"]), ran
     done = trixie.home.ok(*next_step(ran.err))
-    assert "booted node1" in done.err
+    assert "node1: boot a machine" in done.err
     trixie.await_online()
 
 
@@ -133,6 +133,6 @@ def test_a_node_that_is_terminated_hands_its_service_over_first(trixie: Cluster,
     refused = trixie.fab("cluster.nodes.terminate", "--index=1")
     assert refused.exit == 2
     assert "without node1, 'trixie' would have no quorum" in refused.err
-    assert "booted node2" in trixie.ok("up").err
+    assert "node2: boot a machine" in trixie.ok("up").err
     trixie.await_online()
     assert trixie.runs_on(web) == [survivor]

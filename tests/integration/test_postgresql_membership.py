@@ -82,7 +82,7 @@ def test_it_restarts_while_a_machine_is_terminated(db: Running) -> None:
             f"patronictl -c {failures.ETC}/patroni restart --force db node0 node{kept}"
         )
         writer.query("insert into counter values (1) on conflict do nothing", patience=60)
-        assert f"node{lost} joined etcd" in db.cluster.ok("up").err
+        assert f"node{lost}: join etcd" in db.cluster.ok("up").err
 
 
 def test_the_last_server_is_promoted_only_on_request(db: Running) -> None:

@@ -82,6 +82,7 @@ def launch(session: Session, roles: Collection[Role] = ROLES) -> tuple[list[Node
         data_restore.require_present(session)
     if steps := planned(session, existing, roles):
         changes.leave(spec.name, None)
+        steps.append(Step(spec.name, "set up the booted machines; the changes depend on their state"))
     changes.begin(*steps)
 
     if existing:
@@ -144,10 +145,6 @@ def planned(session: Session, existing: Sequence[Node], roles: Collection[Role] 
         elif not node.running and session.spec.provider != "adhoc":  # users start their own hosts
             verb = verbs.get(node.state, "start")
             steps.append(Step(node.name, f"{verb} ({node.id}, {node.state})"))
-
-    if steps:
-        then = "set up the booted machines; the changes depend on their state"
-        steps.append(Step(session.spec.name, then))
     return steps
 
 
