@@ -115,7 +115,7 @@ def test_every_statement_can_be_found_again() -> None:
 
 def test_only_the_policy_for_imports_lets_instances_of_others_be_tagged() -> None:
     for statement in json.loads(ec2.policy())["Statement"]:
-        if "ec2:CreateTags" in listed(statement["Action"]):
+        if "ec2:CreateTags" in listed(statement["Action"]) and ":instance/" in str(statement["Resource"]):
             condition = statement["Condition"]
             assert "ec2:CreateAction" in str(condition) or (
                 condition["Null"]["aws:ResourceTag/sirikata-cluster:id"] == "false"

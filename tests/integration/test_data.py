@@ -9,8 +9,9 @@ import pytest
 from .lab import machine, next_step
 from .team import ELSEWHERE, FOLDER, STAYS_BEHIND, Team, new_team, play
 
-STEPS = int(os.environ.get("CAMPAIGN_ROUNDS", "8"))
-SEED = int(os.environ.get("CAMPAIGN_SEED", "1"))
+STEPS = int(os.environ.get("CAMPAIGN_ROUNDS", "10"))
+# With the default number of steps, this seed has every command and every kind of home.
+SEED = int(os.environ.get("CAMPAIGN_SEED", "40"))
 
 
 @pytest.fixture(scope="module")

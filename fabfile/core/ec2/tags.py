@@ -34,9 +34,9 @@ TAG_ENDS = "sirikata-cluster:ends"
 # The tag of security groups that this tool created, and so may narrow and delete.
 GROUP_TAG, GROUP_TAG_VALUE = "sirikata-cluster:group", "yes"
 # EC2 User Guide, "Tag restrictions": a value has at most 256 characters, a resource 50 tags.
-_TAG_LENGTH = 256
+TAG_LENGTH = 256
 # An id of 19 characters, the equals sign, an index of two, a space: 23 characters each.
-IMPORTED_AT_ONCE = _TAG_LENGTH // 23
+IMPORTED_AT_ONCE = TAG_LENGTH // 23
 # Parts of a specification that change after a launch, and are kept in the cluster itself.
 UNTAGGED = ("services", "types", "software", "releases", "operators", "revoked", "alerts", "heartbeat")
 
@@ -48,7 +48,7 @@ def cluster_tags(spec: ClusterSpec, home: str = "") -> dict[str, str]:
         del document[name]
     # A space at the end of a value may be trimmed on the way; JSON can do without.
     text = json.dumps(document, separators=(",", ":")).replace(" ", "\\u0020")
-    chunks = [text[start : start + _TAG_LENGTH] for start in range(0, len(text), _TAG_LENGTH)]
+    chunks = [text[start : start + TAG_LENGTH] for start in range(0, len(text), TAG_LENGTH)]
     return {
         "Name": spec.name,
         TAG_ID: spec.id,

@@ -135,5 +135,5 @@ class Noticeboard(Protocol):
     def notes(self) -> dict[str, str]:
         """The notes of all clusters that have the name of this one, by cluster id."""
 
-    def leave_note(self, cluster_id: str, text: str, report: Report) -> None:
-        """Replace the note of one of them by a line of text; an empty one deletes it."""
+    def leave_note(self, cluster_id: str, text: str) -> None:
+        """Replace the note of one of them by a line; an empty one deletes it.  Raises ClusterError."""

@@ -49,7 +49,7 @@ def _unlisted_deletions(session: Session) -> list[Removal]:
 
 
 def _noted(session: Session) -> Sequence[Removal]:
-    return notes(session).get(session.spec.id, ())
+    return () if session.unused else notes(session).get(session.spec.id, ())
 
 
 def notes(session: Session) -> dict[str, Sequence[Removal]]:
@@ -76,8 +76,17 @@ def remember(session: Session) -> None:
 
 def leave_note(session: Session, cluster_id: str, waiting: Sequence[Removal]) -> None:
     """Replace the provider's note for a cluster; without removals, delete it."""
-    if isinstance(session.provider, Noticeboard):
-        session.provider.leave_note(cluster_id, stored.to_text(waiting) if waiting else "", session.report)
+    if not isinstance(session.provider, Noticeboard):
+        return
+    try:
+        session.provider.leave_note(cluster_id, stored.to_text(waiting) if waiting else "")
+    except ClusterError as error:
+        # An older IAM policy must not keep `down` from ending machines that cost money.
+        text = f"the note that tells other homes of saved data was not updated ({error})"
+        if waiting:
+            name = session.spec.name
+            text += f". They may start the services without their data, so run here next: fab up {name}"
+        session.report.warn(text)
 
 
 def machine_of(session: Session, folder: Folder) -> Node | None:

@@ -6,6 +6,7 @@ from collections.abc import Callable, Collection, Sequence
 from dataclasses import replace
 from pathlib import Path
 
+from ....core.adhoc import notes
 from ....core.adhoc.membership import parse_release, release_script, restart_script
 from ....core.errors import ClusterError, NodeError, NodeFailures, Problem, UsageError, named
 from ....core.fencing.device import Fencing
@@ -185,6 +186,26 @@ class AdhocProvider(Provider):
 
     def fencing(self, key: str) -> Fencing:
         return fencing_of(self.spec)
+
+    def notes(self) -> dict[str, str]:
+        """Those on the hosts that respond."""
+        remote = self._remote()
+        read = notes.read_script(self.spec.name)
+        outputs = remote.ask(
+            self._hosts(), lambda node: remote.look(node, [read], timeout=LOOK_TIMEOUT)[0].out
+        )
+        return notes.newest(output for output in outputs.values() if isinstance(output, str))
+
+    def leave_note(self, cluster_id: str, text: str) -> None:
+        remote = self._remote()
+        write = notes.write_script(cluster_id, text)
+        remote.fan_out(self._hosts(), "leave a note", lambda node: remote.sudo(node, write))
+
+    def _hosts(self) -> list[Node]:
+        """The members that respond; while there are none, all hosts."""
+        if members := self.nodes():
+            return [node for node in members if node.running]
+        return self.trusted_nodes()
 
     def _remote(self) -> Remote:
         pem = choose_pem("", self.spec)

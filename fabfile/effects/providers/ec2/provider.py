@@ -36,7 +36,18 @@ from ... import changes
 from ...store.home import HOME_VARIABLE
 from ...store.store import Store
 from ..base import ROLES, UserData
-from . import addresses, catalog, checks, imports, instances, prices, profiles, security_groups, termination
+from . import (
+    addresses,
+    catalog,
+    checks,
+    imports,
+    instances,
+    notes,
+    prices,
+    profiles,
+    security_groups,
+    termination,
+)
 from .api import Api, Timeouts, poll, region_option
 from .errors import ApiError
 from .launch import Launcher, Launches, home_of, start, without_surplus
@@ -412,6 +423,12 @@ class Ec2Provider:
             addresses.release(self.api, self.spec, leaving)
         except ClusterError as error:
             report.warn(f"EC2 still leads {listed(sorted(leaving))} to the nodes: {error}")
+
+    def notes(self) -> dict[str, str]:
+        return notes.read(self.api, self.spec.name)
+
+    def leave_note(self, cluster_id: str, text: str) -> None:
+        notes.write(self.api, self.spec, cluster_id, text)
 
     def master_address(self) -> str | None:
         return None

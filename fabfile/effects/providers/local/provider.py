@@ -130,7 +130,7 @@ class LocalProvider(Provider):
             return {}
         return {known: text for known, text in rows("notes") if known.rpartition("-")[0] == self.spec.name}
 
-    def leave_note(self, cluster_id: str, text: str, report: Report) -> None:
+    def leave_note(self, cluster_id: str, text: str) -> None:
         _machine("note", cluster_id, stdin=text.encode())
 
     def power_off(self, node: Node) -> None:
