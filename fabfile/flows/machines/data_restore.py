@@ -133,35 +133,28 @@ def supersede_namesakes(session: Session, *, delete_data: bool) -> None:
         raise UsageError(problems)
 
 
-def restore(session: Session, services: Sequence[Service]) -> list[str]:
-    """Give the nodes the data of those services, before they start.  Returns the changes.
+def restore(session: Session, services: Sequence[Service]) -> None:
+    """Give the nodes the data of those services, before they start.
 
     Raises UsageError if this home lacks an archive, or a node its machine.
     """
     folders = _unsettled(session, services)
     if not folders:
-        return []
+        return
     removals = data_removals.load(session, services)
 
-    changed = []
     for folder, service in folders.items():
         removal = removals.get(folder)
         if removal is None:
             continue
         node = session.node(folder.index)
-        if not removal.archive:
-            changed.append(f"gave up the earlier data of {service.id}")
-        elif data_removals.is_live(session, node, removal):
-            changed.append(f"kept the data of {service.id} on {node.name}")
-        else:
+        if removal.archive and not data_removals.is_live(session, node, removal):
             if reason := obstacle(session, folder, removal):
                 raise UsageError([_refusal(session, service, folder, reason)])
             _upload(session, node, removal)
-            changed.append(f"restored the data of {service.id}")
         del removals[folder]
         data_removals.save(session, removals)
         data_removals.delete_if_marked(session, node, removal)
-    return changed
 
 
 def _upload(session: Session, node: Node, removal: Removal) -> None:
