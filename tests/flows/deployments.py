@@ -6,6 +6,7 @@ lacks its release or secrets.  With MODE `hangs`, its start blocks its node for 
 
 import hashlib
 import json
+import re
 import shlex
 import shutil
 import xml.etree.ElementTree as ET
@@ -76,6 +77,7 @@ class Process:
 class Deployments(Cluster):
     """A cluster that keeps its whole configuration, and a Puppet master.
 
+    received    the checksums of the archives that the master has got
     staged      the releases and files of secrets that the nodes have
     migrations  the service and the script of each migration that ran
     stops       the id of the service of each process that ran and was stopped
@@ -89,6 +91,7 @@ class Deployments(Cluster):
     processes: dict[Place, Process] = field(default_factory=dict)
     failures: dict[Place, int] = field(default_factory=dict)
     manifest: bytes = b""
+    received: set[str] = field(default_factory=set)
     staged: dict[str, Any] = field(default_factory=dict)
     migrations: list[tuple[str, str]] = field(default_factory=list)
     migrated: set[tuple[str, str]] = field(default_factory=set)
@@ -183,6 +186,8 @@ class Deployments(Cluster):
             return Result(0, hashlib.sha256(self.manifest).hexdigest(), "")
         if "lacks.sh" in summary:
             return Result(0, self._lacking(summary), "")
+        if "archive-receive" in summary:
+            self.received.update(re.findall(r"([0-9a-f]{64}):", summary))
         if script == INSTALLED.script or "archive-" in summary or "last-error" in summary:
             return Result(0, "", "")
         if "master-publish" in summary:
@@ -205,6 +210,8 @@ class Deployments(Cluster):
             version = name.replace("/", ".").rpartition(".")[2]
             if name not in manifest["kept_releases"] and f'value="{version}"' not in self.cib:
                 del self.staged[name]
+        for release in manifest["releases"]:
+            assert self.received.issuperset(release["archives"]), "the Puppet master responds with status 404"
         self.staged |= manifest["secrets"]
         self.staged |= {f"{release['service']}/{release['id']}": {} for release in manifest["releases"]}
         return Result(0, "{}", "")

@@ -257,3 +257,10 @@ def test_the_restart_after_a_killed_deployment_is_in_the_plan(applied: Project) 
         applied.cluster.killed(applied.up, after=count)
     applied.write({"services": {"web": WEB}, "operators": {"al": KEY}})
     assert [step.action for step in applied.plan() if step.effect] == ["restore its release and settings"]
+
+
+def test_an_earlier_phase_does_not_prune_the_source_of_a_deployment(applied: Project) -> None:
+    applied.cluster.manifest = b""  # so the phase of releases publishes it again, and prunes
+    applied.write({"services": {"web": WEB | {"source": "two"}}, "operators": {"al": KEY}})
+    applied.up()
+    assert [release.status for release in applied.cluster.saved.releases] == ["superseded", "current"]

@@ -87,6 +87,7 @@ class Store:
         self.known_hosts = self.folder / "known_hosts"
         self._spec, self._state = self.folder / "spec.json", self.folder / "state.json"
         self._archives = self.folder / "archives"
+        self._keeps_archives = False
 
     @property
     def exists(self) -> bool:
@@ -188,8 +189,19 @@ class Store:
 
         return files.replace(self._archives / sha256, copy)
 
+    @contextmanager
+    def keeping_archives(self) -> Iterator[None]:
+        """Prune nothing in a block that has packed archives before the specification names them."""
+        self._keeps_archives = True
+        try:
+            yield
+        finally:
+            self._keeps_archives = False
+
     def prune_archives(self, kept: Collection[str]) -> None:
         """Remove all archives but those with these checksums, and what a killed process left."""
+        if self._keeps_archives:
+            return
         for path in self._archives.glob("*"):
             if path.name.removesuffix(_LISTING) in kept:
                 continue

@@ -4,6 +4,7 @@ from ...core.clusterfile.read import ClusterFile
 from ...core.consent import Consent
 from ...core.errors import Problem, UsageError
 from ...core.pacemaker import foreign
+from ...core.puppet import archives
 from ...core.report import Report
 from ...core.services import change
 from .. import cluster, up
@@ -36,14 +37,20 @@ def apply(session: Session, file: ClusterFile, consent: Consent, added: Added, *
     session = wanted.save_local_parts(session, stated)
     run = up.Run(session, stated, consent, added=added)
     try:
-        up.bring_up(run)
+        with session.store.keeping_archives():
+            up.bring_up(run)
     except BaseException:
         # What the file has saved so far is no change by a command.
         if run.steps:
-            wanted.remember(session.reload())
+            _finish(session.reload())
         raise
-    wanted.remember(run.session)
+    _finish(run.session)
     return run
+
+
+def _finish(session: Session) -> None:
+    wanted.remember(session)
+    session.store.prune_archives(archives.subjects(session.spec))
 
 
 def unmanaged(session: Session) -> list[str]:
