@@ -179,7 +179,7 @@ def status(*, active: bool, failed: bool = False, standby: bool = False) -> Clus
     device = ResourceState(
         id="power",
         agent="stonith:fence_x",
-        role="",
+        role="Started" if active else "Stopped",
         target="",
         active=active,
         failed=failed,

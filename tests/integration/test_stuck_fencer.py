@@ -1,5 +1,7 @@
 """The fencer of Debian 12 can miss the end of an agent, and then blocks its device."""
 
+import pytest
+
 from .lab import Cluster, eventually
 
 AGENT = "/usr/sbin/fence_sirikata_local"
@@ -18,10 +20,11 @@ exit 1
 STUCK = "ps -o stat=,etimes= --ppid $(pgrep -ox pacemaker-fence) | awk '/^Z/ && $2 > 20' | grep -q ."
 
 
-def test_up_starts_a_device_whose_fencer_missed_the_end_of_the_agent(bookworm: Cluster) -> None:
+@pytest.mark.parametrize("waker", ["the nodes", "up"])
+def test_a_fencer_that_missed_the_end_of_an_agent_is_woken(bookworm: Cluster, waker: str) -> None:
     nodes = [bookworm.machine(index) for index in range(3)]
     for node in nodes:
-        node.said("systemctl stop pacemaker")
+        node.said("systemctl stop pacemaker sirikata-events")
         assert node.sudo("cat >/root/agent && chmod 755 /root/agent", stdin=BROKEN).exit == 0
         node.said(f"mount --bind /root/agent {AGENT}")
     for node in nodes:
@@ -36,6 +39,12 @@ def test_up_starts_a_device_whose_fencer_missed_the_end_of_the_agent(bookworm: C
     problem = "no fence device works now"
     eventually(lambda: problem in bookworm.fab("cluster.status").out, within=120, what="its start times out")
 
-    bookworm.ok("up")
-    assert not is_stuck()
-    assert "fencing on" in bookworm.ok("cluster.status").out
+    if waker == "up":
+        bookworm.ok("up")
+        assert not is_stuck()
+        assert "fencing on" in bookworm.ok("cluster.status").out
+    for node in nodes:
+        node.said("systemctl start sirikata-events")
+    eventually(lambda: not is_stuck(), within=30, what="the fencer has collected the agent")
+    # Pacemaker tries the device again when its failures have expired.
+    eventually(lambda: "fencing on" in bookworm.fab("cluster.status").out, within=150, what="it works")

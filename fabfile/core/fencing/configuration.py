@@ -154,9 +154,13 @@ def configure(cib: ET.Element, fencing: Fencing, nodes: Sequence[str], propertie
         edit.set_option(cib, name, value)
 
 
-def in_force(found: ClusterStatus) -> bool:
-    """Whether a lost node would be fenced; without quorum the devices are inactive."""
-    return found.fenced and (not found.quorate or bool(found.working))
+def in_force(found: ClusterStatus) -> bool | None:
+    """Whether a lost node would be fenced; None until a device has answered.  Without quorum none runs."""
+    if not found.fenced:
+        return False
+    if found.working or not found.quorate:
+        return True
+    return None if found.untried else False
 
 
 def fencing_problems(spec: ClusterSpec, found: ClusterStatus) -> list[str]:
@@ -182,10 +186,15 @@ def fencing_problems(spec: ClusterSpec, found: ClusterStatus) -> list[str]:
     if not (spec.fencing and found.fenced and found.quorate):
         return problems
     step = f"To see why: fab fencing.status {name}; to try again: fab up {name}"
-    if not found.working:
+    for device in sorted(found.untried):
+        text = f"the fence device {device.removeprefix('_')} is starting, and has not answered yet"
+        problems.append(f"{text}. If that takes long: fab fencing.status {name}")
+    if not (found.working or found.untried):
         text = "no fence device works now, so no services are recovered after a failure"
         return [*problems, f"{text}. {step}"]
-    for device in dict.fromkeys(each.id for each in found.devices if each.id not in found.working):
+    for device in dict.fromkeys(
+        each.id for each in found.devices if each.id not in found.working | found.untried
+    ):
         # The device of a single node runs on another node: without one it cannot run, and is not needed.
         target = device.partition(f"{DEVICES}.")[2]
         if set(found.online) != {target}:

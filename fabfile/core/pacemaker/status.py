@@ -95,6 +95,7 @@ class Failure:
     operation  for example `start` or `monitor`
     reason     the agent's reason, else the meaning of its exit code
     when       as crm_mon writes it, in UTC
+    seconds    how long it took
     """
 
     resource: str
@@ -102,6 +103,7 @@ class Failure:
     operation: str
     reason: str
     when: str
+    seconds: float = 0
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -194,8 +196,15 @@ class ClusterStatus:
 
     @property
     def working(self) -> set[str]:
-        """The ids of the fence devices that work."""
-        return {device.id for device in self.devices if device.active and not device.failed}
+        """The ids of the fence devices that work.  One that is starting is already active."""
+        started = [device for device in self.devices if device.active and device.role == "Started"]
+        return {device.id for device in started if not device.failed}
+
+    @property
+    def untried(self) -> set[str]:
+        """The ids of the fence devices that are starting, and have not failed before."""
+        failed = {failure.resource for failure in self.failures}
+        return {device.id for device in self.devices if device.role == "Starting"} - failed
 
     @property
     def fenced(self) -> bool:
@@ -305,6 +314,7 @@ def parse_status(xml: str) -> ClusterStatus:
             operation=each.get("task", "") or operation,
             reason=each.get("exitreason", "") or each.get("exitstatus", ""),
             when=each.get("last-rc-change", ""),
+            seconds=int(each.get("exec") or 0) / 1000,
         )
         failures.append(failure)
     return ClusterStatus(

@@ -47,7 +47,7 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
 
 
 def _broken(status: ClusterStatus) -> list[str]:
-    """The ids of the devices that have failed, or are stopped although the user holds nothing back."""
+    """The ids of the devices that have failed, or have not started although the user holds nothing back."""
     if status.maintenance or status.halted or any(node.idle for node in status.nodes):
         return [device.id for device in status.devices if device.failed]
     return [device.id for device in status.devices if device.id not in status.working]

@@ -4,6 +4,7 @@ import xml.etree.ElementTree as ET
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import replace
+from functools import partial
 
 from ...core.errors import ClusterError, UsageError
 from ...core.fencing import configuration as core
@@ -142,17 +143,17 @@ def _enable(
         if failed := [device.resource for device in fencing.devices if device.resource not in working]:
             _restart_devices(session, nodes, failed)
         return []
+    seconds = max((device.answer_timeout for device in fencing.devices), default=0)
     if not configured.enabled:
         # Errors of the devices show in Pacemaker before any power is cut.
         _configure(session, fencing, UNFENCED)
-        seconds = max((device.answer_timeout for device in fencing.devices), default=0)
 
         def wait(node: Node) -> None:
             known = known_script(fencing, node.name, seconds=seconds)
             session.remote.sudo(node, known, timeout=seconds + member.SLACK)
 
         session.remote.fan_out(nodes, "test the fence devices", wait)
-    _configure(session, fencing, core.fenced_properties(fencing, len(names)))
+    _configure(session, fencing, core.fenced_properties(fencing, len(names)), seconds)
     return ["enabled fencing" if not configured.enabled else "changed the fence devices"]
 
 
@@ -172,9 +173,11 @@ def warning(configured: core.Configured, problems: Sequence[str]) -> str:
     return f"{effect}: {'; '.join(problems)}"
 
 
-def _configure(session: Session, fencing: Fencing, properties: Mapping[str, str]) -> None:
-    names = session.spec.node_names
-    configuration.change(session, lambda cib: core.configure(cib, fencing, names, properties), seconds=0)
+def _configure(session: Session, fencing: Fencing, properties: Mapping[str, str], seconds: int = 0) -> None:
+    """Set the devices and the options, and wait up to that many seconds until the devices have started."""
+    configure = partial(core.configure, fencing=fencing, nodes=session.spec.node_names, properties=properties)
+    devices = [device.resource for device in fencing.devices]
+    configuration.change(session, configure, running=devices, seconds=seconds)
 
 
 def provided(session: Session, nodes: Sequence[Node]) -> Fencing:

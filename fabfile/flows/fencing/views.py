@@ -72,6 +72,8 @@ def overview(session: Session) -> FencingStatus:
     fencing = setup.provided(session, nodes)
     online = [node for node in nodes if status and node.name in status.online]
     power, broken = _query_devices(session, fencing, online or nodes)
+    if status and status.quorate and configuration.enabled:
+        broken = _unstarted(fencing, status) | broken
 
     def view(index: int, name: str) -> FencedNode:
         device = fencing.device_of(name)
@@ -129,6 +131,18 @@ def _query_devices(
     for device, texts in complaints.items():
         problems[device] = "; ".join(setup.asked_on(text, askers) for text, askers in texts.items())
     return power, problems
+
+
+def _unstarted(fencing: Fencing, status: ClusterStatus) -> dict[str, str]:
+    """The problems of devices that Pacemaker has not started, by id.  Their agents may answer us, though."""
+    problems = {}
+    for device in fencing.devices:
+        resource = status.resource(device.resource)
+        if resource and resource.role == "Starting":
+            problems[device.id] = "Pacemaker still waits for its start"
+        elif resource and resource.failed:
+            problems[device.id] = "Pacemaker's last check of it has failed"
+    return problems
 
 
 def _state(status: ClusterStatus | None, name: str) -> str:

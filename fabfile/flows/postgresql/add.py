@@ -158,7 +158,7 @@ def _explain_failure(session: Session, database: Database) -> Iterator[None]:
 def _members(session: Session, *, need_all: bool) -> list[Node]:
     """The running nodes, in a cluster that can fence them."""
     found, name = quorum.require(session), session.spec.name
-    if not in_force(found):
+    if in_force(found) is False:
         raise UsageError(
             f"{name!r} has no fencing, without which two nodes could write at once. To enable it: fab"
             f" fencing.on {name}"

@@ -5,8 +5,8 @@ from dataclasses import replace
 
 import pytest
 
-from fabfile.core.fencing.configuration import fencing_problems
-from fabfile.core.pacemaker.status import ClusterStatus, FenceEvent, parse_status
+from fabfile.core.fencing.configuration import fencing_problems, in_force
+from fabfile.core.pacemaker.status import ClusterStatus, Failure, FenceEvent, parse_status
 from tests.builders import spec
 from tests.paths import ROOT
 
@@ -94,3 +94,16 @@ def test_without_quorum_nobody_is_fenced_and_the_next_step_is_up() -> None:
 def test_what_was_switched_off_and_is_in_force_contradicts() -> None:
     assert "fab fencing.off demo" in said(WHOLE, fencing=False)
     assert "fab fencing.on demo" in said(replace(WHOLE, fencing=False), fencing=False)
+
+
+def test_a_device_that_is_starting_does_not_count_as_working() -> None:
+    starting = replace(WHOLE, resources=tuple(replace(each, role="Starting") for each in WHOLE.resources))
+    assert in_force(starting) is None
+    assert said(starting).startswith("the fence device fencing is starting, and has not answered yet")
+
+    timeout = Failure(
+        resource=WHOLE.devices[0].id, node="node0", operation="start", reason="Timed Out", when=""
+    )
+    retrying = replace(starting, failures=(timeout,))
+    assert in_force(retrying) is False
+    assert said(retrying).startswith("no fence device works now")

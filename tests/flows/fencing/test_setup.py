@@ -67,7 +67,7 @@ class Nodes(Scripted):
             mark = script.partition("mark=")[2].partition("\n")[0]
             self.cib = options["stdin"].decode().partition(f"\n{mark}\n")[2]
             self.configured.append(configured(self.cib))
-            return Result(0, f"changed\nwaiting\n{QUORATE}", "")
+            return Result(0, f"changed\nreached\n{QUORATE}", "")
         return Result(0, self.cib if script == "cibadmin --query" else "", "")
 
     def steps(self) -> list[str]:

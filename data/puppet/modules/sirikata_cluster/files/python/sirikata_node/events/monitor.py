@@ -16,6 +16,7 @@ from contextlib import suppress
 from dataclasses import asdict, replace
 
 from .. import corosync
+from ..fencing.wake import wake_daemons
 from . import rules, settings, status
 from .courier import Courier
 from .disk import Disk
@@ -201,6 +202,7 @@ class Monitor:
                 time.sleep(_RETRY)
                 continue
             try:
+                wake_daemons()
                 self._dangers = tuple(probes.dangers(self._report.node))
             except Exception:
                 logging.exception("the checks of this node have failed")
