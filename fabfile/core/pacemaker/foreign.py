@@ -1,10 +1,12 @@
 """What other tools have made in the CIB, except resources: views.services() has those."""
 
 import xml.etree.ElementTree as ET
-from collections.abc import Iterator, Mapping
+from collections.abc import Iterator, Mapping, Sequence
 
 from ..report import listed
-from .constraints import is_own
+from . import cib as services
+from .addresses import is_address
+from .constraints import copies_id, is_own
 from .edit import parse
 from .formation import LOCAL_PROPERTIES, RESOURCE_DEFAULTS, SEED_PROPERTIES, UNFENCED
 
@@ -22,6 +24,10 @@ _NOTES = "sirikata."
 _AGENT_NOTES = "_REPL_INFO"
 # Parts that no command of this tool writes.
 _OTHERS = ("fencing-topology", "acls", "alerts", "tags")
+# The meta attributes of our services that this tool sets, or that reasons.py reports.
+_OWN_META = {"target-role", "maintenance", "is-managed", "interleave", "promotable", "notify", *services.META}
+# The attributes of operations that this tool sets.
+_OWN_OPERATION = {"id", "name", "interval", "timeout", "role", "description"}
 
 
 def is_own_device(element: ET.Element) -> bool:
@@ -30,14 +36,64 @@ def is_own_device(element: ET.Element) -> bool:
 
 
 def foreign(cib: str) -> list[str]:
-    """The constraints and options of other tools, one phrase per kind.  Raises ClusterError."""
+    """The constraints, options and settings of other tools, one phrase per kind.  Raises ClusterError."""
     root = parse(cib)
     pairs = [pair for section in _OPTIONS for options in _options(root, section) for pair in options]
     found = {
         "constraint": [each.get("id", "") for each in _constraints(root)],
-        "option": [f"{pair.get('name', '')}={pair.get('value', '')}" for pair in pairs],
+        "option": [_assignment(pair) for pair in pairs],
     }
-    return [f"the {kind}{'s' * (len(all) > 1)} {listed(all)}" for kind, all in found.items() if all]
+    clones = {clone.get("id"): clone for clone in root.iter("clone")}
+    phrases = [_phrase(noun, names) for noun, names in found.items() if names]
+    for primitive in root.iterfind(".//resources//primitive"):
+        if settings := _settings(primitive, clones):
+            phrases.append(f"{_phrase('setting', settings)} of {primitive.get('id')}")
+    return phrases
+
+
+def _phrase(noun: str, names: Sequence[str]) -> str:
+    if len(names) == 1:
+        return f"the {noun} {names[0]}"
+    return f"the {noun}s {listed(names)}"
+
+
+def _settings(primitive: ET.Element, clones: Mapping[str | None, ET.Element]) -> list[str]:
+    """What other tools have changed in one of our resources.  No plan compares these settings."""
+    resource_id = primitive.get("id", "")
+    is_service = services.is_own(primitive) or is_address(resource_id)
+    if not (is_service or is_own_device(primitive) or primitive.get("provider") == "sirikata"):
+        return []
+
+    settings = []
+    # Databases have meta attributes of their own.
+    if is_service or is_own_device(primitive):
+        owners = [clones[copies_id(resource_id)]] if copies_id(resource_id) in clones else []
+        for owner in (*owners, primitive):
+            pairs = owner.iterfind("meta_attributes/nvpair")
+            settings += [_assignment(pair) for pair in pairs if pair.get("name") not in _OWN_META]
+
+    for operation in primitive.iterfind("operations/op"):
+        settings += _operation_settings(operation, primitive)
+    if primitive.find("operations/op[@name='monitor']") is None:
+        settings.append("no monitor")
+    return settings
+
+
+def _operation_settings(operation: ET.Element, primitive: ET.Element) -> list[str]:
+    action = operation.get("name", "")
+    settings = [f"{name}={value}" for name, value in operation.items() if name not in _OWN_OPERATION]
+    settings += [_assignment(pair) for pair in operation.iterfind("*/nvpair")]
+    if services.is_own(primitive):
+        if not operation.get("id", "").startswith(f"{primitive.get('id')}."):
+            settings.append(f"interval={operation.get('interval')}")
+        is_usual = operation.get("timeout") == f"{services.MONITOR_TIMEOUT}s"
+        if action == "monitor" and not is_usual and operation.get("description") != services.ADVISED:
+            settings.append(f"timeout={operation.get('timeout')}")
+    return [f"{action} {setting}" for setting in settings]
+
+
+def _assignment(pair: ET.Element) -> str:
+    return f"{pair.get('name', '')}={pair.get('value', '')}"
 
 
 def against(cib: str, service_id: str, node: str) -> list[str]:

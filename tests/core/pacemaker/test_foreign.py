@@ -98,3 +98,38 @@ def test_all_is_taken_over_but_what_each_cluster_gets_and_what_ends_by_itself() 
     ids = [element.get("id") for element in found.iter() if element.get("id")]
     expected = ["cib-bootstrap-options", "o1", "web", "theirs", "ip", "web.prefers", "near", "all", "ip"]
     assert ids == expected
+
+
+@pytest.mark.parametrize(
+    ("parent", "added", "expected"),
+    [
+        (
+            "primitive",
+            '<meta_attributes><nvpair name="migration-threshold" value="1"/></meta_attributes>',
+            "migration-threshold=1",
+        ),
+        ("clone", '<meta_attributes><nvpair name="clone-max" value="2"/></meta_attributes>', "clone-max=2"),
+        (
+            "op[@name='monitor']",
+            '<meta_attributes><nvpair name="enabled" value="false"/></meta_attributes>',
+            "monitor enabled=false",
+        ),
+        ("op[@name='monitor']", {"enabled": "false"}, "monitor enabled=false"),
+        ("op[@name='monitor']", {"timeout": "1s"}, "monitor timeout=1s"),
+        ("op[@name='monitor']", {"name": "notify"}, "no monitor"),
+        ("op[@name='stop']", {"on-fail": "block"}, "stop on-fail=block"),
+        ("operations", '<op id="theirs" name="monitor" interval="1s" timeout="20s"/>', "monitor interval=1s"),
+    ],
+)
+def test_what_other_tools_have_set_in_a_service_is_named(
+    parent: str, added: str | dict[str, str], expected: str
+) -> None:
+    cib = ET.fromstring(services_xml([service("web", copies="all", min_uptime=5)], nodes()))
+    assert foreign(ET.tostring(cib, encoding="unicode")) == []
+
+    [element] = cib.findall(f".//{parent}")
+    if isinstance(added, str):
+        element.append(ET.fromstring(added))
+    else:
+        element.attrib |= added
+    assert foreign(ET.tostring(cib, encoding="unicode")) == [f"the setting {expected} of web"]
