@@ -12,7 +12,7 @@ from typing import Any
 
 from .. import files, master
 from ..commands import run
-from . import archives, layout, sirikata, tree
+from . import archives, freshness, layout, sirikata, tree
 from .archives import Rejected
 
 MANIFEST = "releases.json"
@@ -53,6 +53,8 @@ def synchronize(manifest: dict[str, Any], node: str) -> dict[str, dict[str, obje
             subject = f"{release['service']}/{release['id']}"
             failures[subject] = {"reason": str(error), "no_space": isinstance(error, tree.NoSpace)}
 
+    _refresh_current(manifest["releases"])
+
     if manifest["sirikata"]["url"]:
         try:
             sirikata.install(**manifest["sirikata"])
@@ -68,6 +70,14 @@ def synchronize(manifest: dict[str, Any], node: str) -> dict[str, dict[str, obje
             if f'name="fail-count-{service}#start_0"' in cib.out:
                 run("crm_resource", "--cleanup", "--resource", service, "--node", node, timeout=20)
     return failures
+
+
+def _refresh_current(releases: list[tree.Release]) -> None:
+    """A service with two releases is being switched, and either of them may stay."""
+    for release in releases:
+        ids = {other["id"] for other in releases if other["service"] == release["service"]}
+        if len(ids) == 1:
+            freshness.refresh(release)
 
 
 def _write_secrets(secrets: dict[str, dict[str, str]]) -> set[str]:
