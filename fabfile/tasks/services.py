@@ -64,7 +64,7 @@ def apply(c: Any, name: str, file: str, dry_run: bool = False, keep: bool = Fals
 
 # The options of service.add that a deployment can change.
 _SETTINGS = (
-    *("command", "user", "cwd", "env", "ready", "health", "start_timeout"),
+    *("command", "user", "cwd", "env", "ready", "health", "probe_host", "start_timeout"),
     *("build", "migrate", "min_uptime", "database", "secrets"),
 )
 _DEPLOY_OPTIONS: dict[str, object] = {

@@ -148,7 +148,7 @@ def test_a_daemon_that_never_becomes_ready_fails_with_the_reason(trixie: Cluster
         "--no-failover",
     )
     assert done.exit == 1
-    assert "did not become ready in 2 s (not ready: http://node1:8499/: Connection refused)" in done.err
+    assert "did not become ready in 2 s: http://node1:8499/: Connection refused" in done.err
     shown = trixie.fab("service.status", "never")
     assert shown.exit == 1
     assert "I wait for the moon" in shown.out

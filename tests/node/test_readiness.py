@@ -8,6 +8,7 @@ import pytest
 
 from sirikata_node.service import probes, readiness
 from sirikata_node.service.parameters import Service
+from sirikata_node.service.state import State
 from sirikata_node.service.systemd import Deadline
 from tests.receivers import Webhook, webhook
 
@@ -30,7 +31,7 @@ def server(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Webhook]
 
 
 def monitor() -> None:
-    readiness.check(Service("web"), Deadline(20))
+    readiness.check(Service("web"), State({}), Deadline(20))
 
 
 def calls(folder: Path) -> list[str]:

@@ -146,6 +146,13 @@ class Service:
     health: str = _option(
         "", "the probe that succeeds while the service works; if it fails, the service is restarted", **_PROBE
     )
+    probe_host: str = _option(
+        "",
+        "the Host header of its HTTP probes, for a service that answers only under its public name",
+        metavar="HOST",
+        unset="that of the URL",
+        check=checks.host_header,
+    )
     log: str = _option("", "the log file on the node", unset="the journal", **_PATH)
     after: Ids = _option((), "a service that must run before this one starts", **_IDS)
     beside: Ids = _option((), "a service to share a node with", word="with", **_IDS)
@@ -271,6 +278,11 @@ def validate(service: Service, nodes: Collection[int], holders: Holders | None =
     texts += [(problem.field, problem.text) for problem in place_problems(service.on, nodes, holders)]
     texts += _binding_problems(service)
     texts += _deployment_problems(service)
+    if service.probe_host and not any(
+        probe.startswith("http://") for probe in (service.ready, service.health)
+    ):
+        remedy = f"set {named('ready')} or {named('health')} to http://localhost:PORT/PATH"
+        texts.append(("probe_host", f"{named('probe_host')} applies to HTTP probes: {remedy}"))
     # An agent has its own parameters in place of the options of a command line.
     if agent := agent_of(service.command):
         for name, option in changed.items():

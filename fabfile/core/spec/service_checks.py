@@ -52,6 +52,9 @@ cpu = _form(
     "a number of cores, such as 1.5, or percent of one core, such as 150%",
 )
 database = _form(r"[a-z][a-z0-9]*(/[a-z_][a-z0-9_-]*)?", "the id of a database, or ID/NAME, such as db")
+host_header = _form(
+    rf"({_HOST.pattern})(:[0-9]{{1,5}})?", "a host name, such as www.example.edu, or NAME:PORT"
+)
 folder = _form(r"(/(?!\.{1,2}(/|$))[ -.0-~]+){2,}", "the path of a folder such as /var/lib/web")
 
 

@@ -178,7 +178,7 @@ SERVICE: dict[str, Any] = {
     **dict.fromkeys(("command", "cwd", "pidfile", "ready", "health", "log", "data"), "/srv/other"),
     **dict.fromkeys(("monitor", "start-timeout", "stop-timeout", "min-uptime", "on"), 2),
     **dict.fromkeys(("after", "with", "apart-from"), "other"),
-    **dict.fromkeys(("build", "migrate", "user", "source"), "make"),
+    **dict.fromkeys(("build", "migrate", "user", "source", "probe-host"), "make"),
     "env": {"A": "b"},
     "failover": False,
     "address": "10.0.0.9",
@@ -189,7 +189,11 @@ SERVICE: dict[str, Any] = {
     "database": "db",
     "secret": "TOKEN",
 }
-_NEEDED = {"data": {"on": 0, "failover": False}, "failover": {"on": 0}}
+_NEEDED = {
+    "data": {"on": 0, "failover": False},
+    "failover": {"on": 0},
+    "probe-host": {"ready": "http://localhost/"},
+}
 
 
 @pytest.mark.parametrize("key", WORDS.values())

@@ -1,11 +1,12 @@
 """Builds and migrations: shell commands in transient units, which end with all of their processes."""
 
 import os
+import re
 from typing import NamedTuple
 
 from .. import files
-from ..commands import Result, run
-from ..service import environment
+from ..commands import NOT_FOUND, Result, run
+from ..service import environment, interpreters
 
 FOLDER = "/run/sirikata-cluster"
 TIMEOUT = 3600  # seconds
@@ -50,10 +51,20 @@ def run_job(job: Job, properties: dict[str, str]) -> Result:
     request += ["--", "/bin/sh", "-ec", job.script.replace("$", "$$")]  # systemd expands variables
     try:
         result = run(*request)
-        return Result(result.code, _last_lines(output_file) or result.err.strip())
+        lines = [_last_lines(output_file) or result.err.strip()]
+        if result.code == NOT_FOUND:
+            lines += _script_problems(job)
+        return Result(result.code, "\n".join(lines))
     finally:
         files.remove(variables_file)
         files.remove(output_file)
+
+
+def _script_problems(job: Job) -> list[str]:
+    """Why the scripts that a job names by their paths cannot be executed."""
+    paths = dict.fromkeys(re.findall(r"[\w.-]*/[\w./-]+", job.script))
+    problems = [interpreters.problem(os.path.join(job.cwd, path)) for path in paths]
+    return [problem for problem in problems if problem]
 
 
 def _last_lines(path: str) -> str:

@@ -109,7 +109,7 @@ def _build(release: Release, folder: str) -> None:
     job = jobs.Job(f"build-{release['service']}", release["build"], release["user"], folder, variables)
     result = jobs.run_job(job, {"PrivateTmp": "yes"})
     if not result.ok:
-        raise Rejected(f"the build exited with {result.code}:\n{result.out}")
+        raise Rejected(f"the build of {release['service']} exited with {result.code}:\n{result.out}")
     _give(folder, "root:root")
     run("chmod", "-R", "go=u,go-w", "--", folder)
 

@@ -5,7 +5,7 @@ import syslog
 
 from .. import files, ocf
 from ..commands import run
-from . import logs, processes, readiness, startup
+from . import interpreters, logs, processes, readiness, startup
 from .parameters import Service, megabytes, parameter
 from .probes import Probe
 from .state import State, verdict
@@ -14,18 +14,18 @@ from .validation import validate
 
 
 def start(service: Service) -> None:
+    output = logs.Output(service)
+    output.note_start()
     validate(service)
     start_timeout = int(parameter("start_timeout"))
     deadline = Deadline(ocf.timeout(start_timeout + 10), at_most=start_timeout)
     unit = Unit(service.unit, deadline)
-    output = logs.Output(service)
-    os.makedirs(service.state_folder, exist_ok=True)
 
     try:
         _launch_unless_running(service, unit, deadline)
         state = startup.wait_until_ready(service, unit, deadline)
     except startup.NotStarted as error:
-        _abandon_start(service, unit, deadline, output, f"{service.program} {error}")
+        _abandon_start(service, unit, deadline, output, _reason(service, error))
         raise ocf.Failed("") from error
 
     files.remove(service.environment_file)  # systemd has read it
@@ -34,6 +34,15 @@ def start(service: Service) -> None:
     if node:
         files.replace(service.running_file, os.fsencode(f"{node} {service.name} {state.main_pid}\n"))
     readiness.announce(service)
+
+
+def _reason(service: Service, error: startup.NotStarted) -> str:
+    """Why a start has failed, with the cause first: Pacemaker keeps only 128 bytes."""
+    if isinstance(error, startup.NotReady):
+        return f"it {error}"
+    if problem := interpreters.problem(service.program):
+        return f"{problem}. {service.program} {error}"
+    return f"{service.program} {error}"
 
 
 def _launch_unless_running(service: Service, unit: Unit, deadline: Deadline) -> None:
@@ -54,7 +63,7 @@ def _abandon_start(
     """Report the reason, then stop the unit, which may take the rest of the time."""
     # A busy machine's journal is slow, and without it there is no reason.
     last_lines = output.last_lines(timeout=2 + deadline.remaining() / 4)
-    _report(service.masked(f"{reason}: {last_lines}" if last_lines else reason))
+    _report(service.masked(f"{reason}. It wrote: {last_lines}" if last_lines else reason))
 
     if unit.stop(kill_after=deadline.margin / 2):
         _remove_files(service)
@@ -65,15 +74,15 @@ def _abandon_start(
 def monitor(service: Service) -> None:
     deadline = Deadline(ocf.timeout(20))
     try:
-        _check_running(service, deadline)
+        state = _check_running(service, deadline)
     except ocf.Failed:
         readiness.withdraw(service)
         raise
     readiness.announce(service)
-    readiness.check(service, deadline)
+    readiness.check(service, state, deadline)
 
 
-def _check_running(service: Service, deadline: Deadline) -> None:
+def _check_running(service: Service, deadline: Deadline) -> State:
     unit = Unit(service.unit, deadline)
     state = unit.state()
     if state.name == "failed":
@@ -87,6 +96,7 @@ def _check_running(service: Service, deadline: Deadline) -> None:
     logs.shorten(service)
     _check_memory(state)
     _check_health(service, deadline)
+    return state
 
 
 def _check_memory(state: State) -> None:

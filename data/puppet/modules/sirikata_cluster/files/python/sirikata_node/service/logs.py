@@ -4,8 +4,9 @@ import os
 import pwd
 import stat
 import time
+import zlib
 
-from .. import sticky
+from .. import files, sticky
 from ..commands import one_line, run
 from .parameters import Service
 
@@ -67,6 +68,21 @@ class Output:
         self._since = time.time()
         self._offset = _size(service.log)
 
+    def note_start(self) -> None:
+        """Record where this output begins, below the line of the last start if that had the same settings.
+
+        templates/services/last-run.sh reads the lines: the time, the log's inode and size, and the settings.
+        """
+        service = self._service
+        settings = _settings_checksum()
+        previous = files.read_text(service.starts_file).splitlines()[-1:]
+        lines = [line for line in previous if line.endswith(f" {settings}")]
+        inode = os.stat(service.log).st_ino if os.path.exists(service.log) else 0
+        lines.append(f"{self._since:.6f} {inode} {self._offset} {settings}")
+
+        os.makedirs(os.path.dirname(service.starts_file), exist_ok=True)
+        files.replace(service.starts_file, "".join(f"{line}\n" for line in lines).encode(), 0o600)
+
     def last_lines(self, timeout: float) -> str:
         """Its last lines, joined; systemd's message about the start if it wrote none."""
         return self._from_file() or self._from_journal(timeout)
@@ -89,6 +105,15 @@ class Output:
         matches = [f"_SYSTEMD_UNIT={unit}", "+", f"UNIT={unit}", f"MESSAGE_ID={_SPAWN_FAILED}"]
         options = ["--quiet", "--output=cat", "--lines=5", f"--since=@{self._since:.6f}"]
         return one_line(run("journalctl", *options, *matches, timeout=timeout).out)
+
+
+def _settings_checksum() -> int:
+    """A checksum of the resource's parameters, without those that Pacemaker adds for an operation."""
+    settings = []
+    for name, value in sorted(os.environb.items()):
+        if name.startswith(b"OCF_RESKEY_") and not name.upper().startswith(b"OCF_RESKEY_CRM_"):
+            settings += [name, value]
+    return zlib.crc32(b"\0".join(settings))
 
 
 def _size(path: str) -> int:

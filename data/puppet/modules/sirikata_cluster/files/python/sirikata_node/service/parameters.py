@@ -54,6 +54,7 @@ class Service:
         self.running_file = f"{prefix}.runs"
         self.ready_file = f"{prefix}.runs.ready"
         self.unready_file = f"{prefix}.unready"
+        self.starts_file = f"{self.state_folder}/sirikata-starts/{escaped_name}"
 
         release = parameter("release")
         self.release_folder = layout.release_folder(name, release) if release else ""
@@ -78,6 +79,11 @@ class Service:
     @property
     def program(self) -> str:
         return self.command[0] if self.command else ""
+
+    @property
+    def probe_host(self) -> str:
+        """The header Host of its HTTP probes; empty for the host of their URL."""
+        return self._fill("probe_host", parameter("probe_host"))
 
     @cached_property
     def account(self) -> pwd.struct_passwd | None:

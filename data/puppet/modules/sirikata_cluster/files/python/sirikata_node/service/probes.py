@@ -5,8 +5,10 @@ import pwd
 import re
 import time
 
-from ..commands import TIMED_OUT, Result, one_line, run
-from .parameters import Invalid, Service
+from ..commands import NOT_FOUND, TIMED_OUT, Result, one_line, run
+from . import interpreters, sockets
+from .parameters import Invalid, Service, parameter
+from .state import State
 
 CONNECT_TIMEOUT = 5
 # One failed attempt does not count against a service that runs.
@@ -14,15 +16,20 @@ ATTEMPTS = 3
 PAUSE = 1  # seconds
 _TCP = r"tcp:(?:(?P<host>.+):)?(?P<port>[0-9]{1,5})"
 _HTTP = r"http://(?P<host>\[.+\]|[^/:]+)(?::(?P<port>[0-9]{1,5}))?(?P<path>/.*)?"
-# Connects to a host and a port and, given a path, asks for it.  bash can do so by itself, and timeout(1) ends
-# it even while it looks up a name.  The request is sent by another process, at once: a server that responds
-# before it has read all of it would end this one.  The rest of the response is read, so that the server does
-# not log a broken connection.
+# A probe, before its placeholders are replaced, whose host is the node of the service wherever that runs.
+_ON_THIS_NODE = (
+    r"tcp:[0-9]+|(tcp:|http://)(localhost|127\.[0-9.]+|0\.0\.0\.0|\[::1?\]|\[?ADDRESS\]?|NODE|FQDN)([:/].*)?"
+)
+# Statuses by which applications refuse a name that they do not serve.
+_UNKNOWN_HOST = r" HTTP/[0-9.]+ (400|421)\b"
+# Connects to a host and a port and, given a path and a header Host, asks for it.  bash can do so by itself,
+# and timeout(1) ends it even while it looks up a name.  The request is sent by another process, at once: a
+# server that responds before it has read all of it would end this one.  The rest of the response is read, so
+# that the server does not log a broken connection.
 _CONNECT = r"""
 exec 3<>"/dev/tcp/$1/$2" || exit
 [ "$3" ] || exit 0
-case $1 in *:*) set -- "[$1]" "$2" "$3" ;; esac
-printf -v request "%s\r\n" "GET $3 HTTP/1.0" "Host: $1:$2" "User-Agent: sirikata-cluster" "Connection: close"
+printf -v request "%s\r\n" "GET $3 HTTP/1.0" "Host: $4" "User-Agent: sirikata-cluster" "Connection: close"
 cat <<<"$request"$'\r' >&3
 IFS= read -r line <&3
 timeout 1 head -c 100000 <&3 >/dev/null
@@ -81,14 +88,25 @@ class Probe:
             failure = self.attempt(end - time.monotonic())
         return failure
 
+    def false_success(self, state: State) -> str:
+        """Why its success does not show that the service is ready; empty if it does."""
+        if not (self._endpoint and re.fullmatch(_ON_THIS_NODE, parameter(self.name))):
+            return ""
+        return sockets.obstacle(int(self._endpoint[1]), state, has_address=bool(parameter("address")))
+
     def _connect(self, target: tuple[str, str, str], timeout: float) -> str:
-        result = _run_limited(["bash", "-c", _CONNECT, "probe", *target], timeout)
+        host, port, path = target
+        authority = f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
+        header = self._service.probe_host or authority
+        result = _run_limited(["bash", "-c", _CONNECT, "probe", host, port, path, header], timeout)
         if result.ok:
             return ""
         if result.code == TIMED_OUT:
             return f"{self.words[0]}: no response within {timeout:.2f} s"
         last_line = result.err.rpartition(" | ")[2]
         reason = re.sub("^.*/dev/tcp/[^ ]*: |^probe: ", "", last_line)
+        if re.search(_UNKNOWN_HOST, reason):
+            reason += f" (for Host: {header}; the option probe-host sets another)"
         return f"{self.words[0]}: {reason}"
 
     def _run_command(self, timeout: float) -> str:
@@ -108,6 +126,8 @@ class Probe:
             return ""
         if result.code == TIMED_OUT:
             return f"{self.words[0]} timed out: {result.err}".rstrip(": ")
+        if result.code == NOT_FOUND and (problem := interpreters.problem(self.words[0])):
+            return problem
         return f"exit status {result.code} {result.err}".rstrip(": ")
 
 

@@ -15,6 +15,7 @@ from .. import files, ocf
 from ..commands import run
 from .parameters import Service, parameter
 from .probes import Probe
+from .state import State
 from .systemd import Deadline
 
 # All in seconds.
@@ -41,7 +42,7 @@ def withdraw(service: Service) -> None:
     _clear_failure(service)
 
 
-def check(service: Service, deadline: Deadline) -> None:
+def check(service: Service, state: State, deadline: Deadline) -> None:
     """Run the probe `ready` of a running service, and publish its failure.  The monitor never fails by it."""
     # The cluster waits for a monitor without an interval.
     if parameter("CRM_meta_interval") in ("", "0") or not parameter("ready"):
@@ -51,7 +52,8 @@ def check(service: Service, deadline: Deadline) -> None:
         return
 
     try:
-        failure = Probe(service, "ready").lasting_failure(seconds)
+        probe = Probe(service, "ready")
+        failure = probe.lasting_failure(seconds) or probe.false_success(state)
     except (ocf.Failed, OSError) as error:
         failure = str(error)
 

@@ -18,6 +18,10 @@ class NotStarted(Exception):
     """The service did not come up; its output may say why."""
 
 
+class NotReady(NotStarted):
+    """The service runs, but its time to become ready is over."""
+
+
 def unit_properties(service: Service) -> dict[str, str]:
     """The settings of its unit, apart from those for its log (systemd.service(5), systemd.exec(5))."""
     properties = {
@@ -29,6 +33,8 @@ def unit_properties(service: Service) -> dict[str, str]:
         "KillSignal": service.stop_signal,
         "TimeoutStopSec": parameter("stop_timeout"),
         "TimeoutStartSec": "infinity",
+        # By default, the journal drops all but about 10,000 lines in 30 s.  Older systemds take 0 for unset.
+        "LogRateLimitBurst": "100000000",
         "ExecStopPost": f"-+/usr/lib/sirikata-cluster/service-ended {service.running_file}",
     }
     if service.pidfile:
@@ -132,11 +138,11 @@ def wait_until_ready(service: Service, unit: Unit, deadline: Deadline) -> State:
         else:
             # When the time is over, the last failure says more than a probe that is cut short.
             if probe.words and (remaining or not failure):
-                failure = probe.attempt(remaining)
+                failure = probe.attempt(remaining) or probe.false_success(state)
             if not failure:
                 return state
-            obstacle = f"not ready: {failure}"
+            obstacle = failure
 
         if not remaining:
-            raise NotStarted(f"did not become ready in {deadline.seconds:.0f} s ({obstacle})")
+            raise NotReady(f"did not become ready in {deadline.seconds:.0f} s: {obstacle}")
         time.sleep(POLL_INTERVAL)

@@ -1,0 +1,114 @@
+"""What a probe sends, and when its success is another program's."""
+
+import subprocess
+import sys
+from collections.abc import Callable, Iterator
+from contextlib import ExitStack
+
+import pytest
+
+from sirikata_node.service import processes
+from sirikata_node.service.parameters import Service
+from sirikata_node.service.probes import Probe
+from sirikata_node.service.state import State
+from tests.receivers import webhook
+
+# Opens a socket for each argument, `tcp ADDRESS` or `udp ADDRESS`, and prints the port of the first.
+PROGRAM = """import socket, sys
+opened = []
+for kind, address in map(str.split, sys.argv[1:]):
+    family = socket.AF_INET6 if ":" in address else socket.AF_INET
+    opened.append(socket.socket(family, socket.SOCK_STREAM if kind == "tcp" else socket.SOCK_DGRAM))
+    opened[-1].bind((address, 0))
+    if kind == "tcp":
+        opened[-1].listen()
+import time; time.sleep(0.02)  # the kernel tells the age of processes in hundredths of a second
+print(opened[0].getsockname()[1] if opened else 0, flush=True)
+sys.stdin.read()"""
+
+# Starts that program, and returns its process id and its port.
+Starter = Callable[..., tuple[int, int]]
+
+
+@pytest.fixture
+def program() -> Iterator[Starter]:
+    with ExitStack() as stack:
+
+        def start(*sockets: str) -> tuple[int, int]:
+            command = [sys.executable, "-IS", "-c", PROGRAM, *sockets]
+            process = subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+            stack.enter_context(process)
+            assert process.stdout
+            return process.pid, int(process.stdout.readline())
+
+        yield start
+
+
+def false_success(monkeypatch: pytest.MonkeyPatch, pid: int, ready: str, address: str = "") -> str:
+    """The objection to a probe of the service whose only process is `pid`."""
+    monkeypatch.setattr(processes, "pids", lambda state: {str(pid)})
+    monkeypatch.setenv("OCF_RESKEY_ready", ready)
+    monkeypatch.setenv("OCF_RESKEY_address", address)
+    return Probe(Service("web"), "ready").false_success(State({}))
+
+
+@pytest.mark.parametrize("probe", ["tcp:{}", "tcp:127.0.0.1:{}", "http://localhost:{}/health"])
+def test_the_port_of_an_older_program_does_not_count(
+    program: Starter, monkeypatch: pytest.MonkeyPatch, probe: str
+) -> None:
+    neighbour, port = program("tcp 127.0.0.1")
+    service, _ = program()
+    objection = false_success(monkeypatch, service, probe.format(port))
+    assert objection.startswith(f"port {port} belongs to python")
+    assert f"(process {neighbour})" in objection
+
+
+def test_a_probe_may_name_another_machine(program: Starter, monkeypatch: pytest.MonkeyPatch) -> None:
+    _, port = program("tcp 127.0.0.1")
+    service, _ = program()
+    assert false_success(monkeypatch, service, f"tcp:db.example.edu:{port}") == ""
+
+
+def test_a_younger_program_may_listen_for_the_service(
+    program: Starter, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    service, _ = program()
+    _, port = program("tcp 127.0.0.1")
+    assert false_success(monkeypatch, service, f"tcp:{port}") == ""
+
+
+@pytest.mark.parametrize(
+    ("sockets", "address", "is_refused"),
+    [
+        (["tcp 127.0.0.1"], "10.0.3.50", True),
+        (["tcp 127.0.0.1", "udp 127.0.0.2"], "10.0.3.50", True),
+        (["tcp 127.0.0.1"], "", False),
+        (["tcp 0.0.0.0"], "10.0.3.50", False),
+        (["tcp 127.0.0.1", "tcp 0.0.0.0"], "10.0.3.50", False),
+        (["tcp 127.0.0.1", "udp 0.0.0.0"], "10.0.3.50", False),
+    ],
+)
+def test_a_service_with_an_address_must_listen_beyond_the_loopback(
+    program: Starter, monkeypatch: pytest.MonkeyPatch, sockets: list[str], address: str, is_refused: bool
+) -> None:
+    service, port = program(*sockets)
+    objection = false_success(monkeypatch, service, f"tcp:{port}", address)
+    assert objection.partition(",")[0] == (f"it listens only on localhost:{port}" if is_refused else "")
+
+
+@pytest.mark.parametrize(("option", "header"), [("", "127.0.0.1:{}"), ("www.example.edu", "www.example.edu")])
+def test_an_http_probe_sends_its_host_and_names_it_if_that_is_refused(
+    monkeypatch: pytest.MonkeyPatch, option: str, header: str
+) -> None:
+    with webhook("127.0.0.1") as server:
+        monkeypatch.setenv("OCF_RESKEY_ready", f"http://127.0.0.1:{server.port}/")
+        monkeypatch.setenv("OCF_RESKEY_probe_host", option)
+        probe = Probe(Service("web"), "ready")
+        assert probe.attempt(5) == ""
+        assert server.requests[0].headers["Host"] == header.format(server.port)
+
+        server.status = 400
+        refusal = (
+            f"400 Bad Request (for Host: {header.format(server.port)}; the option probe-host sets another)"
+        )
+        assert probe.attempt(5).endswith(refusal)
