@@ -83,6 +83,7 @@ SCRIPTS = {
     "look for a command": lacking(needs(_WHOLE, {})).script,
     "several questions": together([pacemaker.report_script(), "crm_mon"], "mark"),
     "read a log": service_logs.log_script("web", "/var/log/it's", 5),
+    "read the log of a run": service_logs.last_run_script("web", "/var/log/it's", 5, has_failed=True),
     "read on in a log": service_logs.log_script(
         "web", "/var/log/it's", 5, service_logs.Place(inode="1", size=7)
     ),

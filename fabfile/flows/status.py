@@ -17,7 +17,7 @@ from ..core.spec.absence import absent_master, described
 from ..core.spec.node import Node, master, members
 from ..effects.waiting import wait_until
 from . import inventory
-from .facts import pacemaker, requirements, sirikata
+from .facts import failures, pacemaker, requirements, sirikata
 from .facts.corosync import links, quorum_device
 from .nodes import elsewhere
 from .session import Session
@@ -174,7 +174,7 @@ def status(session: Session) -> Status:
     return replace(
         basics,
         coordinator=cluster.coordinator,
-        failures=sentences(cluster.failures),
+        failures=sentences(failures.whole(session, cluster.failures, cluster.online)),
         problems=[*problems, *fencing_problems(spec, cluster), *readiness.problems(spec, cluster)],
         fenced=in_force(cluster),
         holds=holds(spec.name, cluster),

@@ -6,9 +6,12 @@
 #   lines         prints the last so many of each; empty: everything after what has been read
 #   cursor        has been read of the journal; empty: nothing
 #   inode, past   have been read of the file: so many bytes, where it still is the file of that inode
+#   since, before   optional: the times between which the journal is read; `upto`: the byte at which the file ends
 set -- --unit="$unit" --output=json --all --no-pager --quiet --output-fields=MESSAGE,SYSLOG_IDENTIFIER
 [ -z "$cursor" ] || set -- "$@" --after-cursor="$cursor"
 [ -z "$lines" ] || set -- "$@" --lines="$lines"
+[ -z "${since:-}" ] || set -- "$@" --since="@$since"
+[ -z "${before:-}" ] || set -- "$@" --until="@$before"
 journalctl "$@" 2>/dev/null || :
 [ "$log" ] || exit 0
 # Until it starts anew, a service writes on to a file that was moved, as logrotate(8) does.
@@ -19,8 +22,9 @@ size=${found#* }
 size=${size% *}
 # A file that is another one now, or that was cut, is read from its start; for its last lines, only its end is.
 [ "${found%% *}" = "$inode" ] && [ "$size" -ge "$past" ] || past=0
+[ "${upto:-0}" -le "$past" ] || [ "$upto" -gt "$size" ] || size=$upto
 most=16777216
-[ -z "$lines" ] || [ "$size" -le "$most" ] || past=$((size - most))
+[ -z "$lines" ] || [ $((size - past)) -le "$most" ] || past=$((size - most))
 printf '%s%s\n' "$mark" "$found"
 # A hole is where old lines were removed from.
 tail -c "+$((past + 1))" -- "$log" | head -c "$((size - past))" | tr -d '\000' | tail -n "${lines:-+1}"

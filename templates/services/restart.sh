@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Stops the service $id, within $seconds, and whatever runs after it, and has it start again where it ran.
+# Stops the service $id, within $patience, and whatever runs after it, and has it start again where it ran.
 # Whatever happens, the target role is removed in the end, and so is the constraint that brings it back to its node.
 require
 forget_role() {
@@ -15,7 +15,7 @@ trap release EXIT
 trap 'exit 1' HUP INT TERM PIPE
 there=$(where)
 crm_resource --resource "$id" --meta --set-parameter target-role --parameter-value Stopped >/dev/null
-end=$(( $(uptime) + seconds ))
+end=$(( $(uptime) + patience ))
 while now=$(active) || exit 1; [ "$now" ]; do
   ! given_up || broken "$id does not stop on $now"
   sleep 0.05
@@ -24,3 +24,6 @@ crm_resource --cleanup --resource "$id" >/dev/null 2>&1 || :
 surely unbind || :
 [ -z "$there" ] || has "//rsc_location[@id='cli-prefer-$id']" || stay "$there" >/dev/null || :
 forget_role
+# Once its start has begun, it stays on that node without the constraint.
+calm=0
+until [ "$(active)" ] || given_up; do sleep 0.05; done

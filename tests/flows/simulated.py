@@ -202,7 +202,7 @@ class Cluster:
             return Result(0, "".join(f"{ip} {self.sights.get(node.name, 'free')}\n" for ip in ips), "")
         if {"services/agent", "services/agents"} & {*files}:
             return Result(0, self.agent, "")
-        if "services/log" in files:
+        if {"services/log", "services/last-errors", "services/reach"} & {*files}:
             return Result(0, "", "")
         actions = [name for name in files if name not in _FUNCTIONS]
         for last in (UNTIL, "pacemaker/attributes"):

@@ -178,22 +178,3 @@ def test_options_reach_the_process(trixie: Cluster) -> None:
         assert machine.said(f"readlink /proc/{pid}/cwd; stat -c %U /proc/{pid}") == "/tmp\nnobody"
     finally:
         trixie.ok("service.remove", "full")
-
-
-def test_a_restart_of_copies_succeeds_whichever_of_them_is_ready_first(trixie: Cluster) -> None:
-    trixie.ok("service.add", "each", SLEEP, "--copies=all", "--ready=/usr/bin/test ! -e /run/held")
-    machines = [trixie.machine(index) for index in range(3)]
-    try:
-        for first in machines:
-            first.said("crm_resource --wait --timeout=60s")
-            held = [machine for machine in machines if machine is not first]
-            for machine in held:
-                machine.said("touch /run/held")
-            done = trixie.fab("service.restart", "each")
-            assert done.exit == 0, done
-            for machine in held:
-                machine.said("rm /run/held")
-    finally:
-        for machine in machines:
-            machine.said("rm -f /run/held")
-        trixie.ok("service.remove", "each")

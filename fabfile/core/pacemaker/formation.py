@@ -222,22 +222,30 @@ def abort_script(service_ids: Sequence[str]) -> Script:
 
 
 def restart_script(service_id: str, *, seconds: int = TIMEOUT) -> Script:
-    """Clear a service's failures, stop it and those that run after it, and start it again."""
+    """Clear a service's failures, stop it and those that run after it, and start it again.
+
+    Waits for `seconds` until it has stopped and its start has begun; then like until_script().
+    """
     files = (*WATCH, _STAY, "services/restart.sh", UNTIL)
-    return script(*files, id=service_id, running=service_id, stopped="", seconds=seconds)
+    return script(*files, id=service_id, running=service_id, stopped="", patience=seconds, seconds=_SHORT)
 
 
-def move_script(service_id: str, node: str, *, seconds: int = TIMEOUT) -> Script:
+def move_script(
+    service_id: str, node: str, *, leaders: Collection[str] = (), seconds: int = TIMEOUT
+) -> Script:
     """Move the service to that node, by name, and let it stay there.
 
+    `leaders`: the services on its node that others follow; they do not follow it by themselves.
     The constraint that moves it is removed in the end, even if this fails or is interrupted, or else expires.
     Fails if the node is not online, or the service does not start there; then it may run where it was before.
     """
     files = (*WATCH, _STAY, "services/move.sh", UNTIL)
-    return script(*files, id=service_id, node=node, running=service_id, stopped="", seconds=seconds)
+    return script(
+        *files, id=service_id, leaders=leaders, node=node, running=service_id, stopped="", seconds=seconds
+    )
 
 
-def cleanup_script(service_id: str, *, seconds: int = TIMEOUT) -> Script:
-    """Clear the failures of the service on all nodes, so that it is started again."""
+def cleanup_script(service_id: str) -> Script:
+    """Clear the failures of the service on all nodes, so that it starts again; then like until_script()."""
     files = (*WATCH, "services/cleanup.sh", UNTIL)
-    return script(*files, id=service_id, running=service_id, stopped="", seconds=seconds)
+    return script(*files, id=service_id, running=service_id, stopped="", seconds=_SHORT)

@@ -4,6 +4,7 @@ Man pages: pacemaker-schedulerd(7) for the options; "Standby", "Maintenance" in 
 """
 
 from collections.abc import Collection, Sequence
+from dataclasses import replace
 
 from ..report import listed
 from ..spec.capabilities import names_of
@@ -19,6 +20,10 @@ from .status import RUNNING, ClusterStatus, Failure, MemberState, ResourceState
 ENDED = "asyncmon"
 # The bytes that Pacemaker keeps of the reason which an agent gives for a failure.
 _REASON = 128
+# How our agent replaces characters in that reason: sirikata_node/ocf.py.
+_HARMLESS = str.maketrans('\t"<>&', " '()+")
+# Separates the cause of a failed start from the service's last output: sirikata_node/service/agent.py.
+_OUTPUT = ". It wrote: "
 
 
 def reasons(spec: ClusterSpec, service: Service, found: ClusterStatus) -> tuple[str, ...]:
@@ -76,12 +81,13 @@ def _place(spec: ClusterSpec, service: Service, found: ClusterStatus) -> list[st
 
 
 def sentences(failures: Sequence[Failure]) -> list[str]:
-    """Failed operations as sentences; identical failures on several nodes are combined."""
+    """Failed operations as sentences; failures with one cause on several nodes are combined."""
     alike: dict[tuple[str, str, str], list[Failure]] = {}
     for failure in failures:
-        alike.setdefault((failure.resource, failure.operation, failure.reason), []).append(failure)
+        alike.setdefault((failure.resource, failure.operation, cause(failure.reason)), []).append(failure)
     lines = []
-    for (resource, operation, reason), each_of in alike.items():
+    for (resource, operation, _), each_of in alike.items():
+        reason = each_of[0].reason
         where = ", ".join(sorted({each.node for each in each_of}))
         what = f"{operation} on {where} failed: {_whole(reason)}"
         if operation == ENDED:
@@ -100,6 +106,22 @@ def _whole(reason: str) -> str:
 def is_cut_off(reason: str) -> bool:
     """Whether Pacemaker has dropped the end of an agent's reason."""
     return len(reason.encode()) == _REASON
+
+
+def cause(reason: str) -> str:
+    """A reason without the output of the service."""
+    return reason.partition(_OUTPUT)[0]
+
+
+def completed(failure: Failure, logged: Sequence[str]) -> Failure:
+    """A failure with its whole reason, if that is among the lines of templates/services/last-errors.sh."""
+    if not is_cut_off(failure.reason):
+        return failure
+    beginning = f"{failure.resource} {failure.reason[:-1]}"  # its last character may be cut in two
+    for line in reversed(logged):
+        if line.translate(_HARMLESS).startswith(beginning):
+            return replace(failure, reason=line.partition(" ")[2])
+    return failure
 
 
 def _in_flight(spec: ClusterSpec, service: Service, found: ClusterStatus) -> list[str]:

@@ -62,6 +62,23 @@ def log_script(units: str, log: str, lines: int, place: Place | None = None) -> 
     )
 
 
+def last_run_script(service_id: str, log: str, lines: int, *, has_failed: bool) -> str:
+    """Like log_script(), for the latest run of a service on a node, or for the latest that has failed."""
+    files = ("services/last-run.sh", "services/log.sh")
+    return script(
+        *files,
+        id=service_id,
+        failed="yes" if has_failed else "",
+        unit=unit(service_id),
+        log=log,
+        mark=_FILE,
+        lines=lines,
+        cursor="",
+        inode="",
+        past=0,
+    )
+
+
 def parse_log(node: str, text: str, place: Place | None = None) -> tuple[list[LogLine], Place]:
     """The lines in the output of log_script(), and the new position; anything else is ignored."""
     place = place or Place()

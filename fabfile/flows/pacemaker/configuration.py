@@ -72,8 +72,9 @@ def until(
 ) -> ClusterStatus:
     """The status once those services run and the others have stopped, or once the cluster has settled.
 
-    Without any: once it has settled.  `show` gets the status every other second.  After that many `seconds`
-    the current status is returned.  `output`: the latest output of a script, if there is any.
+    Without any: once it has settled.  `show` gets the status every other second, and may return True to stop
+    waiting.  Then, or after that many `seconds`, the current status is returned.  `output`: the latest output
+    of a script, if there is any.
     """
     deadline = time.monotonic() + seconds
     script = until_script(running=running, stopped=stopped)
@@ -82,7 +83,6 @@ def until(
             output = member.run(session, session.running(), script, silence=_SILENCE)
         outcome, _, xml = output.partition("\n")
         status = parse_status(xml)
-        if outcome != WAITING or time.monotonic() >= deadline:
+        if outcome != WAITING or time.monotonic() >= deadline or show(status) is True:
             return status
-        show(status)
         output = ""

@@ -3,9 +3,10 @@
 from collections.abc import Sequence
 
 from ...core.errors import ClusterError
-from ...core.look import Question
+from ...core.pacemaker.reasons import cause
+from ...core.pacemaker.status import Failure
 from ...core.spec.service import Service
-from ...core.templates import script
+from ..facts.failures import whole
 from ..session import Session
 from . import logs, switch, views
 
@@ -20,14 +21,11 @@ def explain(session: Session, service: Service, error: switch.DidNotStayUp) -> l
     if not error.node:
         return [f"{service.id} failed: {error}", *views.explained(session, [service.id])]
 
-    # Pacemaker keeps only the beginning of the agent's reason.
-    question = Question(script("services/last-error.sh", id=service.id), lambda result: result.out.strip())
-    nodes = [node for node in session.running() if node.name == error.node]
-    logged = session.answers(nodes, question).get(error.node, "").removeprefix("ERROR: ")
-    reason = logged if logged[:20] == str(error)[:20] else str(error)
-
-    output = [line for line in logs.read(session, service, 20 * _LOG_LINES) if line.node == error.node]
-    lines = [f"  {line.text}" for line in output if line.source != "systemd"][-_LOG_LINES:]
+    reported = Failure(resource=service.id, node=error.node, operation="", reason=str(error), when="")
+    [failure] = whole(session, [reported], [error.node])
+    output = logs.of_last_run(session, service, _LOG_LINES, failed_on=[error.node])
+    lines = [f"  {line.text}" for line in output]
+    reason = cause(failure.reason) if lines else failure.reason
     heading = [f"Its log on {error.node} ends with:"] if lines else []
     return [f"{service.id} failed on {error.node}: {reason}", *heading, *lines]
 

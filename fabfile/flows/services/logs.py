@@ -1,9 +1,19 @@
 """The logs of a service, collected from all nodes."""
 
-from collections.abc import Iterable, Iterator
+from collections.abc import Collection, Iterable, Iterator
 
 from ...core.errors import ClusterError, NodeFailures
-from ...core.services.logs import LogLine, Place, database_units, log_script, merged, parse_log, unit
+from ...core.look import Question
+from ...core.services.logs import (
+    LogLine,
+    Place,
+    database_units,
+    last_run_script,
+    log_script,
+    merged,
+    parse_log,
+    unit,
+)
 from ...core.spec.capabilities import workdir
 from ...core.spec.database import Database
 from ...core.spec.node import Node
@@ -14,6 +24,8 @@ from ..session import Session
 
 # Seconds without a byte after which a node is skipped.
 TIMEOUT = 15
+# The most lines that systemd itself logs about one run of a service.
+_SYSTEMD_LINES = 20
 
 
 def read(session: Session, service: Service | Database, lines: int) -> list[LogLine]:
@@ -25,6 +37,32 @@ def read(session: Session, service: Service | Database, lines: int) -> list[LogL
     entries, silent = _fetch(session, service, lines, {})
     _warn(session, silent.values())
     return merged(entries, lines)
+
+
+def of_last_run(
+    session: Session,
+    service: Service,
+    lines: int,
+    *,
+    failed_on: Collection[str],
+    active_on: Collection[str] = (),
+) -> list[LogLine]:
+    """The last lines that a service wrote, by time, in one run on each of those nodes.  Skips silent nodes.
+
+    That is the run that has failed, or on the other nodes the one in progress.
+    """
+
+    def question(node: Node) -> Question[list[LogLine]]:
+        log = _log_file(session, service, node)
+        script = last_run_script(service.id, log, lines + _SYSTEMD_LINES, has_failed=node.name in failed_on)
+        return Question(script, lambda result: parse_log(node.name, result.out)[0])
+
+    nodes = [node for node in session.members() if node.running and node.name in {*failed_on, *active_on}]
+    written = []
+    for answer in session.ask(nodes, question).values():
+        if not isinstance(answer, ClusterError):
+            written += [line for line in answer if line.source != "systemd"]
+    return merged(written, lines)
 
 
 def complete(session: Session, service: Service | Database, lines: int) -> list[LogLine]:
@@ -62,6 +100,11 @@ def follow(session: Session, service: Service | Database, lines: int) -> Iterato
         last = None
 
 
+def _log_file(session: Session, service: Service, node: Node) -> str:
+    folder = workdir(session.spec, node.index)
+    return fill(service.log, values(service, node, session.spec.name, folder))
+
+
 def _warn(session: Session, errors: Iterable[ClusterError]) -> None:
     for error in errors:
         session.report.warn(f"{error}. Its lines are skipped")
@@ -76,8 +119,7 @@ def _fetch(
         if isinstance(service, Database):
             script = log_script(database_units(service.id), "", lines, places.get(node.name))
         else:
-            folder = workdir(session.spec, node.index)
-            log = fill(service.log, values(service, node, session.spec.name, folder))
+            log = _log_file(session, service, node)
             script = log_script(unit(service.id), log, lines, places.get(node.name))
         out = session.remote.sudo(node, script, check=False, timeout=TIMEOUT).out
         return parse_log(node.name, out, places.get(node.name))

@@ -27,6 +27,7 @@ from ...core.releases.steps import (
     Switch,
 )
 from ...core.report import listed
+from ...core.services.attempts import Attempts
 from ...core.spec.service import Service
 from ...effects import changes
 from ..machines import data_restore
@@ -105,8 +106,10 @@ def require_running(result: Result, ids: Sequence[str]) -> None:
     started = {step.subject for step in result.steps if isinstance(step, Add | Change | Restore)}
     if not started.issuperset(_idle(status, ids)):
         services = [service for service in session.spec.services if service.id in ids]
+        seconds = settling.seconds_for(services)
+        attempts = Attempts(services, status.failures)
         with session.report.step("wait until the services run"):
-            status = configuration.until(session, running=ids, seconds=settling.seconds_for(services))
+            status = configuration.until(session, running=ids, seconds=seconds, show=attempts.are_hopeless)
     if idle := _idle(status, ids):
         raise failures.not_running(session, idle)
 
@@ -204,9 +207,6 @@ def _configure(session: Session, steps: Sequence[Step]) -> tuple[Session, Cluste
             if _was_refused(session, added, error):
                 before.save_spec(before.spec)
             raise
-        copied = [service for service in added if service.copies and not _idle(status, [service.id])]
-        if copied:
-            status = configuration.until(session, seconds=settling.seconds_for(copied))
 
     session = _save(session, steps, (), [step.subject for step in removals])
     addresses.release(session, former)

@@ -3,20 +3,23 @@
 import xml.etree.ElementTree as ET
 from collections.abc import Collection, Sequence
 from contextlib import suppress
+from functools import partial
 
 from ...core.errors import ClusterError, NodeError, NodeFailures
 from ...core.pacemaker.addresses import resource_id
 from ...core.pacemaker.formation import abort_script, forget_script
-from ...core.pacemaker.status import RUNNING, ClusterStatus, parse_status
+from ...core.pacemaker.reasons import sentences
+from ...core.pacemaker.status import ClusterStatus
 from ...core.pacemaker.views import ServiceView
 from ...core.report import listed
 from ...core.services import change
+from ...core.services.attempts import Attempts, nodes_running, starts_in_progress
 from ...core.spec.service import Service
-from ..facts import pacemaker
+from ..facts import failures, pacemaker
 from ..machines import data_restore
 from ..pacemaker import configuration, member, settling
 from ..session import Session
-from . import addresses, agents, views
+from . import addresses, agents, reach, views
 
 
 def put(
@@ -30,6 +33,7 @@ def put(
 
     One change starts and stops them, a second one removes the stopped services.  Raises ClusterError if the
     cluster rejects the change, or if a service does not stop; then everything is restored.
+    The wait for a service ends when all its copies run, or when a start has used up its `start-timeout`.
     `keep_stopped`: ids of services that only get their new configuration.
     """
     data_restore.restore(session, new)
@@ -41,9 +45,10 @@ def put(
     started = [service for service in new if service.id not in keep_stopped]
     awaited = [service.id for service in started]
     awaited += {resource_id(service.address) for service in started if service.address}
+    former = _status(session)
+    attempts = Attempts(started, former.failures, starts_in_progress(former))
     # If a start fails, Pacemaker tries the next node.
-    attempts = list(new) * len(nodes)
-    seconds = settling.seconds_for([*attempts, *gone])
+    seconds = settling.seconds_for([*list(new) * len(nodes), *gone])
     advised = agents.advised_timeouts(session, [*new, *gone])
     seconds += sum(timeouts.get("start", 0) + timeouts.get("stop", 0) for timeouts in advised.values())
 
@@ -53,24 +58,7 @@ def put(
         change.resume(cib, before, keep_stopped)
         change.halt(cib, leaving, before=ids)
 
-    def show(current: ClusterStatus) -> None:
-        if ids:
-            done = len(
-                {
-                    resource.id
-                    for resource in current.resources
-                    if resource.id in ids and resource.role in RUNNING
-                }
-            )
-            session.report.node("services", f"{done} of {len(ids)} run")
-        starting = [
-            resource.id
-            for resource in current.resources
-            if resource.id in leaving and resource.role == "Starting"
-        ]
-        if starting:
-            abort_starts(session, starting)
-
+    watch = partial(_watch, session, attempts, ids, leaving)
     actions = []
     if ids:
         actions.append(f"start {listed(ids)}")
@@ -78,7 +66,7 @@ def put(
         actions.append(f"stop {listed(leaving)}")
     with session.report.step(" and ".join(actions)):
         status = configuration.change(
-            session, edit, running=awaited, stopped=leaving, seconds=seconds, show=show
+            session, edit, running=awaited, stopped=leaving, seconds=seconds, show=watch
         )
         active = [resource.id for resource in status.resources if resource.id in leaving and resource.active]
         if active:
@@ -92,10 +80,48 @@ def put(
             failed = {count.resource for count in status.fail_counts if count.resource in leaving}
             if failed:
                 member.run(session, session.running(), forget_script(failed))  # they outlive a resource
-            status = configuration.change(
-                session, lambda cib: change.drop(cib, leaving), running=awaited, seconds=seconds
-            )
+            drop = partial(change.drop, ids=leaving)
+            status = configuration.change(session, drop, running=awaited, seconds=seconds, show=watch)
+        if any(service.copies and nodes_running(status, service.id) for service in started):
+            status = _await_all(session, attempts, status, seconds)
+
+    _warn_of_overdue_copies(session, attempts, status)
+    reach.warn_of_closed(session, started, status)
     return status
+
+
+def _watch(
+    session: Session, attempts: Attempts, ids: Sequence[str], leaving: Sequence[str], status: ClusterStatus
+) -> bool:
+    """Report the progress of put(), and abort starts of leaving services.  Returns whether to give up."""
+    if ids:
+        done = [service_id for service_id in ids if nodes_running(status, service_id)]
+        session.report.node("services", f"{len(done)} of {len(ids)} run")
+
+    remaining = [resource for resource in status.resources if resource.id in leaving and resource.active]
+    if starting := [resource.id for resource in remaining if resource.role == "Starting"]:
+        abort_starts(session, starting)
+    return attempts.are_hopeless(status) and not remaining
+
+
+def _warn_of_overdue_copies(session: Session, attempts: Attempts, status: ClusterStatus) -> None:
+    for service_id in sorted(attempts.overdue):
+        if nodes_running(status, service_id):
+            remedy = f"To see why: fab cluster.status {session.spec.name}"
+            session.report.warn(f"{service_id} runs, but a start of it has timed out. {remedy}")
+
+
+def _status(session: Session) -> ClusterStatus:
+    """The cluster's status.  Raises ClusterError if no node has one."""
+    node = pacemaker.member(session, session.running())
+    return session.answers([node], pacemaker.STATUS)[node.name]
+
+
+def _await_all(session: Session, attempts: Attempts, status: ClusterStatus, seconds: int) -> ClusterStatus:
+    """The status once all services and copies run or are overdue, or the cluster has settled."""
+    if attempts.are_complete(status):
+        return status
+    return configuration.until(session, seconds=seconds, show=attempts.are_complete)
 
 
 def abort_starts(session: Session, ids: Sequence[str]) -> None:
@@ -117,14 +143,52 @@ def refused(session: Session, ids: Sequence[str]) -> bool:
     return services.keys().isdisjoint(ids)
 
 
-def run(session: Session, action: str, service_id: str, script: str, seconds: int) -> ServiceView:
-    """Run a script that ends when the service runs.  Raises ClusterError with the reasons if it does not."""
-    with session.report.step(f"{action} {service_id}"):
+def run(
+    session: Session,
+    action: str,
+    service: Service,
+    script: str,
+    seconds: int,
+    followers: Sequence[Service] = (),
+) -> ServiceView:
+    """Run a script that starts a service, and wait for all its copies and for the `followers` that ran.
+
+    Raises ClusterError with the reasons if it does not run, or if a copy or a follower does not return.
+    """
+    former = _status(session)
+    services = [service, *(follower for follower in followers if nodes_running(former, follower.id))]
+    attempts = Attempts(services, former.failures)
+    with session.report.step(f"{action} {service.id}"):
         try:
             output = member.run(session, session.running(), script, seconds=seconds)
         except NodeError as error:
-            raise _not_running(session, service_id, error.said or str(error)) from error
-        return require_running(session, parse_status(output.partition("\n")[2]), service_id)
+            raise _not_running(session, service.id, error.said or str(error)) from error
+        status = configuration.until(
+            session, running=[service.id], seconds=seconds, show=attempts.are_hopeless, output=output
+        )
+        require_running(session, status, service.id)
+
+        status = _await_all(session, attempts, status, seconds)
+        for started in services:
+            _require_former_copies(session, started, former, status)
+        return require_running(session, status, service.id)
+
+
+def _require_former_copies(
+    session: Session, service: Service, former: ClusterStatus, status: ClusterStatus
+) -> None:
+    """Raise ClusterError unless a service runs, with a copy on each online node that had one."""
+    require_running(session, status, service.id)
+    lacking = nodes_running(former, service.id).intersection(status.online) - nodes_running(
+        status, service.id
+    )
+    if service.copies and lacking:
+        own = [failure for failure in status.failures if failure.resource == service.id]
+        reasons = sentences(failures.whole(session, own, status.online))
+        lines = [f"{service.id} has not started again on {listed(sorted(lacking))}"]
+        lines += [f"  {reason}" for reason in reasons]
+        lines.append(f"To try again: fab service.cleanup {session.spec.name} {service.id}")
+        raise ClusterError("\n".join(lines))
 
 
 def require_running(session: Session, status: ClusterStatus, service_id: str) -> ServiceView:

@@ -8,14 +8,13 @@ from ...core.pacemaker.views import ServiceView
 from ...core.spec.database import Database
 from ...core.spec.service import Service
 from ...effects.waiting import wait_until
-from ..facts import pacemaker
+from ..facts import failures, pacemaker
 from ..releases import secrets
 from ..session import Session
 from . import logs
 
-# The number of a service's last lines that are shown as a reason, and the number that is searched.
-LAST_WORDS = 3
-LAST_LOOK = 30
+# The number of a service's last lines that are shown as a reason.
+_LAST_WORDS = 3
 
 
 def overview(session: Session) -> list[ServiceView]:
@@ -54,8 +53,22 @@ def find(session: Session, service_id: str, *, wait: float = 0) -> ServiceView:
     explained = view.state == "unknown" or (view.state == "stopped" and view.reasons)
     if view.running or service is None or explained:
         return view
-    lines = [line for line in logs.read(session, service, LAST_LOOK) if line.source != "systemd"]
-    texts = [f"{line.node} wrote: {line.text}" for line in lines[-LAST_WORDS:]]
+    return _with_details(session, service)
+
+
+def _with_details(session: Session, service: Service) -> ServiceView:
+    """A service that does not run, with the whole reasons of its failures, and the output of its last run."""
+    nodes = session.members()
+    look = pacemaker.look(session, nodes)
+    failed_on = set()
+    if look.found:
+        failed_on = {failure.node for failure in look.found.failures if failure.resource == service.id}
+        look = replace(look, found=failures.with_whole_reasons(session, look.found))
+    view = next(view for view in pacemaker.service_views(session, nodes, look) if view.id == service.id)
+
+    # On other nodes, its last run may be that of an earlier release.
+    lines = logs.of_last_run(session, service, _LAST_WORDS, failed_on=failed_on, active_on=view.node.split())
+    texts = [f"{line.node} wrote: {line.text}" for line in lines]
     last = tuple(secrets.masked(session, text, [service]) for text in texts)
     return replace(view, reasons=view.reasons + last)
 

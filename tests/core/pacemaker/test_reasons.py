@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from fabfile.core.pacemaker.reasons import reasons
+from fabfile.core.pacemaker.reasons import completed, reasons, sentences
 from fabfile.core.pacemaker.status import Ban, ClusterStatus, FailCount, Failure, MemberState, ResourceState
 from fabfile.core.pacemaker.views import services
 from fabfile.core.spec.service import Service
@@ -202,3 +202,25 @@ def test_a_service_with_copies_runs_as_soon_as_any_of_them_does(role: str, runni
     copies = [resource("web", name, role="Started" if name == running else role) for name in names]
     [shown] = services(spec(services=(replace(WEB, copies="all"),)), [node(0)], cluster(*copies))
     assert (shown.state, shown.reasons) == ("running", ())
+
+
+def test_a_reason_that_pacemaker_has_cut_off_is_completed_from_the_log_of_its_node() -> None:
+    reason = (
+        f'it did not become ready in 35 s: http://localhost/?a=1&b="{"x" * 100}": 400. It wrote: bad host'
+    )
+    kept = reason.replace("&", "+").replace('"', "'")[:128]
+    failure = Failure(resource="web", node="node0", operation="start", reason=kept, when="")
+    assert completed(failure, [f"web {reason}", "web it exited", f"db {reason}!"]).reason == reason
+    assert completed(failure, ["web it exited"]) == failure
+
+
+def test_failures_with_one_cause_are_one_sentence_whatever_the_service_wrote() -> None:
+    failures = [
+        Failure(
+            resource="web", node=name, operation="start", reason=f"no port. It wrote: {name}", when="noon"
+        )
+        for name in NAMES
+    ]
+    assert sentences(failures) == [
+        "web: start on node0, node1, node2 failed: no port. It wrote: node0 (noon)"
+    ]

@@ -1,0 +1,15 @@
+# shellcheck shell=sh
+# Limits services/log.sh to the latest run of the service $id.  If it has $failed, and is active again with the same
+# settings, the run before is meant: Pacemaker repeats a failed start at once.
+# The resource agent writes the file: sirikata_node/service/logs.py.
+starts=${HA_RSCTMP:-/run/resource-agents}/sirikata-starts/$id
+if [ -r "$starts" ]; then
+  { read -r since inode past _; read -r next next_inode next_past _ || :; } <"$starts"
+  if [ "$next" ] && [ "$failed" ] && systemctl is-active --quiet "$unit"; then
+    before=$next
+    [ "$next_inode" != "$inode" ] && [ "$inode" != 0 ] || upto=$next_past
+  elif [ "$next" ]; then
+    since=$next inode=$next_inode past=$next_past
+  fi
+fi
+timeout 3 journalctl --sync || :
