@@ -5,7 +5,7 @@ from collections.abc import Collection, Mapping, Sequence
 from copy import deepcopy
 
 from ..errors import Problem
-from ..pacemaker import edit
+from ..pacemaker import edit, influence
 from ..pacemaker.addresses import IPADDR2, Agent, is_address
 from ..pacemaker.cib import ADVISED, AGENT, META, PREVIOUS, is_own, service_resource, services_xml
 from ..pacemaker.constraints import BEFORE, copies_id, follow_promotions, guarded_service, service_of
@@ -102,6 +102,7 @@ def put(cib: ET.Element, services: Sequence[Service], nodes: Sequence[Node], age
             if service := service_of(constraint.get(name, "")):
                 constraint.set(name, copies_id(service) if copies_id(service) in clones else service)
     follow_promotions(cib)
+    influence.limit(cib)
     _prune(cib)
 
 
@@ -190,6 +191,8 @@ def drop(cib: ET.Element, ids: Collection[str]) -> None:
 
 def _names(constraint: ET.Element, ids: Collection[str]) -> bool:
     if constraint.tag == "rsc_location" and guarded_service(constraint) in ids:
+        return True
+    if influence.follower(constraint) in ids:
         return True
     return any(service_of(constraint.get(name, "")) in ids for name in _NAMING)
 

@@ -9,6 +9,7 @@ from functools import partial
 from typing import Any
 
 from ...core.look import Question
+from ...core.pacemaker import edit, influence
 from ...core.pacemaker.constraints import follow_promotions
 from ...core.postgresql.resources import configured
 from ...core.preview import Step, of_kind
@@ -34,15 +35,22 @@ class Relate(Step):
 
 
 @dataclass(frozen=True)
+class LimitInfluence(Step):
+    """Keep the failures of a service from moving the one whose node it shares."""
+
+
+@dataclass(frozen=True)
 class Facts:
     """The goal with its present addresses and versions of secrets, and the cluster's services.
 
-    `roleless`: the ids of those whose relations a standby satisfies.
+    roleless  the ids of those whose relations a standby satisfies
+    dragging  the ids of those whose failures would move another service
     """
 
     goal: Goal
     services: planner.Facts
     roleless: Sequence[str] = ()
+    dragging: Sequence[str] = ()
 
 
 def questions(session: Session, node: Node) -> list[Question[Any]]:
@@ -55,8 +63,12 @@ def questions(session: Session, node: Node) -> list[Question[Any]]:
 
 def _facts(session: Session, goal: Goal, cib: str) -> Facts:
     goal = goals.with_versions(session, goal)
-    roleless = change.satisfied_by_standbys(cib) if cib and session.spec.services else ()
-    return Facts(goal, planning.gather(session, goal, cib), sorted(roleless))
+    services = planning.gather(session, goal, cib)
+    if not (cib and session.spec.services):
+        return Facts(goal, services)
+    roleless = change.satisfied_by_standbys(cib)
+    dragging = influence.limit(edit.parse(cib))
+    return Facts(goal, services, sorted(roleless), sorted(dragging))
 
 
 def gather_saved(session: Session) -> Facts:
@@ -90,6 +102,8 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
     steps: list[Step] = [
         Relate(service_id, "relate it to the promoted copy") for service_id in facts.roleless
     ]
+    for service_id in facts.dragging:
+        steps.append(LimitInfluence(service_id, "keep its failures from moving other services"))
     return steps + planner.plan(spec, facts.goal, facts.services)
 
 
@@ -97,6 +111,8 @@ def _execute(session: Session, steps: Sequence[Step]) -> reconcile.Result:
     planning.require_possible(session, steps)
     if of_kind(steps, Relate):
         configuration.change(session, follow_promotions, seconds=settling.seconds_for(session.spec.services))
+    if of_kind(steps, LimitInfluence):
+        configuration.change(session, influence.limit, seconds=0)
     return reconcile.execute(session, steps)
 
 
