@@ -41,6 +41,14 @@ class Server:
     def is_primary(self) -> bool:
         return self.query("select pg_is_in_recovery()") == ["f"]
 
+    def runs_as_primary(self) -> bool:
+        """Like is_primary(), without a connection that could be slow: a primary runs a WAL writer."""
+        titles = map(witness.command_line, witness.processes(str(self.victim.group)))
+        return any(title.startswith(b"postgres: ") and b" walwriter" in title for title in titles)
+
+    def has_address(self, address: str) -> bool:
+        return f" {address}/" in call([*self._in_network(), "ip", "-oneline", "address"]).out
+
     def is_frozen(self) -> bool:
         state = self.victim.group / "cgroup.freeze"
         return state.exists() and state.read_text().strip() == "1"

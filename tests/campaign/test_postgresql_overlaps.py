@@ -1,20 +1,24 @@
 """A second fault during each recovery of a database: afterwards every node has every acknowledged row.
 
 Sixty rounds pair each recovery with each fault.  `CAMPAIGN_ROUNDS` (60) and `CAMPAIGN_SEED` (a new one each
-time, printed) choose them; `CAMPAIGN_FIRST` (1) skips the rounds before it.
+time, printed) choose them; `CAMPAIGN_FIRST` (1) skips the rounds before it.  Six more cases switch all
+nodes off, and on again in each order.
 """
 
 import os
 import random
 import time
+from collections.abc import Iterator
+from itertools import permutations
 from pathlib import Path
 
 import pytest
 
 from ..integration.database import Running, added, url_in
-from ..integration.lab import Cluster, Home, eventually, machine
+from ..integration.lab import BUSY, Cluster, Home, eventually, machine
 from ..integration.writer import Writer
 from ..releases.checkout import check_out
+from . import blackout
 from .overlaps import FAULTS, RECOVERIES, Round, happens
 from .servers import Server, servers_of
 
@@ -97,9 +101,38 @@ def play_all(db: Running, numbers: range) -> None:
     assert sum(overlaps) >= 0.75 * len(overlaps)
 
 
-def test_every_node_has_every_acknowledged_row(cluster: Cluster, capsys: pytest.CaptureFixture[str]) -> None:
-    with added(cluster) as db, capsys.disabled():
+@pytest.fixture(scope="module")
+def db(cluster: Cluster) -> Iterator[Running]:
+    with added(cluster) as database:
+        yield database
+
+
+def test_every_node_has_every_acknowledged_row(db: Running, capsys: pytest.CaptureFixture[str]) -> None:
+    with capsys.disabled():
         play_all(db, range(FIRST, ROUNDS + 1))
+
+
+@pytest.mark.parametrize("order", permutations(("former", "successor", "standby")), ids="-".join)
+def test_after_a_blackout_only_the_primary_gets_the_address(db: Running, order: tuple[str, ...]) -> None:
+    servers = servers_of(db)
+    address = db.status()["address"]
+    roles, acknowledged = blackout.black_out(db, servers)
+
+    with blackout.watching(servers, address) as sightings:
+        blackout.power_on(roles[order[0]])
+        blackout.power_on(roles[order[1]])
+        # These two have a server with every row, so they need not wait for the third.
+        first_rows = Writer(db.url).query("select n from counter", patience=90 * BUSY)
+        blackout.power_on(roles[order[2]])
+        db.cluster.await_online()
+        db.await_whole()
+        eventually(lambda: sightings.placed, within=20, what="the primary has the address")
+
+    print(f"the address followed the election after {sightings.placed - sightings.elected:.1f} s")
+    assert sightings.misplaced == set()
+    assert 0 <= sightings.placed - sightings.elected < 3 * BUSY
+    assert acknowledged <= set(map(int, first_rows))
+    assert missing_rows(servers, acknowledged) == {}
 
 
 def test_these_rounds_catch_the_agent_before_patroni(

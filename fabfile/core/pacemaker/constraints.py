@@ -97,9 +97,10 @@ def service_constraints(service: Service, nodes: Sequence[Node]) -> list[ET.Elem
         found += _address_of_copies(service, address)
     elif service.address and service.copies:
         # The address follows the leading copy.  It starts while a copy is promoted, and leaves after the
-        # demotion, which ends clients' connections.
+        # demotion, which ends clients' connections.  A mandatory order would keep it from leaving a copy
+        # whose promotion was called off.
         near = {"id": f"{own}.{_AT}.{address}", "rsc": address, "with-rsc": own}
-        leaves = {"id": f"{own}.{_LEAVES}.{address}", "kind": "Mandatory", "symmetrical": "false"}
+        leaves = {"id": f"{own}.{_LEAVES}.{address}", "kind": "Optional", "symmetrical": "false"}
         actions = {"first": own, "first-action": "demote", "then": address, "then-action": "stop"}
         found += [
             ET.Element("rsc_colocation", near | {"with-rsc-role": "Promoted", "score": "INFINITY"}),
@@ -164,6 +165,8 @@ def follow_promotions(cib: ET.Element) -> None:
         if waits_for_promotion and constraint.get("then") in everywhere:
             # Interleaved, each copy would wait for a promotion on its own node.
             edit.set_meta(clones[constraint.get("then")], "interleave", "false")
+        if _kind(constraint) == _LEAVES:  # earlier versions made it mandatory
+            constraint.set("kind", "Optional")
         if _kind(constraint) not in (_AFTER, _WITH, _APART):
             continue
         for name in ("first-action", "then-action", "rsc-role", "with-rsc-role"):

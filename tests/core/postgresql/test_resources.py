@@ -6,6 +6,7 @@ import pytest
 
 from fabfile.core.pacemaker import edit
 from fabfile.core.pacemaker.addresses import IPADDR2
+from fabfile.core.pacemaker.constraints import follow_promotions
 from fabfile.core.pacemaker.foreign import foreign
 from fabfile.core.postgresql import resources
 from fabfile.core.services import change
@@ -78,3 +79,35 @@ def test_services_leave_it_alone_and_it_is_not_foreign() -> None:
     change.drop(cib, ["web"])
     assert len(list(cib.iter())) == before
     assert foreign(ET.tostring(cib, encoding="unicode")) == []
+
+
+def test_the_address_can_leave_a_node_that_was_never_promoted_also_on_an_older_cluster() -> None:
+    cib = configured()
+    [order] = cib.iter("rsc_order")
+    assert order.get("kind") == "Optional"
+    assert not resources.address_can_stick(text(cib), DB)
+
+    order.set("kind", "Mandatory")
+    assert resources.address_can_stick(text(cib), DB)
+    resources.unstick_address(cib, DB)
+    assert text(cib) == text(configured())
+
+
+def test_the_address_of_a_promotable_service_is_corrected_too() -> None:
+    cib = ET.fromstring(EMPTY)
+    cache = service("cache", command="ocf:heartbeat:redis", copies="promotable", address="198.18.0.101")
+    change.put(cib, [cache], nodes())
+    [order] = cib.iter("rsc_order")
+    order.set("kind", "Mandatory")
+    assert change.satisfied_by_standbys(text(cib)) == {"cache"}
+    follow_promotions(cib)
+    assert order.get("kind") == "Optional"
+
+
+def test_only_a_score_in_the_configuration_is_permanent() -> None:
+    cib = configured()
+    for name, attribute in (("node0", "master-db"), ("node1", "master-other")):
+        edit.set_attribute(ET.SubElement(edit.section(cib, "nodes"), "node", uname=name), attribute, "10000")
+    state = ET.SubElement(ET.SubElement(cib, "status"), "node_state", uname="node1")
+    ET.SubElement(state, "nvpair", name="master-db", value="10000")
+    assert resources.permanently_scored(text(cib), "db") == ["node0"]

@@ -5,6 +5,7 @@ import logging
 import subprocess
 import time
 from http import HTTPStatus
+from pathlib import Path
 from typing import NoReturn
 
 from . import etcd
@@ -15,7 +16,8 @@ _SCORES = {True: "10000", False: "-INFINITY"}
 _TICK = 0.1  # seconds between two looks at the data directory
 _INTERVAL = 1  # seconds between two requests to Patroni
 _EAGER = 5  # seconds with a request at each tick, after the server has stopped or was promoted
-_REPEAT = 30  # seconds after which the score is written again, in case somebody has changed it
+# Seconds after which the score is written again.  Pacemaker forgets it when one of its daemons restarts.
+_REPEAT = {True: 2, False: 30}
 
 
 def by_patroni(status: int, role: str, *, was_primary: bool) -> bool:
@@ -29,19 +31,20 @@ def by_patroni(status: int, role: str, *, was_primary: bool) -> bool:
 
 def follow(server: Server) -> NoReturn:
     """Keep this node's promotion score up to date."""
-    published = _attribute(server, "--query") == _SCORES[True]
+    # The resource agent keeps this file while the node has the promoted role.
+    published = Path(f"/run/sirikata-patroni-promoted.{server.id}").exists()
     repeat_at = 0.0
     eager_until = 0.0
     while True:
         files = _files(server)
         primary = _is_primary(server, was_primary=published)
         due = primary != published or time.monotonic() >= repeat_at
-        if due and _attribute(server, f"--update={_SCORES[primary]}") is not None:
+        if due and _publish(server, _SCORES[primary]):
             if primary != published:
                 logging.info("this node is %s the primary", "now" if primary else "no longer")
                 eager_until = 0
             published = primary
-            repeat_at = time.monotonic() + _REPEAT
+            repeat_at = time.monotonic() + _REPEAT[primary]
 
         deadline = time.monotonic() + (_TICK if time.monotonic() < eager_until else _INTERVAL)
         while time.monotonic() < deadline and _files(server) == files:
@@ -72,9 +75,12 @@ def _files(server: Server) -> list[bool]:
     return [(server.data / name).exists() for name in ("standby.signal", "postmaster.pid")]
 
 
-def _attribute(server: Server, action: str) -> str | None:
-    """Read or write the score; None if that fails.  It is permanent, to survive restarts of daemons."""
-    score = [f"--promotion={server.id}", f"--node={server.node}", "--lifetime=forever"]
-    command = ["timeout", "20", "crm_attribute", "--quiet", *score, action]
-    done = subprocess.run(command, capture_output=True, text=True, check=False)
-    return None if done.returncode else done.stdout.strip()
+def _publish(server: Server, score: str) -> bool:
+    """Write the score; returns whether that has worked.
+
+    It ends with the node's membership.  A permanent one would outlast a power cut, and return with the
+    configuration of any node that was off, so that Pacemaker would give the address to a former primary.
+    """
+    attribute = [f"--promotion={server.id}", f"--node={server.node}", "--lifetime=reboot"]
+    command = ["timeout", "20", "crm_attribute", *attribute, f"--update={score}"]
+    return subprocess.run(command, capture_output=True, check=False).returncode == 0
