@@ -20,9 +20,12 @@ select json_build_object(
   'ascii', (
     select coalesce(json_agg(datname), '[]') from pg_database
     where encoding = pg_char_to_encoding('SQL_ASCII') and not datistemplate and datname <> 'postgres'),
-  'unstored', (
-    select coalesce(last_archived_time, pg_postmaster_start_time()) from pg_stat_archiver
-    where last_failed_time > coalesce(last_archived_time, '-infinity')),
+  -- One attempt to archive can hang for minutes, and pgBackRest reports success for WAL that it drops.
+  'unstored', least(
+    (select coalesce(last_archived_time, pg_postmaster_start_time()) from pg_stat_archiver
+      where last_failed_time > coalesce(last_archived_time, '-infinity')),
+    (select min(modification) from pg_ls_archive_statusdir()
+      where name like '%.ready' and modification < now() - interval '1 min')),
   'copies', (
     select coalesce(json_agg(json_build_object(
       'node', application_name,

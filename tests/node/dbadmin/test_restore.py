@@ -13,7 +13,7 @@ from fabfile.core.errors import UsageError
 from fabfile.core.postgresql import timelines
 from fabfile.core.postgresql.repository import configuration
 from fabfile.core.spec.database import Database
-from sirikata_node.dbadmin import repository, restore, scratch
+from sirikata_node.dbadmin import gaps, repository, restore, scratch
 from sirikata_node.dbadmin.repository import Repository
 from sirikata_node.dbadmin.server import Failure, Server, make_folder, output, write_file
 
@@ -59,6 +59,9 @@ def history(server: Server) -> History:
         make_folder(server.etc / "late")
         server.query(f"create tablespace early location '{server.etc}/early'")
         server.query("create table counter (n int) tablespace early")
+        # These limits for applications must not end a backup or its check.
+        server.query("alter role postgres set idle_session_timeout = '1ms'")
+        server.query("alter role postgres set statement_timeout = '1ms'")
         repository.create(backups)
         repository.back_up(backups)
         server.query(f"create tablespace late location '{server.etc}/late'")
@@ -101,7 +104,9 @@ def test_a_check_changes_neither_data_nor_tablespaces_nor_backups(history: Histo
 def test_a_missing_segment_is_found_before_and_by_the_replay(history: History, server: Server) -> None:
     target = history.target(after_row=3)
     before = snapshot(server)
+    assert gaps.find(history.backups, "") == ""
     with hidden(history.segments[2]):
+        assert gaps.find(history.backups, "") == history.segments[2].name[:24]
         with pytest.raises(UsageError, match=history.segments[2].name[:24]):
             history.target()
         with pytest.raises(Failure, match="damaged or missing"):

@@ -269,6 +269,10 @@ def report(scene: Scene, *dangers: Danger) -> None:
         (Danger("disk", "node2", "node2", "text"), "the disks of node2 have room again"),
         (Danger("backup", "db", "node2", "text"), "db has a recent backup again"),
         (Danger("archive", "db", "node2", "text"), "db archives its WAL again"),
+        (Danger("gap", "db", "node2", "text"), "the latest writes to db can be restored again"),
+        (Danger("failover", "db", "node2", "text"), "etcd takes writes again, so db can fail over"),
+        (Danger("etcd", "db node2", "node2", "text"), "etcd on node2 works again"),
+        (Danger("extension", "db node2", "node2", "text"), "node2 has all extensions of db again"),
         (Danger("standby", "db node0", "node0", "text"), "the standby of db on node0 streams again"),
     ],
 )

@@ -10,9 +10,10 @@ import os
 import sys
 from collections.abc import Callable
 from contextlib import ExitStack
+from dataclasses import replace
 from typing import Any
 
-from . import repository, restore, scratch, trial
+from . import extensions, repository, restore, scratch, trial
 from .repository import Repository
 from .server import Failure, Server, installed, write_file
 
@@ -26,6 +27,7 @@ def _nightly(backups: Repository) -> None:
 
 _ACTIONS: dict[str, Callable[..., object]] = {
     "try-settings": lambda backups, **options: trial.rejected(backups.server, **options),
+    "extensions": lambda backups: extensions.missing(replace(backups.server, patience=5)),
     "inventory": repository.inventory,
     "create": repository.create,
     "backup": repository.back_up,
@@ -37,7 +39,7 @@ _ACTIONS: dict[str, Callable[..., object]] = {
     "clean": lambda backups: restore.clean(backups.server),
 }
 # The others wait for each other, also for one whose command was interrupted.
-_CONCURRENT = ("try-settings", "inventory")
+_CONCURRENT = ("try-settings", "extensions", "inventory")
 
 
 def _perform(action: str, server: Server, options: dict[str, Any]) -> object:

@@ -33,7 +33,7 @@ class Repository:
 
     def call(self, *arguments: str) -> str:
         """The output of pgBackRest.  Raises Failure."""
-        done = run(*self.command, *arguments)
+        done = run(*self.server.client(*self.command, *arguments))
         if done.returncode != 0:
             raise Failure(_error(done.stdout + done.stderr))
         return done.stdout

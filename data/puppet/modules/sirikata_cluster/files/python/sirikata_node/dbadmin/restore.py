@@ -70,7 +70,7 @@ def check(repository: Repository, target: Target, settings: Mapping[str, str]) -
         result["size"] = int(server.query("select sum(pg_database_size(oid)) from pg_database"))
         result["time"] = server.query("select to_json(pg_last_xact_replay_timestamp())").strip('"')
         place = (f"--host={server.sockets}", f"--port={server.port}")
-        output(server.program("pg_amcheck"), "--all", "--install-missing", *place)
+        output(*server.client(server.program("pg_amcheck"), "--all", "--install-missing", *place))
 
     _restore(repository, target, settings, False, inspect)
     clean(repository.server)

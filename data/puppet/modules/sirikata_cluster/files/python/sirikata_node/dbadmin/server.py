@@ -6,6 +6,8 @@ import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
+from . import sessions
+
 # The child gets SIGQUIT, PostgreSQL's immediate shutdown, if this program is killed: setpriv(1).
 AS_POSTGRES = (
     "setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", "--reset-env", "--pdeathsig=QUIT",
@@ -19,7 +21,7 @@ class Failure(Exception):
 
 @dataclass(frozen=True)
 class Server:
-    """The PostgreSQL server of a database."""
+    """The PostgreSQL server of a database.  `patience`: the seconds for each client; 0: no limit."""
 
     id: str
     version: int
@@ -27,14 +29,21 @@ class Server:
     data: Path
     etc: Path
     sockets: Path = SOCKETS
+    patience: int = 0
 
     def program(self, name: str) -> str:
         return f"/usr/lib/postgresql/{self.version}/bin/{name}"
 
-    def query(self, sql: str) -> str:
+    def client(self, *command: str) -> tuple[str, ...]:
+        """The command line for a program that connects to this server."""
+        limit = ("timeout", str(self.patience)) if self.patience else ()
+        return (*limit, "env", f"PGOPTIONS={sessions.options(self.version)}", *command)
+
+    def query(self, sql: str, database: str = "postgres") -> str:
         """The rows of a query, one on each line.  Raises Failure."""
-        connection = f"host={self.sockets} port={self.port} dbname=postgres connect_timeout=10"
-        return output(self.program("psql"), "-XAtqc", sql, connection).strip()
+        name = database.replace("\\", "\\\\").replace("'", "\\'")
+        connection = f"host={self.sockets} port={self.port} dbname='{name}' connect_timeout=10"
+        return output(*self.client(self.program("psql"), "-XAtqc", sql, connection)).strip()
 
     def control_data(self) -> dict[str, str]:
         """The fields of pg_controldata(1), by their labels."""

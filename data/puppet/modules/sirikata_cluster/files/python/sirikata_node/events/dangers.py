@@ -6,6 +6,7 @@ from .state import Incident
 # The seconds that each kind has to last: standbys reconnect after a switchover, archives are retried, and a
 # new repository is empty until its first backup begins.
 _GRACE = {"disk": 0, "backup": 120, "standby": 120, "archive": 120}
+_GRACE |= {"etcd": 120, "failover": 30}  # a member joins after its node; an election refuses writes
 # The seconds for which it has to be gone, longer than the pause between two checks.
 _CALM = 30
 _RESOLUTIONS = {
@@ -13,6 +14,10 @@ _RESOLUTIONS = {
     "backup": "{0} has a recent backup again",
     "standby": "the standby of {0} on {1} streams again",
     "archive": "{0} archives its WAL again",
+    "gap": "the latest writes to {0} can be restored again",
+    "etcd": "etcd on {1} works again",
+    "failover": "etcd takes writes again, so {0} can fail over",
+    "extension": "{1} has all extensions of {0} again",
 }
 
 
@@ -52,4 +57,6 @@ def _is_watched(review: Review, incident: Incident) -> bool:
     """Whether the node that would report a danger is there: silence resolves nothing."""
     name = incident.subject.split()[0]
     watchers = (name,) if incident.kind == "disk" else review.status.resources[name].nodes
+    if incident.kind in ("etcd", "extension"):
+        watchers = (incident.subject.split()[1],)
     return any(node in review.reports and review.reports[node].dangers is not None for node in watchers)

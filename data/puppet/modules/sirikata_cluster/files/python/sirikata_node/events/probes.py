@@ -1,4 +1,4 @@
-"""Finds the quiet dangers of this node: full disks, and those of the databases whose primary is here.
+"""Finds the quiet dangers of this node: full disks, and those of its databases.
 
 events.probes   prints them as JSON
 """
@@ -10,12 +10,14 @@ import sys
 import time
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from dataclasses import asdict
+from dataclasses import asdict, replace
 from typing import Any
 
 from .. import corosync
 from ..commands import one_line, run
+from ..dbadmin.server import Failure, Server, installed
 from ..files import read_text
+from .databases import SlowChecks, etcd_dangers
 from .review import Danger
 
 _DATABASES = "/etc/sirikata-cluster/postgresql"
@@ -29,12 +31,16 @@ _OVERDUE = 36 * 3600  # seconds
 _BACKUP_INTERVAL = 600
 _BACKUP_RETRY = 60
 _OLD = "the last backup of"
-# A base backup counts as a standby on its way.
+# A base backup counts as a standby on its way.  One attempt to archive can hang for minutes, and pgBackRest
+# reports success for WAL that it drops, so the age of the waiting files counts, too.
 _QUERY = """select json_build_object(
   'standbys', (select coalesce(json_agg(application_name), '[]') from pg_stat_replication),
   'copying', exists (select from pg_stat_replication where state = 'backup'),
-  'unarchived', (select last_failed_time > coalesce(last_archived_time, '-infinity') from pg_stat_archiver))
-where not pg_is_in_recovery()"""
+  'last_archived', coalesce(last_archived_wal, ''),
+  'unarchived', last_failed_time > coalesce(last_archived_time, '-infinity') or exists (
+    select from pg_ls_archive_statusdir()
+    where name like '%.ready' and modification < now() - interval '1 min'))
+from pg_stat_archiver where not pg_is_in_recovery()"""
 
 
 def disk_dangers(node: str, usage: Mapping[str, float]) -> list[Danger]:
@@ -74,7 +80,8 @@ class Probes:
     """The checks.  What cannot be checked keeps its last result."""
 
     def __init__(self) -> None:
-        self._servers: dict[str, list[Danger]] = {}
+        self._servers: dict[str, Mapping[str, Any]] = {}
+        self._slow_checks: dict[str, SlowChecks] = {}
         self._backups: dict[str, tuple[float, str]] = {}
 
     def dangers(self, node: str) -> list[Danger]:
@@ -85,26 +92,42 @@ class Probes:
             values = dict(line.split("=", 1) for line in lines if "=" in line)
             data = f"/var/lib/postgresql/{values.get('version')}/{database}"
             folders += [data, f"{data}/pg_wal"]
-            if os.path.exists(f"{data}/postmaster.pid") and not os.path.exists(f"{data}/standby.signal"):
-                dangers += self._of_primary(database, node, values)
-            else:
-                self._servers.pop(database, None)
-                self._backups.pop(database, None)
+            if "version" in values and "port" in values:
+                server = installed(database, int(values["version"]), int(values["port"]))
+                dangers += self._of_database(replace(server, patience=_TIMEOUT), node)
         return disk_dangers(node, _usage(folders)) + dangers
 
-    def _of_primary(self, database: str, node: str, values: Mapping[str, str]) -> list[Danger]:
-        psql = f"/usr/lib/postgresql/{values['version']}/bin/psql"
-        connection = f"port={values['port']} dbname=postgres"
-        result = run(*_AS_POSTGRES, psql, "-XAtqc", _QUERY, connection, timeout=_TIMEOUT, cwd="/")
-        with suppress(ValueError):
-            self._servers[database] = server_dangers(
-                database, node, corosync.member_names(), json.loads(result.out)
-            )
-        dangers = list(self._servers.get(database, ()))
+    def _of_database(self, server: Server, node: str) -> list[Danger]:
+        runs = (server.data / "postmaster.pid").exists()
+        is_primary = runs and not (server.data / "standby.signal").exists()
+        dangers = etcd_dangers(server.id, node, is_primary=is_primary)
+        if runs:
+            dangers += self._slow_checks.setdefault(server.id, SlowChecks()).extension_dangers(server, node)
+        else:
+            self._slow_checks.pop(server.id, None)
+        if is_primary:
+            dangers += self._of_primary(server, node)
+        else:
+            self._servers.pop(server.id, None)
+            self._backups.pop(server.id, None)
+        return dangers
 
-        configuration = f"/etc/postgresql/{values['version']}/{database}/pgbackrest.conf"
-        if os.path.exists(configuration) and (problem := self._backup_problem(database, configuration)):
+    def _of_primary(self, server: Server, node: str) -> list[Danger]:
+        database = server.id
+        with suppress(Failure, ValueError):
+            self._servers[database] = json.loads(server.query(_QUERY))
+        state = self._servers.get(database)
+        dangers = server_dangers(database, node, corosync.member_names(), state) if state else []
+
+        configuration = server.etc / "pgbackrest.conf"
+        if not configuration.exists():
+            return dangers
+        if problem := self._backup_problem(database, str(configuration)):
             dangers.append(Danger("backup", database, node, problem))
+        if state:
+            checks = self._slow_checks[database]
+            is_behind = bool(state["unarchived"])
+            dangers += checks.gap_dangers(server, node, state["last_archived"], is_behind=is_behind)
         return dangers
 
     def _backup_problem(self, database: str, configuration: str) -> str:

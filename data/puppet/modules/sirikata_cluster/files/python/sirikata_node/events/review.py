@@ -28,7 +28,7 @@ class Event:
 class Danger:
     """A problem that Pacemaker does not see.
 
-    kind  disk, standby, backup or archive
+    kind  one of those in dangers.py
     node  the node that it concerns
     """
 

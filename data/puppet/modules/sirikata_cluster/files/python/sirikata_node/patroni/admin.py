@@ -23,12 +23,34 @@ _TIMEOUT = 60  # seconds
 
 
 def look(endpoint: str) -> dict[str, object]:
-    """The members that this node's etcd knows and, if it is part of a majority, the keys."""
+    """The members that this node's etcd knows and, if it is part of a majority, the keys.
+
+    `refusal` then says why it takes no writes.
+    """
     state: dict[str, object] = {}
     with suppress(Unavailable):
         state["members"] = sorted(_members(endpoint))
         state["keys"] = {key: entry.value for key, entry in etcd.read("", [endpoint]).items()}
+    if "keys" in state:
+        try:
+            state["refusal"] = etcd.refusal(endpoint)
+        except Unavailable as error:
+            state["refusal"] = str(error)
     return state
+
+
+def free_space(endpoints: list[str]) -> None:
+    """Drop the history of etcd, shrink these members, and end its alarms: "Space quota" in its manual."""
+    revision = etcd.call("maintenance/status", {}, endpoints)["header"]["revision"]
+    # This fails if an interrupted run has compacted that revision already.
+    with suppress(Unavailable):
+        etcd.call("kv/compaction", {"revision": revision, "physical": True}, endpoints, timeout=5 * _TIMEOUT)
+    # A member answers nothing while it is defragmented.
+    for endpoint in endpoints:
+        etcd.call("maintenance/defragment", {}, [endpoint], timeout=_TIMEOUT)
+    for alarm in etcd.call("maintenance/alarm", {"action": "GET"}, endpoints).get("alarms", ()):
+        if alarm["alarm"] == "NOSPACE":
+            etcd.call("maintenance/alarm", {**alarm, "action": "DEACTIVATE"}, endpoints)
 
 
 def add_member(endpoint: str, url: str) -> list[str]:
@@ -144,7 +166,8 @@ def _retry(action: Callable[[], T]) -> T:
 
 
 _ACTIONS: tuple[Callable[..., Any], ...] = (
-    look, add_member, remove_member, configure, appoint, forget, switch_over, restart, await_pause,
+    look, free_space, add_member, remove_member, configure, appoint, forget, switch_over, restart,
+    await_pause,
 )  # fmt: skip
 
 

@@ -23,7 +23,8 @@ def main(arguments: list[str]) -> int:
     action, database_id, *options = arguments
     server = Server.load(database_id)
     if action == "rewind":
-        return rewind(server.data, [server.program("pg_rewind"), *options])
+        command = ["env", f"PGOPTIONS={server.session_options}", server.program("pg_rewind"), *options]
+        return rewind(server.data, command)
     clean(server.data)
     if action == "clone":
         connection = dict(option.split("=", 1) for option in options)["--connstring"]
@@ -70,7 +71,7 @@ def _clone(server: Server, connection: str) -> None:
     _mark(server.data, [path for path in locations if not any(Path(path).glob("*"))])
     options = ["--checkpoint=fast", "--no-password"]
     # A standby whose disk is busy with the backup may be silent for longer than a streaming one.
-    environment = os.environ | {"PGOPTIONS": "-c wal_sender_timeout=60s"}
+    environment = os.environ | {"PGOPTIONS": f"{server.session_options} -c wal_sender_timeout=60s"}
     command = [server.program("pg_basebackup"), f"--pgdata={server.data}", f"--dbname={connection}", *options]
     subprocess.run(command, env=environment, check=True)
     _unmark(server.data)

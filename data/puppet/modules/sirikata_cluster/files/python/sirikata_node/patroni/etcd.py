@@ -26,20 +26,29 @@ def endpoints() -> list[str]:
     return (https.FOLDER / "endpoints").read_text().split()
 
 
-def call(method: str, body: Mapping[str, object], members: Sequence[str] = ()) -> Any:
+def call(
+    method: str, body: Mapping[str, object], members: Sequence[str] = (), *, timeout: float = _TIMEOUT
+) -> Any:
     """The response of the first member that can answer.  Raises Unavailable."""
     reasons = []
     for address in members or endpoints():
         try:
-            status, text = https.request(address, "POST", f"/v3/{method}", body, timeout=_TIMEOUT)
+            status, text = https.request(address, "POST", f"/v3/{method}", body, timeout=timeout)
         except https.Unavailable as error:
             reasons.append(str(error))
             continue
         # A lease or a member that was to be removed may be gone already.
         if status in (HTTPStatus.OK, HTTPStatus.NOT_FOUND):
             return json.loads(text) if status == HTTPStatus.OK else {}
-        reasons.append(f"{address}: {text.strip()}")
+        reasons.append(f"{address}: {_message(text)}")
     raise https.Unavailable(f"etcd: {'; '.join(reasons)}")
+
+
+def _message(response: str) -> str:
+    try:
+        return str(json.loads(response)["message"])
+    except (ValueError, KeyError):
+        return response.strip()
 
 
 def read(prefix: str, members: Sequence[str] = (), *, stale: bool = False) -> dict[str, Entry]:
@@ -66,6 +75,17 @@ def commit(*operations: Mapping[str, object], unless: str = "") -> bool:
     absent = {"key": _encode(NAMESPACE + unless), "target": "CREATE", "create_revision": 0}
     response = call("kv/txn", {"compare": [absent] if unless else [], "success": operations})
     return bool(response.get("succeeded"))
+
+
+def refusal(member: str) -> str:
+    """Why a member refuses writes; empty if it takes them.  Raises Unavailable if it does not answer.
+
+    The transaction is checked and replicated like any write, but its condition never holds.
+    """
+    never = {"key": _encode(NAMESPACE), "target": "CREATE", "create_revision": -1}
+    transaction = {"compare": [never], "success": [put("", None)]}
+    status, text = https.request(member, "POST", "/v3/kv/txn", transaction, timeout=_TIMEOUT)
+    return "" if status == HTTPStatus.OK else _message(text)
 
 
 def _range(prefix: str) -> dict[str, object]:

@@ -5,6 +5,7 @@ import subprocess
 from dataclasses import dataclass
 from pathlib import Path
 
+from ..dbadmin import sessions
 from . import https
 
 
@@ -32,6 +33,11 @@ class Server:
     def unit(self) -> str:
         return f"sirikata-patroni@{self.id}.service"
 
+    @property
+    def session_options(self) -> str:
+        """PGOPTIONS for the connections to other servers."""
+        return sessions.options(int(self.version))
+
     def program(self, name: str) -> str:
         return f"/usr/lib/postgresql/{self.version}/bin/{name}"
 
@@ -44,6 +50,7 @@ class Server:
         environment = os.environ | {
             "PGUSER": "replicator",
             "PGDATABASE": "postgres",
+            "PGOPTIONS": self.session_options,
             "PGPASSFILE": f"/etc/postgresql/{self.version}/{self.id}/replication.pgpass",
         }
         command = ["timeout", "20", self.program("psql"), "-XAtqwc", sql, connection]
