@@ -27,11 +27,12 @@ def check(session: Session, status: Status) -> Checked:
     spec = session.spec
     nodes = [] if session.key_problem() else [node for node in session.members() if node.running]
     monitors = {}
-    for name, answer in session.ask(nodes, monitor.question(), monitor.DANGERS).items():
+    for name, answer in session.ask(nodes, monitor.question()).items():
         if isinstance(answer, Monitor):  # the status names the others
             monitors[name] = answer
     equipped = [node for node in nodes if node.name in monitors and monitors[node.name].installed]
-    dangers = session.ask(equipped, monitor.DANGERS)
+    # The checks of a primary take longer than those of the others, above all when something hangs.
+    dangers = session.patient().ask(equipped, monitor.DANGERS)
 
     active = [node.name for node in status.nodes if node.member == "online"]
     problems = status_problems(spec, status)

@@ -99,6 +99,10 @@ class Session:
         answers = self.ask(nodes, question)
         return {name: answer for name, answer in answers.items() if not isinstance(answer, ClusterError)}
 
+    def patient(self) -> "Session":
+        """This session, except that it waits for a node that answers long after the others."""
+        return self if self.batch else replace(self, batch=[lambda *_: ()])
+
     def _fetch(self, nodes: Sequence[Node], wanted: _Questions, cache: _Answers) -> None:
         """Add the missing answers, and those of the batch, to the cache, by one command for each machine."""
         machines = {node.name: node for node in nodes}

@@ -1,4 +1,5 @@
 # shellcheck shell=sh
 # Stops etcd on this node, and deletes its data.
 [ ! -e /etc/systemd/system/sirikata-etcd.service ] || systemctl disable --quiet --now sirikata-etcd.service
-rm -rf /run/sirikata-etcd.join /var/lib/sirikata-etcd
+rm -f /run/sirikata-etcd.join
+erase /var/lib/sirikata-etcd

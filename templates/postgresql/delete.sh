@@ -2,5 +2,6 @@
 # Deletes the copy of the database $id here, and its files.  The packages and the backups stay.
 systemctl disable --quiet --now "sirikata-postgresql-backup@$id.timer" 2>/dev/null || :
 for folder in "$data"/pg_tblspc/*/"PG_${version}_"*; do [ ! -e "$folder" ] || own rm -rf "$folder"; done
-rm -rf "$data" "$data.unfinished" "$data.restored" "$data.restored.complete" "$etc" "/run/postgresql/$id.pgpass"
+erase "$data/pg_wal" "$data" "$data.restored" "$etc"
+rm -f "$data.unfinished" "$data.restored.complete" "/run/postgresql/$id.pgpass"
 rm -f "/etc/sirikata-cluster/postgresql/$id"

@@ -17,6 +17,8 @@ if [ "$server" ]; then
   # Open connections outlive a wrong password, so only a new one shows it.
   login="host=$address user=replicator replication=true passfile=$etc/replication.pgpass"
   echo "login=$(ask IDENTIFY_SYSTEM "$login" 2>&1 >/dev/null | head -n 1)"
+elif control status >/dev/null 2>&1; then
+  if [ -e "$data/standby.signal" ]; then echo unresponsive=standby; else echo unresponsive=primary; fi
 fi
 case $server in
   *'"primary" : true'* | *'"streaming" : true'*) ;;

@@ -9,6 +9,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from ..look import Question
+from ..report import listed
 from ..result import Result
 from ..spec.database import majority
 from ..templates import render, script
@@ -33,16 +34,22 @@ class State:
     data     whether it has the data of a member
     members  the members that it knows, if it runs
     keys     Patroni's keys, such as `db/leader`; None unless it is part of a majority
+    refusal  why it takes no writes although it is part of a majority, in etcd's words
     """
 
     files: Mapping[str, str] = field(default_factory=dict)
     data: bool = False
     members: tuple[str, ...] = ()
     keys: Mapping[str, str] | None = None
+    refusal: str = ""
 
     @property
     def healthy(self) -> bool:
         return self.keys is not None
+
+    @property
+    def writable(self) -> bool:
+        return self.healthy and not self.refusal
 
 
 @dataclass(frozen=True)
@@ -94,12 +101,35 @@ def _state(done: Result) -> State:
         data=bool(values["data"]),
         members=tuple(running.get("members", ())),
         keys=running.get("keys"),
+        refusal=running.get("refusal", ""),
     )
 
 
 def agreed(states: Mapping[str, State]) -> State:
     """The state of a member that is part of a majority; an empty one if there is none."""
     return next((state for state in states.values() if state.healthy), State())
+
+
+def refusal(states: Mapping[str, State]) -> str:
+    """Why etcd takes no writes although it has a majority; empty if it takes them, or has none."""
+    if any(state.writable for state in states.values()):
+        return ""
+    return agreed(states).refusal
+
+
+def problems(nodes: Sequence[str], states: Mapping[str, State]) -> list[str]:
+    """What is wrong with etcd on those of the nodes that answer, and what that costs."""
+    members = {name: states[name] for name in voters(nodes) if name in states}
+    empty = [name for name, state in members.items() if not state.data]
+    failing = [name for name, state in members.items() if state.data and not state.healthy]
+    sentences = []
+    if reason := refusal(states):
+        sentences.append(f"etcd refuses writes ({reason}), so there is no failover")
+    if empty:
+        sentences.append(f"etcd has no data on {listed(empty)}, so the loss of a machine can stop writes")
+    if failing:
+        sentences.append(f"etcd fails on {listed(failing)}, so the loss of a machine can stop writes")
+    return sentences
 
 
 def is_lost(states: Mapping[str, State], silent: Collection[str]) -> bool:
@@ -135,6 +165,6 @@ def changes(nodes: Sequence[str], states: Mapping[str, State]) -> Changes:
 
 
 def survives(states: Mapping[str, State], node: str) -> bool:
-    """Whether etcd has a majority without that node."""
-    healthy = [name for name, state in states.items() if state.healthy and name != node]
-    return len(healthy) >= majority(len(agreed(states).members))
+    """Whether etcd has a majority that takes writes without that node."""
+    writable = [name for name, state in states.items() if state.writable and name != node]
+    return len(writable) >= majority(len(agreed(states).members))

@@ -33,16 +33,18 @@ _CONSEQUENCES = ("the database system is", "terminating ")
 class Sight:
     """What a node says of its copy.
 
-    copy    no, unfinished or complete
-    server  what the server says, if it runs: templates/postgresql/query.sql
-    free    bytes on the file system of the data, and its `capacity`; None: not known
-    etcd    whether a member of etcd runs there
-    login   why the node's replication password is not accepted; empty: it is, or the server does not run
-    error   the last error in the log of a server that neither leads nor streams
+    copy          no, unfinished or complete
+    server        what the server says, if it answers: templates/postgresql/query.sql
+    unresponsive  primary or standby, if the server's process exists and does not answer
+    free          bytes on the file system of the data, and its `capacity`; None: not known
+    etcd          whether a member of etcd works there
+    login         why the node's replication password is not accepted; empty: it is, or that is not known
+    error         the last error in the log of a server that neither leads nor streams
     """
 
     copy: str
     server: Mapping[str, Any] = field(default_factory=dict)
+    unresponsive: str = ""
     free: int | None = None
     capacity: int = 0
     etcd: bool = False
@@ -58,7 +60,8 @@ class Sight:
 class CopyView:
     """The copy on a node.  A number is None if it is not known.
 
-    state        primary, streaming, catchup, not connected, stopped, copying, none or unknown
+    state        primary, streaming, catchup, not connected, not responding, stopped, copying, none or
+                 unknown; connected: it streams from a primary that does not answer us
     behind       the bytes of the primary's WAL that are not stored there yet; `seconds`: the oldest one's age
     replay       the bytes of the primary's WAL that queries there do not see yet
     synchronous  whether commits wait for it
@@ -85,7 +88,7 @@ class CopyView:
 class DatabaseView:
     """A database.
 
-    state       running, read-only (too few standbys confirm its writes), or stopped
+    state       running, read-only (too few standbys confirm its writes), not responding, or stopped
     size        bytes of its data; None: not known
     risk        what the loss of machines would cost now
     restart     settings that apply after a restart
@@ -140,6 +143,7 @@ def _sight(done: Result) -> Sight:
         return Sight(
             copy=values["copy"],
             server=json.loads(values["server"] or "{}"),
+            unresponsive=values.get("unresponsive", ""),
             free=disk[0] if disk else None,
             capacity=disk[1] if disk else 0,
             etcd=values["etcd"] == "active",
@@ -182,9 +186,13 @@ def view(
     primary = max(primaries, key=lambda name: len(sights[name].server["copies"]), default="")
     server = sights[primary].server if primary else {}
     standbys = {standby["node"]: standby for standby in server.get("copies", ())}
-    copies = tuple(_copy(name, answers.get(name), standbys.get(name, {})) for name in nodes)
+    copies = tuple(_copy(name, answers.get(name), standbys.get(name, {}), bool(primary)) for name in nodes)
 
-    if not primary:
+    unresponsive = [name for name, sight in sights.items() if sight.unresponsive == "primary"]
+    if unresponsive and not primary:
+        state = "not responding"
+        risk = f"the primary on {listed(unresponsive)} runs, but does not answer new connections"
+    elif not primary:
         state = "stopped"
         risk = "there is no primary, so nothing can be read or written at the address"
     elif sum(copy.synchronous for copy in copies) < _confirmations(server["standby_names"]):
@@ -213,7 +221,9 @@ def view(
     )
 
 
-def _copy(name: str, answer: Sight | ClusterError | None, standby: Mapping[str, Any]) -> CopyView:
+def _copy(
+    name: str, answer: Sight | ClusterError | None, standby: Mapping[str, Any], has_primary: bool
+) -> CopyView:
     """`standby` is the primary's row about it in pg_stat_replication, if there is one."""
     free = answer.free if isinstance(answer, Sight) else None
     if standby:
@@ -231,8 +241,18 @@ def _copy(name: str, answer: Sight | ClusterError | None, standby: Mapping[str, 
         return CopyView(node=name, state="unknown", error=error)
     if answer.primary:
         return CopyView(node=name, state="primary", behind=0, seconds=0.0, replay=0, free=free)
-    states = {"complete": "not connected" if answer.server else "stopped", "unfinished": "copying"}
-    return CopyView(node=name, state=states.get(answer.copy, "none"), free=free, error=answer.error)
+    return CopyView(node=name, state=_own_state(answer, has_primary), free=free, error=answer.error)
+
+
+def _own_state(sight: Sight, has_primary: bool) -> str:
+    """The state of a copy that no primary lists."""
+    if sight.copy != "complete":
+        return "copying" if sight.copy == "unfinished" else "none"
+    if sight.unresponsive:
+        return "not responding"
+    if not sight.server:
+        return "stopped"
+    return "connected" if sight.server.get("streaming") and not has_primary else "not connected"
 
 
 def _confirmations(standby_names: str) -> int:
@@ -254,7 +274,12 @@ def _availability(primary: Mapping[str, Any], copies: Sequence[CopyView], sights
         # Patroni promotes only a synchronous standby, and needs a majority of etcd.
         candidates = sum(copy.synchronous for copy in copies)
         members = sum(sight.etcd for sight in sights.values())
-        spare = min(spare, candidates, members - majority(min(len(copies), _MOST_ETCD_MEMBERS)))
+        spare_members = members - majority(min(len(copies), _MOST_ETCD_MEMBERS))
+        if spare_members < 0:
+            return "there is no failover, since etcd takes no writes"
+        if spare_members == 0 < min(spare, candidates):
+            return "the loss of another machine stops writes until etcd is repaired"
+        spare = min(spare, candidates, spare_members)
     if spare <= 0:
         return "the loss of another machine stops writes until a copy is back"
     return f"the loss of {plural(spare, 'machine')} interrupts writes for seconds"
@@ -264,6 +289,8 @@ def _durability(primary: Mapping[str, Any], sights: Mapping[str, Sight]) -> str:
     causes = []
     if not primary["standby_names"]:
         causes.append("commits wait for no standby")
+    if "*" in primary["standby_names"]:
+        causes.append("any connection that streams confirms commits")
     if not _under_patroni(primary):
         causes.append("Patroni does not manage it yet")
     for node, sight in sights.items():
@@ -276,6 +303,22 @@ def _durability(primary: Mapping[str, Any], sights: Mapping[str, Sight]) -> str:
     return "nothing acknowledged is lost"
 
 
+def login_problem(arguments: str, answers: Mapping[str, Sight | ClusterError]) -> str:
+    """Why standbys could not connect to a new primary, and the remedy; empty if they could.
+
+    `arguments` name the database in a command.
+    """
+    refused = {
+        node: sight.login for node, sight in answers.items() if isinstance(sight, Sight) and sight.login
+    }
+    if not refused:
+        return ""
+    return (
+        f"the replication login fails on {listed(list(refused))}: {next(iter(refused.values()))}. To set"
+        f" a new password everywhere: fab postgresql.rotate-password {arguments}"
+    )
+
+
 def _warnings(arguments: str, primary: Mapping[str, Any], sights: Mapping[str, Sight]) -> Iterator[str]:
     """`arguments` name the database in a command."""
     for node, sight in sights.items():
@@ -284,11 +327,8 @@ def _warnings(arguments: str, primary: Mapping[str, Any], sights: Mapping[str, S
             yield f"the disk of {node} is {used:.0%} full. PostgreSQL stops when it cannot write"
         for line in sight.server.get("invalid", ()):
             yield f"{node} would not start again: {line}"
-    if refused := [node for node, sight in sights.items() if sight.login]:
-        yield (
-            f"the replication login fails on {listed(refused)}: {sights[refused[0]].login}. To set a new"
-            f" password everywhere: fab postgresql.rotate-password {arguments}"
-        )
+    if problem := login_problem(arguments, sights):
+        yield problem
     for name in primary.get("ascii", ()):
         yield (
             f"the database {name} has the encoding SQL_ASCII, so it treats each byte as a character. See"

@@ -2,7 +2,6 @@
 
 import json
 from collections.abc import Sequence
-from dataclasses import replace
 from typing import Any, TypeVar
 
 from ...core.errors import ClusterError, NodeError
@@ -40,12 +39,16 @@ def _await_answers(session: Session, question: Question[T]) -> dict[str, T]:
     A node without etcd or a server answers at once, which must not make the others count as late.
     So Pacemaker's status tells which nodes respond, and these are asked as a batch, which waits for each.
     """
+    return session.patient().answers(responsive(session), question)
+
+
+def responsive(session: Session) -> list[Node]:
+    """The running nodes, without those that are frozen."""
     nodes = session.running()
     if session.batch:
-        return session.answers(nodes, question)
+        return nodes
     statuses = session.ask(nodes, pacemaker.STATUS, pacemaker.CIB)
-    responsive = [node for node in nodes if not isinstance(statuses[node.name], NodeError)]
-    return replace(session, batch=[lambda *_: ()]).answers(responsive, question)
+    return [node for node in nodes if not isinstance(statuses[node.name], NodeError)]
 
 
 def silent(session: Session) -> list[str]:

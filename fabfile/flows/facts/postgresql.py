@@ -1,7 +1,8 @@
 """What the nodes say of the cluster's databases, and the secrets of these."""
 
 import json
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import replace
 from typing import TypeVar
 
 from ...core.errors import ClusterError
@@ -57,6 +58,7 @@ def run(
     They may take as long as a large database needs.
     """
     files = (
+        "sh/erase.sh",
         "sh/folder.sh",
         "sh/replace.sh",
         "postgresql/server.sh",
@@ -88,9 +90,17 @@ def answered(answers: Mapping[str, T | ClusterError]) -> dict[str, T]:
     return {name: each for name, each in answers.items() if not isinstance(each, ClusterError)}
 
 
-def view(session: Session, database: Database) -> DatabaseView:
-    """The state of a database."""
+def view(session: Session, database: Database, etcd_members: Collection[str] | None = None) -> DatabaseView:
+    """The state of a database.  `etcd_members`: those that take writes; None: those whose unit runs."""
     nodes = session.members()
-    return status.view(
-        session.spec.name, database, [node.name for node in nodes], look(session, database, nodes)
-    )
+    answers = look(session, database, nodes)
+    if etcd_members is not None:
+        for name, answer in answers.items():
+            if isinstance(answer, Sight):
+                answers[name] = replace(answer, etcd=name in etcd_members)
+    return status.view(session.spec.name, database, [node.name for node in nodes], answers)
+
+
+def login_problem(session: Session, database: Database, nodes: Sequence[Node]) -> str:
+    """Why the servers on those nodes could not follow a new primary, and the remedy; empty if they could."""
+    return status.login_problem(f"{session.spec.name} {database.id}", look(session, database, nodes))

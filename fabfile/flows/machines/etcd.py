@@ -20,6 +20,7 @@ from ..session import Session
 
 _TIMEOUT = 40  # seconds for members to find each other
 _SCRIPT_TIMEOUT = 120  # seconds
+_WIPE = ("sh/erase.sh", "etcd/wipe.sh")
 
 
 def reconcile_etcd(session: Session) -> list[str]:
@@ -33,6 +34,7 @@ def reconcile_etcd(session: Session) -> list[str]:
         return ["started etcd"]
 
     patroni.etcd_member(session)
+    changed += _free_space(session)
     plan = etcd.changes(session.spec.node_names, patroni.etcd_states(session))
     if plan == etcd.Changes():
         return changed
@@ -40,7 +42,7 @@ def reconcile_etcd(session: Session) -> list[str]:
         member = patroni.etcd_member(session)
         for name in plan.remove:
             patroni.request(session, member, "remove_member", endpoint=etcd.LOCAL, name=name)
-        _run(session, [*plan.wipe, *plan.join], script("etcd/wipe.sh"))
+        _run(session, [*plan.wipe, *plan.join], script(*_WIPE))
         # etcd admits one member at a time.
         for name in plan.join:
             members = patroni.request(
@@ -57,7 +59,7 @@ def remove_etcd(session: Session) -> None:
     if names:
         with session.report.step("remove etcd"):
             configuration.change(session, resources.drop_alert, seconds=0)
-            _run(session, names, script("etcd/wipe.sh", "etcd/delete.sh"))
+            _run(session, names, script(*_WIPE, "etcd/delete.sh"))
 
 
 def _set_up(session: Session) -> list[str]:
@@ -76,6 +78,22 @@ def _set_up(session: Session) -> list[str]:
     if stopped and not etcd.is_lost(states, patroni.silent(session)):
         _wait(session, stopped)
     return [f"configured etcd on {node.name}" for node in nodes]
+
+
+def _free_space(session: Session) -> list[str]:
+    """Repair an etcd that has reached its quota, and so refuses writes.  Raises ClusterError."""
+    states = patroni.etcd_states(session)
+    if not etcd.refusal(states):
+        return []
+    members = [name for name, state in states.items() if state.healthy]
+    endpoints = [f"{name}:{etcd.CLIENT_PORT}" for name in members]
+    with session.report.step("compact and defragment etcd"):
+        patroni.request(session, members[0], "free_space", endpoints=endpoints)
+    if reason := etcd.refusal(patroni.etcd_states(session)):
+        raise ClusterError(
+            f"etcd still refuses writes ({reason}). See on each node: journalctl -u sirikata-etcd"
+        )
+    return ["etcd takes writes again"]
 
 
 def _create(session: Session) -> None:
@@ -102,7 +120,7 @@ def _create(session: Session) -> None:
             configuration.change(session, partial(change.halt, ids=ids), stopped=ids)
             # No Patroni may see the empty etcd, even where Pacemaker does not run.
             _run(session, states, "systemctl stop 'sirikata-patroni@*.service'")
-        _run(session, states, script("etcd/wipe.sh"))
+        _run(session, states, script(*_WIPE))
         _join(session, founders, founders, "new")
         for database, view in zip(databases, views, strict=True):
             patroni.configure(session, database, view.primary if view.state == "running" else "")

@@ -1,8 +1,8 @@
 """The primary of a database: switchovers, whether its address has followed, and why there is none."""
 
-from ...core.errors import ClusterError
+from ...core.errors import ClusterError, UsageError
 from ...core.pacemaker.addresses import resource_id
-from ...core.postgresql import resources
+from ...core.postgresql import etcd, resources
 from ...core.postgresql.patroni import NOBODY, SYNCHRONOUS
 from ...core.spec.database import Database
 from ...core.spec.node import Node
@@ -13,15 +13,62 @@ from ..session import Session
 _TIMEOUT = 120  # seconds
 
 
+def require_switchable(session: Session, database: Database) -> None:
+    """Raise UsageError if a switchover would fail, or leave a primary that no standby can follow."""
+    if problem := postgresql.login_problem(session, database, session.members()):
+        raise UsageError(f"a new primary of {database.id} could not write, because {problem}")
+    if database in patroni.running(session) and (reason := etcd.refusal(patroni.etcd_states(session))):
+        raise UsageError(
+            f"{database.id} cannot get a new primary, because etcd refuses writes ({reason}). To repair it:"
+            f" fab up {session.spec.name}"
+        )
+
+
+def require_dispensable(session: Session, node: Node) -> None:
+    """Raise UsageError if a database that accepts writes would not without the server on a node."""
+    for database in patroni.running(session):
+        view = postgresql.view(session, database)
+        current = [copy.node for copy in view.copies if copy.current]
+        if view.state != "running" or node.name not in current:
+            continue
+        if len(current) <= 2:
+            raise UsageError(
+                f"without {node.name}, no standby would confirm the writes to {database.id}. Bring another"
+                f" copy back first: fab postgresql.status {session.spec.name} {database.id}"
+            )
+        if view.primary == node.name:
+            require_switchable(session, database)
+        elif reason := etcd.refusal(patroni.etcd_states(session)):
+            raise UsageError(
+                f"the writes to {database.id} would wait for {node.name}, because etcd refuses writes"
+                f" ({reason}). To repair it: fab up {session.spec.name}"
+            )
+
+
+def require_writable(session: Session, database: Database) -> None:
+    """Raise ClusterError if the commits to a database wait for a standby."""
+    view = postgresql.view(session, database)
+    if view.state != "read-only":
+        return
+    remedy = postgresql.login_problem(session, database, session.members())
+    if not remedy:
+        remedy = (
+            f"no standby confirms them. To see why: fab postgresql.status {session.spec.name} {database.id}"
+        )
+    raise ClusterError(f"{database.id} is read-only: its commits wait, because {remedy}")
+
+
 def switch_over(session: Session, database: Database, primary: str, candidate: str) -> None:
-    """Make a streaming standby the primary.  Raises ClusterError."""
+    """Make a streaming standby the primary, and wait until it accepts writes.  Raises ClusterError."""
 
     def switched() -> bool:
-        return postgresql.view(session.clear_cache(), database).primary == candidate
+        view = postgresql.view(session.clear_cache(), database)
+        return view.primary == candidate and view.state == "running"
 
     with session.report.step(f"make {candidate} the primary of {database.id}"):
         patroni.request(session, primary, "switch_over", database=database.id, candidate=candidate)
         if not wait_until(switched, timeout=_TIMEOUT, poll=0.5, longest=2):
+            require_writable(session, database)
             raise ClusterError(
                 f"{candidate} has not become the primary: fab postgresql.status {session.spec.name}"
                 f" {database.id}"
@@ -39,10 +86,10 @@ def vacate(session: Session, node: Node) -> None:
 
 
 def is_settled(session: Session, database: Database) -> bool:
-    """Whether the primary has the address, each active node streams, and a standby could take over."""
+    """Whether the address takes writes, each active node streams, and a standby could take over."""
     view = postgresql.view(session, database)
     session.report.node(database.id, ", ".join(f"{copy.node} {copy.state}" for copy in view.copies))
-    status = pacemaker.look(session, session.members()).found if view.primary else None
+    status = pacemaker.look(session, session.members()).found if view.state == "running" else None
     if status is None:
         return False
     active = {node.name for node in status.nodes if node.online and not node.standby}
@@ -62,8 +109,15 @@ def why_no_primary(session: Session, database: Database) -> str:
     promote = f"fab postgresql.promote {name} {database.id} INDEX"
     if not election.config:
         return f"etcd has no majority. To repair it: fab up {name}"
+    if reason := etcd.refusal(patroni.etcd_states(session)):
+        return f"etcd refuses writes ({reason}). To repair it: fab up {name}"
     if election.config.get("pause"):
         return f"Patroni is paused for maintenance, which this shows: fab cluster.status {name}"
+    if election.leader:
+        return (
+            f"Patroni takes {election.leader} for the primary, and restarts or replaces a server that hangs"
+            f" or fails within a minute. Its log is in: fab service.logs {name} {database.id}"
+        )
     if election.candidates == (NOBODY,):
         return (
             f"most of etcd was lost, so it is not known which server has all writes. To choose one: {promote}"

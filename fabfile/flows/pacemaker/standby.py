@@ -31,6 +31,7 @@ def hold(session: Session, node: Node, *, roll: str = "") -> list[ServiceView]:
     status = quorum.require(session)
     ids = status.on(node.name)
     settling.require_free(session, status, ids)
+    primaries.require_dispensable(session, node)
     before = status.member(node.name)
     steps = []
     if ids or before is None or not before.standby:

@@ -70,6 +70,8 @@ def add(
     with nullcontext() if known else _explain_failure(session, database):
         copies.ensure(session, database)
     view = facts.view(session.clear_cache(), database)
+    if view.state == "read-only":  # the statements below would wait for ever
+        view = copies.wait(session, database)
     if known and view.primary:
         primary = next(node for node in nodes if node.name == view.primary)
         facts.run(session, database, primary, "sql.sh", stdin=copies.statements(session, database))

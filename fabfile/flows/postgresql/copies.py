@@ -120,7 +120,7 @@ def statements(session: Session, database: Database) -> bytes:
 def wait(session: Session, database: Database) -> DatabaseView:
     """Wait until a database accepts writes at its address, and its standbys can take over.
 
-    A standby that takes longer is a note.  Raises ClusterError if there is no primary.
+    A standby that takes longer is a note.  Raises ClusterError if there is no primary, or its commits wait.
     """
 
     def settled() -> bool:
@@ -128,7 +128,7 @@ def wait(session: Session, database: Database) -> DatabaseView:
 
     def awaits_first_standby() -> bool:
         view = facts.view(session.clear_cache(), database)
-        return view.state == "read-only" and any(copy.state == "copying" for copy in view.copies)
+        return view.state == "read-only" and any(copy.state in ("copying", "catchup") for copy in view.copies)
 
     with_data = {name for name, server in patroni.servers(session, database).items() if server.data}
     candidates = patroni.election(session, database).candidates
@@ -140,6 +140,7 @@ def wait(session: Session, database: Database) -> DatabaseView:
     view = facts.view(session, database)
     if not view.primary:
         raise ClusterError(f"{database.id} has no primary: {primaries.why_no_primary(session, database)}")
+    primaries.require_writable(session, database)
     if behind := [copy.node for copy in view.copies if not copy.current]:
         session.report.note(f"{listed(behind)}: the copy of {database.id} is not current yet")
     return view

@@ -5,16 +5,16 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ...core.look import Question
-from ...core.postgresql import answers, etcd, resources
+from ...core.postgresql import answers, etcd, extensions, resources, status
 from ...core.postgresql.patroni import question
 from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.database import Database
 from ...core.spec.node import Node
-from ..facts import pacemaker, patroni
+from ..facts import pacemaker, patroni, postgresql
 from ..phase import Phase
 from ..session import Session
-from . import copies, recovery, servers
+from . import copies, placement, recovery, servers
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -24,17 +24,25 @@ class DatabaseFacts:
     started      whether Pacemaker is supposed to run it
     configured   whether etcd has the dynamic configuration that it should have
     led          whether it has a primary, or is paused
+    read_only    whether its commits wait for a standby
     converted    whether its conversion to Patroni is complete on all nodes, if it needed one
     uninstalled  the nodes that lack packages
     outdated     the files that differ, by node
+    scored       the nodes with a permanent promotion score
+    sticky       whether its address cannot leave a node that was never promoted
+    extensions   the extensions that it uses and that are not installed, by node
     """
 
     started: bool = True
     configured: bool = True
     led: bool = True
+    read_only: bool = False
     converted: bool = True
     uninstalled: Sequence[str] = ()
     outdated: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    scored: Sequence[str] = ()
+    sticky: bool = False
+    extensions: Mapping[str, Sequence[str]] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -58,7 +66,10 @@ class Facts:
 def questions(session: Session, node: Node) -> list[Question[Any]]:
     if node.role != "node" or not session.spec.databases:
         return []
-    return [pacemaker.CIB, etcd.question(), *map(question, session.spec.databases)]
+    asked: list[Question[Any]] = [pacemaker.CIB, etcd.question()]
+    for database in session.spec.databases:
+        asked += [question(database), status.question(database, node), extensions.question(database)]
+    return asked
 
 
 def gather(session: Session) -> Facts:
@@ -94,18 +105,23 @@ def _is_left_unconverted(session: Session, database: Database) -> bool:
 
 
 def _gather_database(session: Session, database: Database) -> DatabaseFacts:
+    cib = pacemaker.cib(session, session.running())
     election = patroni.election(session, database)
     config = patroni.config(session, database)
     left_behind = any(server.unconverted for server in patroni.servers(session, database).values())
     return DatabaseFacts(
         converted=not (left_behind or patroni.is_unconverted(session, database)),
-        started=resources.present(pacemaker.cib(session, session.running()), database.id),
+        started=resources.present(cib, database.id),
         configured=election.config == config,
         led=bool(election.leader or config["pause"]),
+        read_only=postgresql.view(session, database).state == "read-only",
         uninstalled=[
             name for name, server in patroni.servers(session, database).items() if not server.installed
         ],
         outdated=servers.outdated(session, database),
+        scored=[node.name for node in placement.permanently_scored(session, database)],
+        sticky=resources.address_can_stick(cib, database),
+        extensions=session.answers(session.running(), extensions.question(database)),
     )
 
 
@@ -118,12 +134,18 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
             steps.append(Step(node, f"install the packages of {database_id}"))
         for node, paths in database.outdated.items():
             steps.append(Step(node, f"configure its server of {database_id}", tuple(paths)))
+        for node in database.scored:
+            steps.append(Step(node, f"drop its permanent promotion score of {database_id}"))
+        if database.sticky:
+            steps.append(Step(database_id, "let its address leave a standby"))
         if not database.started:
             steps.append(Step(database_id, "start it"))
         elif not database.configured:
             steps.append(Step(database_id, "configure its Patroni"))
         elif not database.led:
             steps.append(Step(database_id, "wait for a primary"))
+        elif database.read_only:
+            steps.append(Step(database_id, "wait for a standby that confirms its writes"))
     return steps
 
 
@@ -132,15 +154,18 @@ def _plan_etcd(spec: ClusterSpec, facts: Facts) -> list[Step]:
         return [Step(spec.name, "start etcd")]
     changes = etcd.changes(spec.node_names, facts.members)
     leaving = sorted({*changes.remove, *changes.wipe} - {*changes.join})
-    return [
-        *(Step(node, "configure etcd") for node in facts.etcd_outdated),
-        *(Step(node, "leave etcd") for node in leaving),
-        *(Step(node, "join etcd") for node in changes.join),
-    ]
+    steps = [Step(node, "configure etcd") for node in facts.etcd_outdated]
+    if reason := etcd.refusal(facts.members):
+        steps.append(Step(spec.name, "compact and defragment etcd, which refuses writes", (reason,)))
+    steps += [Step(node, "leave etcd") for node in leaving]
+    steps += [Step(node, "join etcd") for node in changes.join]
+    return steps
 
 
 def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
     lines = []
+    for database_id, database in facts.databases.items():
+        lines += extensions.warnings(spec.name, database_id, database.extensions)
     for database_id in facts.unconverted:
         lines.append(
             f"{database_id} is not converted to Patroni, and can lose acknowledged writes if two faults"
@@ -161,6 +186,8 @@ def apply(session: Session, steps: Sequence[Step]) -> list[str]:
     changed = []
     for database in databases:
         changed += copies.start(session, database)
+        placement.drop_permanent_scores(session, database)
+        placement.unstick_address(session, database)
     for database in databases:
         copies.wait(session, database)
     return changed

@@ -17,7 +17,7 @@ from . import conversion, copies, views
 def switch(session: Session, database_id: str, index: int | None = None) -> DatabaseView:
     """Make the node of that index the primary, or the standby that is most current.
 
-    Raises UsageError if it does not stream.
+    Raises UsageError if it does not stream, or could not write afterwards.
     """
     database, found = _look(session, database_id)
     standbys = sorted(
@@ -33,6 +33,7 @@ def switch(session: Session, database_id: str, index: int | None = None) -> Data
             f"only a streaming standby can become the primary of {database_id}: fab postgresql.status"
             f" {session.spec.name} {database_id}"
         )
+    primaries.require_switchable(session, database)
     conversion.convert_first(session, database)
     changes.begin(Step(database_id, f"make {wanted} its primary instead of {found.primary}"))
     primaries.switch_over(session, database, found.primary, wanted)
@@ -49,8 +50,8 @@ def force(session: Session, database_id: str, index: int) -> DatabaseView:
     name = session.spec.name
     node = session.node(index).name
     servers = patroni.servers(session, database)
-    if view.primary:
-        raise UsageError(f"{database_id} has a primary, {view.primary}, so nothing has to be lost")
+    if primary := view.primary or patroni.election(session, database).leader:
+        raise UsageError(f"{database_id} has a primary, {primary}, so nothing has to be lost")
     if node not in servers or not servers[node].data:
         raise UsageError(
             f"{node} has no complete copy of {database_id}: fab postgresql.status {name} {database_id}"

@@ -4,11 +4,10 @@ from dataclasses import replace
 from datetime import UTC, datetime
 
 from ...core.errors import ClusterError, NotFound, UsageError
-from ...core.postgresql import timelines
+from ...core.postgresql import etcd, extensions, timelines
 from ...core.postgresql.backup_status import with_backups
 from ...core.postgresql.repository import Repository
 from ...core.postgresql.status import DatabaseView
-from ...core.report import listed
 from ...core.spec.database import Database
 from ...core.spec.node import Node
 from ..facts import backups, patroni
@@ -68,6 +67,8 @@ def status(session: Session, database_id: str) -> DatabaseView:
 
 def _with_election(session: Session, database: Database) -> DatabaseView:
     """The state of the servers, with what keeps Patroni from electing a primary now or after a loss."""
+    # A node whose server hangs answers late, and is not frozen for that.
+    facts.look(session.patient(), database, patroni.responsive(session))
     view = facts.view(session, database)
     try:
         if database not in patroni.running(session):
@@ -77,14 +78,14 @@ def _with_election(session: Session, database: Database) -> DatabaseView:
     if not view.primary:
         return replace(view, risk=f"{view.risk}: {primaries.why_no_primary(session, database)}")
 
+    name = session.spec.name
     states = patroni.etcd_states(session)
-    if failing := [name for name, state in states.items() if state.data and not state.healthy]:
-        warning = (
-            f"etcd fails on {listed(failing)}, so the loss of a machine can stop writes. To repair it: fab up"
-            f" {session.spec.name}"
-        )
-        return replace(view, warnings=(*view.warnings, warning))
-    return view
+    view = facts.view(session, database, etcd_members=[node for node in states if states[node].writable])
+    problems = etcd.problems(session.spec.node_names, states)
+    warnings = [f"{problem}. To repair it: fab up {name}" for problem in problems]
+    missing = session.patient().answers(patroni.responsive(session), extensions.question(database))
+    warnings += extensions.warnings(name, database.id, missing)
+    return replace(view, warnings=(*view.warnings, *warnings))
 
 
 def _backups(session: Session, database: Database, node: Node) -> tuple[Repository, str | None]:

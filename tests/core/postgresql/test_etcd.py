@@ -67,3 +67,30 @@ def test_with_a_stopped_member_only_that_node_may_leave() -> None:
 
 def test_a_node_asks_its_own_member_first() -> None:
     assert etcd.endpoints("b", list("abc")) == ["b:12379", "a:12379", "c:12379"]
+
+
+FULL = dict.fromkeys("abc", State(data=True, members=tuple("abc"), keys={}, refusal="no space"))
+
+
+@pytest.mark.parametrize(
+    ("present", "problems"),
+    [
+        (states("abc", healthy="abc"), []),
+        (states("abc", healthy="ab"), []),
+        (states("abc", healthy="ab", empty="c"), ["etcd has no data on c"]),
+        (states("abc", healthy="ab", stopped="c"), ["etcd fails on c"]),
+        (FULL, ["etcd refuses writes (no space)"]),
+    ],
+)
+def test_each_problem_is_named(present: dict[str, State], problems: list[str]) -> None:
+    assert [sentence.partition(",")[0] for sentence in etcd.problems(list("abc"), present)] == problems
+
+
+def test_a_sixth_node_needs_no_data() -> None:
+    assert etcd.problems(list("abcdef"), states("abcde", healthy="abcde", empty="f")) == []
+
+
+def test_members_that_refuse_writes_keep_their_data_and_none_may_leave() -> None:
+    assert etcd.changes(list("abc"), FULL) == Changes()
+    assert not etcd.is_lost(FULL, [])
+    assert not any(etcd.survives(FULL, node) for node in "abc")

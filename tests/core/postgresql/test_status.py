@@ -46,7 +46,7 @@ def status(node2: Sight | ClusterError = STANDBY, **changes: Any) -> DatabaseVie
         ({"node2": OFF, "copies": [row("node1")]}, "read-only", "writes wait"),
         ({"copies": [], "standby_names": "nobody"}, "read-only", "writes wait: only node0 is current"),
         ({"copies": [row("node1", "async")], "standby_names": "nobody"}, "read-only", "writes wait"),
-        ({"node2": replace(STANDBY, etcd=False)}, "running", "stops writes"),
+        ({"node2": replace(STANDBY, etcd=False)}, "running", "stops writes until etcd is repaired"),
         ({"node2": replace(STANDBY, login="wrong password")}, "running", "switchover can stop writes"),
     ],
 )
@@ -59,6 +59,7 @@ def test_the_risk_is_what_another_loss_costs(changes: dict[str, Any], state: str
     ("changes", "cause"),
     [
         ({"standby_names": ""}, "commits wait for no standby"),
+        ({"standby_names": "*"}, "any connection that streams confirms commits"),
         ({"standby_names": "ANY 1 (node0, node1, node2)"}, "Patroni does not manage it"),
         (
             {"settings": {"synchronous_commit": ["local", "a.conf"]}},
@@ -86,6 +87,14 @@ def test_durability_is_claimed_only_if_the_effective_settings_give_it(
 def test_what_needs_attention_is_a_warning(changes: dict[str, Any], text: str) -> None:
     [warning] = status(**changes).warnings
     assert text in warning
+
+
+def test_a_primary_that_hangs_has_not_stopped() -> None:
+    streaming = replace(STANDBY, server={"primary": False, "streaming": True})
+    sights = {"node0": Sight(copy="complete", unresponsive="primary"), "node1": streaming, "node2": STANDBY}
+    hanging = view("demo", DB, NODES, sights)
+    assert (hanging.state, hanging.primary) == ("not responding", "")
+    assert [copy.state for copy in hanging.copies] == ["not responding", "connected", "not connected"]
 
 
 def test_without_a_primary_each_copy_says_what_it_does() -> None:

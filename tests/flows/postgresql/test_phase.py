@@ -1,5 +1,7 @@
 """What `up` plans for databases."""
 
+from dataclasses import replace
+
 import pytest
 
 from fabfile.core.postgresql.etcd import State
@@ -18,6 +20,9 @@ MEMBERS = dict.fromkeys(SPEC.node_names, State(data=True, members=tuple(SPEC.nod
         (DatabaseFacts(started=False, led=False), [Step("db", "start it")]),
         (DatabaseFacts(configured=False), [Step("db", "configure its Patroni")]),
         (DatabaseFacts(led=False), [Step("db", "wait for a primary")]),
+        (DatabaseFacts(read_only=True), [Step("db", "wait for a standby that confirms its writes")]),
+        (DatabaseFacts(sticky=True), [Step("db", "let its address leave a standby")]),
+        (DatabaseFacts(scored=["node1"]), [Step("node1", "drop its permanent promotion score of db")]),
     ],
 )
 def test_each_difference_is_a_step(database: DatabaseFacts, steps: list[Step]) -> None:
@@ -38,3 +43,16 @@ def test_an_unconverted_or_lost_database_is_left_alone_with_a_warning(facts: Fac
     assert plan(SPEC, facts) == []
     [warning] = warnings(SPEC, facts)
     assert "shop" in warning
+
+
+def test_an_etcd_that_refuses_writes_is_compacted() -> None:
+    members = {name: replace(state, refusal="no space") for name, state in MEMBERS.items()}
+    assert plan(SPEC, Facts(databases={"db": DatabaseFacts()}, members=members)) == [
+        Step("demo", "compact and defragment etcd, which refuses writes", ("no space",))
+    ]
+
+
+def test_an_extension_that_nodes_lack_is_a_warning() -> None:
+    database = DatabaseFacts(extensions={"node0": [], "node1": ["postgis"], "node2": ["postgis"]})
+    [warning] = warnings(SPEC, Facts(databases={"db": database}, members=MEMBERS))
+    assert "postgis, which is not installed on node1, node2" in warning
