@@ -42,6 +42,9 @@ def black_out(db: Running, servers: Sequence[Server]) -> tuple[dict[str, Server]
         power_off(primary)
         writer.await_more(after=time.time() + 1, within=40)
         standby, successor = sorted(standbys, key=Server.runs_as_primary)
+        # Patroni records this a moment after the first commit.  Until then, only the successor could lead.
+        members = f"patronictl -c /etc/postgresql/*/{db.id}/patroni list"
+        eventually(lambda: "Sync" in successor.machine.said(members), within=10, what="the standby may lead")
         for server in standbys:
             server.victim.set("cgroup.kill", 1)
         for server in standbys:
