@@ -40,7 +40,9 @@ def remove(session: Session, ids: Sequence[str]) -> Session:
         if leaving:
             running.put(session, [], leaving)
 
-    steps = [Step(service_id, "stop until the others have changed", effect="restart") for service_id in dependents]
+    steps = [
+        Step(service_id, "stop until the others have changed", effect="restart") for service_id in dependents
+    ]
     steps += [Step(service_id, "stop and remove", effect="delete") for service_id in ids]
     changes.do(stop_and_remove, *steps)
     changes.leave_services(session.spec.name, ids)
