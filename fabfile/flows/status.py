@@ -124,12 +124,13 @@ def status(session: Session) -> Status:
     lost = _lost_nodes(session, machines)
     running = [node for node in nodes if node.running]
     # First, since these ask for Pacemaker's status in the same command.
-    objects = sirikata.objects(session, running)
+    world = sirikata.world(session, running)
     shortcomings = [] if running and session.key_problem() else requirements.shortcomings(session, running)
     look = pacemaker.look(session, nodes)
     cluster = look.found
     problems = [*look.problems, *_machine_problems(session, machines, lost), *shortcomings]
     problems += _deployment_problems(session)
+    problems += world.problems
 
     online = []
     device = None
@@ -165,7 +166,7 @@ def status(session: Session) -> Status:
         price=total(prices.values()) if prices else None,
         ends=ends,
         links=link_views,
-        objects=objects,
+        objects=world.objects,
     )
     if cluster is None:
         return basics

@@ -29,6 +29,15 @@ class Waiting:
 
 
 @dataclass(frozen=True, kw_only=True)
+class Incident:
+    """A problem that has been announced, and is not resolved; `started` is in seconds since 1970."""
+
+    severity: str
+    text: str
+    started: float
+
+
+@dataclass(frozen=True, kw_only=True)
 class Shared:
     """A part of the state that the monitors share: sirikata_node/events/state.py.
 
@@ -41,6 +50,7 @@ class Shared:
     sender: str = ""
     outbox: tuple[Waiting, ...] = ()
     errors: Mapping[str, str] = field(default_factory=dict)
+    incidents: Mapping[str, Incident] = field(default_factory=dict)
 
 
 @dataclass(frozen=True, kw_only=True)

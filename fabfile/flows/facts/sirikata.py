@@ -2,11 +2,12 @@
 
 import re
 from collections.abc import Sequence
+from dataclasses import dataclass, field
 from functools import partial
 
 import msgspec
 
-from ...core.alerts.monitor import LAUNCH
+from ...core.alerts import monitor
 from ...core.look import Question
 from ...core.result import Result
 from ...core.spec.node import Node
@@ -23,20 +24,37 @@ def _counts(result: Result) -> dict[str, int]:
         return {}
 
 
-_COUNTS = Question(f"{LAUNCH} sirikata.objects", _counts, checked=False)
+_COUNTS = Question(f"{monitor.LAUNCH} sirikata.objects", _counts, checked=False)
 
 
-def objects(session: Session, nodes: Sequence[Node]) -> dict[str, int | None]:
-    """The number of objects in each space, by its id; None for one that does not run or does not answer."""
+@dataclass(frozen=True, kw_only=True)
+class World:
+    """A cluster's world.
+
+    objects   their number in each space, by its id; None for one that does not run or does not answer
+    problems  the loss of objects that the monitors have reported: sirikata_node.events.world
+    """
+
+    objects: dict[str, int | None] = field(default_factory=dict)
+    problems: list[str] = field(default_factory=list)
+
+
+def world(session: Session, nodes: Sequence[Node]) -> World:
+    """The world as those nodes see it.  A cluster without spaces is not asked."""
     spaces = [
         service.id
         for service in session.spec.services
         if _SPACE.fullmatch(service.id) and "--command.commander=http" in service.command
     ]
+    if not (spaces and nodes) or session.key_problem():
+        return World(objects=dict.fromkeys(spaces))
+
+    # With the other questions of a status, so that one command asks them all.
+    others = (pacemaker.STATUS, pacemaker.CIB, _COUNTS, monitor.question())
+    session.ask(nodes, partial(requirements.question, session), *others)
+
     counts: dict[str, int] = {}
-    if spaces and nodes and not session.key_problem():
-        # With the other questions of a status, so that one command asks them all.
-        session.ask(nodes, partial(requirements.question, session), pacemaker.STATUS, pacemaker.CIB, _COUNTS)
-        for node_counts in session.answers(nodes, _COUNTS).values():
-            counts |= node_counts
-    return {space: counts.get(space) for space in spaces}
+    for node_counts in session.answers(nodes, _COUNTS).values():
+        counts |= node_counts
+    loss = monitor.latest(session.answers(nodes, monitor.question())).incidents.get("objects world")
+    return World(objects={space: counts.get(space) for space in spaces}, problems=[loss.text] if loss else [])

@@ -45,6 +45,7 @@ class Report:
     ready    its Pacemaker answers, so it can be the sender
     boot     the id of its boot; `crashed`: the boot before did not end with a shutdown
     dangers  None until its first check has ended
+    objects  of the Sirikata spaces and object hosts that it runs, by service
     """
 
     node: str
@@ -52,6 +53,7 @@ class Report:
     boot: str = ""
     crashed: bool = False
     dangers: tuple[Danger, ...] | None = ()
+    objects: dict[str, int] = field(default_factory=dict)
 
 
 @dataclass
