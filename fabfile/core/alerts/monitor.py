@@ -43,7 +43,7 @@ class Shared:
 
     version  the state with the highest one counts
     sender   the node that sends the messages
-    errors   why the last attempt failed, by the id of a receiver
+    errors   why messages wait or were set aside, by the id of a receiver
     """
 
     version: tuple[int, int] = (0, 0)

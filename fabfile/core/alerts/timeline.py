@@ -32,6 +32,7 @@ _SENTENCES: Final = {
     "command": "{user} ran {subject}",
     "alert": "alert",
     "resolved": "resolved",
+    "undelivered": "a message for {subject} was set aside",
 }
 
 

@@ -23,7 +23,7 @@ class ReceiverView:
     target   the server, the addresses or the command; never a secret
     secrets  the names of those that it uses
     waiting  the number of messages that it has not accepted yet; None if no node responds
-    error    why the last attempt failed
+    error    why messages wait or were set aside
     """
 
     id: str

@@ -4,14 +4,17 @@ import json
 import os
 import ssl
 import subprocess
+import time
 from dataclasses import asdict, replace
+from email.utils import formatdate
 from pathlib import Path
 from typing import Any
 
 import pytest
 from aiosmtpd.smtp import AuthResult
 
-from sirikata_node.events.send import deliver
+from sirikata_node.events import send
+from sirikata_node.events.retries import Attempt
 from sirikata_node.events.settings import Receiver
 from sirikata_node.events.state import Message
 from tests.node.launch import command
@@ -22,6 +25,11 @@ FIRING = Message(
     "hook", "node-node1-1", "firing", "node", "node1", "critical", "node1 <!here> was lost", 60, 60
 )
 RESOLVED = replace(FIRING, status="resolved", text="node1 is online again", time=90)
+
+
+def deliver(cluster: str, receiver: Receiver, message: Message | None) -> str:
+    """The reasons of the refusals."""
+    return "; ".join(refusal.reason for refusal in send.deliver(cluster, receiver, Attempt(message)))
 
 
 def posted(form: str, message: Message) -> Any:
@@ -50,13 +58,6 @@ def test_slack_gets_text_without_markup() -> None:
     assert posted("slack", FIRING) == {"text": "[critical] demo: node1 &lt;!here&gt; was lost"}
 
 
-def test_alertmanager_keeps_an_alert_until_it_gets_the_same_labels_with_an_end() -> None:
-    [firing] = posted("alertmanager", FIRING)
-    [resolved] = posted("alertmanager", RESOLVED)
-    assert firing["labels"] == resolved["labels"]
-    assert (firing["endsAt"][:4], resolved["endsAt"]) == ("1971", "1970-01-01T00:01:30.000Z")
-
-
 def test_the_login_in_a_url_becomes_basic_authentication() -> None:
     with webhook(HERE) as server:
         assert (
@@ -71,6 +72,38 @@ def test_a_refusal_names_the_server_but_no_secret(status: int, reason: str) -> N
         server.status = status
         receiver = Receiver("hook", "webhook", f"http://me:secret@{HERE}:{server.port}/secret")
         assert deliver("demo", receiver, FIRING) == f"{HERE}:{server.port}: {reason}"
+
+
+def test_a_refusal_has_the_reason_of_the_server_without_the_secrets_that_it_repeats() -> None:
+    with webhook(HERE) as server:
+        server.status = 404
+        server.body = "Cannot POST /hooks/T0KEN-of-ours:\nno hook T0KEN-of-ours for p@ss"
+        receiver = Receiver("hook", "webhook", f"http://me:p%40ss@{HERE}:{server.port}/hooks/T0KEN-of-ours")
+        reason = deliver("demo", receiver, FIRING)
+    assert reason == f"{HERE}:{server.port}: HTTP 404 Not Found: Cannot POST …: no hook … for …"
+
+
+@pytest.mark.parametrize(
+    ("status", "cause"),
+    [(400, "rejected"), (413, "rejected"), (401, "denied"), (429, "unavailable"), (503, "unavailable")],
+)
+def test_the_status_says_whether_another_attempt_can_help(status: int, cause: str) -> None:
+    with webhook(HERE) as server:
+        server.status = status
+        receiver = Receiver("hook", "webhook", f"http://{HERE}:{server.port}")
+        [refusal] = send.deliver("demo", receiver, Attempt(FIRING))
+    assert refusal.cause == cause
+
+
+def test_retry_after_has_seconds_or_a_date() -> None:
+    pauses = []
+    with webhook(HERE) as server:
+        server.status = 429
+        for value in ("600", formatdate(time.time() + 600, usegmt=True), "soon"):
+            server.headers = {"Retry-After": value}
+            receiver = Receiver("hook", "webhook", f"http://{HERE}:{server.port}")
+            pauses += [refusal.retry_after for refusal in send.deliver("demo", receiver, Attempt(FIRING))]
+    assert pauses == [600, pytest.approx(600, abs=60), 0]
 
 
 def by_mail(url: str) -> Receiver:
@@ -120,6 +153,35 @@ def test_a_password_is_sent_only_to_a_verified_server(
     assert passwords == [b"p@ss"]
 
 
+@pytest.mark.filterwarnings("ignore:Session.login_data")
+@pytest.mark.parametrize("unsupported", ["PLAIN", "LOGIN"])
+def test_a_password_may_have_any_letters_and_a_wrong_one_is_tried_once(
+    tls: ssl.SSLContext, tmp_path: Path, monkeypatch: pytest.MonkeyPatch, unsupported: str
+) -> None:
+    passwords = []
+
+    def authenticate(*arguments: Any) -> AuthResult:
+        passwords.append(arguments[-1].password.decode())
+        return AuthResult(success=passwords[-1] == "päss", handled=False)
+
+    monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "certificate.pem"))
+    options = {"tls_context": tls, "authenticator": authenticate, "auth_exclude_mechanism": [unsupported]}
+    with mail_server(HERE, **options) as mailbox:
+        assert deliver("demo", by_mail(f"smtp://me:p%C3%A4ss@{HERE}:{mailbox.port}"), FIRING) == ""
+        [refusal] = send.deliver("demo", by_mail(f"smtp://me:%C3%B6@{HERE}:{mailbox.port}"), Attempt(FIRING))
+    assert passwords == ["päss", "ö"]
+    assert refusal.cause == "denied"
+    assert refusal.reason == f"{HERE}:{mailbox.port}: SMTP 535 5.7.8 Authentication credentials invalid"
+
+
+def test_a_text_beyond_ascii_arrives_by_mail() -> None:
+    with mail_server(HERE, decode_data=False, enable_SMTPUTF8=False) as mailbox:
+        message = replace(FIRING, text="/données is full")
+        assert deliver("demo", by_mail(f"smtp://{HERE}:{mailbox.port}"), message) == ""
+    assert mailbox.subjects == ["[critical] demo: /données is full"]
+    assert mailbox.mails[0].get_content().startswith("/données is full")
+
+
 def test_smtps_starts_with_tls(tls: ssl.SSLContext, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
     monkeypatch.setenv("SSL_CERT_FILE", str(tmp_path / "certificate.pem"))
     with mail_server(HERE, ssl_context=tls) as mailbox:
@@ -144,6 +206,7 @@ def test_a_command_that_hangs_is_ended(tmp_path: Path) -> None:
     job = json.dumps({"cluster": "demo", "receiver": asdict(receiver), "message": asdict(FIRING)})
     words = command("events.send", {"events.send.LONGEST": 2})
     done = subprocess.run(words, input=job, capture_output=True, text=True, check=False)
-    assert (done.returncode, done.stdout) == (1, "no result within 2 s")
+    [refusal] = json.loads(done.stdout)
+    assert (done.returncode, refusal["cause"], refusal["reason"]) == (1, "unanswered", "no result within 2 s")
     with pytest.raises(ProcessLookupError):
         os.kill(int((tmp_path / "pid").read_text()), 0)

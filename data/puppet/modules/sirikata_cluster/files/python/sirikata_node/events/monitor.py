@@ -44,11 +44,10 @@ class Monitor:
         self._disk = disk
         self._replica = Replica(disk)
         self._spool = Spool(os.path.dirname(settings.PATH))
-        self._courier = Courier()
+        self._courier = Courier(self._replica.settings)
         self._group: Group | None = None
         self._report = Report("", ready=False, boot=disk.boot, crashed=disk.crashed, dangers=None)
         self._dangers: tuple[Danger, ...] | None = None
-        self._courier_settings = self._replica.settings
         self._looked = 0.0
         self._look_took = 0.0
 
@@ -66,9 +65,13 @@ class Monitor:
 
     def _turn(self) -> None:
         news = self._spool.take()
-        self._disk.record(news.events)
-        sent = self._courier.collect()
+        sent, undelivered = self._courier.collect(time.monotonic())
         self._replica.sent.extend(sent)
+        news.events += undelivered
+        self._disk.record(news.events)
+        for notice in news.notices:
+            if notice.startswith("tested "):
+                self._courier.clear(notice.removeprefix("tested "))
         group = self._group or self._connect()
 
         if news.events:
@@ -79,6 +82,7 @@ class Monitor:
             group.send(sent=sent)
         self._share_settings(group)
         self._receive(group)
+        self._courier.configure(self._replica.settings)
 
         if self._is_sender():
             self._lead(group)
@@ -153,9 +157,8 @@ class Monitor:
             self._receive(group)  # for the notices that belong to this status
             if not self._is_sender():
                 return
-        if replica.state.sender != self._report.node or replica.settings != self._courier_settings:
-            self._courier.reset()
-            self._courier_settings = replica.settings
+        if replica.state.sender != self._report.node:
+            self._courier.take_over()
 
         state = replica.state
         events: list[Event] = []
@@ -166,7 +169,7 @@ class Monitor:
         state.sender = self._report.node
 
         if state == replica.state and not events:
-            self._courier.start(replica.settings, state.outbox, is_alive=state.quorate)
+            self._courier.start(state, time.monotonic())
             return
         state.version = state.next_version(time.time())
         lines = [as_line(replace(event, id=os.urandom(6).hex())) for event in events]

@@ -1,12 +1,15 @@
 """A message in the form that each kind of receiver expects."""
 
+from collections.abc import Sequence
 from datetime import datetime, timezone
 
 from .state import Message
 
-# Alertmanager resolves an alert by itself at its end, or after five minutes if it has none.
-_FIRING_FOR = 365 * 86400  # seconds
+# All in seconds.  Alertmanager resolves an alert by itself at its end, so an alert outlasts a few reminders.
+_FIRING_FOR = 4 * 60
 _TEST_FOR = 60
+# It ignores a resolution whose end is still to come by its own clock.
+_CLOCK_SKEW = 5
 
 
 def headline(cluster: str, message: Message) -> str:
@@ -37,10 +40,16 @@ def slack(cluster: str, message: Message) -> dict[str, str]:
     }
 
 
-def alertmanager(cluster: str, message: Message) -> list[dict[str, object]]:
+def alertmanager(cluster: str, messages: Sequence[Message], now: float) -> list[dict[str, object]]:
     """For POST /api/v2/alerts.  A resolution has the labels of its alert, and an end that is over."""
-    lasts = _TEST_FOR if message.kind == "test" else _FIRING_FOR
-    end = message.time if message.status == "resolved" else message.started + lasts
+    return [_alert(cluster, message, now) for message in messages]
+
+
+def _alert(cluster: str, message: Message, now: float) -> dict[str, object]:
+    if message.status == "resolved":
+        end = message.time - _CLOCK_SKEW
+    else:
+        end = now + (_TEST_FOR if message.kind == "test" else _FIRING_FOR)
     labels = {
         "alertname": f"Sirikata{message.kind.capitalize()}",
         "cluster": cluster,
@@ -48,18 +57,17 @@ def alertmanager(cluster: str, message: Message) -> list[dict[str, object]]:
         "severity": message.severity,
         "incident": message.id,
     }
-    alert: dict[str, object] = {
+    return {
         "labels": labels,
         "annotations": {"summary": message.text},
         "startsAt": _timestamp(message.started),
-        "endsAt": _timestamp(end),
+        "endsAt": _timestamp(max(end, message.started)),
     }
-    return [alert]
 
 
-def for_webhook(form: str, cluster: str, message: Message) -> object:
+def for_webhook(form: str, cluster: str, message: Message, now: float) -> object:
     if form == "alertmanager":
-        return alertmanager(cluster, message)
+        return alertmanager(cluster, [message], now)
     return slack(cluster, message) if form == "slack" else plain(cluster, message)
 
 

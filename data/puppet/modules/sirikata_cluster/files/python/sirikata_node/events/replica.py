@@ -8,7 +8,7 @@ A message is a JSON object with some of these keys:
     notices   times by notice
     events    lines of the timeline
     change    of the sender: the next state, and its events
-    sent      the keys of messages that have reached their receivers
+    sent      the keys of messages, or of their recipients, that need no further attempt
 """
 
 import json

@@ -106,6 +106,11 @@ class Review:
             self.state.closed = [*self.state.closed, incident.id][-_CLOSED:]
 
 
+def firing(incident: Incident, receiver: str) -> Message:
+    """The message that announces an incident."""
+    return message(incident, receiver, "firing", incident.text, incident.started)
+
+
 def message(incident: Incident, receiver: str, status: str, text: str, time: float) -> Message:
     return Message(
         receiver=receiver,

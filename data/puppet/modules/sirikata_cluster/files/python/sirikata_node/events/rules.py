@@ -4,8 +4,8 @@ from collections.abc import Collection, Mapping, Sequence
 from copy import deepcopy
 
 from . import dangers, nodes, readiness, resources
-from .review import Event, Report, Review, listed, message
-from .state import QUORUM, State
+from .review import Event, Report, Review, firing, listed
+from .state import QUORUM, TO, State
 from .status import Status
 
 # Seconds without quorum before that is an incident.  A node that is cut off is usually fenced meanwhile.
@@ -83,13 +83,14 @@ def with_outbox(
 ) -> State:
     """The state with a message of each open incident for each receiver, except those that were `sent`.
 
-    errors  the outcome of the last attempt by receiver, including the heartbeat; empty: success
+    sent    the keys of the messages, or of their recipients, that need no further attempt
+    errors  why a receiver lacks messages, by its id; empty: it has all
     """
     state = deepcopy(state)
     for incident in state.incidents.values():
         for receiver in receivers:
             if receiver not in incident.told:
-                state.outbox.append(message(incident, receiver, "firing", incident.text, incident.started))
+                state.outbox.append(firing(incident, receiver))
         incident.told = list(receivers)
 
     outbox = []
@@ -98,8 +99,14 @@ def with_outbox(
         outbox += [waiting for waiting in own if waiting.key not in sent][-WAITING:]
     state.outbox = outbox
 
+    by_key = {waiting.key: waiting for waiting in outbox}
+    for key in sent:
+        message_key, _, address = key.partition(TO)
+        if message_key in by_key and address not in by_key[message_key].served:
+            by_key[message_key].served.append(address)
+
     current = {**state.errors, **errors}
-    relevant = {"heartbeat", *(waiting.receiver for waiting in outbox)}
+    relevant = {"heartbeat", *receivers}
     state.errors = {receiver: error for receiver, error in current.items() if error and receiver in relevant}
     return state
 

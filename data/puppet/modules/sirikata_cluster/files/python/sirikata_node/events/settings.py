@@ -2,11 +2,14 @@
 
 import json
 from dataclasses import dataclass, field
+from urllib.parse import urlsplit
 
 from .. import files
 from .state import instance
 
 PATH = "/etc/sirikata-cluster/alerts"
+CONNECT_TIMEOUT = 10  # seconds
+_PORTS = {"http": 80, "https": 443, "smtp": 25, "smtps": 465}
 
 
 @dataclass(frozen=True)
@@ -22,6 +25,12 @@ class Receiver:
     command: str = ""
     variables: dict[str, str] = field(default_factory=dict, repr=False)
 
+    @property
+    def server(self) -> tuple[str, int]:
+        """The host and the port of its URL."""
+        url = urlsplit(self.url)
+        return url.hostname or "", url.port or _PORTS[url.scheme]
+
 
 @dataclass(frozen=True)
 class Settings:
@@ -31,6 +40,11 @@ class Settings:
     serial: int = 0
     receivers: tuple[Receiver, ...] = ()
     heartbeat: Receiver | None = None
+
+    @property
+    def by_id(self) -> dict[str, Receiver]:
+        """The receivers and the heartbeat."""
+        return {receiver.id: receiver for receiver in (*self.receivers, self.heartbeat) if receiver}
 
 
 def parse(text: str) -> Settings:

@@ -10,6 +10,8 @@ from typing import Any, TypeVar
 T = TypeVar("T")
 
 QUORUM = "quorum cluster"
+# Between the key of a message and one of its mail addresses.
+TO = " to "
 
 
 @dataclass
@@ -80,7 +82,10 @@ class Incident:
 
 @dataclass
 class Message:
-    """A message for one receiver; `id` is that of its incident, and `status` is firing or resolved."""
+    """A message for one receiver; `id` is that of its incident, and `status` is firing or resolved.
+
+    served  the mail addresses that need no further attempt, while others do
+    """
 
     receiver: str
     id: str
@@ -91,10 +96,14 @@ class Message:
     text: str
     started: float
     time: float
+    served: list[str] = field(default_factory=list)
 
     @property
     def key(self) -> str:
         return f"{self.receiver} {self.id} {self.status}"
+
+    def key_for(self, address: str) -> str:
+        return f"{self.key}{TO}{address}"
 
 
 @dataclass
@@ -107,7 +116,7 @@ class State:
     suspicions  since when each condition holds that counts only after some time
     failures    when each failed operation was first seen, by its key
     closed      the ids of the last incidents without quorum that were resolved
-    errors      why the last attempt failed, by the id of a receiver
+    errors      why messages wait or were set aside, by the id of a receiver
     """
 
     version: tuple[int, int] = (0, 0)
