@@ -1,4 +1,4 @@
-"""List the receivers of alerts, and test them."""
+"""List the open incidents and the receivers of alerts, and test the receivers."""
 
 import shlex
 from dataclasses import dataclass
@@ -41,6 +41,16 @@ class Trial:
     id: str
     sender: str
     errors: dict[str, str]
+
+
+def open_incidents(session: Session) -> list[monitor.Incident]:
+    """The newest first.  Raises ClusterError if no node responds."""
+    nodes = [node for node in session.members() if node.running]
+    monitors = session.answers(nodes, monitor.question())
+    if not monitors:
+        raise ClusterError("no node responds")
+    incidents = monitor.latest(monitors).incidents.values()
+    return sorted(incidents, key=lambda incident: incident.started, reverse=True)
 
 
 def overview(session: Session) -> list[ReceiverView]:

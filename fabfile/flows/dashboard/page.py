@@ -16,7 +16,18 @@ from ...effects.feed import Reading
 from .sources import Snapshot
 
 # Each is a template, and the element with that id.
-_SECTIONS = ("summary", "problems", "nodes", "services", "databases", "releases", "timeline", "logs", "log")
+_SECTIONS = (
+    "summary",
+    "incidents",
+    "problems",
+    "nodes",
+    "services",
+    "databases",
+    "releases",
+    "timeline",
+    "logs",
+    "log",
+)
 # Seconds after which data is stale: several queries have been missed.
 STALE_AFTER = 10.0
 _BACKUPS_STALE_AFTER = 120.0

@@ -5,6 +5,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 
+from ...core.alerts.monitor import Incident
 from ...core.alerts.timeline import TimelineEvent
 from ...core.corosync.status import MemberStatus
 from ...core.postgresql.status import DatabaseView
@@ -15,6 +16,7 @@ from ...core.spec.node import Node, members
 from ...effects.feed import Feed, Reading
 from .. import checkup
 from ..alerts import timeline
+from ..alerts.views import open_incidents
 from ..facts import postgresql
 from ..postgresql import views as databases
 from ..releases import secrets
@@ -51,6 +53,7 @@ class Snapshot:
     databases: Reading[Mapping[str, DatabaseView]] = field(default_factory=Reading)
     backups: Reading[Mapping[str, DatabaseView]] = field(default_factory=Reading)
     dangers: Reading[Sequence[str]] = field(default_factory=Reading)
+    incidents: Reading[Sequence[Incident]] = field(default_factory=Reading)
     timeline: Reading[Sequence[TimelineEvent]] = field(default_factory=Reading)
     log_id: str = ""
     log: Reading[Sequence[LogLine]] = field(default_factory=Reading)
@@ -77,6 +80,7 @@ class Sources:
         self._databases = Feed(self._query_databases, every=_DETAILS_EVERY)
         self._backups = Feed(self._query_backups, every=_CHECKS_EVERY)
         self._dangers = Feed(self._query_dangers, every=_CHECKS_EVERY)
+        self._incidents = Feed(self._query_incidents, every=_DETAILS_EVERY)
         self._timeline = Feed(self._query_timeline, every=_DETAILS_EVERY)
         self._memberships: dict[Node, Feed[MemberStatus]] = {}
         self._logs: dict[str, Feed[Sequence[LogLine]]] = {}
@@ -97,6 +101,7 @@ class Sources:
             databases=self._databases.read(),
             backups=self._backups.read(),
             dangers=self._dangers.read(),
+            incidents=self._incidents.read(),
             timeline=self._timeline.read(),
         )
 
@@ -156,6 +161,9 @@ class Sources:
         assert current  # no snapshot reads this feed before
         shown = checkup.status_problems(session.spec, current)
         return [problem for problem in checkup.check(session, current).problems if problem not in shown]
+
+    def _query_incidents(self) -> Sequence[Incident]:
+        return open_incidents(self._fresh_session())
 
     def _query_timeline(self) -> Sequence[TimelineEvent]:
         return timeline.latest(self._fresh_session(), _EVENTS)

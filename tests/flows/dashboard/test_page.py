@@ -5,6 +5,7 @@ from typing import Any
 
 import pytest
 
+from fabfile.core.alerts.monitor import Incident
 from fabfile.core.alerts.timeline import TimelineEvent
 from fabfile.core.postgresql.repository import Backup
 from fabfile.core.postgresql.status import CopyView, DatabaseView
@@ -88,6 +89,20 @@ def test_a_section_whose_query_hangs_is_stale_by_itself() -> None:
     assert page["stale"] == ""
 
 
+def test_a_service_that_lacks_a_copy_says_so() -> None:
+    page = shown(with_status(services=[service("web", "running", copies=3, serving=("node0", "node1"))]))
+    assert '<span class="badge warn">2 of 3 ready</span>' in page["sections"]["services"]
+    assert page["verdict"] == "degraded"
+
+
+def test_open_incidents_are_listed_and_none_take_no_room() -> None:
+    incident = Incident(severity="critical", text="node1 was lost", started=NOW)
+    html = shown(replace(HEALTHY, incidents=Reading([incident], NOW)))["sections"]["incidents"]
+    assert '<span class="badge bad">critical</span>' in html
+    assert "node1 was lost" in html
+    assert shown(replace(HEALTHY, incidents=Reading([], NOW)))["sections"]["incidents"].strip() == ""
+
+
 def test_a_database_has_its_lag_and_its_backups() -> None:
     backup = Backup(
         label="F", time="2027-01-15T02:00:00+00:00", full=True, size=1, stored=1, timeline=1, end=1
@@ -121,6 +136,7 @@ def test_every_text_from_a_node_stays_text() -> None:
         status=Reading(status, NOW),
         dangers=Reading([text], NOW),
         timeline=Reading([TimelineEvent(id="1", time=NOW, kind="alert", subject=text, detail=text)], NOW),
+        incidents=Reading([Incident(severity=text, text=text, started=NOW)], NOW),
         log_id="db",
         log=Reading([LogLine(node=text, when=NOW, text=text)], NOW, text),
     )
