@@ -162,6 +162,19 @@ groups:
           summary: "{{ $labels.mountpoint }} on {{ $labels.instance }} of {{ $labels.cluster }} has {{ $value | humanizePercentage }} free"
           description: "Services and databases stop when they cannot write."
 
+      - alert: InodesNearlyUsed
+        expr: |
+          min by (cluster, instance, mountpoint) (
+            node_filesystem_files_free{job="sirikata-node"}
+            / node_filesystem_files{job="sirikata-node"}
+            and node_filesystem_readonly{job="sirikata-node"} == 0
+          ) < 0.1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.mountpoint }} on {{ $labels.instance }} of {{ $labels.cluster }} has {{ $value | humanizePercentage }} of its inodes free"
+          description: "Services and databases stop when they cannot create files."
+
       - alert: MemoryNearlyFull
         expr: node_memory_MemAvailable_bytes{job="sirikata-node"} / node_memory_MemTotal_bytes{job="sirikata-node"} < 0.05
         for: 5m

@@ -154,13 +154,13 @@ def test_faults_fire_alerts_and_up_repairs_the_exporters(cluster: Cluster, serve
     for index in range(3):
         cluster.machine(index).said("touch /run/broken")
     cluster.machine(0).said("systemctl stop sirikata-exporter-postgresql-db")
-    cluster.machine(1).said("mount -t tmpfs -o size=1m small /srv && fallocate -l 1000k /srv/filler")
+    cluster.machine(1).said("mount -t tmpfs -o size=1m small /mnt && fallocate -l 1000k /mnt/filler")
     alerts = await_alerts("ServiceFailing", "ExporterDown", "DiskNearlyFull")
     assert (
         alerts["ExporterDown"] == f"Prometheus cannot scrape sirikata-postgresql on node0 of {cluster.name}"
     )
     cluster.ok("service.remove", "job")
-    cluster.machine(1).said("umount /srv")
+    cluster.machine(1).said("umount /mnt")
 
     for index in range(3):
         cluster.machine(index).said(f"chmod -x {FENCE_AGENT}")

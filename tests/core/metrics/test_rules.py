@@ -82,6 +82,22 @@ CASES: dict[str, tuple[Series, list[str]]] = {
         },
         ["DiskNearlyFull"],
     ),
+    "inodes run out": (
+        {
+            "node_filesystem_files_free{}": "5x20",
+            "node_filesystem_files{}": "100x20",
+            "node_filesystem_readonly{}": "0x20",
+        },
+        ["InodesNearlyUsed"],
+    ),
+    "a file system has no inodes to count": (
+        {
+            "node_filesystem_files_free{}": "0x20",
+            "node_filesystem_files{}": "0x20",
+            "node_filesystem_readonly{}": "0x20",
+        },
+        [],
+    ),
     "memory runs out": (
         {"node_memory_MemAvailable_bytes{}": "1x20", "node_memory_MemTotal_bytes{}": "100x20"},
         ["MemoryNearlyFull"],
