@@ -67,6 +67,7 @@ PARTS: dict[str, tuple[str, ...]] = {
         "test_alerts.py",
         "test_dashboard.py",
     ),
+    "incidents": ("test_incidents.py",),
     "metrics": ("test_metrics.py",),
     "debian-12": (
         "test_metrics_bookworm.py",

@@ -61,6 +61,8 @@ def danger_problems(
         for danger in answer:
             if danger.kind == "disk":
                 problems.append(danger.text)
+            elif danger.kind == "master":
+                problems.append(f"{danger.text}. If it has stopped, start it: fab up {spec.name}")
             elif danger.kind != "standby" or danger.node in active:
                 database = danger.subject.split()[0]
                 problems.append(f"{danger.text}. To see why: fab postgresql.status {spec.name} {database}")
@@ -74,5 +76,7 @@ def monitor_problems(spec: ClusterSpec, monitors: Mapping[str, Monitor]) -> list
         if not found.running:
             problems.append(f"the monitor of {name} does not run. To start it: fab up {spec.name}")
     for receiver, error in monitor.latest(monitors).errors.items():
-        problems.append(f"{receiver} gets no messages: {error}. To try it: fab alerts.test {spec.name}")
+        problems.append(
+            f"{receiver} does not get all messages: {error}. To try it: fab alerts.test {spec.name}"
+        )
     return problems

@@ -116,7 +116,7 @@ def test_a_message_waits_for_its_receiver_and_outlives_its_sender(watched: Alert
         return bool(view["waiting"] == 1 and "HTTP 503" in view["error"])
 
     eventually(is_waiting, within=15, what="the message waits")
-    assert "hook gets no messages" in problems(cluster)
+    assert "hook does not get all messages" in problems(cluster)
     assert Victim(cluster.id, f"node{sender}", SLEEP).set("cgroup.kill", 1)
     watched.receiver.status = 200
     watched.await_message(subject=f"node{sender}")

@@ -56,12 +56,6 @@ def test_a_command_gets_its_time_from_the_clock_of_the_node() -> None:
     assert (event.time, event.subject) == (7.0, "up")
 
 
-def test_a_disk_is_nearly_full_from_ninety_percent() -> None:
-    assert probes.disk_dangers("node0", {"/": 0.89}) == []
-    [danger] = probes.disk_dangers("node0", {"/": 0.5, "/var/log": 0.93})
-    assert danger.text == "a disk of node0 is nearly full: /var/log is 93% full"
-
-
 @pytest.mark.parametrize(
     ("server", "subjects"),
     [

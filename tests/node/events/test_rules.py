@@ -100,7 +100,7 @@ def test_a_node_that_pacemaker_takes_for_shut_down_is_lost_once_it_is_fenced(sce
 
 def test_a_rolling_reboot_raises_nothing_even_if_a_service_has_to_wait_for_its_node(scene: Scene) -> None:
     scene.status.nodes["node1"] = Node(held=True)
-    scene.run("web")
+    scene.run("web", banned=frozenset({"node0", "node2"}))
     scene.wait(120)
     scene.lose("node1", clean=True)
     scene.wait(300)

@@ -3,14 +3,21 @@
 from .review import Danger, Review
 from .state import Incident
 
-# The seconds that each kind has to last: standbys reconnect after a switchover, archives are retried, and a
-# new repository is empty until its first backup begins.
-_GRACE = {"disk": 0, "backup": 120, "standby": 120, "archive": 120}
-_GRACE |= {"etcd": 120, "failover": 30}  # a member joins after its node; an election refuses writes
+# The seconds that each kind has to last.
+_GRACE = {
+    "disk": 0,
+    "master": 180,  # a Puppet server is slow to restart
+    "backup": 120,  # a new repository is empty until its first backup begins
+    "standby": 120,  # standbys reconnect after a switchover
+    "archive": 120,  # archives are retried
+    "etcd": 120,  # a member joins after its node
+    "failover": 30,  # an election refuses writes
+}
 # The seconds for which it has to be gone, longer than the pause between two checks.
 _CALM = 30
 _RESOLUTIONS = {
     "disk": "the disks of {0} have room again",
+    "master": "the Puppet master responds again",
     "backup": "{0} has a recent backup again",
     "standby": "the standby of {0} on {1} streams again",
     "archive": "{0} archives its WAL again",
@@ -36,7 +43,8 @@ def report(review: Review) -> None:
             continue
         names = incident.subject.split()
         known = {*review.status.nodes, *review.status.resources}
-        if gone := [name for name in names if name not in known]:
+        gone = [name for name in names if name not in known]
+        if gone and incident.kind != "master":
             review.resolve(incident.kind, incident.subject, f"{gone[0]} was removed")
         elif _is_watched(review, incident) and review.persists(f"calm {key}", _CALM):
             review.resolve(incident.kind, incident.subject, _RESOLUTIONS[incident.kind].format(*names))
@@ -47,7 +55,7 @@ def _counts(review: Review, danger: Danger) -> bool:
     node = review.status.nodes.get(danger.node)
     if node is None or not node.online:
         return False
-    if danger.kind == "disk":
+    if danger.kind in ("disk", "master"):
         return True
     database = review.status.resources.get(danger.subject.split()[0])
     return database is not None and database.wanted and not node.held
@@ -56,7 +64,12 @@ def _counts(review: Review, danger: Danger) -> bool:
 def _is_watched(review: Review, incident: Incident) -> bool:
     """Whether the node that would report a danger is there: silence resolves nothing."""
     name = incident.subject.split()[0]
-    watchers = (name,) if incident.kind == "disk" else review.status.resources[name].nodes
-    if incident.kind in ("etcd", "extension"):
+    if incident.kind == "master":
+        watchers = tuple(review.status.nodes)
+    elif incident.kind == "disk":
+        watchers = (name,)
+    elif incident.kind in ("etcd", "extension"):
         watchers = (incident.subject.split()[1],)
+    else:
+        watchers = review.status.resources[name].nodes
     return any(node in review.reports and review.reports[node].dangers is not None for node in watchers)

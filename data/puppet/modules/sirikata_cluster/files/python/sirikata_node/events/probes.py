@@ -1,4 +1,4 @@
-"""Finds the quiet dangers of this node: full disks, and those of its databases.
+"""Finds the quiet dangers of this node: full disks, a dead Puppet master, and those of its databases.
 
 events.probes   prints them as JSON
 """
@@ -17,11 +17,12 @@ from .. import corosync
 from ..commands import one_line, run
 from ..dbadmin.server import Failure, Server, installed
 from ..files import read_text
+from . import filesystems, puppet
 from .databases import SlowChecks, etcd_dangers
+from .filesystems import Usage
 from .review import Danger
 
 _DATABASES = "/etc/sirikata-cluster/postgresql"
-_FOLDERS = ("/", "/var/lib/pacemaker", "/var/lib/postgresql", "/var/lib/sirikata", "/var/log", "/opt")
 _AS_POSTGRES = ("setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", "--reset-env")
 _TIMEOUT = 8  # seconds for each program
 # The limits at which postgresql.status warns.
@@ -43,9 +44,14 @@ _QUERY = """select json_build_object(
 from pg_stat_archiver where not pg_is_in_recovery()"""
 
 
-def disk_dangers(node: str, usage: Mapping[str, float]) -> list[Danger]:
-    """`usage` has the used part of each file system, by a folder in it."""
-    full = [f"{folder} is {used:.0%} full" for folder, used in usage.items() if used >= _FULL]
+def disk_dangers(node: str, usage: Mapping[str, Usage]) -> list[Danger]:
+    """`usage` is that of each file system, by its mount point."""
+    full = []
+    for folder, used in usage.items():
+        if used.blocks >= _FULL:
+            full.append(f"{folder} is {used.blocks:.0%} full")
+        if used.inodes >= _FULL:
+            full.append(f"{folder} uses {used.inodes:.0%} of its inodes")
     return [Danger("disk", node, node, f"a disk of {node} is nearly full: {', '.join(full)}")] if full else []
 
 
@@ -85,17 +91,14 @@ class Probes:
         self._backups: dict[str, tuple[float, str]] = {}
 
     def dangers(self, node: str) -> list[Danger]:
-        folders = [*_FOLDERS, read_text("/etc/sirikata-cluster/workdir").strip()]
         dangers = []
         for database in _databases():
             lines = read_text(f"{_DATABASES}/{database}").splitlines()
             values = dict(line.split("=", 1) for line in lines if "=" in line)
-            data = f"/var/lib/postgresql/{values.get('version')}/{database}"
-            folders += [data, f"{data}/pg_wal"]
             if "version" in values and "port" in values:
                 server = installed(database, int(values["version"]), int(values["port"]))
                 dangers += self._of_database(replace(server, patience=_TIMEOUT), node)
-        return disk_dangers(node, _usage(folders)) + dangers
+        return disk_dangers(node, filesystems.usages()) + puppet.dangers(node) + dangers
 
     def _of_database(self, server: Server, node: str) -> list[Danger]:
         runs = (server.data / "postmaster.pid").exists()
@@ -166,21 +169,6 @@ def _is_backing_up(database: str) -> bool:
     except FileNotFoundError:
         pass
     return False
-
-
-def _usage(folders: Sequence[str]) -> dict[str, float]:
-    """As df(1) counts it; each file system once."""
-    usage = {}
-    seen = set()
-    for folder in folders:
-        with suppress(OSError, ZeroDivisionError):
-            device = os.stat(folder).st_dev
-            blocks = os.statvfs(folder)
-            used = blocks.f_blocks - blocks.f_bfree
-            if device not in seen:
-                usage[folder] = used / (used + blocks.f_bavail)
-            seen.add(device)
-    return usage
 
 
 def main(arguments: list[str]) -> int:

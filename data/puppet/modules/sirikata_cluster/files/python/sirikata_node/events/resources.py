@@ -1,6 +1,7 @@
 """The rules about services, databases, addresses and fence devices: their moves, failures and outages."""
 
-from .review import Event, Review
+from . import absence
+from .review import Event, Review, listed
 from .state import Place
 from .status import Failure, Resource
 
@@ -12,10 +13,16 @@ _QUIET = 60  # without failures before one failure is resolved
 _QUIET_AFTER_MANY = 5 * 60
 _MEMORY = 10 * 60  # failures with shorter pauses between them are one crash loop
 _OUTAGE = 90  # longer than Pacemaker's pause in a crash loop
+_PLANNED_OUTAGE = 15 * 60  # of a service whose node is away; a rolling upgrade takes less
 _SWITCHOVER = 3 * 60
+# Between two reports of one crash.  Patroni's election may wait for a lease to expire.
+_ECHO = 10
+_ECHO_OF_DATABASE = 60
 # A crash loop must not push everything else out of the timeline.
 _RECORDED_FAILURES = 10
 
+# The ways to learn of a crash: service-ended, the monitor operation, and a new primary.
+_WITNESSES = ("asyncmon", "monitor", "election")
 _NOUNS = {"device": "the fence device ", "address": "the address "}
 
 
@@ -39,7 +46,9 @@ def follow(review: Review) -> None:
     for name, resource in resources.items():
         state.places.setdefault(name, Place(resource.kind)).kind = resource.kind
     for failure in _new_failures(review):
-        _count(review, failure.resource, failure.node, failure.reason)
+        if _is_echo(review, failure):
+            continue
+        _count(review, failure)
         place = state.places[failure.resource]
         place.recovering = True
         _record(
@@ -81,14 +90,28 @@ def _new_failures(review: Review) -> list[Failure]:
     return new
 
 
-def _count(review: Review, name: str, node: str, reason: str) -> None:
+def _is_echo(review: Review, failure: Failure) -> bool:
+    """Whether a failure is the last crash again: from another witness, or recorded once more."""
+    place = review.state.places[failure.resource]
+    window = _ECHO_OF_DATABASE if place.kind == "database" else _ECHO
+    if failure.node != place.failed_on or review.now - place.failed_at > window:
+        return False
+    if failure.operation not in _WITNESSES or place.failed_by not in _WITNESSES:
+        return False
+    return failure.operation != place.failed_by or failure.call == place.call
+
+
+def _count(review: Review, failure: Failure) -> None:
+    name = failure.resource
     place = review.state.places[name]
     if review.now - place.failed_at > _MEMORY and not review.is_open("failure", name):
         place.failures = 0
     place.failures += 1
-    place.failed_at = review.noticed(f"failed {name} {node}", within=_RECENT)
-    place.failed_on = node
-    place.reason = reason
+    place.failed_at = review.noticed(f"failed {name} {failure.node}", within=_RECENT)
+    place.failed_on = failure.node
+    place.reason = failure.reason
+    place.failed_by = failure.operation
+    place.call = failure.call
     if not review.is_open("failure", name):
         place.unreported = place.unreported or place.failed_at
 
@@ -112,6 +135,8 @@ def _follow_resource(review: Review, name: str, resource: Resource) -> None:
     node = former if former in resource.nodes else resource.nodes[0]
     if place.recovering and place.failed_on in resource.nodes:
         node = place.failed_on
+    elif place.recovering and place.running and resource.kind == "copies":
+        return  # the other copies run on, and have not started again
     if node != former or place.recovering or not place.running:
         place.since = review.noticed(f"started {name} {node}", within=_RECENT)
 
@@ -140,8 +165,10 @@ def _change_primary(review: Review, name: str, former: str, node: str) -> None:
         review.events.append(Event(place.since, "database-switchover", name, node=node, former=former))
         return
     review.events.append(Event(place.since, "database-failover", name, "warning", node, former))
-    if member.status == "online" and not member.lost_at and not place.unreported:
-        _count(review, name, former, "Patroni has elected another primary")
+    failure = Failure("", name, former, "Patroni has elected another primary", "election")
+    is_known = place.unreported or _is_echo(review, failure)
+    if member.status == "online" and not member.lost_at and not is_known:
+        _count(review, failure)
 
 
 def report(review: Review) -> None:
@@ -197,13 +224,24 @@ def _report_outage(review: Review, name: str, resource: Resource) -> None:
             review.resolve("outage", name, f"{subject} runs on {place.node} again")
     elif not resource.wanted:
         review.resolve("outage", name, f"{subject} was stopped")
-    elif not _is_explained(review, name, resource) and review.persists(f"outage {name}", _OUTAGE):
-        lack = "has had no primary" if place.kind in ("database", "promotable") else "has not run"
-        review.announce("outage", name, "critical", f"{subject} {lack} for {_OUTAGE} s", [name])
+    elif not _is_explained(review, name, resource):
+        _announce_outage(review, name, resource)
+
+
+def _announce_outage(review: Review, name: str, resource: Resource) -> None:
+    lack = "has had no primary" if resource.kind in ("database", "promotable") else "has not run"
+    text = f"{title(name, resource.kind)} {lack}"
+    awaited = absence.awaited_nodes(review, name)
+    if not awaited or review.is_open("failure", name):
+        if review.persists(f"outage {name}", _OUTAGE):
+            review.announce("outage", name, "critical", f"{text} for {_OUTAGE} s", [name])
+    elif resource.kind != "device" and review.persists(f"planned outage {name}", _PLANNED_OUTAGE):
+        text += f" for {_PLANNED_OUTAGE // 60} minutes: it waits for {listed(awaited)}"
+        review.announce("outage", name, "critical", text, [name])
 
 
 def _is_explained(review: Review, name: str, resource: Resource) -> bool:
-    """Whether the receivers know that a resource does not run, or planned work may be the reason."""
+    """Whether the receivers know that a resource does not run, or need not know it."""
     incidents = review.state.incidents.values()
     if any(name in incident.down for incident in incidents):
         return True
@@ -212,12 +250,5 @@ def _is_explained(review: Review, name: str, resource: Resource) -> bool:
     # An address stops with its services, and has nothing to add to their messages.
     if resource.starting or resource.kind == "address":
         return True
-
-    nodes = review.status.nodes.values()
     # The device that fences a node cannot run on that node.
-    if resource.kind == "device" and sum(node.online for node in nodes) == 1:
-        return True
-    for node, member in review.state.members.items():
-        if member.status == "left" and not review.is_open("node", node):
-            return True
-    return any(node.held for node in nodes)
+    return resource.kind == "device" and sum(node.online for node in review.status.nodes.values()) == 1

@@ -46,6 +46,7 @@ class Place:
     node        where it runs, or ran last; empty before its first start, and once it was stopped
     failures    how often it has failed without a long pause, last at `failed_at`
     failed_on   the node of the last failure, and its `reason`
+    failed_by   the operation that has found the last failure, and its `call`
     recovering  it has not started since the last failure
     unreported  the time of a failure that has not been reported yet; else 0
     """
@@ -60,6 +61,8 @@ class Place:
     reason: str = ""
     recovering: bool = False
     unreported: float = 0
+    failed_by: str = ""
+    call: str = ""
 
 
 @dataclass

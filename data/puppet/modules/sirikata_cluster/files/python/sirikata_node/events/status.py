@@ -13,6 +13,7 @@ _TIMEOUT = 5  # seconds
 _RUNNING = ("Started", "Promoted", "Unpromoted")
 # OCF_ERR_INSTALLED.  A node that lacks a release refuses a start with it, and then fetches the release.
 _NOT_INSTALLED = "5"
+_NEVER = -1000000  # a score of -INFINITY
 
 
 @dataclass(frozen=True)
@@ -39,6 +40,8 @@ class Resource:
     wanted    Pacemaker manages it, and it is supposed to run
     starting  a start or a promotion is in progress
     unready   why its probe `ready` fails, by the nodes on which it does: service/readiness.py
+    banned    the nodes on which constraints forbid it
+    needs     the resources that it starts after, or shares a node with; read only while a node is away
     """
 
     kind: str = "service"
@@ -46,16 +49,20 @@ class Resource:
     wanted: bool = True
     starting: bool = False
     unready: dict[str, str] = field(default_factory=dict)
+    banned: frozenset[str] = frozenset()
+    needs: frozenset[str] = frozenset()
 
 
 @dataclass(frozen=True)
 class Failure:
-    """A failed operation; `key` tells it from earlier ones."""
+    """A failed operation; `key` tells it from earlier ones, and `call` is its number on that node."""
 
     key: str
     resource: str
     node: str
     reason: str
+    operation: str = ""
+    call: str = ""
 
 
 @dataclass(frozen=True)
@@ -90,7 +97,39 @@ def read() -> Status | None:
     """The status; None if Pacemaker does not answer on this node."""
     environment = {"PATH": os.environ.get("PATH", os.defpath), "TZ": "UTC0", "LC_ALL": "C"}
     result = run("crm_mon", "--output-as=xml", timeout=_TIMEOUT, env=environment)
-    return parse(result.out) if result.ok else None
+    status = parse(result.out) if result.ok else None
+    if status is None or not _waits_for_a_node(status):
+        return status
+    constraints = run("cibadmin", "--query", "--scope=constraints", timeout=_TIMEOUT, env=environment)
+    return with_needs(status, constraints.out)
+
+
+def _waits_for_a_node(status: Status) -> bool:
+    is_away = any(node.held or not node.online for node in status.nodes.values())
+    stopped = [resource for resource in status.resources.values() if resource.wanted and not resource.nodes]
+    return is_away and any(resource.banned for resource in stopped)
+
+
+def with_needs(status: Status, constraints: str) -> Status:
+    """The status with the relations in the XML of the CIB's constraints; unchanged if that is damaged."""
+    try:
+        root = ElementTree.fromstring(constraints)
+    except ElementTree.ParseError:
+        return status
+    pairs = []
+    for order in root.iter("rsc_order"):
+        if order.get("kind", "Mandatory") == "Mandatory":
+            pairs.append((order.get("then", ""), order.get("first", "")))
+    for colocation in root.iter("rsc_colocation"):
+        if colocation.get("score") == "INFINITY":
+            pairs.append((colocation.get("rsc", ""), colocation.get("with-rsc", "")))
+
+    resources = dict(status.resources)
+    for dependent, needed in pairs:
+        name = _without_clone(dependent)
+        if name in resources:
+            resources[name] = replace(resources[name], needs=resources[name].needs | {_without_clone(needed)})
+    return replace(status, resources=resources)
 
 
 def parse(xml: str) -> Status | None:
@@ -120,12 +159,13 @@ def parse(xml: str) -> Status | None:
                 kinds[name] = _kind(top, element)
 
     attributes = _attributes(root)
+    bans = _bans(root)
     resources = {}
     for name, elements in copies.items():
         resource = _resource(kinds[name], elements, present, options)
         reasons = attributes.get(f"sirikata-unready-{name}", {})
         unready = {node: reasons[node] for node in resource.nodes if node in reasons}
-        resources[name] = replace(resource, unready=unready)
+        resources[name] = replace(resource, unready=unready, banned=frozenset(bans.get(name, ())))
 
     failures = [failure for failure in root.iterfind("failures/failure") if _counts(failure)]
     return Status(
@@ -145,6 +185,20 @@ def _yes(element: Element, name: str) -> bool:
 
 def _without_instance(resource: str) -> str:
     return re.sub(r":\d+$", "", resource)
+
+
+def _without_clone(resource: str) -> str:
+    """Constraints name the clone of a service with copies: fabfile/core/pacemaker/constraints.py."""
+    return resource.removesuffix(".copies")
+
+
+def _bans(root: Element) -> dict[str, list[str]]:
+    """The nodes on which a resource must not run, by its name."""
+    bans: dict[str, list[str]] = {}
+    for ban in root.iterfind("bans/ban"):
+        if int(ban.get("weight", "0")) <= _NEVER:
+            bans.setdefault(_without_clone(ban.get("resource", "")), []).append(ban.get("node", ""))
+    return bans
 
 
 def _node(element: Element) -> Node:
@@ -210,7 +264,14 @@ def _failure(element: Element) -> Failure:
     reason = element.get("exitreason") or f"{element.get('task')}: {element.get('exitstatus')}"
     if element.get("task") == "asyncmon":  # service-ended has reported it, and cannot give a reason
         reason = "its process ended"
-    return Failure(key, _without_instance(resource), element.get("node", ""), one_line(reason)[:200])
+    return Failure(
+        key=key,
+        resource=_without_instance(resource),
+        node=element.get("node", ""),
+        reason=one_line(reason)[:200],
+        operation=element.get("task", ""),
+        call=element.get("call", ""),
+    )
 
 
 def _fencing(element: Element) -> Fencing:
