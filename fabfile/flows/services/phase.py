@@ -66,7 +66,8 @@ def _facts(session: Session, goal: Goal, cib: str) -> Facts:
     services = planning.gather(session, goal, cib)
     if not (cib and session.spec.services):
         return Facts(goal, services)
-    roleless = change.satisfied_by_standbys(cib)
+    # The phase of databases corrects their own constraints.
+    roleless = change.satisfied_by_standbys(cib).difference(session.spec.database_ids)
     dragging = influence.limit(edit.parse(cib))
     return Facts(goal, services, sorted(roleless), sorted(dragging))
 
