@@ -21,6 +21,8 @@ from .settings import DURABLE
 _LOW_SPACE = 0.1
 _MOST_ETCD_MEMBERS = 5
 _FATAL = re.compile(r"(?:FATAL|PANIC): +(.*)")
+# It has ended the session of a client, and not ours: log_line_prefix in templates/patroni/defaults.conf.j2.
+_OF_A_CLIENT = re.compile(r"\[\d+\] (?!postgres@)\S+@\S+ FATAL: ")
 # The fatal error after it names only the file that includes this one.
 _FAULTY_LINE = re.compile(r'LOG: +(.* in file ".*" line \d+.*)')
 # The last line of a traceback, or an error, of Patroni and of the programs that it runs.
@@ -160,6 +162,8 @@ def last_error(log: Sequence[str]) -> str:
     other = ""
     faulty_line = ""
     for line in log:
+        if _OF_A_CLIENT.search(line):
+            continue
         if "started streaming WAL" in line or "ready to accept connections" in line:
             other = ""
             fatal = ""

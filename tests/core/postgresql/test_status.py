@@ -111,6 +111,8 @@ def test_without_a_primary_each_copy_says_what_it_does() -> None:
             "no space",
         ),
         (["FATAL:  no route", "LOG:  started streaming WAL from primary"], ""),
+        (["[8] shop@shop FATAL:  password authentication failed", "ERROR: no start"], "no start"),
+        (["[8] postgres@postgres FATAL:  too many clients"], "too many clients"),
         (["ERROR:  division by zero"], ""),
         (
             ['LOG:  syntax error in file "typo.conf" line 1', 'FATAL:  file "main.conf" contains errors'],
