@@ -112,6 +112,7 @@ def test_what_would_be_done_on_ec2_is_shown(lab: Laboratory, arguments: list[str
     cluster = Cluster(lab, a_spec(2))
     cluster.store.save_spec(cluster.spec)
     cluster.boot()
+    lab.pass_time()
     Store("web").save_secret("authkey", b"k" * 256)
     if arguments[0] == "up":
         cluster.store.save_spec(replace(cluster.spec, size=3))
