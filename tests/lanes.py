@@ -27,7 +27,7 @@ from .paths import ROOT
 
 # Folders of tests with machines that run only where they are named, in their order; the last one's run alone.
 NAMED = ("integration", "campaign", "benchmarks")
-# The fixtures whose cluster all modules of a part share.
+# The fixtures whose cluster the modules of a part share, also with the next part of their process.
 _SHARED = ("trixie", "bookworm")
 # Seconds for a test with machines, with its fixtures: the first one builds the image and boots a cluster.
 TIME_LIMIT = 1200
@@ -73,7 +73,7 @@ def group(item: pytest.Item) -> str:
         return f"agent-{parameters['node']}"
     for fixture in _SHARED:
         if fixture in getattr(item, "fixturenames", ()):
-            return f"{parts.part_of(item.path)}-{fixture}"
+            return fixture
     module = Path(item.path).stem
     return f"{module}-{parameters['cluster']}" if "cluster" in parameters else module
 

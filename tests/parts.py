@@ -11,7 +11,8 @@ from .paths import ROOT
 
 FOLDER = ROOT / "tests" / "integration"
 
-# The modules and folders of each part, in the order in which they run.
+# The modules and folders of each part, in the order in which they run.  The parts that use `trixie` come
+# first, so that one hands it on to the next.
 PARTS: dict[str, tuple[str, ...]] = {
     "services": (
         "test_services.py",
@@ -36,6 +37,22 @@ PARTS: dict[str, tuple[str, ...]] = {
         "test_rolling.py",
         "test_random_faults.py",
     ),
+    "postgresql": ("test_postgresql.py",),
+    "backups": (
+        "test_database_settings.py",
+        "test_backups.py",
+    ),
+    "metrics": ("test_metrics.py",),
+    "alerts": (
+        "test_alerts.py",
+        "test_dashboard.py",
+    ),
+    "sirikata": (
+        "test_types.py",
+        # Sirikata cannot be uninstalled, so its modules are the last.
+        "test_packages.py",
+        "test_sirikata.py",
+    ),
     "node-programs": (
         "test_resource_agent.py",
         "test_fail_fast.py",
@@ -46,29 +63,13 @@ PARTS: dict[str, tuple[str, ...]] = {
     ),
     "deploy": ("test_deploy.py",),
     "cluster-file": ("test_cluster_file.py",),
-    "sirikata": (
-        "test_types.py",
-        # Sirikata cannot be uninstalled, so its modules are the last.
-        "test_packages.py",
-        "test_sirikata.py",
-    ),
-    "postgresql": ("test_postgresql.py",),
     "postgresql-membership": ("test_postgresql_membership.py",),
-    "backups": (
-        "test_database_settings.py",
-        "test_backups.py",
-    ),
     "restore": (
         "test_restore_after_down.py",
         "test_conversion.py",
     ),
     "data": ("test_data.py",),
-    "alerts": (
-        "test_alerts.py",
-        "test_dashboard.py",
-    ),
     "incidents": ("test_incidents.py",),
-    "metrics": ("test_metrics.py",),
     "debian-12": (
         "test_metrics_bookworm.py",
         "test_stuck_fencer.py",

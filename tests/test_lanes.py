@@ -74,9 +74,9 @@ def test_a_part_is_one_lane_in_which_modules_share_their_cluster(tmp_path: Path)
     assert [(written[test.nodeid], lanes.group(test)) for test in items] == [
         ("readme", "readme"),
         ("tests/core/test_apply.py", "tests/core/test_apply.py"),
-        ("services", "services-trixie"),
-        ("faults", "faults-trixie"),
-        ("faults", "faults-trixie"),
+        ("services", "trixie"),
+        ("faults", "trixie"),
+        ("faults", "trixie"),
         ("faults", "test_faults"),
         ("test_launch", "test_launch"),
         ("test_stock-trixie", "test_stock-trixie"),
