@@ -8,11 +8,12 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from ...core.preview import Step
+from ...core.releases.steps import Remove
 from ...core.services import change
 from ...effects import changes
 from ..facts import pacemaker
 from ..pacemaker import configuration, quorum, settling
-from ..services import running
+from ..services import reconcile
 from ..session import Session
 
 
@@ -23,27 +24,29 @@ def remove(session: Session, ids: Sequence[str]) -> Session:
     """
     settling.require_free(session, quorum.require(session), ids)
     present = pacemaker.services(session, session.running())
-    leaving = [present[service_id] for service_id in ids if service_id in present]
 
-    remaining = []
-    dependents = []
+    services = []
+    stops = []
+    removals = []
     for service in session.spec.services:
-        if service.id in ids:
-            continue
         after = tuple(other for other in service.after if other not in ids)
-        remaining.append(replace(service, after=after))
-        if after != service.after:
-            dependents.append(service.id)
+        services.append(replace(service, after=after))
+        if service.id in ids:
+            is_configured = service.id in present
+            removals.append(
+                Remove(
+                    service.id, "stop and remove", (), "delete", service=service, is_configured=is_configured
+                )
+            )
+        elif after != service.after:
+            stops.append(Step(service.id, "stop until the others have changed", effect="restart"))
 
-    def stop_and_remove() -> None:
-        configuration.change(session, lambda cib: change.halt(cib, dependents), seconds=0)
-        if leaving:
-            running.put(session, [], leaving)
+    changes.announce(*stops, *removals)
+    unordered = replace(session.spec, services=tuple(services))
+    if changes.active():
+        reconcile.rehearse(session.save_spec(unordered), removals)
+        return session.reload()
 
-    steps = [
-        Step(service_id, "stop until the others have changed", effect="restart") for service_id in dependents
-    ]
-    steps += [Step(service_id, "stop and remove", effect="delete") for service_id in ids]
-    changes.do(stop_and_remove, *steps)
-    changes.leave_services(session.spec.name, ids)
-    return session.save_spec(replace(session.spec, services=tuple(remaining)))
+    dependents = [step.subject for step in stops]
+    configuration.change(session, lambda cib: change.halt(cib, dependents), seconds=0)
+    return reconcile.execute(session.save_spec(unordered), removals).session
