@@ -6,6 +6,7 @@ import time
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -17,6 +18,7 @@ NODES = ("node0", "node1", "node2")
 # The spaces that the stand-in's scene fills, with their objects.
 HALVES = {"space1": 2, "space2": 2}
 QUARTERS = {"space1": 1, "space2": 1, "space3": 1, "space4": 1}
+UNORDERED_WORLD = Path(pack.__file__).with_name("unordered-world.yaml")
 _LIST_OBJECTS = """for n in 1 2 3 4; do
   list=$(curl -fsm 5 localhost:$((8999 + n))/space.server.objects.list) && echo "space$n $list"
 done; true"""
@@ -82,6 +84,14 @@ class World:
         self.cluster.machine(node).said(f"systemctl kill --signal=SIGKILL sirikata-service-{service}")
         eventually(lambda: invocations() - before, within=60, what=f"{service} is started again")
 
+    def monitor_state(self) -> Any:
+        return json.loads(self.cluster.machine(0).said("cat /var/lib/sirikata-cluster/events/state.json"))
+
+    def await_counted(self) -> None:
+        """Wait until the nodes' monitors have seen the whole world."""
+        whole = {**HALVES, "oh1": pack.OBJECTS}
+        eventually(lambda: self.monitor_state()["objects"] == whole, within=45, what="the monitors count")
+
     def alerts(self, since: float) -> list[str]:
         events = json.loads(self.cluster.ok("cluster.timeline", "--json").out)
         return [event["text"] for event in events if event["kind"] == "alert" and event["time"] >= since]
@@ -120,9 +130,11 @@ def each_world(cluster: Cluster, servermap: str) -> World:
 def test_a_new_world_has_its_objects_and_raises_no_alert(cluster: Cluster, servermap: str) -> None:
     cluster.ok("service.remove-all")
     world = World(cluster, servermap)
+    eventually(lambda: not world.monitor_state()["objects"], within=20, what="the last world is forgotten")
     began = time.time()
     world.run()
     world.await_objects()
+    world.await_counted()
     status = cluster.status()
     assert (status["objects"], status["failures"], world.alerts(began)) == (HALVES, [], [])
     assert "objects: 2 in space1, 2 in space2" in cluster.ok("cluster.status").out
@@ -182,6 +194,29 @@ def test_the_objects_return_after_the_world_has_grown_and_shrunk(each_world: Wor
     each_world.run("--spaces=2")
     each_world.await_objects()
     assert each_world.cluster.status()["objects"] == HALVES
+
+
+def test_an_unordered_world_loses_objects_which_is_reported_until_it_is_corrected(world: World) -> None:
+    cluster = world.cluster
+    cluster.ok("service.apply", str(UNORDERED_WORLD))
+    cluster.ok("service.restart", "oh1")
+    world.await_objects()
+    world.await_counted()
+
+    began = time.time()
+    world.kill("space2")
+    text = "the world has 2 of its 4 objects, and none in space2; a restart of oh1 loads them again"
+    eventually(lambda: "objects world" in world.monitor_state()["incidents"], within=100, what="an alert")
+    assert any(text in alert for alert in world.alerts(began))
+    status = cluster.status()
+    assert {service["state"] for service in status["services"]} == {"running"}
+    assert status["objects"] == {"space1": 2, "space2": 0}
+    check = cluster.fab("cluster.status", "--check")
+    assert (check.exit, text in check.out + check.err) == (1, True), check
+
+    world.run()
+    world.await_objects()
+    eventually(lambda: "objects world" not in world.monitor_state()["incidents"], within=45, what="resolved")
 
 
 def test_a_killed_server_map_costs_no_object(world: World) -> None:

@@ -17,6 +17,7 @@ from dataclasses import asdict, replace
 
 from .. import corosync
 from ..fencing.wake import wake_daemons
+from ..sirikata import objects
 from . import rules, settings, status
 from .courier import Courier
 from .disk import Disk
@@ -48,6 +49,7 @@ class Monitor:
         self._group: Group | None = None
         self._report = Report("", ready=False, boot=disk.boot, crashed=disk.crashed, dangers=None)
         self._dangers: tuple[Danger, ...] | None = None
+        self._objects: dict[str, int] = {}
         self._looked = 0.0
         self._look_took = 0.0
 
@@ -88,7 +90,7 @@ class Monitor:
             self._lead(group)
         elif not self._report.ready and self._until_look() <= 0:
             self._look(group)
-        self._update_report(group, dangers=self._dangers)
+        self._update_report(group, dangers=self._dangers, objects=self._objects)
         if self._replica.backlog and not group.is_congested:
             group.send(events=self._replica.next_chunk())
         group.flush()
@@ -206,6 +208,7 @@ class Monitor:
                 continue
             try:
                 wake_daemons()
+                self._objects = objects.counts()
                 self._dangers = tuple(probes.dangers(self._report.node))
             except Exception:
                 logging.exception("the checks of this node have failed")

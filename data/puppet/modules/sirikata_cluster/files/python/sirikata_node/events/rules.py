@@ -3,7 +3,7 @@
 from collections.abc import Collection, Mapping, Sequence
 from copy import deepcopy
 
-from . import dangers, nodes, readiness, resources
+from . import dangers, nodes, readiness, resources, world
 from .review import Event, Report, Review, firing, listed
 from .state import QUORUM, TO, State
 from .status import Status
@@ -48,6 +48,7 @@ def _with_quorum(review: Review) -> None:
     resources.report(review)
     readiness.report(review)
     dangers.report(review)
+    world.report(review)
 
     for name, member in review.state.members.items():
         # A node that was lost with the quorum, and has not returned with it.

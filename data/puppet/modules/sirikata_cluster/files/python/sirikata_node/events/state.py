@@ -120,6 +120,7 @@ class State:
     failures    when each failed operation was first seen, by its key
     closed      the ids of the last incidents without quorum that were resolved
     errors      why messages wait or were set aside, by the id of a receiver
+    objects     of each Sirikata space and object host, when the world was last whole
     """
 
     version: tuple[int, int] = (0, 0)
@@ -133,6 +134,7 @@ class State:
     closed: list[str] = field(default_factory=list)
     outbox: list[Message] = field(default_factory=list)
     errors: dict[str, str] = field(default_factory=dict)
+    objects: dict[str, int] = field(default_factory=dict)
 
     @property
     def rank(self) -> tuple[int, int, str]:
