@@ -63,6 +63,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     ),
     "deploy": ("test_deploy.py",),
     "cluster-file": ("test_cluster_file.py",),
+    "postgresql-troubles": ("test_postgresql_troubles.py",),
     "postgresql-membership": ("test_postgresql_membership.py",),
     "restore": (
         "test_restore_after_down.py",

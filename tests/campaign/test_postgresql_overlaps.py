@@ -27,6 +27,8 @@ ROUNDS = int(os.environ.get("CAMPAIGN_ROUNDS", "60"))
 SEED = int(os.environ.get("CAMPAIGN_SEED", str(time.time_ns() % 1_000_000)))
 # Seconds until the operator repairs power and network: before, and after, a leader's lease expires.
 HOLDS = (4, 8, 25)
+# In which the former primary, its successor and the other standby return after a blackout.
+ORDERS = list(permutations(("former", "successor", "standby")))
 
 
 def strike_anywhere(round: Round, fault: str) -> bool:
@@ -112,7 +114,7 @@ def test_every_node_has_every_acknowledged_row(db: Running, capsys: pytest.Captu
         play_all(db, range(FIRST, ROUNDS + 1))
 
 
-@pytest.mark.parametrize("order", permutations(("former", "successor", "standby")), ids="-".join)
+@pytest.mark.parametrize("order", ORDERS, ids="-".join)
 def test_after_a_blackout_only_the_primary_gets_the_address(db: Running, order: tuple[str, ...]) -> None:
     servers = servers_of(db)
     address = db.status()["address"]
