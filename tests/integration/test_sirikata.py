@@ -155,22 +155,22 @@ def test_the_objects_return_after_a_process_is_killed(
     table.append((f"the objects are back after {service} is killed", seconds, each_world.servermap))
 
 
-@pytest.mark.parametrize("node", NODES)
-def test_the_objects_return_after_a_power_cut(each_world: World, node: str, table: list[Row]) -> None:
+@pytest.mark.parametrize("victim", NODES)
+def test_the_objects_return_after_a_power_cut(each_world: World, victim: str, table: list[Row]) -> None:
     cluster = each_world.cluster
-    services = [service for service in cluster.status()["services"] if service["node"] == node]
+    services = [service for service in cluster.status()["services"] if service["node"] == victim]
     restarts = any(service["id"] != "servermap" for service in services)
     former = each_world.ids() if restarts else None
 
     began = time.monotonic()
-    assert machine("off", cluster.id, node).exit == 0
+    assert machine("off", cluster.id, victim).exit == 0
     try:
         if all(service["failover"] for service in services):
             seconds = each_world.await_objects(former=former) - began
-            table.append((f"the objects are back while {node} has no power", seconds, each_world.servermap))
-        cluster.await_online(*(other for other in NODES if other != node))
+            table.append((f"the objects are back while {victim} has no power", seconds, each_world.servermap))
+        cluster.await_online(*(other for other in NODES if other != victim))
     finally:
-        assert machine("on", cluster.id, node).exit == 0
+        assert machine("on", cluster.id, victim).exit == 0
     cluster.await_online()
     each_world.await_objects(former=former)
 
