@@ -30,7 +30,7 @@ def change(
     running: Collection[str] = (),
     stopped: Collection[str] = (),
     seconds: float = TIMEOUT,
-    show: Callable[[ClusterStatus], object] = lambda status: None,
+    watch: Callable[[ClusterStatus], bool] = lambda status: False,
 ) -> ClusterStatus:
     """Edit the cluster's configuration, and wait until the cluster has applied it; see until().
 
@@ -48,7 +48,9 @@ def change(
         answer = member.run(session, nodes, script, stdin=versions.encode(), silence=_SILENCE)
         outcome, _, output = answer.partition("\n")
         if outcome == "changed":
-            return until(session, running=running, stopped=stopped, seconds=seconds, show=show, output=output)
+            return until(
+                session, running=running, stopped=stopped, seconds=seconds, watch=watch, output=output
+            )
     raise ClusterError(
         f"other commands keep changing the configuration of {session.spec.name!r}. Run the same command again"
     )
@@ -67,12 +69,12 @@ def until(
     running: Collection[str] = (),
     stopped: Collection[str] = (),
     seconds: float = TIMEOUT,
-    show: Callable[[ClusterStatus], object] = lambda status: None,
+    watch: Callable[[ClusterStatus], bool] = lambda status: False,
     output: str = "",
 ) -> ClusterStatus:
     """The status once those services run and the others have stopped, or once the cluster has settled.
 
-    Without any: once it has settled.  `show` gets the status every other second, and may return True to stop
+    Without any: once it has settled.  `watch` gets the status every other second, and returns whether to stop
     waiting.  Then, or after that many `seconds`, the current status is returned.  `output`: the latest output
     of a script, if there is any.
     """
@@ -83,6 +85,6 @@ def until(
             output = member.run(session, session.running(), script, silence=_SILENCE)
         outcome, _, xml = output.partition("\n")
         status = parse_status(xml)
-        if outcome != WAITING or time.monotonic() >= deadline or show(status) is True:
+        if outcome != WAITING or time.monotonic() >= deadline or watch(status):
             return status
         output = ""

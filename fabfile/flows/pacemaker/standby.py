@@ -42,13 +42,14 @@ def hold(session: Session, node: Node, *, roll: str = "") -> list[ServiceView]:
     services = [service for service in session.spec.services if service.id in ids]
     seconds = settling.seconds_for(services)
 
-    def show(now: ClusterStatus) -> None:
+    def show_progress(now: ClusterStatus) -> bool:
         session.report.node(node.name, f"{len(now.on(node.name))} of {len(ids)} services remain")
+        return False
 
     primaries.vacate(session, node)
     with session.report.step(f"move the services of {node.name}"):
         member.run(session, session.running(), standby_script(node.name, on=True, roll=roll))
-        configuration.until(session, seconds=seconds, show=show)
+        configuration.until(session, seconds=seconds, watch=show_progress)
 
     nodes = session.members()
     all_views = pacemaker.service_views(session, nodes, pacemaker.look(session, nodes))

@@ -109,7 +109,7 @@ def require_running(result: Result, ids: Sequence[str]) -> None:
         seconds = settling.seconds_for(services)
         attempts = Attempts(services, status.failures)
         with session.report.step("wait until the services run"):
-            status = configuration.until(session, running=ids, seconds=seconds, show=attempts.are_hopeless)
+            status = configuration.until(session, running=ids, seconds=seconds, watch=attempts.are_hopeless)
     if idle := _idle(status, ids):
         raise failures.not_running(session, idle)
 

@@ -66,7 +66,7 @@ def put(
         actions.append(f"stop {listed(leaving)}")
     with session.report.step(" and ".join(actions)):
         status = configuration.change(
-            session, edit, running=awaited, stopped=leaving, seconds=seconds, show=watch
+            session, edit, running=awaited, stopped=leaving, seconds=seconds, watch=watch
         )
         active = [resource.id for resource in status.resources if resource.id in leaving and resource.active]
         if active:
@@ -81,7 +81,7 @@ def put(
             if failed:
                 member.run(session, session.running(), forget_script(failed))  # they outlive a resource
             drop = partial(change.drop, ids=leaving)
-            status = configuration.change(session, drop, running=awaited, seconds=seconds, show=watch)
+            status = configuration.change(session, drop, running=awaited, seconds=seconds, watch=watch)
         if any(service.copies and nodes_running(status, service.id) for service in started):
             status = _await_all(session, attempts, status, seconds)
 
@@ -121,7 +121,7 @@ def _await_all(session: Session, attempts: Attempts, status: ClusterStatus, seco
     """The status once all services and copies run or are overdue, or the cluster has settled."""
     if attempts.are_complete(status):
         return status
-    return configuration.until(session, seconds=seconds, show=attempts.are_complete)
+    return configuration.until(session, seconds=seconds, watch=attempts.are_complete)
 
 
 def abort_starts(session: Session, ids: Sequence[str]) -> None:
@@ -164,7 +164,7 @@ def run(
         except NodeError as error:
             raise _not_running(session, service.id, error.said or str(error)) from error
         status = configuration.until(
-            session, running=[service.id], seconds=seconds, show=attempts.are_hopeless, output=output
+            session, running=[service.id], seconds=seconds, watch=attempts.are_hopeless, output=output
         )
         require_running(session, status, service.id)
 
