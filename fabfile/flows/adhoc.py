@@ -137,8 +137,8 @@ def forget(session: Session, index: int) -> str:
             f"{node.name} ({node.ssh_host}) is reachable. To release it: fab cluster.nodes.terminate {name}"
         )
     changes.announce(Step(node.name, f"skip {node.ssh_host} in 'terminate'"))
-    provider.forget(index)
-    session.clear_cache()
+    with session.changing_machines():
+        provider.forget(index)
     return f"{node.name} ({node.ssh_host})"
 
 

@@ -92,8 +92,8 @@ def with_ttl(session: Session, ttl: str) -> Session:
     if spec.provider != "ec2" or not ttl:
         return session
     try:
-        end = on_ec2(session.provider).restart_lifetime(ttl)
-        session.clear_cache()
+        with session.changing_machines():
+            end = on_ec2(session.provider).restart_lifetime(ttl)
     except ValueError as error:
         text = (
             f"{named('ttl')} does not work for machines that were launched without it: {error}. To terminate"

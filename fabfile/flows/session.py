@@ -1,5 +1,6 @@
 """An open cluster: its specification, its files, its machines and the connections to them."""
 
+import itertools
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
@@ -22,6 +23,7 @@ from ..effects.ssh.runner import Remote
 from ..effects.store.home import names as names
 from ..effects.store.lock import lock
 from ..effects.store.store import Store
+from ..effects.waiting import POLL, wait_until
 
 T = TypeVar("T")
 
@@ -54,7 +56,8 @@ class Known:
 class Session:
     """An open cluster.
 
-    Machines are cached until clear_cache(), answers of nodes until a command may have changed something.
+    Answers of nodes are cached until a command may have changed something.  They and the machines are also
+    forgotten by changing_machines(), and between the attempts of wait_until().
     `batch` names more questions for each running machine, which are sent along whenever an answer is missing.
     """
 
@@ -67,11 +70,32 @@ class Session:
     batch: Sequence[Callable[["Session", Node], Sequence[Question[Any]]]] = ()
 
     def clear_cache(self) -> "Session":
-        """This session, whose caches are now empty, since time has passed or machines have changed."""
+        """This session with empty caches, for views that follow a cluster, and after a machine was lost."""
         self.known.machines = None
         self.known.answers = {}
         self.known.master = {}
         return self
+
+    @contextmanager
+    def changing_machines(self) -> Iterator[None]:
+        """For calls of the provider that boot, switch or remove machines, whether they succeed or not."""
+        try:
+            yield
+        finally:
+            self.clear_cache()
+
+    def wait_until(
+        self, condition: Callable[[], T | None], *, timeout: float, poll: float = POLL, longest: float = 0
+    ) -> T | None:
+        """Like waiting.wait_until(); each attempt after the first one looks at the cluster again."""
+        attempts = itertools.count()
+
+        def attempt() -> T | None:
+            if next(attempts):
+                self.clear_cache()
+            return condition()
+
+        return wait_until(attempt, timeout=timeout, poll=poll, longest=longest)
 
     def ask(
         self,

@@ -15,7 +15,6 @@ from ..core.pacemaker.reasons import holds, sentences
 from ..core.pacemaker.views import NodeView, ServiceView
 from ..core.spec.absence import absent_master, described
 from ..core.spec.node import Node, master, members
-from ..effects.waiting import wait_until
 from . import inventory
 from .facts import failures, pacemaker, requirements, sirikata
 from .facts.corosync import links, quorum_device
@@ -100,7 +99,7 @@ def wait_ready(session: Session, seconds: float) -> Status:
 
     def is_ready() -> bool:
         missing_before = history[-1].missing if history else []
-        current = status(session.clear_cache())
+        current = status(session)
         history.append(current)
         if current.healthy:
             return True
@@ -112,7 +111,7 @@ def wait_ready(session: Session, seconds: float) -> Status:
                 reported_holds.add(hold)
         return False
 
-    wait_until(is_ready, timeout=seconds, poll=POLL)
+    session.wait_until(is_ready, timeout=seconds, poll=POLL)
     return history[-1]
 
 

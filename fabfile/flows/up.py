@@ -12,7 +12,6 @@ from ..core.preview import Preview, Step, summary
 from ..core.releases import manifest
 from ..core.spec.cluster import ClusterSpec
 from ..effects import changes
-from ..effects.waiting import wait_until
 from . import settings
 from .alerts import phase as alerts
 from .fencing import phase as fencing
@@ -246,9 +245,7 @@ def _require_no_steps(session: Session, ordered: Phases) -> None:
     remaining: list[Step] = []
 
     def is_done() -> bool:
-        if remaining:
-            remaining.clear()
-            session.clear_cache()
+        remaining.clear()
         try:
             for phase in ordered:
                 remaining.extend(phase.steps(session))
@@ -256,7 +253,7 @@ def _require_no_steps(session: Session, ordered: Phases) -> None:
             remaining.append(Step(session.spec.name, f"check the rest, which failed: {error}"))
         return not remaining
 
-    if wait_until(is_done, timeout=_SETTLE_TIMEOUT, longest=2.0):
+    if session.wait_until(is_done, timeout=_SETTLE_TIMEOUT, longest=2.0):
         return
     name = session.spec.name
     lines = [f"{name} still differs from its specification. These steps remain:"]

@@ -1,7 +1,6 @@
 """What a cluster lacks, and waiting until it lacks nothing."""
 
 from dataclasses import replace
-from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -13,6 +12,7 @@ from fabfile.flows.services import views
 from fabfile.flows.status import Status
 from fabfile.tasks.show import clusters
 from tests import builders
+from tests.flows.fakes import opened
 from tests.flows.simulated import Cluster
 
 
@@ -71,8 +71,7 @@ def test_it_is_waited_for_and_told_only_when_something_changes(monkeypatch: pyte
     looks = [lost, starting, starting, WHOLE, lost]
     monkeypatch.setattr(status, "status", lambda session: looks.pop(0))
     monkeypatch.setattr(status, "POLL", 0.01)
-    session: Any = SimpleNamespace(report=Notes())
-    session.clear_cache = lambda: session
+    session = replace(opened(builders.spec()), report=Notes())
     assert status.wait_ready(session, 20) is WHOLE
     assert looks == [lost]
     assert session.report.said == ["waiting: there is no quorum", "waiting: web is starting"]
@@ -81,8 +80,7 @@ def test_it_is_waited_for_and_told_only_when_something_changes(monkeypatch: pyte
 def test_when_the_time_is_over_the_last_look_is_answered(monkeypatch: pytest.MonkeyPatch) -> None:
     lost = replace(WHOLE, quorate=False)
     monkeypatch.setattr(status, "status", lambda session: lost)
-    session: Any = SimpleNamespace(report=Silent())
-    session.clear_cache = lambda: session
+    session = opened(builders.spec())
     assert status.wait_ready(session, 0) is lost
 
 

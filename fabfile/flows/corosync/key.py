@@ -8,7 +8,6 @@ from ...core.errors import ClusterError
 from ...core.preview import Step
 from ...core.spec.node import node_name
 from ...effects import changes, keys
-from ...effects.waiting import wait_until
 from ..facts.corosync import in_force, known_statuses
 from ..nodes import credentials
 from ..puppet import master as puppet_master
@@ -42,11 +41,11 @@ def rekey(session: Session, new: bytes) -> None:
 
     def missed() -> bool:
         nonlocal statuses
-        statuses = _running(session.clear_cache())
+        statuses = _running(session)
         return not off & _member_ids(statuses.values())
 
     # A machine may have been cut a moment ago: the others must miss it first.
-    wait_until(missed, timeout=_MISSED_TIMEOUT)
+    session.wait_until(missed, timeout=_MISSED_TIMEOUT)
     nodes = [node for node in session.members() if node.name in statuses]
     if members := [node for node in nodes if statuses[node.name].quorate]:
         # Those without quorum run no services, and get the key at their next start.

@@ -11,7 +11,6 @@ from ...core.spec.capabilities import may_run
 from ...core.spec.node import Node
 from ...core.templates import script
 from ...effects import changes
-from ...effects.waiting import wait_until
 from .. import status
 from ..facts import pacemaker
 from ..pacemaker import member, quorum
@@ -61,8 +60,8 @@ def drill(session: Session, index: int, *, force: bool = False) -> Drill:
 
     session.remote.forget(node)
     with session.report.step(f"wait for {node.name}"):
-        wait_until(lambda: not _online(session, others, node), timeout=_GONE_TIMEOUT)
-        joined = wait_until(lambda: _online(session, others, node), timeout=limit)
+        session.wait_until(lambda: not _online(session, others, node), timeout=_GONE_TIMEOUT)
+        joined = session.wait_until(lambda: _online(session, others, node), timeout=limit)
     result = Drill(node=node.name, fenced=fenced, back=time.monotonic() - started if joined else None)
     _require_cut(session, node, started)
     return result
@@ -82,8 +81,8 @@ def _status_after_earlier_test(session: Session, node: Node) -> status.Status:
 
     others = running_beside(session, node)
     with session.report.step(f"wait for {node.name}, which was just fenced"):
-        wait_until(lambda: _online(session, others, node), timeout=limit)
-    return status.status(session.clear_cache())
+        session.wait_until(lambda: _online(session, others, node), timeout=limit)
+    return status.status(session)
 
 
 def _fence(session: Session, others: list[Node], node: Node, seconds: int) -> None:
@@ -167,7 +166,7 @@ def _problems(session: Session, node: Node, cluster: status.Status, *, force: bo
 def _online(session: Session, others: list[Node], node: Node) -> bool:
     """Whether the other nodes count the node as a member; nodes that cannot tell are queried again."""
     try:
-        cluster = pacemaker.look(session.clear_cache(), others).found
+        cluster = pacemaker.look(session, others).found
     except ClusterError:
         return False
     return cluster is not None and node.name in cluster.online

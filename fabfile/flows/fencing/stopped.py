@@ -9,7 +9,6 @@ from ...core.spec.node import Node, members, node_name
 from ...core.templates import script
 from ...effects import changes
 from ...effects.providers.base import Hypervisor
-from ...effects.waiting import wait_until
 from ..facts import pacemaker
 from ..pacemaker import member
 from ..session import Session
@@ -70,7 +69,7 @@ def settle(session: Session, machines: Sequence[Node]) -> None:
 
     def settled() -> bool:
         """Whether the cluster is waiting to fence none of the nodes that are off."""
-        status = pacemaker.look(session.clear_cache(), running).found
+        status = pacemaker.look(session, running).found
         if status is None or not status.fenced:
             return True
         if status.quorate:
@@ -80,4 +79,4 @@ def settle(session: Session, machines: Sequence[Node]) -> None:
         return True
 
     with session.report.step(f"wait for the fencing of {', '.join(sorted(off))}"):
-        wait_until(settled, timeout=SETTLE_TIMEOUT)
+        session.wait_until(settled, timeout=SETTLE_TIMEOUT)

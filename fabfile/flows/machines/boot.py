@@ -93,8 +93,8 @@ def launch(session: Session, roles: Collection[Role] = ROLES) -> tuple[list[Node
     # The replacements of machines that disappeared have other keys.
     credentials.keep_machines(session, {node.id for node in existing})
     with session.report.step("boot the machines"):
-        machines = list(session.provider.boot(make_user_data, session.report, roles))
-        session.clear_cache()
+        with session.changing_machines():
+            machines = list(session.provider.boot(make_user_data, session.report, roles))
         elsewhere.refuse(session, machines)
     contact.require_living(session, machines)
     verb = "joined" if spec.provider == "adhoc" else "booted"

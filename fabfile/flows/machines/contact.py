@@ -32,7 +32,7 @@ def wait_running(session: Session, wanted: set[str], timeout: float) -> list[Nod
     seen: dict[str, Node] = {}
 
     def settled() -> bool:
-        machines = session.clear_cache().machines()
+        machines = session.machines()
         if unlisted := wanted - {node.id for node in machines}:
             _refuse_displaced(session, unlisted, machines)
         seen.update((node.id, node) for node in machines if node.id in wanted)
@@ -41,7 +41,7 @@ def wait_running(session: Session, wanted: set[str], timeout: float) -> list[Nod
         all_run = wanted <= seen.keys() and all(node.running for node in seen.values())
         return all_run or any(node.gone for node in seen.values())
 
-    wait_until(settled, timeout=timeout, poll=LOOK)
+    session.wait_until(settled, timeout=timeout, poll=LOOK)
     require_living(session, list(seen.values()))
 
     failures: dict[str, ClusterError] = {}

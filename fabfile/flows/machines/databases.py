@@ -3,7 +3,6 @@
 from ...core.postgresql import etcd, resources
 from ...core.spec.database import LEAST_NODES, Database, majority
 from ...core.spec.node import Node
-from ...effects.waiting import wait_until
 from ..facts import pacemaker, patroni, postgresql
 from ..pacemaker import primaries
 from ..session import Session
@@ -59,11 +58,10 @@ def wait(session: Session) -> None:
         return
 
     def current() -> bool:
-        session.clear_cache()
         return all(primaries.is_settled(session, database) for database in session.spec.databases)
 
     with session.report.step("wait for the copies of databases"):
-        if not wait_until(current, timeout=_BACK, poll=0.5, longest=5):
+        if not session.wait_until(current, timeout=_BACK, poll=0.5, longest=5):
             for database in session.spec.databases:
                 primaries.require_writable(session, database)
             session.report.warn(f"not all copies are current: fab cluster.status {session.spec.name}")

@@ -142,7 +142,7 @@ def _wait(session: Session, names: Sequence[str]) -> bool:
     """Wait until those members are part of a majority; returns whether they are."""
 
     def healthy() -> bool:
-        states = patroni.etcd_states(session.clear_cache())
+        states = patroni.etcd_states(session)
         return all(name in states and states[name].healthy for name in names)
 
     return bool(wait_until(healthy, timeout=_TIMEOUT, poll=0.5, longest=3))

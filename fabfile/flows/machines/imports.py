@@ -56,8 +56,8 @@ def import_nodes(session: Session, ids: Sequence[str], *, user: str = "", pem: s
     # Before the tags: a cluster that never had machines is destroyed without a query to EC2.
     keyed = session.store.state().keyed
     session.store.update_state(keyed=keyed | {node.id: node.host_pattern for node in nodes})
-    ec2.import_nodes(indexes)
-    session.clear_cache()
+    with session.changing_machines():
+        ec2.import_nodes(indexes)
     return [replace(node, user=spec.user) for node in nodes]
 
 
@@ -198,8 +198,8 @@ def release(session: Session, index: int, *, user: str = "", pem: str = "") -> N
             host.find(session).sudo(forget_script([node.certname(name)]))
         except ClusterError as error:
             session.report.warn(f"the Puppet master may still have the certificate of {node.name}: {error}")
-        ec2.release_node(node)
-    session.clear_cache()
+        with session.changing_machines():
+            ec2.release_node(node)
     session.remote.forget(node)
     credentials.forget_machine(session, node)
     return node

@@ -84,8 +84,9 @@ def _switch(session: Session, index: int, act: Callable[[Node], None], action: s
     changes.begin()
 
     session.remote.forget(node)
-    act(node)
-    switched = session.clear_cache().node(index)
+    with session.changing_machines():
+        act(node)
+    switched = session.node(index)
     # A machine that was never contacted, or whose key is missing here, does not accept our login yet.
     if switched.running and switched.id in session.store.state().keyed and not session.key_problem():
         with session.report.step(f"wait for {switched.name}"):

@@ -46,16 +46,16 @@ def terminate(session: Session, *, delete_data: bool = False) -> list[Node]:
 
         cleanup.forget_nodes(session)
         removed: list[Node] = []
-        if machines:
-            with session.report.step("terminate the machines"):
-                if session.spec.provider == "adhoc":
-                    fencing.suspend(session, machines)
-                for node in machines:
-                    session.remote.forget(node)
-                removed += session.provider.terminate(machines, session.report)
-        removed += session.provider.release(session.report)
-        session.store.forget_runtime()
-        session.clear_cache()
+        with session.changing_machines():
+            if machines:
+                with session.report.step("terminate the machines"):
+                    if session.spec.provider == "adhoc":
+                        fencing.suspend(session, machines)
+                    for node in machines:
+                        session.remote.forget(node)
+                    removed += session.provider.terminate(machines, session.report)
+            removed += session.provider.release(session.report)
+            session.store.forget_runtime()
         return sorted(removed, key=lambda node: node.index)
 
 
@@ -137,6 +137,5 @@ def end_node(session: Session, node: Node) -> None:
             except NodeError as error:  # the others fence it instead
                 session.report.warn(f"{error}. Its services start elsewhere once it is terminated")
         session.remote.forget(node)
-        with session.report.step(f"terminate {node.name}"):
+        with session.report.step(f"terminate {node.name}"), session.changing_machines():
             session.provider.terminate([node], session.report)
-    session.clear_cache()

@@ -6,7 +6,6 @@ from ...core.pacemaker.formation import maintenance_script
 from ...core.pacemaker.status import ClusterStatus
 from ...core.preview import Step
 from ...effects import changes
-from ...effects.waiting import wait_until
 from ..session import Session
 from . import configuration, member, quorum, settling
 
@@ -33,7 +32,7 @@ def switch(session: Session, *, on: bool, index: int | None = None, service: str
         return target
 
     def is_applied() -> bool:
-        current = quorum.require(session.clear_cache())
+        current = quorum.require(session)
         return _in_maintenance(current, node, service) in (on, None)
 
     action = "maintenance on: Pacemaker does not monitor, start or stop it" if on else "maintenance off"
@@ -43,7 +42,7 @@ def switch(session: Session, *, on: bool, index: int | None = None, service: str
             member.run(session, session.running(), maintenance_script(node, on=on))
         else:
             configuration.change(session, lambda cib: edit.hold(cib, service, on=on), seconds=0)
-        if not wait_until(is_applied, timeout=_TIMEOUT):
+        if not session.wait_until(is_applied, timeout=_TIMEOUT):
             text = f"{target} is not in maintenance yet. To check it, run on a node: crm_mon -1"
             if not on:
                 text = (

@@ -6,7 +6,6 @@ from ...core.postgresql import etcd, resources
 from ...core.postgresql.patroni import NOBODY, SYNCHRONOUS
 from ...core.spec.database import Database
 from ...core.spec.node import Node
-from ...effects.waiting import wait_until
 from ..facts import pacemaker, patroni, postgresql
 from ..session import Session
 
@@ -62,12 +61,12 @@ def switch_over(session: Session, database: Database, primary: str, candidate: s
     """Make a streaming standby the primary, and wait until it accepts writes.  Raises ClusterError."""
 
     def switched() -> bool:
-        view = postgresql.view(session.clear_cache(), database)
+        view = postgresql.view(session, database)
         return view.primary == candidate and view.state == "running"
 
     with session.report.step(f"make {candidate} the primary of {database.id}"):
         patroni.request(session, primary, "switch_over", database=database.id, candidate=candidate)
-        if not wait_until(switched, timeout=_TIMEOUT, poll=0.5, longest=2):
+        if not session.wait_until(switched, timeout=_TIMEOUT, poll=0.5, longest=2):
             require_writable(session, database)
             raise ClusterError(
                 f"{candidate} has not become the primary: fab postgresql.status {session.spec.name}"

@@ -69,7 +69,7 @@ def add(
 
     with nullcontext() if known else _explain_failure(session, database):
         copies.ensure(session, database)
-    view = facts.view(session.clear_cache(), database)
+    view = facts.view(session, database)
     if view.state == "read-only":  # the statements below would wait for ever
         view = copies.wait(session, database)
     if known and view.primary:

@@ -44,7 +44,7 @@ def backup(session: Session, database_id: str, to: str = "", *, full: bool = Fal
     changes.begin(Step(database_id, f"back it up to {database.backup}"))
 
     copies.ensure(session, database)
-    if "archive_mode" in facts.view(session.clear_cache(), database).restart:
+    if "archive_mode" in facts.view(session, database).restart:
         raise ClusterError(
             f"the servers of {database_id} must restart once before their first backup: fab"
             f" postgresql.restart {session.spec.name} {database_id}. Then run the same command again"

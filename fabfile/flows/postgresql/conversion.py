@@ -17,7 +17,6 @@ from ...core.preview import Step
 from ...core.spec.database import Database
 from ...core.spec.node import Node
 from ...effects import changes
-from ...effects.waiting import wait_until
 from ..facts import pacemaker, patroni
 from ..facts import postgresql as facts
 from ..machines import etcd
@@ -211,9 +210,9 @@ def _recreate(session: Session, database: Database, node: Node) -> None:
 
 def _await_primary(session: Session, database: Database) -> DatabaseView:
     def has_primary() -> bool:
-        return bool(facts.view(session.clear_cache(), database).primary)
+        return bool(facts.view(session, database).primary)
 
-    if not wait_until(has_primary, timeout=_TIMEOUT, poll=1, longest=3):
+    if not session.wait_until(has_primary, timeout=_TIMEOUT, poll=1, longest=3):
         raise _no_primary(session, database)
     return facts.view(session, database)
 
@@ -230,11 +229,11 @@ def _await_streaming(session: Session, database: Database, name: str) -> None:
     """Wait for a standby, as long as its base backup takes.  Raises ClusterError."""
 
     def state() -> str:
-        view = facts.view(session.clear_cache(), database)
+        view = facts.view(session, database)
         states = {copy.node: copy.state for copy in view.copies}
         return states[name] if view.primary else ""
 
-    while not wait_until(lambda: state() == "streaming", timeout=_TIMEOUT, poll=1, longest=3):
+    while not session.wait_until(lambda: state() == "streaming", timeout=_TIMEOUT, poll=1, longest=3):
         if state() not in ("copying", "catchup"):
             names = f"{session.spec.name} {database.id}"
             raise ClusterError(

@@ -11,7 +11,6 @@ from ...core.spec.database import LOCALE, Database
 from ...core.spec.node import Node
 from ...effects import keys
 from ...effects.store import log
-from ...effects.waiting import wait_until
 from ..facts import backups, pacemaker, patroni
 from ..facts import postgresql as facts
 from ..machines import etcd
@@ -123,18 +122,19 @@ def wait(session: Session, database: Database) -> DatabaseView:
     A standby that takes longer is a note.  Raises ClusterError if there is no primary, or its commits wait.
     """
 
-    def settled() -> bool:
-        return primaries.is_settled(session.clear_cache(), database)
+    def settles() -> bool:
+        is_settled = partial(primaries.is_settled, session, database)
+        return bool(session.wait_until(is_settled, timeout=_TIMEOUT, poll=0.5, longest=2))
 
     def awaits_first_standby() -> bool:
-        view = facts.view(session.clear_cache(), database)
+        view = facts.view(session, database)
         return view.state == "read-only" and any(copy.state in ("copying", "catchup") for copy in view.copies)
 
     with_data = {name for name, server in patroni.servers(session, database).items() if server.data}
     candidates = patroni.election(session, database).candidates
     if not candidates or with_data.intersection(candidates):
         with session.report.step(f"wait for the primary and the standbys of {database.id}"):
-            while not wait_until(settled, timeout=_TIMEOUT, poll=0.5, longest=2) and awaits_first_standby():
+            while not settles() and awaits_first_standby():
                 session.report.note(f"{database.id} accepts writes once its first standby is cloned")
 
     view = facts.view(session, database)

@@ -54,9 +54,9 @@ def restore(
     else:
         changes.begin(Step(database.id, f"restore it to {when}"))
         _retarget(session, source, moment, pending.node if pending else "")
-    copies.ensure(session.clear_cache(), database)
+    copies.ensure(session, database)
     follow_databases(session)  # the restored state may lack the exporter's role
-    return facts.view(session.clear_cache(), database), {}
+    return facts.view(session, database), {}
 
 
 def _require_same(database: Database, wanted: Database) -> None:
@@ -95,7 +95,7 @@ def _prepare(session: Session, database: Database, moment: datetime | None, dele
         pending = restore_beside(session, database, stopped, moment)
     except ClusterError as error:
         try:
-            copies.ensure(session.clear_cache(), database)
+            copies.ensure(session, database)
         except ClusterError as start_error:
             session.report.warn(str(start_error))
         raise ClusterError(f"{error}\n{database.id} keeps its present data") from error

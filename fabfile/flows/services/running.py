@@ -137,7 +137,7 @@ def abort_starts(session: Session, ids: Sequence[str]) -> None:
 def refused(session: Session, ids: Sequence[str]) -> bool:
     """Whether the cluster certainly has none of those services, whatever the output of a change was."""
     try:
-        services = pacemaker.services(session.clear_cache(), session.running())
+        services = pacemaker.services(session, session.running())
     except ClusterError:
         return False
     return services.keys().isdisjoint(ids)

@@ -7,7 +7,6 @@ from ...core.errors import NotFound
 from ...core.pacemaker.views import ServiceView
 from ...core.spec.database import Database
 from ...core.spec.service import Service
-from ...effects.waiting import wait_until
 from ..facts import failures, pacemaker
 from ..releases import secrets
 from ..session import Session
@@ -32,8 +31,6 @@ def find(session: Session, service_id: str, *, wait: float = 0) -> ServiceView:
     reported = set[str]()
 
     def is_running() -> bool:
-        if history:
-            session.clear_cache()
         views = {view.id: view for view in overview(session)}
         if service_id not in views:
             raise _unknown(session, service_id, list(views))
@@ -46,7 +43,7 @@ def find(session: Session, service_id: str, *, wait: float = 0) -> ServiceView:
             reported.add(reason)
         return False
 
-    wait_until(is_running, timeout=wait)
+    session.wait_until(is_running, timeout=wait)
     view = history[-1]
     service = session.spec.service(service_id)
     # The last output of a service that was stopped, or waits for others, is irrelevant.

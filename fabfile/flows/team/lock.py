@@ -157,8 +157,6 @@ def _when_free(session: Session, attempt: Callable[[], list[Reply]], wait: float
     holders: list[str] = []
 
     def is_free() -> bool:
-        if holders:
-            session.clear_cache()
         replies[:] = attempt()
         holder = next((reply.holder for reply in replies if reply.holder), None)
         if holder and holder not in holders:
@@ -167,7 +165,7 @@ def _when_free(session: Session, attempt: Callable[[], list[Reply]], wait: float
                 session.report.note(f"waiting up to {wait:g} s for the lock, which {holder} holds")
         return holder is None
 
-    if not wait_until(is_free, timeout=wait, poll=1.0):
+    if not session.wait_until(is_free, timeout=wait, poll=1.0):
         raise StoreError(lock.busy_message(session.spec.name, holders[-1]))
     return replies
 

@@ -9,6 +9,7 @@ from fabfile.core.errors import ClusterError
 from fabfile.core.result import Result
 from fabfile.core.spec.node import Node
 from fabfile.effects.changes import DryRun
+from fabfile.flows import session as sessions
 from fabfile.flows.corosync import distribute, key
 from fabfile.flows.puppet import master as puppet_master
 from fabfile.flows.session import Session
@@ -146,12 +147,12 @@ def test_a_step_that_fails_leaves_the_old_key_everywhere(cluster: Watched, step:
 def test_a_node_that_was_just_switched_off_is_missed_first(
     cluster: Watched, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    def meanwhile(condition: Callable[[], bool], *, timeout: float) -> bool:
+    def meanwhile(condition: Callable[[], bool], **_: float) -> bool:
         assert not condition()
         del cluster.loaded["node2"], cluster.heard["node2"]
         return condition()
 
-    monkeypatch.setattr(key, "wait_until", meanwhile)
+    monkeypatch.setattr(sessions, "wait_until", meanwhile)
     cluster.machines = [*nodes(2), node(2, state="stopped")]
     distribute.rotate_key(cluster.session)
     assert cluster.heard["node0"] == cluster.heard["node1"] == cluster.served != b"first"
