@@ -91,15 +91,11 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
     ]
 
 
-def apply(session: Session, steps: Sequence[Step]) -> list[str]:
-    changed = []
+def apply(session: Session, steps: Sequence[Step]) -> None:
     if any(step.action == _CONFIGURE for step in steps):
         configure(session)
-        changed.append("updated the receivers of alerts")
     if any(step.action == _AGENT for step in steps):
         configuration.change(session, monitor.put_agent, seconds=0)
-        changed.append("Pacemaker reports to the timeline")
-    return changed
 
 
 def configure(session: Session) -> None:

@@ -42,18 +42,14 @@ def plan(spec: ClusterSpec, access: NetworkAccess | None) -> list[Step]:
     return steps
 
 
-def apply(session: Session, steps: Sequence[Step]) -> list[str]:
+def apply(session: Session, steps: Sequence[Step]) -> None:
     """Take the steps; no machine restarts."""
     assert is_local(session.provider)
-    changed = []
     for step in steps:
         if step == Step(session.spec.name, _SERVE):
             session.provider.serve_archive()
-            changed.append("this host serves Debian's archive")
         else:
             session.provider.reconcile_outbound()
-            changed.append("outbound access is on" if session.spec.outbound else "outbound access is off")
-    return changed
 
 
 PHASE = Phase(gather=gather, plan=plan, apply=apply)

@@ -41,11 +41,10 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
     return steps
 
 
-def apply(session: Session, steps: Sequence[Step]) -> list[str]:
+def apply(session: Session, steps: Sequence[Step]) -> None:
     names = {step.subject for step in steps}
     nodes = [node for node in session.running() if node.name in names]
     hosts.write_names(session, nodes, session.living())
-    return [f"repaired /etc/hosts on {node.name}" for node in nodes]
 
 
 PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply)

@@ -96,17 +96,15 @@ def rehearse(session: Session, steps: Sequence[Step]) -> None:
     require_room(session.spec, gather(session))
 
 
-def apply(session: Session, steps: Sequence[Step]) -> list[str]:
+def apply(session: Session, steps: Sequence[Step]) -> None:
     spec = session.spec
     facts = gather(session)
     require_room(spec, facts)
     running = {node.name: node for node in session.running()}
 
-    changed = []
     for database in spec.databases:
         if database.id in facts.roleless:
             session.remote.sudo(running[facts.roleless[database.id]], state.role_script(database))
-            changed.append(f"{database.id} has the role {exporters.USER}")
 
     names = [name for name in facts.nodes if any(step.subject == name for step in steps)]
     if names:
@@ -114,8 +112,6 @@ def apply(session: Session, steps: Sequence[Step]) -> list[str]:
         nodes = [running[name] for name in names]
         with session.report.step(action):
             session.remote.fan_out(nodes, action, lambda node: _update(session, node, facts.nodes[node.name]))
-        changed.append(f"{'set up' if spec.metrics else 'removed'} the exporters on {listed(names)}")
-    return changed
 
 
 def _update(session: Session, node: Node, present: State) -> None:

@@ -129,7 +129,7 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
     steps = _plan_etcd(spec, facts) if facts.databases else []
     for database_id, database in facts.databases.items():
         if not database.converted:
-            steps.append(Step(database_id, "convert it to Patroni"))
+            steps.append(Step(database_id, "convert it to Patroni", effect="restart"))
         for node in database.uninstalled:
             steps.append(Step(node, f"install the packages of {database_id}"))
         for node, paths in database.outdated.items():

@@ -66,11 +66,8 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
     return steps
 
 
-def apply(session: Session, steps: Sequence[Step]) -> list[str]:
-    lost = gather(session).archives
-    changed = provision.provision(session)
-    changed += [f"sent the archive of {subject}" for subject in lost]
-    return changed
+def apply(session: Session, steps: Sequence[Step]) -> None:
+    provision.provision(session)
 
 
 PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply)

@@ -49,7 +49,7 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
     return steps
 
 
-def apply(session: Session, steps: Sequence[Step]) -> list[str]:
+def apply(session: Session, steps: Sequence[Step]) -> None:
     facts = gather(session)
 
     def move(owners: Sequence[Owner]) -> tuple[Owner, ...]:
@@ -57,7 +57,6 @@ def apply(session: Session, steps: Sequence[Step]) -> list[str]:
 
     spec = session.spec
     session.save_spec(replace(spec, services=move(spec.services), databases=move(spec.databases)))
-    return [f"moved the address of {step.subject} to the new network" for step in steps]
 
 
 def _in_network(address: str, facts: Facts) -> str:

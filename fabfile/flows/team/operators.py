@@ -109,10 +109,9 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
     return [Step(name, action) for name, differences in facts.items() for action in differences]
 
 
-def apply(session: Session, steps: Sequence[Step]) -> list[str]:
+def apply(session: Session, steps: Sequence[Step]) -> None:
     names = list(dict.fromkeys(step.subject for step in steps))
     _correct(session, [node for node in session.living() if node.name in names])
-    return [f"updated the operators' keys on {listed(names)}"]
 
 
 PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply)
