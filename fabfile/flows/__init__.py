@@ -22,8 +22,10 @@ if TYPE_CHECKING:
     from . import inventory as inventory
     from . import local as local
     from . import machines as machines
+    from . import maintenance as maintenance
     from . import membership as membership
     from . import metrics as metrics
+    from . import node_types as node_types
     from . import nodes as nodes
     from . import overview as overview
     from . import pacemaker as pacemaker

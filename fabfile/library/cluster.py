@@ -62,12 +62,12 @@ if TYPE_CHECKING:
     from ..flows.fencing.drill import Drill
     from ..flows.fencing.views import FencingStatus
     from ..flows.inventory import Inventory
+    from ..flows.node_types import Typed
     from ..flows.puppet.master import MasterResult
     from ..flows.services.deploy import Deployed, ReleaseView
     from ..flows.services.secrets import SecretView
     from ..flows.session import Session
     from ..flows.sirikata.rollout import RolledOut
-    from ..flows.sirikata.types import Typed
     from ..flows.status import Status
     from ..flows.up import Run
     from ..flows.watch import Event
@@ -519,7 +519,7 @@ class Cluster:
         `node`, `service`: only for the services on that node, or for that service.  Returns a phrase for the
         target.
         """
-        switch = flows.postgresql.maintenance.switch
+        switch = flows.maintenance.switch
         return self._do("cluster.maintenance", switch, on=on, index=node, service=service)
 
     # Corosync: its key, its configuration, and the membership as each node sees it
@@ -955,7 +955,7 @@ class Cluster:
 
     def set_type(self, index: int, kind: str) -> "Typed":
         """Set a node's type, or `default` for none.  `redis` and `cdn` also run their service there."""
-        return self._do("cluster.nodes.set-type", flows.sirikata.types.set_type, index, kind)
+        return self._do("cluster.nodes.set-type", flows.node_types.set_type, index, kind)
 
     # Several operators
 

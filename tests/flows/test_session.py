@@ -15,11 +15,11 @@ from fabfile.effects.providers import provider_for
 from fabfile.effects.store.home import home
 from fabfile.effects.store.store import Store
 from fabfile.flows import inventory, session, status
+from fabfile.flows import node_types as types
 from fabfile.flows.machines import boot, power
 from fabfile.flows.nodes import commands, credentials
 from fabfile.flows.services import logs, move
 from fabfile.flows.session import Session
-from fabfile.flows.sirikata import types
 from fabfile.library import preview
 from tests.builders import node, nodes, service, spec
 

@@ -22,8 +22,9 @@ from ..nodes import credentials
 from ..pacemaker import quorum
 from ..puppet import host
 from ..puppet import master as puppet_master
+from ..replicas import databases
 from ..session import Session
-from . import contact, data_restore, data_save, databases, hosts
+from . import contact, data_restore, data_save, hosts
 
 RELEASE_TIMEOUT = 1800.0  # seconds without output while packages are removed
 

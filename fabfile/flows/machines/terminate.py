@@ -11,8 +11,9 @@ from ..fencing import setup as fencing
 from ..nodes import charges
 from ..pacemaker import quorum, settling
 from ..puppet import cleanup
+from ..replicas import backups, databases
 from ..session import Session
-from . import backups, data_removals, data_save, databases
+from . import data_removals, data_save
 
 
 def terminate(session: Session, *, delete_data: bool = False) -> list[Node]:

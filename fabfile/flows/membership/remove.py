@@ -12,11 +12,12 @@ from ...effects.providers import is_ec2
 from ..corosync import distribute, key
 from ..facts import patroni
 from ..fencing import setup as fencing
-from ..machines import databases, etcd, hosts, terminate
+from ..machines import hosts, terminate
 from ..nodes import credentials
 from ..pacemaker import member, quorum, settling
 from ..puppet import host, provision
 from ..puppet import master as puppet_master
+from ..replicas import databases, etcd
 from ..session import Session
 from . import votes
 

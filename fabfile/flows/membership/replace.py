@@ -4,8 +4,9 @@ from dataclasses import replace
 
 from ...core.errors import Problem, UsageError, named
 from .. import adhoc
-from ..machines import data_restore, data_save, databases, terminate
+from ..machines import data_restore, data_save, terminate
 from ..pacemaker import quorum, settling
+from ..replicas import databases
 from ..session import Session
 from . import add
 

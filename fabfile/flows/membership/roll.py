@@ -14,9 +14,9 @@ from ...effects import changes
 from ..corosync import distribute, form
 from ..facts import pacemaker
 from ..facts.corosync import known_statuses
-from ..machines import databases
 from ..nodes import commands, updates
 from ..pacemaker import member, quorum, settling, standby
+from ..replicas import databases
 from ..session import Session
 
 # Receives the name of a node and lines of its output.

@@ -10,7 +10,6 @@ if TYPE_CHECKING:
     from . import backups as backups
     from . import conversion as conversion
     from . import copies as copies
-    from . import maintenance as maintenance
     from . import password as password
     from . import phase as phase
     from . import remove as remove

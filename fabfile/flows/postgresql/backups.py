@@ -15,9 +15,9 @@ from ...core.spec.node import Node
 from ...effects import changes
 from ..facts import backups, patroni
 from ..facts import postgresql as facts
-from ..machines.backups import back_up
 from ..pacemaker import quorum, settling
 from ..puppet import programs
+from ..replicas.backups import back_up
 from ..session import Session
 from . import conversion, copies, servers, views
 

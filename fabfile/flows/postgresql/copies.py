@@ -13,8 +13,8 @@ from ...effects import keys
 from ...effects.store import log
 from ..facts import backups, pacemaker, patroni
 from ..facts import postgresql as facts
-from ..machines import etcd
 from ..pacemaker import configuration, primaries
+from ..replicas import etcd
 from ..services import addresses
 from ..session import Session
 from . import conversion, recovery, servers

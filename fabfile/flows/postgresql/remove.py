@@ -9,9 +9,9 @@ from ...core.spec.relations import needed_by
 from ...effects import changes
 from ..facts import backups, patroni
 from ..facts import postgresql as facts
-from ..machines import etcd
 from ..metrics.switch import follow_databases
 from ..pacemaker import configuration, quorum, settling
+from ..replicas import etcd
 from ..services import addresses
 from ..session import Session
 from . import views

@@ -14,9 +14,9 @@ from ...effects import changes
 from ..facts import backups, pacemaker, patroni
 from ..facts import postgresql as facts
 from ..facts.backups import PendingRestore
-from ..machines.backups import back_up, require_clean, restore_beside, stop
 from ..metrics.switch import follow_databases
 from ..pacemaker import quorum, settling
+from ..replicas.backups import back_up, require_clean, restore_beside, stop
 from ..session import Session
 from . import add, conversion, copies, servers, views
 

@@ -8,7 +8,6 @@ if TYPE_CHECKING:
     from . import packages as packages
     from . import presets as presets
     from . import rollout as rollout
-    from . import types as types
 
 
 __getattr__ = loader(__name__)

@@ -6,11 +6,12 @@ import pytest
 
 from fabfile.core.errors import ClusterError, NodeError
 from fabfile.core.pacemaker.formation import TIMEOUT, until_script
+from fabfile.flows import node_types as types
 from fabfile.flows.facts import pacemaker
 from fabfile.flows.pacemaker import member, settling
 from fabfile.flows.services import add, apply, move, remove
 from fabfile.flows.session import Session
-from fabfile.flows.sirikata import presets, types
+from fabfile.flows.sirikata import presets
 from tests.builders import service
 from tests.flows.simulated import Cluster
 

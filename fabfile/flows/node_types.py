@@ -5,14 +5,14 @@ A new type is prepared completely before the capability is set; an old type lose
 
 from dataclasses import dataclass
 
-from ...core.errors import ClusterError, UsageError
-from ...core.pacemaker.views import ServiceView
-from ...core.preview import Step
-from ...core.services.difference import differing
-from ...core.spec.capabilities import by_name, holders, node_type, with_type
-from ...core.spec.node import Node
-from ...core.spec.service import Service
-from ...core.spec.types import (
+from ..core.errors import ClusterError, UsageError
+from ..core.pacemaker.views import ServiceView
+from ..core.preview import Step
+from ..core.services.difference import differing
+from ..core.spec.capabilities import by_name, holders, node_type, with_type
+from ..core.spec.node import Node
+from ..core.spec.service import Service
+from ..core.spec.types import (
     CAPABILITY,
     DEFAULT,
     TYPES,
@@ -20,15 +20,15 @@ from ...core.spec.types import (
     required_capability,
     type_name_problems,
 )
-from ...effects import changes
-from ..nodes import commands
-from ..pacemaker import capabilities, configuration, quorum, settling
-from ..puppet import agents
-from ..puppet import master as puppet_master
-from ..releases import phase as releases
-from ..services import add, remove, views
-from ..session import Session
-from . import presets
+from ..effects import changes
+from .nodes import commands
+from .pacemaker import capabilities, configuration, quorum, settling
+from .puppet import agents
+from .puppet import master as puppet_master
+from .releases import phase as releases
+from .services import add, remove, views
+from .session import Session
+from .sirikata import presets
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -1,10 +1,10 @@
 """Maintenance also holds for Patroni: it must not elect a primary that the address cannot follow."""
 
-from ...effects import changes
-from ..facts import patroni
-from ..pacemaker import maintenance
-from ..session import Session
-from . import servers
+from ..effects import changes
+from .facts import patroni
+from .pacemaker import maintenance
+from .postgresql import servers
+from .session import Session
 
 
 def switch(session: Session, *, on: bool, index: int | None = None, service: str = "") -> str:
