@@ -61,6 +61,12 @@ def text(file: str) -> str:
     return (ROOT / "templates" / file).read_text(encoding="utf-8")
 
 
+@lru_cache
+def program(file: str) -> str:
+    """The text of a whole program for nodes, in `data/programs/`."""
+    return (ROOT / "data" / "programs" / file).read_text(encoding="utf-8")
+
+
 @lru_cache(maxsize=1)
 def _environment() -> "Environment":
     from jinja2 import Environment, FileSystemLoader, StrictUndefined  # 0.16 s that `fab --list` need not pay

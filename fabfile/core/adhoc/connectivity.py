@@ -13,7 +13,7 @@ from itertools import combinations
 from typing import Final
 
 from ..errors import Problem
-from ..templates import render, script
+from ..templates import program, script
 
 UDP_PORT: Final = 5405
 TCP_PORT: Final = 8140
@@ -40,7 +40,7 @@ class Probe:
 
 def probe_script() -> str:
     """Asks the other hosts, and replies to them, for at most 6 s.  Standard input: `probe_input`."""
-    return script("adhoc/probe.sh", program=render("adhoc/probe.pl"))
+    return script("adhoc/probe.sh", program=program("adhoc/probe.pl"))
 
 
 def probe_input(

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 
 from ..spec.cluster import ClusterSpec
 from ..spec.ec2 import NEVER, TTL
-from ..templates import script, text
+from ..templates import program, script
 from .tags import TAG_ENDS, tags_of
 
 if TYPE_CHECKING:
@@ -53,6 +53,6 @@ def lifetime_files(spec: ClusterSpec) -> Mapping[str, str]:
     if not spec.ec2.ttl:
         return {}
     return {
-        "lifetime": text("cloud-init/lifetime.py"),
+        "lifetime": program("cloud-init/lifetime.py"),
         "keep-lifetime": script("cloud-init/keep-lifetime.sh"),
     }

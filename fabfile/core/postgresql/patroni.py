@@ -12,7 +12,7 @@ from ..look import Question
 from ..result import Result
 from ..spec.database import LOCALE, Database
 from ..spec.node import Node
-from ..templates import render, script, text
+from ..templates import program, render, script, text
 from . import answers, etcd, settings
 from .files import Files
 
@@ -134,10 +134,10 @@ def files(database: Database, node: Node, nodes: Sequence[str], secrets: Credent
         f"{folder}/server.pem": (secrets.server, 0o600),
         f"{units}/sirikata-patroni@.service": (render("patroni/patroni.service.j2", **values), 0o644),
         f"{units}/sirikata-patroni-monitor@.service": (text("patroni/monitor.service"), 0o644),
-        "/usr/lib/ocf/resource.d/sirikata/patroni": (text("patroni/agent"), 0o755),
-        "/usr/local/lib/sirikata-cluster/patroni/pg_rewind": (text("patroni/pg_rewind"), 0o755),
-        "/usr/local/lib/sirikata-cluster/patroni/patroni": (text("patroni/patroni"), 0o755),
-        ALERT: (text("patroni/alert"), 0o755),
+        "/usr/lib/ocf/resource.d/sirikata/patroni": (program("patroni/agent"), 0o755),
+        "/usr/local/lib/sirikata-cluster/patroni/pg_rewind": (program("patroni/pg_rewind"), 0o755),
+        "/usr/local/lib/sirikata-cluster/patroni/patroni": (program("patroni/patroni"), 0o755),
+        ALERT: (program("patroni/alert"), 0o755),
     }
 
 

@@ -12,7 +12,7 @@ from ..errors import ClusterError
 from ..look import Question
 from ..result import Result
 from ..spec.database import Database
-from ..templates import render, text
+from ..templates import program, render, text
 from .settings import ARCHIVER
 
 # pgBackRest's status of a repository that it cannot read.
@@ -83,7 +83,7 @@ def files(database: Database, key: tuple[str, str] | None, owner: str) -> dict[s
     unit = "/etc/systemd/system/sirikata-postgresql-backup@"
     return {
         f"{folder}/pgbackrest.conf": (configuration(database, key, owner), 0o600),
-        ARCHIVER: (text("postgresql/archive"), 0o755),
+        ARCHIVER: (program("postgresql/archive"), 0o755),
         f"{unit}.service": (text("postgresql/backup.service"), 0o644),
         f"{unit}.timer": (text("postgresql/backup.timer"), 0o644),
     }

@@ -118,7 +118,7 @@ def look(lab: Laboratory, folder: Path) -> "subprocess.CompletedProcess[str]":
     (folder / "systemctl").chmod(0o755)
     with metadata_of(lab, lab.living()[0].address) as url:
         return subprocess.run(
-            [sys.executable, "-I", str(ROOT / "templates/cloud-init/lifetime.py"), url],
+            [sys.executable, "-I", str(ROOT / "data/programs/cloud-init/lifetime.py"), url],
             capture_output=True,
             text=True,
             check=False,
