@@ -1,15 +1,21 @@
-"""The status of the cluster, from `crm_mon --output-as=xml` of Pacemaker 2.1 and 3.0.
+"""The status of the cluster, as this host asks a node for it.  crm_mon.py reads the answer."""
 
-Man page: crm_mon(8); the format: crm_mon-*.rng and api-result-*.rng in /usr/share/pacemaker/api.
-"""
-
-import xml.etree.ElementTree as ET
 from collections.abc import Sequence
-from dataclasses import dataclass, replace
-from datetime import UTC, datetime, timedelta
 
 from ..errors import ClusterError
 from ..result import Result
+from . import crm_mon
+from .crm_mon import ROLL as ROLL
+from .crm_mon import RUNNING as RUNNING
+from .crm_mon import Ban as Ban
+from .crm_mon import ClusterStatus as ClusterStatus
+from .crm_mon import FailCount as FailCount
+from .crm_mon import Failure as Failure
+from .crm_mon import FenceEvent as FenceEvent
+from .crm_mon import MemberState as MemberState
+from .crm_mon import ResourceState as ResourceState
+from .crm_mon import Unready as Unready
+from .crm_mon import events as events
 
 # Without Pacemaker it fails, but still prints XML with the reason; parse_status() reads either.
 STATUS_COMMAND = "TZ=UTC0 crm_mon --output-as=xml"
@@ -19,228 +25,9 @@ HISTORY_COMMAND = f"{STATUS_COMMAND} --fence-history=3"
 # crm_mon's exit code if Pacemaker does not run (CRM_EX_DISCONNECT), and a shell's if it is not installed.
 _DISCONNECTED, _NO_PROGRAM = 102, 127
 
-# Pacemaker's scores for never and always.
-_INFINITY = 1000000
-
-# The attribute of a node that names the rolling work that it is in standby for: rolling.py.
-ROLL = "sirikata-roll"
-# Followed by the id of a service: why its probe `ready` fails.  sirikata_node/service/readiness.py
-_UNREADY = "sirikata-unready-"
-
 
 class NotRunning(ClusterError):
     """Pacemaker does not run there, or is not installed: there is no status."""
-
-
-@dataclass(frozen=True, kw_only=True)
-class MemberState:
-    """A member of the cluster, as its coordinator sees it.
-
-    online   it takes part and can run resources, unless `standby` or `maintenance`
-    pending  it is joining
-    unclean  its state is unknown: it must be fenced before its resources may start elsewhere
-    roll     the value of its attribute ROLL; empty: it has none, or is not online
-    """
-
-    name: str
-    online: bool
-    standby: bool = False
-    maintenance: bool = False
-    pending: bool = False
-    unclean: bool = False
-    roll: str = ""
-
-    @property
-    def idle(self) -> bool:
-        """Whether it is online but runs no resources, as requested."""
-        return self.online and (self.standby or self.maintenance)
-
-
-# The roles of a resource that runs; the last two are those of promotable copies.
-RUNNING = ("Started", "Promoted", "Unpromoted")
-
-
-@dataclass(frozen=True, kw_only=True)
-class ResourceState:
-    """A resource, or one instance of it.
-
-    role      its current state: Started, Stopped, Starting, ...
-    target    its requested role; empty: Started
-    failed    its last operation failed
-    blocked   it could not be stopped, so the cluster leaves it alone until its failure is cleaned up
-    nodes     where it is active, by name
-    within    the group, clone or bundle that it belongs to, by id; empty: none
-    """
-
-    id: str
-    agent: str
-    role: str
-    target: str
-    active: bool
-    failed: bool
-    managed: bool
-    blocked: bool
-    nodes: tuple[str, ...]
-    within: str = ""
-
-    @property
-    def fences(self) -> bool:
-        return self.agent.startswith("stonith:")
-
-
-@dataclass(frozen=True, kw_only=True)
-class Failure:
-    """An operation that failed and has not been cleaned up.
-
-    operation  for example `start` or `monitor`
-    reason     the agent's reason, else the meaning of its exit code
-    when       as crm_mon writes it, in UTC
-    seconds    how long it took
-    """
-
-    resource: str
-    node: str
-    operation: str
-    reason: str
-    when: str
-    seconds: float = 0
-
-
-@dataclass(frozen=True, kw_only=True)
-class Unready:
-    """A failure of the probe `ready`, which the last monitor of a service on that node has found."""
-
-    resource: str
-    node: str
-    reason: str
-
-
-@dataclass(frozen=True, kw_only=True)
-class Ban:
-    """A constraint that keeps a resource off a node altogether."""
-
-    constraint: str
-    resource: str
-    node: str
-
-
-@dataclass(frozen=True, kw_only=True)
-class FailCount:
-    """The failures of a resource on a node; at `threshold` it is banned there until they are cleared."""
-
-    resource: str
-    node: str
-    count: int
-    threshold: int
-
-
-@dataclass(frozen=True, kw_only=True)
-class FenceEvent:
-    """One attempt to fence a node, the `target`.
-
-    action    reboot, off or on
-    status    success, failed or pending
-    delegate  the node that carried it out; empty while nobody has
-    origin    the node that requested it; `client`: its program, pacemaker-controld for the cluster itself
-    when      its end, as Pacemaker writes it, in UTC; empty while it is pending
-    reason    why it failed, if Pacemaker reports it
-    """
-
-    action: str
-    target: str
-    status: str
-    delegate: str = ""
-    origin: str = ""
-    client: str = ""
-    when: str = ""
-    reason: str = ""
-
-    @property
-    def by_cluster(self) -> bool:
-        """Whether the cluster itself requested it, not the user."""
-        return self.client.startswith("pacemaker-controld")
-
-    def within(self, seconds: float, now: datetime) -> bool:
-        """Whether it succeeded within that many seconds."""
-        if self.status != "success" or not self.when:
-            return False
-        return now - datetime.fromisoformat(self.when).replace(tzinfo=UTC) <= timedelta(seconds=seconds)
-
-
-@dataclass(frozen=True, kw_only=True)
-class ClusterStatus:
-    """The whole cluster.
-
-    coordinator   None while there is none
-    maintenance   Pacemaker does not start, stop or move resources
-    halted        all resources are stopped by an option
-    fence_events  the latest first
-    """
-
-    quorate: bool
-    coordinator: str | None
-    fencing: bool
-    maintenance: bool
-    nodes: tuple[MemberState, ...]
-    resources: tuple[ResourceState, ...]
-    failures: tuple[Failure, ...]
-    bans: tuple[Ban, ...] = ()
-    fail_counts: tuple[FailCount, ...] = ()
-    fence_events: tuple[FenceEvent, ...] = ()
-    halted: bool = False
-    unready: tuple[Unready, ...] = ()
-
-    @property
-    def devices(self) -> tuple[ResourceState, ...]:
-        return tuple(resource for resource in self.resources if resource.fences)
-
-    @property
-    def working(self) -> set[str]:
-        """The ids of the fence devices that work.  One that is starting is already active."""
-        started = [device for device in self.devices if device.active and device.role == "Started"]
-        return {device.id for device in started if not device.failed}
-
-    @property
-    def untried(self) -> set[str]:
-        """The ids of the fence devices that are starting, and have not failed before."""
-        failed = {failure.resource for failure in self.failures}
-        return {device.id for device in self.devices if device.role == "Starting"} - failed
-
-    @property
-    def fenced(self) -> bool:
-        """Whether fencing is on and has a device."""
-        return self.fencing and bool(self.devices)
-
-    @property
-    def unclean(self) -> tuple[str, ...]:
-        """The names of members that must be fenced before their resources may start elsewhere."""
-        return tuple(node.name for node in self.nodes if node.unclean)
-
-    @property
-    def online(self) -> tuple[str, ...]:
-        """The names of the members that are online, in crm_mon's order."""
-        return tuple(node.name for node in self.nodes if node.online)
-
-    def resource(self, resource_id: str) -> ResourceState | None:
-        """The resource of that id, or None; copies on several nodes as one, with the leading one first."""
-        copies = [resource for resource in self.resources if resource.id == resource_id]
-        if len(copies) < 2:
-            return copies[0] if copies else None
-        # A copy is already active while it starts, and must not hide one that runs.
-        copies.sort(key=lambda each: (each.role != "Promoted", not each.active, each.role not in RUNNING))
-        return replace(
-            copies[0],
-            nodes=tuple(node for each in copies for node in each.nodes),
-            failed=any(each.failed for each in copies),
-            blocked=any(each.blocked for each in copies),
-        )
-
-    def member(self, name: str) -> MemberState | None:
-        return next((member for member in self.nodes if member.name == name), None)
-
-    def on(self, node: str) -> tuple[str, ...]:
-        """The ids of the resources that are active on the node of that name, except fence devices."""
-        return tuple(dict.fromkeys(r.id for r in self.resources if node in r.nodes and not r.fences))
 
 
 def status_of(done: Result) -> ClusterStatus:
@@ -255,132 +42,9 @@ def status_of(done: Result) -> ClusterStatus:
 def parse_status(xml: str) -> ClusterStatus:
     """The output of crm_mon.  Raises ClusterError with its message if there is no status."""
     try:
-        root = ET.fromstring(xml)
-    except ET.ParseError as error:
-        said = xml.strip().splitlines()
-        raise ClusterError(f"Pacemaker's status cannot be read: {said[-1] if said else error}") from error
-    status = root.find("status")
-    if status is not None and status.get("code", "0") != "0":
-        words = [error.text or "" for error in status.iter("error")] or [status.get("message", "")]
-        raise ClusterError(f"Pacemaker does not respond: {'; '.join(words)}")
-    dc, options = root.find("summary/current_dc"), root.find("summary/cluster_options")
-    if dc is None or options is None:
-        missing = "current_dc" if dc is None else "cluster_options"
-        raise ClusterError(f"Pacemaker's status has no {missing}: this is not crm_mon's XML")
-    rolls = {
-        node.get("name", ""): attribute.get("value", "")
-        for node in root.iterfind("node_attributes/node")
-        for attribute in node.iterfind(f"attribute[@name='{ROLL}']")
-    }
-    nodes = [
-        MemberState(
-            name=node.get("name", ""),
-            online=_yes(node, "online") and not _yes(node, "pending"),
-            # Pacemaker reports this for every joining node, too.
-            standby=not _yes(node, "pending") and (_yes(node, "standby") or _yes(node, "standby_onfail")),
-            maintenance=_yes(node, "maintenance"),
-            pending=_yes(node, "pending"),
-            unclean=_yes(node, "unclean"),
-            roll=rolls.get(node.get("name", ""), ""),
-        )
-        for node in root.iterfind("nodes/node")
-        # Bundles and remote nodes of other tools are listed as nodes, too, but are not members.
-        if node.get("type") != "remote"
-    ]
-    resources = [
-        ResourceState(
-            id=resource.get("id", ""),
-            agent=resource.get("resource_agent", ""),
-            # A resource that is being monitored keeps its role.
-            role=resource.get("role" if resource.get("pending", "") in ("", "Monitoring") else "pending", ""),
-            target=resource.get("target_role", "").capitalize(),
-            active=_yes(resource, "active"),
-            failed=_yes(resource, "failed"),
-            managed=resource.get("managed") != "false",
-            blocked=_yes(resource, "blocked"),
-            nodes=tuple(node.get("name", "") for node in resource.iterfind("node")),
-            within="" if top is resource else top.get("id", ""),
-        )
-        for top in root.iterfind("resources/*")
-        for resource in top.iter("resource")
-    ]
-    failures = []
-    for each in root.iterfind("failures/failure"):
-        # svc_monitor_10000: the resource's id may itself contain underscores.
-        own, _, operation = each.get("op_key", "").rpartition("_")[0].rpartition("_")
-        failure = Failure(
-            resource=each.get("id", "") or own,
-            node=each.get("node", ""),
-            operation=each.get("task", "") or operation,
-            reason=each.get("exitreason", "") or each.get("exitstatus", ""),
-            when=each.get("last-rc-change", ""),
-            seconds=int(each.get("exec") or 0) / 1000,
-        )
-        failures.append(failure)
-    return ClusterStatus(
-        quorate=_yes(dc, "with_quorum"),
-        coordinator=dc.get("name") if _yes(dc, "present") else None,
-        fencing=_yes(options, "stonith-enabled"),
-        maintenance=_yes(options, "maintenance-mode"),
-        halted=_yes(options, "stop-all-resources"),
-        nodes=tuple(nodes),
-        resources=tuple(resources),
-        failures=tuple(failures),
-        bans=tuple(
-            Ban(constraint=ban.get("id", ""), resource=ban.get("resource", ""), node=ban.get("node", ""))
-            for ban in root.iterfind("bans/ban")
-            if int(ban.get("weight", "0")) <= -_INFINITY
-        ),
-        fail_counts=tuple(
-            FailCount(
-                resource=resource.get("id", ""),
-                node=node.get("name", ""),
-                count=int(resource.get("fail-count", "").replace("INFINITY", str(_INFINITY))),
-                threshold=int(resource.get("migration-threshold", "0")),
-            )
-            for node in root.iterfind("node_history/node")
-            for resource in node.iterfind("resource_history[@fail-count]")
-        ),
-        fence_events=events(root),
-        unready=_unready(root),
-    )
-
-
-def _unready(root: ET.Element) -> tuple[Unready, ...]:
-    failures = []
-    for node in root.iterfind("node_attributes/node"):
-        for attribute in node.iterfind("attribute"):
-            name = attribute.get("name", "")
-            if name.startswith(_UNREADY):
-                failure = Unready(
-                    resource=name.removeprefix(_UNREADY),
-                    node=node.get("name", ""),
-                    reason=attribute.get("value", ""),
-                )
-                failures.append(failure)
-    return tuple(failures)
-
-
-def _yes(element: ET.Element, name: str) -> bool:
-    return element.get(name) == "true"
-
-
-def events(root: ET.Element) -> tuple[FenceEvent, ...]:
-    """The attempts in crm_mon's XML, the latest first, as crm_mon has them."""
-    return tuple(
-        FenceEvent(
-            action=event.get("action", ""),
-            target=event.get("target", ""),
-            status=event.get("status", ""),
-            delegate=event.get("delegate", ""),
-            origin=event.get("origin", ""),
-            client=event.get("client", "").partition(".")[0],
-            # Without fractions of a second: `2026-11-30 17:23:20`.
-            when=event.get("completed", "").partition(".")[0].removesuffix("Z"),
-            reason=event.get("exit-reason", ""),
-        )
-        for event in root.iterfind("fence_history/fence_event")
-    )
+        return crm_mon.parse(xml)
+    except crm_mon.NoStatus as error:
+        raise ClusterError(str(error)) from error
 
 
 def latest(found: Sequence[FenceEvent], node: str) -> FenceEvent | None:

@@ -4,11 +4,9 @@ from dataclasses import replace
 from datetime import datetime
 
 from ..spec.cluster import ClusterSpec
+from ..thresholds import BACKUP_OVERDUE
 from .repository import Repository
 from .status import DatabaseView
-
-# A backup is made each night, and may take hours.
-_OVERDUE = 36 * 3600  # seconds
 
 
 def with_backups(
@@ -26,7 +24,7 @@ def with_backups(
         warnings.append(
             f"the cluster {content.owner} writes to {view.backup}, too: {command} --to=OTHER_PLACE"
         )
-    if age > _OVERDUE:
+    if age > BACKUP_OVERDUE:
         warnings.append(f"the last backup is {age // 3600} hours old. To make one, or see why not: {command}")
     if restorable == "":
         warnings.append(f"WAL is missing in {view.backup}, so the latest writes need a new backup: {command}")

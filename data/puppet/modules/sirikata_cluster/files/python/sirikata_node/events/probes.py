@@ -21,13 +21,11 @@ from . import filesystems, puppet
 from .databases import SlowChecks, etcd_dangers
 from .filesystems import Usage
 from .review import Danger
+from .thresholds import BACKUP_OVERDUE, FULL
 
 _DATABASES = "/etc/sirikata-cluster/postgresql"
 _AS_POSTGRES = ("setpriv", "--reuid=postgres", "--regid=postgres", "--init-groups", "--reset-env")
 _TIMEOUT = 8  # seconds for each program
-# The limits at which postgresql.status warns.
-_FULL = 0.9
-_OVERDUE = 36 * 3600  # seconds
 # Seconds between two looks at a repository, which may cost requests to S3; fewer while it has a problem.
 _BACKUP_INTERVAL = 600
 _BACKUP_RETRY = 60
@@ -48,9 +46,9 @@ def disk_dangers(node: str, usage: Mapping[str, Usage]) -> list[Danger]:
     """`usage` is that of each file system, by its mount point."""
     full = []
     for folder, used in usage.items():
-        if used.blocks >= _FULL:
+        if used.blocks >= FULL:
             full.append(f"{folder} is {used.blocks:.0%} full")
-        if used.inodes >= _FULL:
+        if used.inodes >= FULL:
             full.append(f"{folder} uses {used.inodes:.0%} of its inodes")
     return [Danger("disk", node, node, f"a disk of {node} is nearly full: {', '.join(full)}")] if full else []
 
@@ -79,7 +77,7 @@ def backup_problem(database: str, info: str, now: float) -> str:
     if not ends:
         return f"{database} has no backup ({message})"
     age = now - max(ends)
-    return f"{_OLD} {database} is {age // 3600:.0f} hours old" if age > _OVERDUE else ""
+    return f"{_OLD} {database} is {age // 3600:.0f} hours old" if age > BACKUP_OVERDUE else ""
 
 
 class Probes:

@@ -1,19 +1,16 @@
-"""Pacemaker's status, from the XML of crm_mon(8)."""
+"""Pacemaker's status as the rules need it: a resource has all of its copies."""
 
 import os
 import re
 from dataclasses import dataclass, field, replace
-from datetime import datetime, timezone
 from xml.etree import ElementTree
-from xml.etree.ElementTree import Element
 
 from ..commands import one_line, run
+from . import crm_mon
 
 _TIMEOUT = 5  # seconds
-_RUNNING = ("Started", "Promoted", "Unpromoted")
 # OCF_ERR_INSTALLED.  A node that lacks a release refuses a start with it, and then fetches the release.
 _NOT_INSTALLED = "5"
-_NEVER = -1000000  # a score of -INFINITY
 
 
 @dataclass(frozen=True)
@@ -135,52 +132,25 @@ def with_needs(status: Status, constraints: str) -> Status:
 def parse(xml: str) -> Status | None:
     """The output of crm_mon; None if it has no status."""
     try:
-        root = ElementTree.fromstring(xml)
-    except ElementTree.ParseError:
-        return None
-    coordinator = root.find("summary/current_dc")
-    options = root.find("summary/cluster_options")
-    if coordinator is None or options is None:
+        cluster = crm_mon.parse(xml)
+    except crm_mon.NoStatus:
         return None
 
-    members = [node for node in root.iterfind("nodes/node") if node.get("type") != "remote"]
-    present = set()
-    for node in root.iterfind("nodes/node"):
-        if _yes(node, "online") and not _yes(node, "unclean"):
-            present.add(node.get("name", ""))
+    copies: dict[str, list[crm_mon.ResourceState]] = {}
+    for copy in cluster.resources:
+        if not copy.orphaned:
+            copies.setdefault(_without_instance(copy.id), []).append(copy)
 
-    copies: dict[str, list[Element]] = {}
-    kinds = {}
-    for top in root.iterfind("resources/*"):
-        for element in top.iter("resource"):
-            name = _without_instance(element.get("id", ""))
-            if not _yes(element, "orphaned"):
-                copies.setdefault(name, []).append(element)
-                kinds[name] = _kind(top, element)
-
-    attributes = _attributes(root)
-    bans = _bans(root)
-    resources = {}
-    for name, elements in copies.items():
-        resource = _resource(kinds[name], elements, present, options)
-        reasons = attributes.get(f"sirikata-unready-{name}", {})
-        unready = {node: reasons[node] for node in resource.nodes if node in reasons}
-        resources[name] = replace(resource, unready=unready, banned=frozenset(bans.get(name, ())))
-
-    failures = [failure for failure in root.iterfind("failures/failure") if _counts(failure)]
+    failures = [failure for failure in cluster.failures if failure.exit_code != _NOT_INSTALLED]
     return Status(
-        nodes={node.get("name", ""): _node(node) for node in members},
-        resources=resources,
-        coordinator=coordinator.get("name", "") if _yes(coordinator, "present") else "",
-        quorate=_yes(coordinator, "with_quorum"),
-        fencing=_yes(options, "stonith-enabled"),
+        nodes={member.name: _node(member) for member in cluster.nodes},
+        resources={name: _resource(name, instances, cluster) for name, instances in copies.items()},
+        coordinator=cluster.coordinator or "",
+        quorate=cluster.quorate,
+        fencing=cluster.fencing,
         failures=tuple(map(_failure, failures)),
-        fencings=tuple(map(_fencing, root.iterfind("fence_history/fence_event[@action!='on']"))),
+        fencings=tuple(_fencing(event) for event in cluster.fence_events if event.action != "on"),
     )
-
-
-def _yes(element: Element, name: str) -> bool:
-    return element.get(name) == "true"
 
 
 def _without_instance(resource: str) -> str:
@@ -192,92 +162,66 @@ def _without_clone(resource: str) -> str:
     return resource.removesuffix(".copies")
 
 
-def _bans(root: Element) -> dict[str, list[str]]:
-    """The nodes on which a resource must not run, by its name."""
-    bans: dict[str, list[str]] = {}
-    for ban in root.iterfind("bans/ban"):
-        if int(ban.get("weight", "0")) <= _NEVER:
-            bans.setdefault(_without_clone(ban.get("resource", "")), []).append(ban.get("node", ""))
-    return bans
-
-
-def _node(element: Element) -> Node:
-    is_unclean = _yes(element, "unclean")
-    is_joining = _yes(element, "pending") and not is_unclean
+def _node(member: crm_mon.MemberState) -> Node:
+    is_joining = member.pending and not member.unclean
     return Node(
-        online=_yes(element, "online") and not is_unclean and not is_joining,
+        online=member.online and not member.unclean,
         joining=is_joining,
-        clean=not (is_unclean or is_joining or _yes(element, "expected_up")),
-        held=_yes(element, "shutdown") or (_yes(element, "standby") and not is_joining),
+        clean=not (member.unclean or is_joining or member.expected),
+        held=member.leaving or member.standby,
     )
 
 
-def _kind(top: Element, element: Element) -> str:
-    agent = element.get("resource_agent", "")
-    if agent.startswith("stonith:"):
+def _kind(copy: crm_mon.ResourceState) -> str:
+    if copy.fences:
         return "device"
-    if element.get("id", "").startswith("address."):
+    if copy.id.startswith("address."):
         return "address"
-    if _yes(top, "multi_state"):
-        return "database" if agent.endswith(("sirikata:patroni", "sirikata:postgresql")) else "promotable"
-    return "service" if top.tag in ("resource", "group") else "copies"
+    if copy.container == "promotable":
+        is_database = copy.agent.endswith(("sirikata:patroni", "sirikata:postgresql"))
+        return "database" if is_database else "promotable"
+    return "service" if copy.container in ("", "group") else "copies"
 
 
-def _attributes(root: Element) -> dict[str, dict[str, str]]:
-    """The values of the node attributes, by name and node."""
-    attributes: dict[str, dict[str, str]] = {}
-    for node in root.iterfind("node_attributes/node"):
-        for attribute in node.iterfind("attribute"):
-            values = attributes.setdefault(attribute.get("name", ""), {})
-            values[node.get("name", "")] = attribute.get("value", "")
-    return attributes
-
-
-def _resource(kind: str, copies: list[Element], present: set[str], options: Element) -> Resource:
-    roles = ("Promoted",) if kind in ("database", "promotable") else _RUNNING
-    nodes = []
+def _resource(name: str, copies: list[crm_mon.ResourceState], cluster: crm_mon.ClusterStatus) -> Resource:
+    kind = _kind(copies[-1])
+    roles = ("Promoted",) if kind in ("database", "promotable") else crm_mon.RUNNING
+    joined = [member for member in cluster.nodes if member.online or member.pending]
+    present = {member.name for member in joined if not member.unclean} | set(cluster.guests)
+    nodes: set[str] = set()
     for copy in copies:
-        is_changing = copy.get("pending", "") in ("Starting", "Stopping", "Promoting", "Demoting")
-        if copy.get("role") in roles and not _yes(copy, "failed") and not is_changing:
-            nodes += [node.get("name", "") for node in copy.iterfind("node")]
+        is_changing = copy.pending in ("Starting", "Stopping", "Promoting", "Demoting")
+        if copy.settled_role in roles and not copy.failed and not is_changing:
+            nodes |= present.intersection(copy.nodes)
 
-    is_halted = _yes(options, "stop-all-resources") or copies[0].get("target_role", "").lower() == "stopped"
+    is_halted = cluster.halted or copies[0].target == "Stopped"
     # A resource that could not be stopped is unmanaged, too, although nobody has asked for that.
-    is_managed = any(_yes(copy, "managed") or _yes(copy, "blocked") for copy in copies)
-    is_needed = kind != "device" or _yes(options, "stonith-enabled")
+    is_managed = any(copy.managed or copy.blocked for copy in copies)
+    is_needed = kind != "device" or cluster.fencing
+    unready = [failure for failure in cluster.unready if failure.resource == name and failure.node in nodes]
     return Resource(
         kind=kind,
-        nodes=tuple(sorted(present.intersection(nodes))),
+        nodes=tuple(sorted(nodes)),
         wanted=is_managed and is_needed and not is_halted,
-        starting=any(copy.get("pending") in ("Starting", "Promoting") for copy in copies),
+        starting=any(copy.pending in ("Starting", "Promoting") for copy in copies),
+        unready={failure.node: failure.reason for failure in unready},
+        banned=frozenset(ban.node for ban in cluster.bans if _without_clone(ban.resource) == name),
     )
 
 
-def _counts(failure: Element) -> bool:
-    return failure.get("exitcode") != _NOT_INSTALLED
-
-
-def _failure(element: Element) -> Failure:
-    # web_monitor_10000: the resource's id may itself contain underscores.
-    resource = element.get("op_key", "").rsplit("_", 2)[0]
-    key = " ".join(element.get(name, "") for name in ("op_key", "node", "call", "last-rc-change"))
-    reason = element.get("exitreason") or f"{element.get('task')}: {element.get('exitstatus')}"
-    if element.get("task") == "asyncmon":  # service-ended has reported it, and cannot give a reason
+def _failure(failure: crm_mon.Failure) -> Failure:
+    reason = failure.reason if failure.is_explained else f"{failure.operation}: {failure.reason}"
+    if failure.operation == "asyncmon":  # service-ended has reported it, and cannot give a reason
         reason = "its process ended"
     return Failure(
-        key=key,
-        resource=_without_instance(resource),
-        node=element.get("node", ""),
+        key=f"{failure.name} {failure.node} {failure.call} {failure.when}",
+        resource=_without_instance(failure.resource),
+        node=failure.node,
         reason=one_line(reason)[:200],
-        operation=element.get("task", ""),
-        call=element.get("call", ""),
+        operation=failure.operation,
+        call=failure.call,
     )
 
 
-def _fencing(element: Element) -> Fencing:
-    time = 0.0
-    if match := re.match(r"(\d+-\d+-\d+ \d+:\d+:\d+)(\.\d+)?", element.get("completed", "")):
-        moment = datetime.fromisoformat(match[1]).replace(tzinfo=timezone.utc)
-        time = moment.timestamp() + float(match[2] or 0)
-    is_requested = not element.get("client", "").startswith("pacemaker-controld")
-    return Fencing(element.get("target", ""), element.get("status", ""), time, is_requested)
+def _fencing(event: crm_mon.FenceEvent) -> Fencing:
+    return Fencing(event.target, event.status, event.time, requested=not event.by_cluster)
