@@ -1,7 +1,9 @@
 """The cluster's Puppet master: its setup, and the files that it serves."""
 
+import os
 from collections.abc import Sequence
 from dataclasses import dataclass
+from pathlib import Path
 
 from ...core.errors import ClusterError, UsageError
 from ...core.look import Question
@@ -202,9 +204,13 @@ def _not_booted(session: Session) -> ClusterError:
 
 def data() -> dict[str, bytes]:
     """The files that a master serves, by their path below data/puppet."""
-    # An installed package may contain bytecode that Python compiled from these programs.
-    paths = (path for path in sorted(DATA.rglob("*")) if path.is_file() and path.parent.name != "__pycache__")
-    return {path.relative_to(DATA).as_posix(): path.read_bytes() for path in paths}
+    files: dict[str, Path] = {}
+    # The nodes' package is a link.
+    for folder, _, names in os.walk(DATA, followlinks=True):
+        # Python may have compiled bytecode from these programs.
+        if Path(folder).name != "__pycache__":
+            files |= {Path(folder, name).relative_to(DATA).as_posix(): Path(folder, name) for name in names}
+    return {name: files[name].read_bytes() for name in sorted(files)}
 
 
 def modules() -> dict[str, bytes]:

@@ -1,0 +1,1 @@
+../../../fabfile/core/pacemaker/crm_mon.py
