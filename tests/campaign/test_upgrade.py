@@ -8,6 +8,8 @@ import pytest
 from tests.paths import ROOT
 from tests.releases.record import unpack
 
+from ..integration.checkout import NAME, checkout
+from ..integration.guestbook import Guestbook, ask
 from ..integration.lab import FAB, Cluster, Home, call, machine
 
 pytestmark = [
@@ -43,3 +45,33 @@ def test_an_upgrade_interrupts_no_service(home: Home, tmp_path: Path, commit: st
         assert "no changes" in cluster.ok("up").err
     finally:
         home.fab("down", "old", "cluster.destroy", "old")
+
+
+def test_the_application_of_a_file_is_upgraded_without_a_restart(home: Home, tmp_path: Path) -> None:
+    commit = "92cf168"
+    if call(["git", "cat-file", "-e", f"{commit}^{{commit}}"], cwd=ROOT).exit:
+        pytest.skip(f"the history of this clone does not have {commit}")
+    old = tmp_path / "old"
+    old.mkdir()
+    unpack(commit, old)
+    alice = checkout(home, tmp_path)
+    web = Guestbook(alice.cluster, alice.folder / "guestbook")
+
+    def processes() -> list[str]:
+        postmaster = "head -n 1 /var/lib/postgresql/*/db/postmaster.pid"
+        return [*web.processes(), *(alice.cluster.machine(index).said(postmaster) for index in range(3))]
+
+    try:
+        done = call([str(FAB), "up", f"--file={alice.file}"], cwd=old, env=home.env, timeout=3000)
+        assert done.exit == 0, done
+        assert ask(web.url, b"from the earlier release")
+        before = processes()
+
+        assert [step for step in alice.steps() if step["effect"] or step["consent"]] == []
+        alice.up()
+        assert processes() == before
+        assert alice.steps() == []
+        assert ask(web.url)["entries"] == ["from the earlier release"]
+        alice.cluster.ok("cluster.status", "--check")
+    finally:
+        home.fab("down", NAME, "--delete-data", "cluster.destroy", NAME)
