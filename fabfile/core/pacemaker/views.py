@@ -162,6 +162,9 @@ def _service(spec: ClusterSpec, service: Service, found: ClusterStatus, dead: se
     if resource and state == "running" and dead.issuperset(resource.nodes):
         lost = f"{node} is switched off, which the cluster has not noticed yet"
         return replace(unknown(service, (lost,)), state="lost")
+    serving = readiness.serving_nodes(service.id, found, dead)
+    if state == "failed" and service.copies == "all" and serving:
+        state = "running"  # its `condition` shows the missing copy
     runs = state == "running"
     why = tuple(holds(spec.name, found, [service.id])) if runs else reasons(spec, service, found)
     halted = resource is not None and resource.target == "Stopped"
@@ -170,7 +173,7 @@ def _service(spec: ClusterSpec, service: Service, found: ClusterStatus, dead: se
         state=state,
         node=node,
         halted=halted,
-        serving=readiness.serving_nodes(service.id, found, dead),
+        serving=serving,
         unready=tuple(readiness.failing_probes(service.id, found)),
         copies=readiness.expected_copies(spec, service),
     )

@@ -224,3 +224,11 @@ def test_failures_with_one_cause_are_one_sentence_whatever_the_service_wrote() -
     assert sentences(failures) == [
         "web: start on node0, node1, node2 failed: no port. It wrote: node0 (noon)"
     ]
+
+
+@pytest.mark.parametrize(("others_failed", "condition"), [(False, "2 of 3 ready"), (True, "failed")])
+def test_a_service_runs_as_long_as_one_of_its_copies_does(others_failed: bool, condition: str) -> None:
+    copies = [resource("web", name, failed=others_failed or name == "node1") for name in NAMES]
+    defined = spec(services=(Service("web", "/bin/true", copies="all"),))
+    [view] = services(defined, [node(index) for index in range(3)], cluster(*copies))
+    assert view.condition == condition
