@@ -61,6 +61,7 @@ PARTS: dict[str, tuple[str, ...]] = {
         "test_access.py",
         "test_node_programs.py",
     ),
+    "starts": ("test_starts.py",),
     "deploy": ("test_deploy.py",),
     "cluster-file": ("test_cluster_file.py",),
     "postgresql-troubles": ("test_postgresql_troubles.py",),
