@@ -17,7 +17,7 @@ DATABASE = {key: value for key, (value, *_) in samples.DATABASE.items() if key !
 def with_service(*left_out: str) -> dict[str, Any]:
     """Services with every key, except those that exclude others."""
     keys = {key: value for key, value in samples.SERVICE.items() if key not in (*left_out, "with", "address")}
-    web = keys | {"database": "db/shop"}
+    web = keys | {"database": "db/shop", "ready": "http://localhost:8000/"}
     beside = {"command": "/bin/true", "with": "other", "address": "auto"}
     return {"services": {"other": "/bin/true", "beside": beside, "db": {"postgresql": DATABASE}, "web": web}}
 
