@@ -162,3 +162,23 @@ def test_what_does_not_run_is_said_of_each_and_halted_services_run_again(trixie:
     assert "the disk is missing" in done.err
     assert "stay is" not in done.err
     assert len(trixie.runs_on("stay")) == 1
+
+
+def test_the_correction_of_a_service_that_never_became_ready_stays(trixie: Cluster, path: Path) -> None:
+    (path.parent / "site").mkdir(exist_ok=True)
+    (path.parent / "site/version.txt").write_text("1")
+    entry = (
+        "site: {{source: ./site, command: /usr/bin/python3 -m http.server 8502, copies: all,"
+        " ready: 'http://localhost:8502/{}', start-timeout: 15, stop-timeout: 3}}\n"
+    )
+    path.write_text(entry.format("missing"))
+    assert trixie.fab("service.apply", str(path)).exit == 1
+    # Starts with the wrong probe are under way when the correction comes.
+    trixie.machine(0).said("crm_resource --cleanup --resource site")
+    eventually(lambda: trixie.runs_on("site"), within=20, what="Pacemaker tries it again")
+
+    path.write_text(entry.format("version.txt"))
+    assert "end the attempts to start site" in trixie.ok("service.apply", str(path)).err
+    eventually(lambda: len(trixie.runs_on("site")) == 3, within=20, what="every copy runs")
+    releases = json.loads(trixie.ok("service.releases", "site", "--json").out)
+    assert [release["status"] for release in releases] == ["failed", "current"]
