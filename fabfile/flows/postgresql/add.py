@@ -42,7 +42,7 @@ def add(
     from them, to its state at that `moment`, or the last one.  May be interrupted and repeated.  Raises
     UsageError with every problem before anything is saved.
     """
-    known = next((each for each in session.spec.databases if each.id == wanted.id), None)
+    known = session.spec.database(wanted.id)
     database = _checked(session, known, wanted, unset)
     nodes = _members(session, need_all=known is None)
     if known is None:
