@@ -73,4 +73,5 @@ def alerted(cluster: Cluster) -> Iterator[Alerted]:
             watched.await_calm()
             yield watched
         finally:
+            cluster.fab("up")  # a test that has failed may have left a node off
             cluster.fab("alerts.remove", "hook")

@@ -86,7 +86,7 @@ def test_the_loss_of_the_sender_is_one_message_and_its_return_another(watched: A
     events = watched.timeline("--since=5m")
     assert [event["time"] for event in events] == sorted(event["time"] for event in events)
     assert kinds(watched)[-5:] == ["command", "node-lost", "node-fenced", "service-moved", "alert"]
-    assert events[-5]["text"].endswith(" ran cluster.nodes.power-off")
+    assert events[-5]["text"].endswith(f" ran cluster.nodes.power-off: node{lost}: cut the power")
 
     # The node that is off misses this change.
     cluster.ok("alerts.add", f"--webhook={watched.url('/slack')}", "--format=slack", "--id=chat")

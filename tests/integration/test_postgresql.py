@@ -347,7 +347,7 @@ def test_it_runs_on_without_etcd_which_up_repairs(db: Running) -> None:
             server.machine.said("systemctl stop sirikata-etcd")
         standby.machine.said("rm -r /var/lib/sirikata-etcd/member")
         writer.await_more(after=time.time() + 35, within=40)  # longer than the lease
-        assert f"{standby.name}: join etcd" in db.cluster.ok("up").err
+        assert f"{db.cluster.name}: start etcd" in db.cluster.ok("up").err
     assert started(primary) == before
 
 
