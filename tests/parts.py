@@ -63,6 +63,8 @@ PARTS: dict[str, tuple[str, ...]] = {
     ),
     "starts": ("test_starts.py",),
     "deploy": ("test_deploy.py",),
+    "proxy": ("test_proxy.py",),
+    "certificates": ("test_certificates.py",),
     "cluster-file": ("test_cluster_file.py",),
     "postgresql-troubles": ("test_postgresql_troubles.py",),
     "postgresql-membership": ("test_postgresql_membership.py",),

@@ -17,6 +17,8 @@ from fabfile.core.files import transfer
 from fabfile.core.look import together
 from fabfile.core.pacemaker import formation
 from fabfile.core.pacemaker import formation as pacemaker
+from fabfile.core.proxy import acme
+from fabfile.core.proxy import state as proxy
 from fabfile.core.puppet import archives, master, runs, shared
 from fabfile.core.puppet.files import Layout
 from fabfile.core.releases import manifest
@@ -87,6 +89,12 @@ SCRIPTS = {
     "read on in a log": service_logs.log_script(
         "web", "/var/log/it's", 5, service_logs.Place(inode="1", size=7)
     ),
+    "read an access log": service_logs.access_script("web", 5),
+    "set up the proxy": proxy.sync_script(),
+    "look for the proxy's ports": proxy.taken_ports([80, 443]).script,
+    "set up the ACME client": acme.install_script(SPEC, {}),
+    "look at the ACME client": acme.client(SPEC).script,
+    "read the ordered certificates": acme.certificates(SPEC, of_master=True).script,
     "list archives": archives.list_script(SPEC),
     "receive an archive": archives.receive_script(SPEC, {"0" * 64: 7}),
     "prune archives": archives.prune_script(SPEC, ["0" * 64, "1" * 64]),

@@ -10,10 +10,11 @@ services:
       address: ${DB_ADDRESS:-auto}
   web:
     source: ./guestbook
-    command: /usr/bin/gunicorn --bind :8000 app:app
+    command: /usr/bin/gunicorn --bind 127.0.0.1:8000 app:app
     user: guestbook
     database: db
     migrate: python3 migrate.py
     ready: http://localhost:8000/health
     copies: all
-    address: ${WEB_ADDRESS:-auto}
+    domain: ${DOMAIN:-guestbook.example.org}
+    port: 8000

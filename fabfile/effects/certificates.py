@@ -11,6 +11,7 @@ from cryptography.x509.oid import ExtendedKeyUsageOID, NameOID
 
 # "No well-defined expiration date", RFC 5280, 4.1.2.5: a cluster must keep running without this host.
 _NEVER = datetime(9999, 12, 31, 23, 59, 59, tzinfo=UTC)
+_LONGEST_NAME = 64  # RFC 5280, ub-common-name
 _CLOCK_SKEW = timedelta(days=1)
 _SIGNING = x509.KeyUsage(
     digital_signature=False,
@@ -81,7 +82,7 @@ def _builder(name: str, key: ec.EllipticCurvePrivateKey) -> x509.CertificateBuil
 
 
 def _name(name: str) -> x509.Name:
-    return x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name)])
+    return x509.Name([x509.NameAttribute(NameOID.COMMON_NAME, name[:_LONGEST_NAME])])
 
 
 def _alternative_names(hosts: Sequence[str]) -> x509.SubjectAlternativeName:

@@ -314,7 +314,8 @@ class Session:
 
     def _with_spec(self, spec: ClusterSpec) -> "Session":
         # The provider and the connections do not depend on these fields.
-        independent = ("services", "databases", "types", "software", "releases", "quorum_device", "link")
+        independent = ["services", "databases", "types", "software", "releases", "quorum_device", "link"]
+        independent += ["proxy_ip", "proxy_address", "acme", "acme_root", "certificates"]
         previous = {name: getattr(self.spec, name) for name in independent}
         if replace(spec, **previous) == self.spec:
             return replace(self, spec=spec)

@@ -19,6 +19,7 @@ from . import inventory
 from .facts import failures, pacemaker, requirements, sirikata
 from .facts.corosync import links, quorum_device
 from .nodes import elsewhere
+from .proxy import status as proxy
 from .session import Session
 
 POLL = 1.0  # seconds between two checks of a cluster that is not ready
@@ -129,6 +130,7 @@ def status(session: Session) -> Status:
     cluster = look.found
     problems = [*look.problems, *_machine_problems(session, machines, lost), *shortcomings]
     problems += _deployment_problems(session)
+    problems += [] if session.key_problem() else proxy.problems(session, running)
     problems += world.problems
 
     online = []

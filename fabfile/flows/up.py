@@ -27,7 +27,7 @@ from .postgresql import phase as databases
 from .postgresql.edits import Added
 from .puppet import phase as puppet
 from .releases import phase as releases
-from .services import network
+from .services import network, routing
 from .services import phase as services
 from .session import Session
 from .software import phase as software
@@ -99,6 +99,7 @@ def phases(run: Run) -> list[Phase[Any]]:
         *foundations,
         *additions,
         releases.PHASE,
+        routing.PHASE,
         services.phase(wanted.services),
         *removals,
         *([] if keeps_services else [leaving]),
@@ -118,7 +119,8 @@ def _while_puppet_starts(run: Run, early: Phases) -> Callable[[Session], None]:
 
 
 def _needs_puppet(spec: ClusterSpec) -> bool:
-    return bool(spec.types or spec.databases or spec.software) or manifest.is_needed(spec)
+    has_proxy = any(service.domains for service in spec.services)
+    return bool(spec.types or spec.databases or spec.software or has_proxy) or manifest.is_needed(spec)
 
 
 def bring_up(run: Run) -> Run:

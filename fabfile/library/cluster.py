@@ -706,20 +706,25 @@ class Cluster:
         """Stop all services and remove them.  Returns their ids."""
         return self._do("service.remove-all", flows.services.remove.remove_all)
 
-    def service_log(self, service_id: str, *, lines: int = 50) -> "list[LogLine]":
+    def service_log(self, service_id: str, *, lines: int = 50, access: bool = False) -> "list[LogLine]":
         """The last lines of a service's log, from every node that ever ran it, by time.
 
+        `access`: the requests that the proxies have received for it instead.
         Raises NodeFailures if a node should run and does not, with the lines of the others as `results`.
         """
         session = self._look()
         service = flows.services.views.service_or_database(session, service_id)
-        return flows.services.logs.complete(session, service, lines)
+        return flows.services.logs.complete(
+            session, flows.services.logs.source(service, access=access), lines
+        )
 
-    def follow_log(self, service_id: str, *, lines: int = 50) -> "Iterator[Sequence[LogLine]]":
+    def follow_log(
+        self, service_id: str, *, lines: int = 50, access: bool = False
+    ) -> "Iterator[Sequence[LogLine]]":
         """The last lines of a service's log, then the new lines at each item; never ends."""
         session = self._look()
         service = flows.services.views.service_or_database(session, service_id)
-        return flows.services.logs.follow(session, service, lines)
+        return flows.services.logs.follow(session, flows.services.logs.source(service, access=access), lines)
 
     # Releases and secrets: the programs of services, and their passwords
 

@@ -14,3 +14,5 @@ class Options(TypedDict, total=False):
     link: str
     outbound: bool
     metrics: bool
+    proxy_address: str
+    acme: str

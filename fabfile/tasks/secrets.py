@@ -25,7 +25,10 @@ def list_secrets(c: Any, name: str, json: bool = False) -> None:
     if json:
         document(found)
     elif found:
-        rows = [(secret.name, " ".join(secret.services) or "-") for secret in found]
+        rows = [
+            (secret.name, " ".join(secret.services) or ("the proxy" if secret.proxy else "-"))
+            for secret in found
+        ]
         present(table(("secret", "used by"), rows, {"alerts": [" ".join(secret.alerts) for secret in found]}))
     else:
         line(f"no secrets yet. To save one: fab secrets.set {name} KEY")

@@ -64,7 +64,7 @@ def apply(c: Any, name: str, file: str, dry_run: bool = False, keep: bool = Fals
 
 # The options of service.add that a deployment can change.
 _SETTINGS = (
-    *("command", "user", "cwd", "env", "ready", "health", "probe_host", "start_timeout"),
+    *("command", "user", "cwd", "env", "ready", "health", "probe_host", "port", "start_timeout"),
     *("build", "migrate", "min_uptime", "database", "secrets"),
 )
 _DEPLOY_OPTIONS: dict[str, object] = {
@@ -200,16 +200,17 @@ def cleanup(c: Any, name: str, id: str) -> None:
         **_ID,
         "follow": "keep printing new lines, until interrupted",
         "lines": "the number of lines (default 50)",
+        "access": "show the requests to its domains instead",
     }
 )
-def logs(c: Any, name: str, id: str, follow: bool = False, lines: str = "50") -> None:
+def logs(c: Any, name: str, id: str, follow: bool = False, lines: str = "50", access: bool = False) -> None:
     """Show a service's log from all nodes."""
     cluster = cluster_named(c, name)
     last = options.parse.number_for(cluster, lines, "lines", least=1)
     if not follow:
-        show.services.logged(partial(cluster.service_log, id, lines=last))
+        show.services.logged(partial(cluster.service_log, id, lines=last, access=access))
         return
     with suppress(KeyboardInterrupt):
-        for new in cluster.follow_log(id, lines=last):
+        for new in cluster.follow_log(id, lines=last, access=access):
             show.services.log(new)
             time.sleep(1)

@@ -41,7 +41,7 @@ def up(c: Any, name: str, *, force: bool, yes: bool, file: str, delete_data: boo
             confirm=clusterfile.confirm if clusterfile.has_terminal() else None,
             added=clusterfile.show_database,
         )
-        show.clusters.status(status)
+        show.clusters.brought_up(status)
         return
     if delete_data:
         raise UsageError(Problem("", "delete_data", f"{named('delete_data')} needs {named('file')}"))
@@ -53,7 +53,7 @@ def up(c: Any, name: str, *, force: bool, yes: bool, file: str, delete_data: boo
             if cluster.exists:
                 arguments["provider"] = cluster.spec().provider
     request = options.parse.request("up", name, arguments, partial(options.defaults.with_ec2, c, only=True))
-    show.clusters.status(cluster.bring_up(request.wanted, request.stated, force=force, shrink=yes))
+    show.clusters.brought_up(cluster.bring_up(request.wanted, request.stated, force=force, shrink=yes))
 
 
 def _read(file: str, arguments: Mapping[str, Any]) -> "ClusterFile":

@@ -32,7 +32,7 @@ def test_the_same_file_works_on_own_hosts(tmp_path: Path) -> None:
         own.know(*NAMES)
         network = own.gate.rpartition(".")[0]
         home = own.owner(tmp_path / "home")
-        home.environment |= {"DB_ADDRESS": f"{network}.90", "WEB_ADDRESS": f"{network}.91"}
+        home.environment |= {"DB_ADDRESS": f"{network}.90"}
         hosts = [at(own, name, fence=controllers[name].fence()) for name in NAMES]
         alice = checkout(home, tmp_path, f"hosts: {json.dumps(hosts)}\n")
         alice.up()

@@ -60,10 +60,9 @@ class Checkout:
         return {service["id"] for service in json.loads(self.cluster.ok("service.list", "--json").out)}
 
     def page(self) -> Any:
-        """The guestbook, as a node gets it from its address."""
-        spec = json.loads((self.home.path / "clusters" / NAME / "spec.json").read_text())
-        [address] = [service["address"] for service in spec["services"] if service["id"] == "web"]
-        command = f"curl -fsS http://{address}:8000/"
+        """The guestbook, as a node gets it from its proxy."""
+        domain = "guestbook.example.org"
+        command = f"curl -fsSk --resolve {domain}:443:127.0.0.1 https://{domain}/"
         return json.loads(self.cluster.ok("cluster.nodes.ssh", "0", f"--command={command}").out)
 
 

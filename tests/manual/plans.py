@@ -113,6 +113,7 @@ SERVICES_PAGES = (
         undo="sirikata-cluster service.remove-all demo",
     ),
     Plan("sirikata", before={"BUILD": _BUILD_STAND_IN}, undo=_REMOVE_SERVICES),
+    Plan("https", undo="true"),
     Plan("nodes"),
     Plan("software", undo=_REMOVE_SERVICES),
     Plan(

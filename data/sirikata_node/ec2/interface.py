@@ -72,6 +72,7 @@ class Interface:
         location = _find_address(ip)
         if location:
             device, prefix_length = location
+            run("/usr/lib/sirikata-cluster/reset-connections", ip)
             _ip("address", "delete", f"{ip}/{prefix_length}", "dev", device)
 
     @cached_property

@@ -7,17 +7,24 @@ from .state import Incident
 _GRACE = {
     "disk": 0,
     "master": 180,  # a Puppet server is slow to restart
+    "proxy": 30,  # systemd restarts it
+    "certificate": 0,
     "backup": 120,  # a new repository is empty until its first backup begins
     "standby": 120,  # standbys reconnect after a switchover
     "archive": 120,  # archives are retried
     "etcd": 120,  # a member joins after its node
     "failover": 30,  # an election refuses writes
 }
+# The other kinds are those of a database.
+_OF_A_NODE = ("disk", "proxy")
+_OF_THE_CLUSTER = ("master", "certificate")
 # The seconds for which it has to be gone, longer than the pause between two checks.
 _CALM = 30
 _RESOLUTIONS = {
     "disk": "the disks of {0} have room again",
     "master": "the Puppet master responds again",
+    "proxy": "the proxy of {0} responds again",
+    "certificate": "{0} has no expiring certificate any more",
     "backup": "{0} has a recent backup again",
     "standby": "the standby of {0} on {1} streams again",
     "archive": "{0} archives its WAL again",
@@ -44,7 +51,7 @@ def report(review: Review) -> None:
         names = incident.subject.split()
         known = {*review.status.nodes, *review.status.resources}
         gone = [name for name in names if name not in known]
-        if gone and incident.kind != "master":
+        if gone and incident.kind not in _OF_THE_CLUSTER:
             review.resolve(incident.kind, incident.subject, f"{gone[0]} was removed")
         elif _is_watched(review, incident) and review.persists(f"calm {key}", _CALM):
             review.resolve(incident.kind, incident.subject, _RESOLUTIONS[incident.kind].format(*names))
@@ -55,7 +62,7 @@ def _counts(review: Review, danger: Danger) -> bool:
     node = review.status.nodes.get(danger.node)
     if node is None or not node.online:
         return False
-    if danger.kind in ("disk", "master"):
+    if danger.kind in (*_OF_A_NODE, *_OF_THE_CLUSTER):
         return True
     database = review.status.resources.get(danger.subject.split()[0])
     return database is not None and database.wanted and not node.held
@@ -64,9 +71,9 @@ def _counts(review: Review, danger: Danger) -> bool:
 def _is_watched(review: Review, incident: Incident) -> bool:
     """Whether the node that would report a danger is there: silence resolves nothing."""
     name = incident.subject.split()[0]
-    if incident.kind == "master":
+    if incident.kind in _OF_THE_CLUSTER:
         watchers = tuple(review.status.nodes)
-    elif incident.kind == "disk":
+    elif incident.kind in _OF_A_NODE:
         watchers = (name,)
     elif incident.kind in ("etcd", "extension"):
         watchers = (incident.subject.split()[1],)

@@ -2,10 +2,11 @@
 
 import os
 import syslog
+from contextlib import suppress
 
 from .. import files, ocf
 from ..commands import run
-from . import interpreters, logs, processes, readiness, startup
+from . import interpreters, logs, processes, readiness, routing, startup
 from .parameters import Service, megabytes, parameter
 from .probes import Probe
 from .state import State, verdict
@@ -17,6 +18,7 @@ def start(service: Service) -> None:
     output = logs.Output(service)
     output.note_start()
     validate(service)
+    routing.prepare(service)
     start_timeout = int(parameter("start_timeout"))
     deadline = Deadline(ocf.timeout(start_timeout + 10), at_most=start_timeout)
     unit = Unit(service.unit, deadline)
@@ -34,6 +36,7 @@ def start(service: Service) -> None:
     if node:
         files.replace(service.running_file, os.fsencode(f"{node} {service.name} {state.main_pid}\n"))
     readiness.announce(service)
+    routing.serve(service)
 
 
 def _reason(service: Service, error: startup.NotStarted) -> str:
@@ -77,6 +80,7 @@ def monitor(service: Service) -> None:
         state = _check_running(service, deadline)
     except ocf.Failed:
         readiness.withdraw(service)
+        routing.withdraw(service)
         raise
     readiness.announce(service)
     readiness.check(service, state, deadline)
@@ -119,13 +123,15 @@ def stop(service: Service) -> None:
     unit = Unit(service.unit, deadline)
     files.remove(service.running_file)
     readiness.withdraw(service)
+    with suppress(OSError):  # a failed stop would get the node fenced
+        routing.drain(service, at_most=deadline.remaining() - 1)
     if not unit.stop(kill_after=deadline.remaining()):
         raise ocf.Failed(f"processes of {unit.name} do not end, not even by SIGKILL")
     _remove_files(service)
 
 
 def _remove_files(service: Service) -> None:
-    for path in (service.environment_file, service.running_file, service.pidfile):
+    for path in (service.environment_file, service.running_file, service.host_file, service.pidfile):
         files.remove(path)
     if os.path.isdir(service.pid_folder):
         run("rmdir", "--", service.pid_folder)

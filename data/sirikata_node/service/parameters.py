@@ -54,6 +54,7 @@ class Service:
         self.running_file = f"{prefix}.runs"
         self.ready_file = f"{prefix}.runs.ready"
         self.unready_file = f"{prefix}.unready"
+        self.host_file = f"{prefix}.host"
         self.starts_file = f"{self.state_folder}/sirikata-starts/{escaped_name}"
 
         release = parameter("release")
@@ -62,6 +63,7 @@ class Service:
         self.secrets_file = layout.secrets_file(name, version) if version else ""
 
         self.user = parameter("user")
+        self.port = parameter("port").lstrip("0")
         self.stop_signal = "SIG" + parameter("stop_signal").removeprefix("SIG")
         self.pidfile = ""  # PIDFILE has no value in paths
         self.cwd = self._in_release(self._path("cwd"))
@@ -83,7 +85,7 @@ class Service:
     @property
     def probe_host(self) -> str:
         """The header Host of its HTTP probes; empty for the host of their URL."""
-        return self._fill("probe_host", parameter("probe_host"))
+        return self._fill("probe_host", parameter("probe_host")) or read_text(self.host_file)
 
     @cached_property
     def account(self) -> pwd.struct_passwd | None:

@@ -22,10 +22,10 @@ _ON_THIS_NODE = (
 )
 # Statuses by which applications refuse a name that they do not serve.
 _UNKNOWN_HOST = r" HTTP/[0-9.]+ (400|421)\b"
-# Connects to a host and a port and, given a path and a header Host, asks for it.  bash can do so by itself,
-# and timeout(1) ends it even while it looks up a name.  The request is sent by another process, at once: a
-# server that responds before it has read all of it would end this one.  The rest of the response is read, so
-# that the server does not log a broken connection.
+# Connects to a host and a port.  Given a path, a header Host and the first digits of good statuses, it asks
+# for that path.  bash can do so by itself, and timeout(1) ends it even while it looks up a name.  The request
+# is sent by another process, at once: a server that responds before it has read all of it would end this one.
+# The rest of the response is read, so that the server does not log a broken connection.
 _CONNECT = r"""
 exec 3<>"/dev/tcp/$1/$2" || exit
 [ "$3" ] || exit 0
@@ -34,7 +34,7 @@ cat <<<"$request"$'\r' >&3
 IFS= read -r line <&3
 timeout 1 head -c 100000 <&3 >/dev/null
 line=${line%$'\r'}
-case $line in HTTP/[0-9]*\ [23][0-9][0-9]*) exit 0 ;; esac
+case $line in HTTP/[0-9]*\ $5[0-9][0-9]*) exit 0 ;; esac
 printf "%s\n" "the response is ${line:-empty}" >&2
 exit 1"""
 
@@ -57,17 +57,31 @@ def endpoint(name: str, words: list[str]) -> tuple[str, str, str] | None:
 
 
 class Probe:
-    """The probe in the parameter `name`; it has no `words` if that is not set.  Raises Invalid."""
+    """The probe in the parameter `name`; it has no `words` if that is not set.  Raises Invalid.
+
+    The probe of `port` takes any response: a server may accept connections before its application is loaded.
+    """
 
     def __init__(self, service: Service, name: str) -> None:
         self.name = name
         self.words = service.command_line(name)
+        self._statuses = "[23]"
+        self._is_on_this_node = bool(re.fullmatch(_ON_THIS_NODE, parameter(name)))
+        if name == "port" and service.port:
+            self.words = [f"http://127.0.0.1:{service.port}/"]
+            self._statuses = "[1-5]"
+            self._is_on_this_node = True
         self._endpoint = endpoint(name, self.words)
         self._service = service
 
     @property
     def program(self) -> str:
         return "bash" if self._endpoint else self.words[0]
+
+    def requests(self, port: str) -> bool:
+        """Whether it is an HTTP request to that port of the loopback."""
+        host, own_port, path = self._endpoint or ("", "", "")
+        return host == "127.0.0.1" and own_port == port and bool(path)
 
     def attempt(self, timeout: float) -> str:
         """Try it once.  Returns why it failed; empty if it succeeded."""
@@ -90,7 +104,7 @@ class Probe:
 
     def false_success(self, state: State) -> str:
         """Why its success does not show that the service is ready; empty if it does."""
-        if not (self._endpoint and re.fullmatch(_ON_THIS_NODE, parameter(self.name))):
+        if not (self._endpoint and self._is_on_this_node):
             return ""
         return sockets.obstacle(int(self._endpoint[1]), state, has_address=bool(parameter("address")))
 
@@ -98,7 +112,8 @@ class Probe:
         host, port, path = target
         authority = f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
         header = self._service.probe_host or authority
-        result = _run_limited(["bash", "-c", _CONNECT, "probe", host, port, path, header], timeout)
+        command = ["bash", "-c", _CONNECT, "probe", host, port, path, header, self._statuses]
+        result = _run_limited(command, timeout)
         if result.ok:
             return ""
         if result.code == TIMED_OUT:

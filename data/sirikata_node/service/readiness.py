@@ -13,6 +13,7 @@ from contextlib import suppress
 
 from .. import files, ocf
 from ..commands import run
+from . import routing
 from .parameters import Service, parameter
 from .probes import Probe
 from .state import State
@@ -59,8 +60,10 @@ def check(service: Service, state: State, deadline: Deadline) -> None:
 
     with suppress(OSError):
         if failure:
+            routing.withdraw(service)
             _publish_failure(service, service.masked(failure))
         else:
+            routing.serve(service)
             _clear_failure(service)
 
 

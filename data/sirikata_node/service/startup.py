@@ -121,9 +121,12 @@ def _request_start(request: list[str], unit: Unit, deadline: Deadline) -> None:
 
 
 def wait_until_ready(service: Service, unit: Unit, deadline: Deadline) -> State:
-    """Wait until its PID file names its main process and its probe succeeds.  Raises NotStarted."""
-    probe = Probe(service, "ready" if parameter("ready") else "health")
-    if not probe.words:
+    """Wait until its PID file names its main process and its probes succeed.  Raises NotStarted."""
+    probes = [Probe(service, "ready" if parameter("ready") else "health")]
+    if service.port and not probes[0].requests(service.port):
+        probes.append(Probe(service, "port"))
+    probes = [probe for probe in probes if probe.words]
+    if not probes:
         time.sleep(SETTLE_TIME)
 
     failure = ""
@@ -137,8 +140,8 @@ def wait_until_ready(service: Service, unit: Unit, deadline: Deadline) -> State:
             obstacle = f"no process of the service in {service.pidfile}"
         else:
             # When the time is over, the last failure says more than a probe that is cut short.
-            if probe.words and (remaining or not failure):
-                failure = probe.attempt(remaining) or probe.false_success(state)
+            if remaining or not failure:
+                failure = _first_failure(probes, state, remaining)
             if not failure:
                 return state
             obstacle = failure
@@ -146,3 +149,10 @@ def wait_until_ready(service: Service, unit: Unit, deadline: Deadline) -> State:
         if not remaining:
             raise NotReady(f"did not become ready in {deadline.seconds:.0f} s: {obstacle}")
         time.sleep(POLL_INTERVAL)
+
+
+def _first_failure(probes: list[Probe], state: State, timeout: float) -> str:
+    for probe in probes:
+        if failure := probe.attempt(timeout) or probe.false_success(state):
+            return failure
+    return ""

@@ -60,6 +60,8 @@ def _check_limits(service: Service) -> None:
         seconds = parameter(name)
         if not (seconds.isascii() and seconds.isdecimal() and int(seconds) > 0):
             raise Invalid(f"{name}: not a number of seconds: {seconds}")
+    if service.port and not (service.port.isdecimal() and int(service.port) < 65536):
+        raise Invalid(f"port: not a port: {service.port}")
     if parameter("cpu"):
         cpu_quota(parameter("cpu"))
     if parameter("memory"):

@@ -24,7 +24,7 @@ _AT_THE_TOP = {
 _IN_A_SERVICE = {
     "image": f"{_NO_CONTAINER}: name its files in 'source', or install it with 'packages'",
     "entrypoint": "Write the whole command line in 'command'",
-    "ports": "A service listens on its node, so leave it out. 'address: auto' gives it an address of its own",
+    "ports": "A service listens on its node. For HTTPS, write 'domain' and 'port'; else see 'address'",
     "expose": "A service listens on its node, so leave it out",
     "networks": _AT_THE_TOP["networks"],
     "volumes": "A service uses the folders of its node: leave it out, and see 'data'",

@@ -19,7 +19,7 @@ class Wanted:
 
     settings        the saved specification with the wanted options, new nodes, types, operators and receivers
     renew_lifetime  whether the lifetime starts again, even if it is the same
-    secrets         new values of those that the receivers need, by name
+    secrets         new values of those that the receivers and the proxy need, by name
     leaving         the indexes of the nodes to remove, in that order
     databases       as the file has them; the cluster adds what it has chosen, such as addresses
     undone          a step for each subject whose change by a command the file takes back

@@ -10,6 +10,7 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, cast
 
 from ..errors import Problem, named, shown
+from ..spec import routes
 
 if TYPE_CHECKING:
     from types_boto3_ec2.type_defs import IpPermissionOutputTypeDef, IpPermissionTypeDef
@@ -24,6 +25,9 @@ QNETD = ("tcp", 5403, 5403)
 POSTGRESQL = ("tcp", 5432, 5439)
 PATRONI = ("tcp", 25432, 25439)
 ETCD = ("tcp", 12379, 12380)
+PROXIES = ("tcp", routes.PEERS, routes.PEERS)
+HTTP = ("tcp", routes.HTTP, routes.HTTP)
+HTTPS = ("tcp", routes.HTTPS, routes.HTTPS)
 SSH = ("tcp", 22, 22)
 ANYWHERE = "0.0.0.0/0"
 
@@ -34,6 +38,9 @@ _PURPOSES = {
     POSTGRESQL: "PostgreSQL",
     PATRONI: "Patroni",
     ETCD: "etcd",
+    PROXIES: "proxies",
+    HTTP: "HTTP",
+    HTTPS: "HTTPS",
     SSH: "SSH",
 }
 _EVERY = "-1"
@@ -119,9 +126,20 @@ def permission(rule: Rule) -> "IpPermissionTypeDef":
 def wanted_rules(group: str, ssh_from: Iterable[str], opened: Iterable[str]) -> tuple[Rule, ...]:
     """The rules of a cluster: between members, SSH from networks, ports such as 6667/tcp from anywhere."""
     # No ICMP: knet probes the path's MTU by its own packets, and no router within a VPC reduces it.
-    own = [Rule(*ports, group) for ports in (KNET, PUPPET, QNETD, POSTGRESQL, PATRONI, ETCD)]
+    own = [Rule(*ports, group) for ports in (KNET, PUPPET, QNETD, POSTGRESQL, PATRONI, ETCD, PROXIES)]
     ssh = [Rule(*SSH, str(ipaddress.ip_network(text))) for text in ssh_from]
     return tuple(sorted({*own, *ssh, *(_opening(word) for word in opened)}))
+
+
+def closed_web_ports(group: str, rules: Collection[Rule]) -> tuple[Rule, ...]:
+    """The rules that a group lacks for the proxy.  A port that some clients may reach counts as open."""
+    closed = []
+    for ports in (HTTP, HTTPS):
+        if not any(rule.covers(Rule(*ports, rule.source)) for rule in rules if rule.source != group):
+            closed.append(Rule(*ports, ANYWHERE))
+    if not any(rule.covers(Rule(*PROXIES, rule.source)) for rule in rules):
+        closed.append(Rule(*PROXIES, group))
+    return tuple(closed)
 
 
 def difference(

@@ -38,7 +38,17 @@ TAG_LENGTH = 256
 # An id of 19 characters, the equals sign, an index of two, a space: 23 characters each.
 IMPORTED_AT_ONCE = TAG_LENGTH // 23
 # Parts of a specification that change after a launch, and are kept in the cluster itself.
-UNTAGGED = ("services", "types", "software", "releases", "operators", "revoked", "alerts", "heartbeat")
+UNTAGGED: tuple[str, ...] = (
+    "services",
+    "types",
+    "software",
+    "releases",
+    "operators",
+    "revoked",
+    "alerts",
+    "heartbeat",
+)
+UNTAGGED += ("proxy_address", "proxy_ip", "acme", "acme_root", "certificates")
 
 
 def cluster_tags(spec: ClusterSpec, home: str = "") -> dict[str, str]:

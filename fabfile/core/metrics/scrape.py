@@ -6,6 +6,8 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from ..pacemaker.addresses import bracketed
+from ..spec import routes
 from ..spec.cluster import Specification
 from ..spec.node import Node
 from ..templates import ROOT, render
@@ -32,6 +34,10 @@ def targets(spec: Specification, nodes: Sequence[Node]) -> list[Target]:
             if exporter.database:
                 labels["database"] = exporter.database.id
             found.append(Target([exporter.endpoint(node.address)], labels))
+    if spec.metrics and routes.routes_of(spec.services):
+        for node in nodes:
+            labels = {"job": "sirikata-proxy", "cluster": spec.name, "instance": node.name}
+            found.append(Target([f"{bracketed(node.address)}:{routes.METRICS}"], labels))
     return found
 
 

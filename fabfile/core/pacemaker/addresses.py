@@ -9,6 +9,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from ..spec.placeholders import used
+from ..spec.routes import routes_of
 from ..spec.service import Service, ip_of
 from ..spec.service_checks import AUTO
 from ..spec.service_options import OPTIONS
@@ -40,6 +41,8 @@ class Agent:
 
 # In an ordinary network: the node that gets an address says so by ARP.
 IPADDR2 = Agent("heartbeat", "IPaddr2", 20, "services/addresses.sh")
+# The same, and the node that loses an address resets its connections.
+RESETTING = Agent("sirikata", "address", 20, "services/addresses.sh")
 
 
 def resource_id(address: str) -> str:
@@ -82,6 +85,8 @@ def binds(service: Service) -> bool:
 
 def endpoint(service: Service) -> tuple[str, str]:
     """The scheme of a service's URL and its port, as far as its probes tell: ("http://", "8080")."""
+    if service.port:
+        return "http://", str(service.port)
     for probe in (service.health, service.ready):
         if probe.startswith("http://"):
             host = probe.removeprefix("http://").partition("/")[0]
@@ -93,6 +98,8 @@ def endpoint(service: Service) -> tuple[str, str]:
 
 def reached(service: Service) -> str:
     """Where clients find a service, as far as its probes tell: http://198.18.1.100:8080; empty: nowhere."""
+    if routes := routes_of([service]):
+        return f"https://{routes[0]}"
     if not service.address:
         return ""
     scheme, port = endpoint(service)

@@ -11,7 +11,7 @@ from ..errors import ClusterError
 from ..printable import is_printable
 from ..spec.agents import agent_of, parameters, written
 from ..spec.node import Node
-from ..spec.service import Service
+from ..spec.service import Service, drain_seconds
 from ..spec.service_options import FIELDS
 from . import addresses, edit
 from .addresses import IPADDR2, Agent
@@ -61,7 +61,7 @@ def service_resource(service: Service) -> ET.Element:
         values = agent_parameters(service)
 
     start = {"interval": "0s", "timeout": f"{service.start_timeout + MARGIN}s"}
-    stop = {"interval": "0s", "timeout": f"{service.stop_timeout + STOP_MARGIN}s"}
+    stop = {"interval": "0s", "timeout": f"{drain_seconds(service) + service.stop_timeout + STOP_MARGIN}s"}
     monitor = {"interval": f"{service.monitor}s", "timeout": f"{MONITOR_TIMEOUT}s"}
     operations = {"start": start, "stop": stop, "monitor": monitor}
     if service.copies == "promotable":

@@ -26,6 +26,8 @@ CAPABLE = "capability"
 _AT, _BOUND, _LEAVES = "at", "bound", "leaves"
 # Keeps an address off the nodes whose copy is not ready.
 READY = "ready"
+# The same for the proxy's address: core/proxy/address.py.  No id of a service starts with `_`.
+PROXY_GUARD = f"_proxy.{READY}"
 # The order of a service and its database.
 _USES = "uses"
 # Stops services before others start, for as long as their removal takes: services/change.py.

@@ -7,6 +7,7 @@ from ..spec.agents import visible
 from ..spec.capabilities import capabilities, node_type
 from ..spec.cluster import ClusterSpec
 from ..spec.node import Node
+from ..spec.previews import preview_url
 from ..spec.service import Service
 from ..spec.types import DEFAULT
 from . import readiness
@@ -40,7 +41,8 @@ class ServiceView:
 
     reasons  why it does not run, is not ready, or is not monitored
     halted   a command has stopped it, so it is not supposed to run
-    address  where clients find it, if it has an address that follows it
+    address  where clients find it, if it has a domain, or an address that follows it
+    preview  where this host finds a service with a domain in a local cluster, without DNS
     serving  the nodes on which a service runs and is ready; `unready`: those on which its probe `ready` fails
     copies   the number of its copies in a whole cluster; 0 if it has none, or other services decide that
     """
@@ -56,6 +58,7 @@ class ServiceView:
     serving: tuple[str, ...] = ()
     unready: tuple[str, ...] = ()
     copies: int = 0
+    preview: str = ""
 
     @property
     def running(self) -> bool:
@@ -108,7 +111,11 @@ def nodes(spec: ClusterSpec, machines: Sequence[Node], found: ClusterStatus | No
 def services(spec: ClusterSpec, machines: Sequence[Node], found: ClusterStatus) -> list[ServiceView]:
     """Every service that is defined, and every resource without a definition."""
     dead = {node.name for node in machines if not node.running}
-    views = [_service(spec, service, found, dead) for service in spec.services]
+    entrance = next((node.address for node in machines if node.running), "")
+    views = []
+    for service in spec.services:
+        preview = preview_url(spec, service, entrance) if service.domains else ""
+        views.append(replace(_service(spec, service, found, dead), preview=preview))
     for database in spec.databases:
         copies = [each for each in found.resources if each.id == database.id and each.active and each.nodes]
         leading = [node for each in copies if each.role == "Promoted" for node in each.nodes]

@@ -236,4 +236,4 @@ def code_script(spec: ClusterSpec) -> str:
 
 def remove_script(spec: ClusterSpec) -> str:
     """Removes a cluster's files from a master."""
-    return script(*FOUND, "puppet/master-remove.sh", cluster=spec.name, id=spec.id)
+    return script(*FOUND, "proxy/acme-remove.sh", "puppet/master-remove.sh", cluster=spec.name, id=spec.id)

@@ -12,9 +12,23 @@ from ..spec.agents import visible
 from ..spec.cluster import ClusterSpec
 from ..spec.relations import in_start_order
 from ..spec.release import Content, Release
+from ..spec.routes import routes_of
 from ..spec.service import Service
 from . import history
-from .steps import Activate, Add, Change, GiveUp, Migrate, Remove, Restore, Save, SaveSecret, Stage, Switch
+from .steps import (
+    Activate,
+    Add,
+    Change,
+    GiveUp,
+    Migrate,
+    Remove,
+    Reroute,
+    Restore,
+    Save,
+    SaveSecret,
+    Stage,
+    Switch,
+)
 
 # A change of one of these fields makes a new release.  Secrets change without a deployment.
 _RELEASED = frozenset(history.SETTINGS) - {"source", "secrets_version"}
@@ -78,7 +92,9 @@ def plan(spec: ClusterSpec, goal: Goal, facts: Facts) -> list[Step]:
     # Those that are not running are in nobody's way, and a failure of theirs undoes nothing.
     changes.sort(key=lambda step: (isinstance(step, Switch), isinstance(step, Switch) and not step.may_undo))
 
-    steps = [*_secret_steps(goal, facts), *_abandoned(spec, goal, deliveries), *deliveries, *changes]
+    steps = [*_secret_steps(goal, facts), *_abandoned(spec, goal, deliveries), *deliveries]
+    steps += _route_steps(spec, goal)
+    steps += changes
     steps += _dependent_restarts(spec, goal, facts, changes)
     if goal.rollback:
         action = f"make release {goal.rollback.number} the current one"
@@ -114,6 +130,27 @@ def _irreversible(goal: Goal, facts: Facts) -> list[Problem]:
             )
             problems.append(Problem(service.id, "source", text))
     return problems
+
+
+def _route_steps(spec: ClusterSpec, goal: Goal) -> list[Step]:
+    """A step for each service whose domains change, and one for a proxy that comes or goes with them."""
+    before = {service.id: routes_of([service]) for service in spec.services}
+    after = {} if goal.remove_others else dict(before)
+    after |= {service.id: routes_of([service]) for service in goal.services}
+
+    steps: list[Step] = []
+    if any(after.values()) and not any(before.values()):
+        steps.append(Step(spec.name, "run the proxy on every node, on ports 80 and 443"))
+    for service_id in before | after:
+        routes = after.get(service_id, [])
+        if routes != before.get(service_id, []):
+            urls = ", ".join(f"https://{route}" for route in routes)
+            steps.append(
+                Reroute(service_id, f"serve it by name: {urls}" if urls else "no longer serve it by name")
+            )
+    if any(before.values()) and not any(after.values()):
+        steps.append(Step(spec.name, "remove the proxy"))
+    return steps
 
 
 def _secret_steps(goal: Goal, facts: Facts) -> list[Step]:

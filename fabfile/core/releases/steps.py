@@ -90,3 +90,8 @@ class Remove(Step):
 
     service: Service
     is_configured: bool
+
+
+@dataclass(frozen=True)
+class Reroute(Step):
+    """Change the names and paths at which the proxy serves the subject."""

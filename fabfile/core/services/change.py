@@ -8,7 +8,14 @@ from ..errors import Problem
 from ..pacemaker import edit, influence
 from ..pacemaker.addresses import IPADDR2, Agent, is_address
 from ..pacemaker.cib import ADVISED, AGENT, META, PREVIOUS, is_own, service_resource, services_xml
-from ..pacemaker.constraints import BEFORE, copies_id, follow_promotions, guarded_service, service_of
+from ..pacemaker.constraints import (
+    BEFORE,
+    PROXY_GUARD,
+    copies_id,
+    follow_promotions,
+    guarded_service,
+    service_of,
+)
 from ..pacemaker.foreign import is_own_device
 from ..spec.node import Node
 from ..spec.service import Service
@@ -139,6 +146,7 @@ def _prune(cib: ET.Element) -> None:
     """Remove the addresses that no longer share a node with anything."""
     relations = list(edit.section(cib, "constraints").iter("rsc_colocation"))
     named = {each.get(name) for each in relations for name in ("rsc", "with-rsc")}
+    named |= {guard.get("rsc") for guard in cib.iterfind(f".//rsc_location[@id='{PROXY_GUARD}']")}
     edit.erase(
         edit.section(cib, "resources"),
         lambda each: (

@@ -62,6 +62,21 @@ def log_script(units: str, log: str, lines: int, place: Place | None = None) -> 
     )
 
 
+def access_script(service_id: str, lines: int, place: Place | None = None) -> str:
+    """Like log_script(), for the requests to a service that a node's proxy has received."""
+    return script(
+        "services/log.sh",
+        unit="",
+        tag=f"sirikata-access-{service_id}",
+        log="",
+        lines=lines if place is None else "",
+        cursor=place.cursor if place else "",
+        mark=_FILE,
+        inode="",
+        past=0,
+    )
+
+
 def last_run_script(service_id: str, log: str, lines: int, *, has_failed: bool) -> str:
     """Like log_script(), for the latest run of a service on a node, or for the latest that has failed."""
     files = ("services/last-run.sh", "services/log.sh")

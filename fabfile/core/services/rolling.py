@@ -27,7 +27,7 @@ def is_switched(before: Service, after: Service) -> bool:
         return False
     if (before.copies, before.address, before.data) != (after.copies, after.address, after.data):
         return False
-    return bool(after.release or after.secrets_version or (after.copies and after.address))
+    return bool(after.release or after.secrets_version or (after.copies and (after.address or after.port)))
 
 
 def outdated(cib: str, target: Service, nodes: Collection[str]) -> dict[str, Mapping[str, str]]:

@@ -148,6 +148,8 @@ def _single(field: Field, given: Any) -> Any:
     if field.option.split and isinstance(given, list) and all(isinstance(word, str) for word in given):
         return words.join(given)
     text: str = given.strip()
+    if field.type is int and field.option.metavar != "SECONDS":
+        return int(text)
     if field.type is not str:
         read: Mapping[Any, Callable[[str], Any]] = {int: _seconds, bool: lambda text: TRUTH[text.lower()]}
         return read.get(field.type, place)(text)

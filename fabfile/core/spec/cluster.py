@@ -10,7 +10,7 @@ from typing import Any, Final, Literal, get_args
 
 from .. import limits
 from ..errors import Problem, UsageError, named, shown
-from . import database
+from . import database, proxy
 from . import link as links
 from . import quorum_device as devices
 from .alerts import Alert
@@ -26,6 +26,7 @@ from .options import Option, declared, option, value_problems
 from .relations import set_problems
 from .release import Release
 from .service import Service, ip_of
+from .service_checks import AUTO
 from .software import Software
 from .software import problems as software_problems
 from .types import type_problems
@@ -170,6 +171,42 @@ class Specification:
         tasks=("up",),
         in_place=True,
     )
+    proxy_address: str = option(
+        "",
+        "an address that moves to a node whose proxy works: an unused one, 'auto', or 'none'",
+        unset="auto on local clusters, else none",
+        tasks=("up",),
+        in_place=True,
+        valid=proxy.is_proxy_address,
+        expected="an IP address, auto or none",
+    )
+    acme: str = option(
+        "",
+        "order the certificates of domains, and accept the authority's terms: 'letsencrypt',"
+        " 'letsencrypt-staging', the URL of a directory, or 'off'",
+        unset="the cluster's own authority signs them",
+        tasks=("up",),
+        off="off",
+        in_place=True,
+        valid=proxy.is_acme,
+        expected=proxy.EXPECTED_ACME,
+    )
+    acme_root: str = option(
+        "",
+        "the secret with the certificate that verifies a private ACME directory",
+        tasks=(),
+        in_place=True,
+        pattern=proxy.SECRET_NAME,
+        expected="the name of a secret, such as ACME_ROOT",
+    )
+    certificates: tuple[str, ...] = option(
+        (),
+        "the secrets with certificates of your own, each with its chain and its key",
+        tasks=(),
+        in_place=True,
+        pattern=proxy.SECRET_NAME,
+        expected="the name of a secret, such as SHOP_CERTIFICATE",
+    )
     ec2: Ec2Options = field(default_factory=Ec2Options)
     adhoc: AdhocOptions = field(default_factory=AdhocOptions)
     types: tuple[str, ...] = ()
@@ -197,6 +234,7 @@ class DurableState:
     sirikata_before_url, sirikata_before_sha256  the previous release of Sirikata, for a rollback
     releases  those of all services with a source, oldest first
     revoked  the public keys of former operators, which no machine may accept
+    proxy_ip  the address that the proxy has; empty if it has none
     """
 
     uid: str
@@ -205,6 +243,7 @@ class DurableState:
     sirikata_before_sha256: str = ""
     releases: tuple[Release, ...] = ()
     revoked: tuple[str, ...] = ()
+    proxy_ip: str = ""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -252,9 +291,10 @@ class ClusterSpec(DurableState, Specification):
 
     @property
     def addresses(self) -> set[str]:
-        """The IP addresses that follow its services and databases."""
+        """The IP addresses that follow its services, its databases and its proxy."""
         owners: tuple[Service | Database, ...] = (*self.services, *self.databases)
-        return {ip_of(owner.address) for owner in owners if owner.address}
+        addresses = [self.proxy_ip, *(owner.address for owner in owners)]
+        return {ip_of(address) for address in addresses if address}
 
     def database(self, database_id: str) -> Database | None:
         """The database of that id, or None."""
@@ -310,6 +350,7 @@ def validate(spec: ClusterSpec) -> list[Problem]:
     problems += value_problems(spec, _GENERAL_OPTIONS)
     if spec.sirikata_url and not spec.sirikata_sha256:
         problems.append(_checksum_needed("sirikata_url", "sirikata_sha256"))
+    problems += _proxy_problems(spec)
     problems += _state_problems(spec)
 
     # The remaining checks need a valid size.
@@ -347,6 +388,22 @@ def own_master_problems(spec: Specification) -> list[Problem]:
         " which the hosts reach this machine"
     )
     return [Problem("", "puppet_master", text)]
+
+
+def _proxy_problems(spec: ClusterSpec) -> list[Problem]:
+    problems = []
+    if spec.acme_root and not spec.acme:
+        problems.append(Problem("", "acme_root", f"{named('acme_root')} needs {named('acme')}"))
+    if spec.provider == "adhoc" and spec.proxy_address == AUTO:
+        text = "must be an address on your own hosts: only you know the unused ones"
+        problems.append(Problem("", "proxy_address", f"{named('proxy_address')} {text}"))
+    owners: tuple[Service | Database, ...] = (*spec.services, *spec.databases)
+    for owner in owners:
+        ip = ip_of(owner.address)
+        if ip not in ("", AUTO) and ip in (ip_of(spec.proxy_address), ip_of(spec.proxy_ip)):
+            text = f"{named('address')} {ip} belongs to the proxy: choose another one"
+            problems.append(Problem(owner.id, "address", text))
+    return problems
 
 
 def _state_problems(state: DurableState) -> list[Problem]:

@@ -31,6 +31,9 @@ else:
 
 # The variable in which a service gets its database.
 DATABASE_URL: Final = "DATABASE_URL"
+# Seconds.  A single instance answers no new request meanwhile.  As in sirikata_node/service/routing.py.
+_DRAIN_COPY: Final = 30
+_DRAIN_SINGLE: Final = 5
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -124,6 +127,27 @@ class Service:
         metavar="ADDRESS",
         check=checks.address,
     )
+    domains: Ids = _option(
+        (),
+        "a name at which every node serves it by HTTPS, perhaps with a path: shop.example.org/api",
+        metavar="NAME",
+        word="domain",
+        check=checks.domains,
+        **_META,
+    )
+    port: int = _option(
+        0,
+        "the port at which the proxy reaches it, by HTTP on 127.0.0.1",
+        metavar="PORT",
+        unset="none",
+        check=checks.port,
+    )
+    drain_timeout: int = _option(
+        0,
+        "seconds for its requests and WebSockets to end before it is stopped",
+        unset=f"{_DRAIN_COPY}, or {_DRAIN_SINGLE} without copies",
+        **_SECONDS,
+    )
     copies: str = _option(
         "",
         "run a copy on each node: 'all', or 'promotable' for agents that promote one copy",
@@ -150,7 +174,7 @@ class Service:
         "",
         "the Host header of its HTTP probes, for a service that answers only under its public name",
         metavar="HOST",
-        unset="that of the URL",
+        unset="its first domain, or that of the URL",
         check=checks.host_header,
     )
     log: str = _option("", "the log file on the node", unset="the journal", **_PATH)
@@ -221,6 +245,13 @@ def ip_of(address: str) -> str:
     return address.partition("/")[0]
 
 
+def drain_seconds(service: Service) -> int:
+    """The longest time for which a stop waits for the requests that the proxy has sent to a service."""
+    if not service.port:
+        return 0
+    return service.drain_timeout or (_DRAIN_COPY if service.copies else _DRAIN_SINGLE)
+
+
 def database_of(service: Service) -> str:
     """The id of the PostgreSQL server that a service uses; empty if it uses none."""
     return service.database.partition("/")[0]
@@ -278,9 +309,10 @@ def validate(service: Service, nodes: Collection[int], holders: Holders | None =
     texts += [(problem.field, problem.text) for problem in place_problems(service.on, nodes, holders)]
     texts += _binding_problems(service)
     texts += _deployment_problems(service)
-    if service.probe_host and not any(
-        probe.startswith("http://") for probe in (service.ready, service.health)
-    ):
+    has_http_probe = (
+        service.port or service.ready.startswith("http://") or service.health.startswith("http://")
+    )
+    if service.probe_host and not has_http_probe:
         remedy = f"set {named('ready')} or {named('health')} to http://localhost:PORT/PATH"
         texts.append(("probe_host", f"{named('probe_host')} applies to HTTP probes: {remedy}"))
     # An agent has its own parameters in place of the options of a command line.

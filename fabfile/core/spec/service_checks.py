@@ -31,6 +31,11 @@ _RESERVED = re.compile(
 )
 # A name, an IPv4 address or a placeholder; an IPv6 address stands in brackets.
 _HOST = re.compile(r"[A-Za-z0-9_]([A-Za-z0-9_.-]{0,252}[A-Za-z0-9_])?|\[[0-9A-Fa-f:.]+\]")
+# RFC 1123, 2.1; a last label of digits would make it an address.
+_LABEL = r"[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?"
+_DOMAIN = re.compile(rf"({_LABEL}\.)*(?![0-9]+$){_LABEL}")
+_LONGEST_DOMAIN = 200  # characters; it is part of the names of files
+_PREFIX = re.compile(r"(/(?!\.{1,2}(/|$))[A-Za-z0-9._~-]{1,100}){0,10}/?")
 
 
 def _form(pattern: str, wanted: str) -> Callable[[str], list[str]]:
@@ -115,6 +120,33 @@ def address(text: str) -> list[str]:
     if text.partition("/")[0] != str(ip):
         return [f"must be written as {ip}, got {shown(text)}"]
     return []
+
+
+def domains(texts: tuple[str, ...]) -> list[str]:
+    """Names of DNS, each perhaps with a path.  They become part of HAProxy's configuration."""
+    problems = []
+    for text in texts:
+        name, slash, path = text.partition("/")
+        if "://" in text:
+            problems.append(f"must be a name without a scheme, such as shop.example.org, got {shown(text)}")
+        elif not name.isascii():
+            problems.append(f"must be written in ASCII, as DNS has it (xn--…), got {shown(text)}")
+        elif not _DOMAIN.fullmatch(name) or len(name) > _LONGEST_DOMAIN:
+            problems.append(
+                f"must be a name such as shop.example.org, without a port or *, got {shown(text)}"
+            )
+        elif not _PREFIX.fullmatch(slash + path):
+            problems.append(f"must have a path of letters, digits and . _ ~ - /, got {shown(text)}")
+    return problems
+
+
+def port(number: int) -> list[str]:
+    """A port that the proxy does not have itself."""
+    if number in (80, 443, 12443):
+        return [
+            f"must not be {number}, which the proxy has. Let the service listen on another one, such as 8000"
+        ]
+    return [] if 1 <= number <= 65535 else [f"must be from 1 to 65535, got {shown(number)}"]
 
 
 def environment(variables: tuple[tuple[str, str], ...]) -> list[str]:

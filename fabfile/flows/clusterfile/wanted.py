@@ -26,6 +26,7 @@ from ...effects.store import log
 from .. import settings
 from ..alerts import phase as alerts
 from ..machines import boot, data_restore
+from ..proxy import certificates
 from ..releases import secrets
 from ..services import goals
 from ..services.phase import with_known_address
@@ -72,7 +73,9 @@ def read(session: Session, file: ClusterFile) -> Wanted:
     existing = session.spec
     edited = edits(existing, file)
     problems = data_restore.change_problems(session, file.spec.services)
-    alert_secrets = _alert_secrets(session, edited, problems)
+    cluster_secrets, refusals = certificates.offered(session, edited.grown)
+    problems += refusals
+    cluster_secrets |= _alert_secrets(session, edited, problems)
     software = existing.software
     with _collecting(problems):
         software = read_software(session, file.spec.software)
@@ -88,12 +91,12 @@ def read(session: Session, file: ClusterFile) -> Wanted:
     final = replace(edited.final, services=services, software=software)
     return Wanted(
         settings=_with_recovered_releases(session, edited.grown, goal),
-        secrets=alert_secrets,
+        secrets=cluster_secrets,
         leaving=edited.leaving,
         software=software,
         databases=file.spec.databases,
         services=replace(goal, remove_others=True, remove_strays=True, start_stopped=True),
-        undone=_undone(session, final, {**alert_secrets, **goal.secrets}),
+        undone=_undone(session, final, {**cluster_secrets, **goal.secrets}),
         error=file.error,
     )
 

@@ -10,6 +10,7 @@ from ...effects import changes
 from ..fencing import setup as fencing
 from ..nodes import charges
 from ..pacemaker import quorum, settling
+from ..proxy import acme
 from ..puppet import cleanup
 from ..replicas import backups, databases
 from ..session import Session
@@ -42,6 +43,8 @@ def terminate(session: Session, *, delete_data: bool = False) -> list[Node]:
         if keep:
             backups.store(session, stored)
             data_save.save(session, machines)
+        if machines:
+            acme.save_before_removal(session)
         data_save.give_up(session, given_up)
         data_removals.remember(session)
 

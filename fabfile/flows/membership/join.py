@@ -8,6 +8,7 @@ from ...effects.ssh.fan_out import at_once
 from ..corosync import distribute, form, key, link, timing
 from ..facts import corosync
 from ..fencing import setup as fencing
+from ..proxy import delivery
 from ..puppet import provision
 from ..releases import phase as releases
 from ..session import Session
@@ -42,7 +43,9 @@ def make_members(session: Session, meanwhile: Callable[[Session], None]) -> list
 
 def _prepare(session: Session) -> list[str]:
     """Give all nodes what services need: Pacemaker starts a copy on a node as soon as that has joined."""
-    return provision.provision(session) + releases.stage_before_joining(session)
+    changed = provision.provision(session) + releases.stage_before_joining(session)
+    delivery.deliver_before_joining(session)
+    return changed
 
 
 def _enlarge(session: Session, nodes: Sequence[Node], joining: Sequence[Node]) -> list[str]:

@@ -6,6 +6,7 @@ from ...core.preview import Step
 from ...core.puppet.master import forget_script
 from ...core.services.resize import removal_problems, without
 from ...core.spec.node import certname, members, node_name
+from ...core.spec.routes import routes_of
 from ...core.spec.types import spanned
 from ...effects import changes
 from ...effects.providers import is_ec2
@@ -15,6 +16,7 @@ from ..fencing import setup as fencing
 from ..machines import hosts, terminate
 from ..nodes import credentials
 from ..pacemaker import member, quorum, settling
+from ..proxy import delivery
 from ..puppet import host, provision
 from ..puppet import master as puppet_master
 from ..replicas import databases, etcd
@@ -71,7 +73,7 @@ def remove(session: Session, index: int) -> Session:
 
 
 def _adapt_to_size(session: Session, name: str) -> None:
-    """Update the rest for the new size: Puppet, the names of the nodes, fencing, etcd, quorum."""
+    """Update the rest for the new size: Puppet, the names of the nodes, fencing, the proxy, etcd, quorum."""
     if is_ec2(session.provider):
         session.provider.retag()
     machines = session.machines()
@@ -87,6 +89,8 @@ def _adapt_to_size(session: Session, name: str) -> None:
     if any(not path.endswith("/nodes") for path in changed):  # only the server reads the list of its nodes
         provision.apply(session, machines)
     fencing.reconcile_fencing(session)
+    if routes := routes_of(session.spec.services):
+        delivery.deliver(session, routes)
     if patroni.running(session):
         etcd.reconcile_etcd(session)
     votes.PHASE.run(session)

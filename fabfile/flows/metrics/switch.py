@@ -5,8 +5,10 @@ from dataclasses import replace
 from ...core.errors import ClusterError, NodeFailures
 from ...core.preview import Step
 from ...core.spec.options import as_text
+from ...core.spec.routes import routes_of
 from ...effects import changes
 from ..nodes import commands
+from ..services import routing
 from ..session import Session
 from . import phase
 
@@ -34,6 +36,8 @@ def switch(session: Session, *, on: bool) -> None:
     chosen = commands.choose(session)
     if steps:
         phase.apply(session, steps)
+    if routes_of(spec.services):
+        routing.PHASE.run(session)
     if failures := {**chosen.absent, **facts.silent}:
         error = NodeFailures("metrics.on" if on else "metrics.off", failures, list(facts.nodes))
         error.add_note(f"the option is saved. To apply it to the remaining nodes: fab up {spec.name}")

@@ -5,9 +5,12 @@ from ...core.postgresql.patroni import LAUNCH
 from ..session import Session
 from . import provision
 
-# Puppet installs this unit and the latest programs in one run.
-_UNIT = "/etc/systemd/system/sirikata-releases.service"
-INSTALLED = Question(f"test -x {LAUNCH} && test -e {_UNIT}", lambda done: done.ok, checked=False)
+# Puppet installs these files and the latest programs in one run.
+_UNIT = "/etc/systemd/system/sirikata-proxy.service"
+_AGENT = "/usr/lib/ocf/resource.d/sirikata/address"
+INSTALLED = Question(
+    f"test -x {LAUNCH} && test -e {_UNIT} && test -x {_AGENT}", lambda done: done.ok, checked=False
+)
 
 
 def install_programs(session: Session) -> list[str]:

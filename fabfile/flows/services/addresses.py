@@ -6,7 +6,7 @@ from typing import TypeVar
 
 from ...core.errors import ClusterError, Problem, named
 from ...core.look import Question
-from ...core.pacemaker.addresses import IPADDR2, Agent, binds, resource_id
+from ...core.pacemaker.addresses import RESETTING, Agent, binds, resource_id
 from ...core.report import listed
 from ...core.spec.database import Database
 from ...core.spec.node import Node
@@ -37,7 +37,7 @@ def chosen(session: Session, services: Sequence[T]) -> list[T]:
 
 def agent(session: Session) -> Agent:
     """The resource agent that moves the addresses of a cluster."""
-    return session.provider.address_agent if is_ec2(session.provider) else IPADDR2
+    return session.provider.address_agent if is_ec2(session.provider) else RESETTING
 
 
 def release(session: Session, before: Sequence[Service | Database]) -> None:

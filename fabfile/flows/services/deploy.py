@@ -124,6 +124,8 @@ def rollback(session: Session, service_id: str, number: int | None = None) -> De
         changes.begin()
         return _result(session, quorum.require(session), service_id, changed=False)
     wanted = secrets.with_version(session, history.with_settings(saved, release.service))
+    if bool(wanted.port) != bool(saved.port):  # it has got or lost its domain since
+        wanted = replace(wanted, port=saved.port, drain_timeout=saved.drain_timeout)
     if lacking := [name for name in wanted.secrets if secrets.value(session, name) is None]:
         text = f"release {release.number} needs the secret {lacking[0]}. To set it: fab secrets.set"
         raise UsageError(Problem(service_id, "", f"{text} {session.spec.name} {lacking[0]}"))

@@ -1,12 +1,14 @@
 """The logs of a service, collected from all nodes."""
 
 from collections.abc import Collection, Iterable, Iterator
+from dataclasses import dataclass
 
-from ...core.errors import ClusterError, NodeFailures
+from ...core.errors import ClusterError, NodeFailures, Problem, UsageError, named
 from ...core.look import Question
 from ...core.services.logs import (
     LogLine,
     Place,
+    access_script,
     database_units,
     last_run_script,
     log_script,
@@ -28,7 +30,27 @@ TIMEOUT = 15
 _SYSTEMD_LINES = 20
 
 
-def read(session: Session, service: Service | Database, lines: int) -> list[LogLine]:
+@dataclass(frozen=True)
+class Requests:
+    """The access log of a service with that id."""
+
+    id: str
+
+
+Source = Service | Database | Requests
+
+
+def source(owner: Service | Database, *, access: bool) -> Source:
+    """The log of a service or a database, or its access log.  Raises UsageError if it has none."""
+    if not access:
+        return owner
+    if not (isinstance(owner, Service) and owner.domains):
+        text = f"{named('access')} shows requests through the proxy, but it has no domain"
+        raise UsageError(Problem(owner.id, "access", text))
+    return Requests(owner.id)
+
+
+def read(session: Session, service: Source, lines: int) -> list[LogLine]:
     """The last lines of a service's log, from the running nodes, by time.
 
     Warns of nodes that do not respond.  Raises ClusterError if no node runs.
@@ -65,7 +87,7 @@ def of_last_run(
     return merged(written, lines)
 
 
-def complete(session: Session, service: Service | Database, lines: int) -> list[LogLine]:
+def complete(session: Session, service: Source, lines: int) -> list[LogLine]:
     """The last lines of a service's log, from all nodes, by time.
 
     Raises NodeFailures with each node that should run and does not respond, and the lines of the others as
@@ -83,7 +105,7 @@ def complete(session: Session, service: Service | Database, lines: int) -> list[
     return last_lines
 
 
-def follow(session: Session, service: Service | Database, lines: int) -> Iterator[list[LogLine]]:
+def follow(session: Session, service: Source, lines: int) -> Iterator[list[LogLine]]:
     """The last lines, then, at every step, the new lines from all nodes; never ends.
 
     A silent node is skipped, with one warning, until it responds again; then all its lines follow.
@@ -111,12 +133,14 @@ def _warn(session: Session, errors: Iterable[ClusterError]) -> None:
 
 
 def _fetch(
-    session: Session, service: Service | Database, lines: int, places: dict[str, Place]
+    session: Session, service: Source, lines: int, places: dict[str, Place]
 ) -> tuple[list[LogLine], dict[str, ClusterError]]:
     """The new lines from every running node, behind its place in `places`; and why nodes do not respond."""
 
     def read(node: Node) -> tuple[list[LogLine], Place]:
-        if isinstance(service, Database):
+        if isinstance(service, Requests):
+            script = access_script(service.id, lines, places.get(node.name))
+        elif isinstance(service, Database):
             script = log_script(database_units(service.id), "", lines, places.get(node.name))
         else:
             log = _log_file(session, service, node)

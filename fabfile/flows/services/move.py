@@ -2,19 +2,23 @@
 
 import xml.etree.ElementTree as ET
 from contextlib import suppress
+from functools import partial
 
 from ...core.errors import ClusterError, NodeError, UsageError
+from ...core.pacemaker.constraints import copies_id
 from ...core.pacemaker.foreign import against
 from ...core.pacemaker.formation import cleanup_script, move_script, restart_script
-from ...core.pacemaker.status import parse_status
+from ...core.pacemaker.status import ClusterStatus, parse_status
 from ...core.pacemaker.views import ServiceView
 from ...core.preview import Step
 from ...core.report import listed
 from ...core.services import change
+from ...core.services.attempts import nodes_running
 from ...core.spec.capabilities import holders
 from ...core.spec.node import Node
 from ...core.spec.relations import groups, move_problems, needed_by
 from ...core.spec.service import Service
+from ...core.templates import script
 from ...effects import changes
 from ..facts import failures, pacemaker
 from ..pacemaker import configuration, member, quorum, settling
@@ -44,9 +48,9 @@ def move(session: Session, service_id: str, index: int) -> ServiceView:
     steps = [] if service.id in ids_on_node else [Step(service.id, f"move to {node.name}")]
     changes.begin(*steps)
     with session.report.step(f"move {service_id} to {node.name}"):
-        script = move_script(service_id, node.name, leaders=leaders, seconds=seconds)
+        moving = move_script(service_id, node.name, leaders=leaders, seconds=seconds)
         try:
-            output = member.run(session, session.running(), script, seconds=seconds)
+            output = member.run(session, session.running(), moving, seconds=seconds)
         except NodeError as error:
             if not error.said:  # the connection broke
                 raise
@@ -97,23 +101,55 @@ def restart(session: Session, service_id: str) -> ServiceView:
     service = views.definition(session, service_id)
     seconds = settling.seconds_for(session.spec.services)
     settling.require_free(session, quorum.require(session), [service_id])
+    if service.copies and service.domains and _is_running(session, service_id):
+        changes.begin(Step(service_id, "drain and restart its copies one at a time"))
+        return _restart_copies(session, service)
     others = needed_by(service_id, session.spec.services)
     followers = [other for other in session.spec.services if "after" in others.get(other.id, ())]
     ids = [service_id, *(follower.id for follower in followers)]
     changes.begin(*(Step(affected_id, "stop and start again") for affected_id in ids))
-    script = restart_script(service_id, seconds=seconds)
+    restarting = restart_script(service_id, seconds=seconds)
     if _is_running(session, service_id):
-        return running.run(session, "restart", service, script, seconds, followers)
+        return running.run(session, "restart", service, restarting, seconds, followers)
     before = ET.fromstring(pacemaker.cib(session, session.running()))
     # Stopped first, so that a start in progress is not repeated.
     configuration.change(session, lambda cib: change.halt(cib, [service_id]), seconds=0)
     try:
         running.abort_starts(session, [service_id])
-        return running.run(session, "restart", service, script, seconds)
+        return running.run(session, "restart", service, restarting, seconds)
     except ClusterError:
         with suppress(ClusterError):  # the first error is the reason
             configuration.change(session, lambda cib: change.resume(cib, before, [service_id]), seconds=0)
         raise
+
+
+def _restart_copies(session: Session, service: Service) -> ServiceView:
+    """Raises ClusterError at the first copy that does not return, and leaves the rest running."""
+    for node in sorted(nodes_running(quorum.require(session), service.id)):
+        with session.report.step(f"restart {service.id} on {node}"):
+            _restart_copy(session, service, node)
+    return running.require_running(session, quorum.require(session), service.id)
+
+
+def _restart_copy(session: Session, service: Service, node: str) -> None:
+    seconds = settling.seconds_for([service])
+    ban = partial(script, "services/restart-copy.sh", clone=copies_id(service.id), node=node)
+    try:
+        member.run(session, session.running(), ban(ban="yes"))
+        before = configuration.until(
+            session, seconds=seconds, watch=lambda status: service.id not in status.on(node)
+        )
+    finally:
+        member.run(session, session.running(), ban(ban=""))
+
+    def has_result(status: ClusterStatus) -> bool:
+        failed = [failure for failure in status.failures if failure not in before.failures]
+        return node in nodes_running(status, service.id) or any(f.resource == service.id for f in failed)
+
+    after = configuration.until(session, seconds=seconds, watch=has_result)
+    if node not in nodes_running(after, service.id):
+        reason = _failure_on(session, service, node)
+        raise ClusterError(reason or f"{service.id} has not started again on {node}")
 
 
 def cleanup(session: Session, service_id: str) -> ServiceView:

@@ -46,6 +46,8 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
         address = _in_network(owner.address, facts)
         if address != owner.address:
             steps.append(Step(owner.id, f"change its address to {address}"))
+    if (address := _in_network(spec.proxy_ip, facts)) != spec.proxy_ip:
+        steps.append(Step(spec.name, f"change the proxy's address to {address}"))
     return steps
 
 
@@ -56,7 +58,8 @@ def apply(session: Session, steps: Sequence[Step]) -> None:
         return tuple(replace(owner, address=_in_network(owner.address, facts)) for owner in owners)
 
     spec = session.spec
-    session.save_spec(replace(spec, services=move(spec.services), databases=move(spec.databases)))
+    spec = replace(spec, services=move(spec.services), databases=move(spec.databases))
+    session.save_spec(replace(spec, proxy_ip=_in_network(spec.proxy_ip, facts)))
 
 
 def _in_network(address: str, facts: Facts) -> str:

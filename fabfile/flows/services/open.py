@@ -19,6 +19,8 @@ _TUNNEL_TIMEOUT = 10  # seconds until a tunnel accepts connections
 
 def url(session: Session, service_id: str) -> str:
     """The URL of a service.  Raises ClusterError if it does not run, or accepts no connections."""
+    if by_name := _by_name(session, service_id):
+        return by_name
     host, port, _ = _locate(session, service_id)
     return _url(host, port)
 
@@ -26,6 +28,9 @@ def url(session: Session, service_id: str) -> str:
 @contextmanager
 def connect(session: Session, service_id: str) -> Iterator[tuple[str, bool]]:
     """The same as this computer reaches it, and whether that is a tunnel, which ends with the context."""
+    if by_name := _by_name(session, service_id):
+        yield by_name, False
+        return
     host, port, node = _locate(session, service_id)
     if reaches(host, port):
         yield _url(host, port), False
@@ -35,6 +40,14 @@ def connect(session: Session, service_id: str) -> Iterator[tuple[str, bool]]:
         # It is opened in the background.
         wait_until(lambda: reaches("localhost", local), timeout=_TUNNEL_TIMEOUT, poll=0.05)
         yield _url("localhost", local), True
+
+
+def _by_name(session: Session, service_id: str) -> str:
+    """The URL of a running service with a domain; empty for any other."""
+    view = views.find(session, service_id)
+    if view.running and views.definition(session, service_id).domains:
+        return view.preview or view.address
+    return ""
 
 
 def _url(host: str, port: int) -> str:

@@ -15,7 +15,7 @@ from ...core.postgresql.resources import configured
 from ...core.preview import Step, of_kind
 from ...core.releases import plan as planner
 from ...core.releases.plan import Goal
-from ...core.releases.steps import Add, Change, Restore, Switch
+from ...core.releases.steps import Add, Change, Reroute, Restore, Switch
 from ...core.services import change
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
@@ -26,7 +26,7 @@ from ..facts import pacemaker, requirements
 from ..pacemaker import configuration, settling
 from ..phase import Phase
 from ..session import Session
-from . import addresses, goals, planning, reconcile, running
+from . import addresses, goals, planning, reconcile, routing, running
 
 
 @dataclass(frozen=True)
@@ -86,9 +86,11 @@ def gather_wanted(goal: Goal, session: Session) -> Facts:
 def forecast(goal: Goal, session: Session) -> list[Step]:
     """New addresses stay `auto`, since machines and databases get theirs first."""
     services = [with_known_address(session.spec, service) for service in goal.services]
-    return plan(
-        session.spec, _facts(session, replace(goal, services=services), pacemaker.cib_if_formed(session))
-    )
+    facts = _facts(session, replace(goal, services=services), pacemaker.cib_if_formed(session))
+    steps = plan(session.spec, facts)
+    if of_kind(steps, Reroute):
+        routing.require_ports(session, planning.routes_meanwhile(session, steps))
+    return steps
 
 
 def with_known_address(spec: ClusterSpec, service: Service) -> Service:

@@ -6,9 +6,10 @@ from ...core.errors import ClusterError, UsageError
 from ...core.preview import Step, of_kind
 from ...core.releases import history, plan
 from ...core.releases.plan import Facts, Goal
-from ...core.releases.steps import Add, Change, Remove, Restore, Save, Stage, Switch
+from ...core.releases.steps import Add, Change, Remove, Reroute, Restore, Save, Stage, Switch
 from ...core.services import change, rolling
 from ...core.services.difference import differing
+from ...core.spec.routes import Route, during_change
 from ...core.spec.service import Service, database_of
 from ...effects import changes
 from ..facts import pacemaker
@@ -16,7 +17,7 @@ from ..pacemaker import quorum, settling
 from ..puppet import host
 from ..releases import secrets
 from ..session import Session
-from . import goals, hosts, views
+from . import goals, hosts, routing, views
 
 # Fields that require something of the node: a change of them requires a check of the nodes.
 _ON_THE_NODE = {"address", "command", "ready", "health", "user", "cwd", "cpu", "source"}
@@ -83,6 +84,15 @@ def require_possible(session: Session, planned: Sequence[Step]) -> None:
     if touched:
         settling.require_free(session, status, touched)
     require_suppliers(session, [step.service for step in of_kind(planned, Stage)])
+    if of_kind(planned, Reroute):
+        host.require(session)
+        routing.require_possible(session, routes_meanwhile(session, planned))
+
+
+def routes_meanwhile(session: Session, planned: Sequence[Step]) -> list[Route]:
+    """The routes while the steps are taken."""
+    wanted = {step.subject: step.service for step in of_kind(planned, Save)}
+    return during_change(session.spec.services, list(wanted.values()))
 
 
 def require_suppliers(session: Session, services: Sequence[Service]) -> None:

@@ -21,7 +21,9 @@ def warn_of_closed(session: Session, services: Sequence[Service], status: Cluste
         return
     trials: dict[Service, Node] = {}
     for service in services:
-        if not (service.address and endpoint(service)[1] and nodes_running(status, service.id)):
+        if service.domains or not (
+            service.address and endpoint(service)[1] and nodes_running(status, service.id)
+        ):
             continue
         holders = nodes_running(status, resource_id(service.address))
         clients = [node for node in session.running() if node.name in set(status.online) - holders]

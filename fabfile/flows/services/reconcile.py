@@ -20,6 +20,7 @@ from ...core.releases.steps import (
     GiveUp,
     Migrate,
     Remove,
+    Reroute,
     Restore,
     Save,
     SaveSecret,
@@ -28,13 +29,15 @@ from ...core.releases.steps import (
 )
 from ...core.report import listed
 from ...core.services.attempts import Attempts
-from ...core.spec.service import Service
+from ...core.spec.routes import routes_of
+from ...core.spec.service import Service, ip_of
 from ...effects import changes
 from ..machines import data_restore
 from ..pacemaker import configuration, quorum, settling
+from ..puppet import programs
 from ..releases import secrets, staging
 from ..session import Session
-from . import addresses, failures, hosts, planning, running, switch, views
+from . import addresses, failures, hosts, planning, routing, running, switch, views
 
 
 @dataclass(frozen=True)
@@ -81,12 +84,17 @@ def execute(session: Session, steps: Sequence[Step]) -> Result:
     before = session
     with _giving_up_on_error(session, steps):
         session = _stage(session, steps)
+        session = _route(session, steps)
         session, status = _configure(session, steps)
         _restore(session, steps)
         session = _switch(session, steps)
         session = _correct(session, steps)
         _change_stopped(session, steps)
 
+    if of_kind(steps, Reroute):
+        if set(routes_of(session.spec.services)) != set(planning.routes_meanwhile(before, steps)):
+            session = routing.route(session, routes_of(session.spec.services))
+        routing.warn_of_certificates(session)
     if status is None or any(isinstance(step, Restore | Switch) for step in steps):
         status = quorum.require(session)
     saved = {step.subject for step in of_kind(steps, Save)}
@@ -178,6 +186,17 @@ def _stage(session: Session, steps: Sequence[Step]) -> Session:
         assert pending is not None
         staging.migrate(session, nodes, step.service, staging.deployment_name(pending), unsaved)
     return session
+
+
+def _route(session: Session, steps: Sequence[Step]) -> Session:
+    """Give the nodes what leads clients to the services.  Former routes stay until the change has worked."""
+    services = [step.service for step in of_kind(steps, Save)]
+    addresses_in_use = {ip_of(service.address) for service in services if service.address}
+    if addresses_in_use:
+        programs.install_programs(session)
+    if not of_kind(steps, Reroute):
+        return session
+    return routing.route(session, planning.routes_meanwhile(session, steps), addresses_in_use)
 
 
 def _configure(session: Session, steps: Sequence[Step]) -> tuple[Session, ClusterStatus | None]:
@@ -331,7 +350,15 @@ def _manifest_differs(session: Session, before: Session) -> bool:
 
 
 def prune_removed(session: Session, before: Session, ids: Collection[str]) -> None:
-    """Delete the releases and the files of secrets of services that the specification no longer has."""
+    """Delete the routes, releases and files of secrets of services that the specification no longer has."""
     session = _save(session, (), (), ids)
-    if any(node.running for node in session.members()) and _manifest_differs(session, before):
+    if not any(node.running for node in session.members()):
+        return
+    routes = routes_of(session.spec.services)
+    if routes != routes_of(before.spec.services):
+        try:
+            session = routing.route(session, routes)
+        except ClusterError as error:
+            session.report.warn(f"the proxy keeps their names until the next `up`: {error}")
+    if _manifest_differs(session, before):
         staging.prune(session)

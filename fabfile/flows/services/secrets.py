@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
 from ...core import limits
+from ...core.clusterfile.keys import word
 from ...core.errors import NotFound, Problem, UsageError, named, shown
 from ...core.preview import Step
 from ...core.releases.plan import Goal, secret_step
@@ -15,9 +16,10 @@ from ...effects import changes, keys
 from ...effects.files.text import SECRET, expanded, read_secret
 from ...effects.store import log
 from ..alerts import receivers
+from ..proxy import certificates
 from ..releases import secrets
 from ..session import Session
-from . import goals, planning, reconcile
+from . import goals, planning, reconcile, routing
 
 
 @dataclass(frozen=True)
@@ -27,14 +29,17 @@ class SecretView:
     name: str
     services: tuple[str, ...]
     alerts: tuple[str, ...] = ()
+    proxy: bool = False
 
 
 def overview(session: Session) -> list[SecretView]:
     """The secrets of a cluster, without their values."""
-    return [
-        SecretView(name, tuple(service.id for service in _users(session, name)), _receivers(session, name))
-        for name in secrets.names(session)
-    ]
+    of_proxy = certificates.secret_fields(session.spec)
+    views = []
+    for name in secrets.names(session):
+        users = tuple(service.id for service in _users(session, name))
+        views.append(SecretView(name, users, _receivers(session, name), proxy=name in of_proxy))
+    return views
 
 
 def set_secret(session: Session, name: str, value: str = "", file: str = "") -> list[str] | None:
@@ -45,12 +50,17 @@ def set_secret(session: Session, name: str, value: str = "", file: str = "") -> 
     """
     value = _checked_value(name, value, file)
     log.conceal([value])
+    proxy_field = certificates.secret_fields(session.spec).get(name)
+    if proxy_field and (problem := certificates.value_problem(proxy_field, value)):
+        raise UsageError(f"the new value of {name} {problem}")
     steps = receivers.check_secret(session, name, value)
     if secrets.value(session, name) != value:
         changes.announce(*steps)
     restarted = _save(session, name, value)
     if steps:
         receivers.update(session.reload())
+    if proxy_field and any(node.running for node in session.members()):
+        routing.PHASE.run(session.reload())
     return restarted
 
 
@@ -90,6 +100,10 @@ def remove(session: Session, name: str) -> None:
         command = f"fab alerts.remove {session.spec.name} {receiver_ids[0]}"
         raise UsageError(
             f"{name} is used for alerts to {listed(receiver_ids)}. To remove a receiver: {command}"
+        )
+    if field := certificates.secret_fields(session.spec).get(name):
+        raise UsageError(
+            f"{name} is used by the proxy: first remove it from {word(field)} in the cluster file"
         )
     secrets.forget(session, name)
     changes.begin(Step(name, "delete it"))

@@ -124,6 +124,18 @@ def status(found: "Status", *, as_json: bool = False, verdict: bool = False) -> 
         raise ClusterError("\n".join([said, *found.holds]))
 
 
+def brought_up(found: "Status") -> None:
+    """The status after `up`, and at the end the URL of each service with a domain."""
+    status(found)
+    named = [service for service in found.services if service.address.startswith("https://")]
+    if named:
+        line("")
+    for service in named:
+        line(f"{service.id}: {service.address}")
+        if service.preview:
+            line(f"  on this host, without DNS: {service.preview}")
+
+
 def status_parts(found: "Status") -> "list[RenderableType]":
     """A cluster's status as lines and tables."""
     parts: list[RenderableType] = [

@@ -33,6 +33,8 @@ def service(found: "ServiceView", *, as_json: bool = False, verdict: bool = Fals
     else:
         where = f" on {found.node}" if found.node else ""
         line(f"{found.id} is {found.state}{where}{found.address and f': {found.address}'}")
+        if found.preview:
+            line(f"  on this host, without DNS: {found.preview}")
         for reason in found.reasons:
             line(f"  {reason}")
     if verdict and not found.running:

@@ -70,6 +70,10 @@ OPTIONS: dict[str, tuple[Any, str]] = {
     "link": ("own", "applied"),
     "outbound": (True, "applied"),
     "metrics": (True, "applied"),
+    "proxy-address": ("none", "applied"),
+    "acme": ("letsencrypt", "applied"),
+    "acme-root": ("ROOT", "applied"),
+    "certificates": (["SHOP"], "applied"),
 }
 
 
@@ -79,6 +83,8 @@ def test_an_option(key: str) -> None:
     after = LOCAL | {key: value}
     if key.startswith("sirikata"):
         after |= {name: OPTIONS[name][0] for name in ("sirikata-url", "sirikata-sha256")}
+    if key == "acme-root":
+        after["acme"] = "letsencrypt"
     assert_edit(LOCAL, after, expected)
 
 
@@ -176,7 +182,7 @@ def test_a_replaced_key_of_an_operator_is_revoked() -> None:
 
 SERVICE: dict[str, Any] = {
     **dict.fromkeys(("command", "cwd", "pidfile", "ready", "health", "log", "data"), "/srv/other"),
-    **dict.fromkeys(("monitor", "start-timeout", "stop-timeout", "min-uptime", "on"), 2),
+    **dict.fromkeys(("monitor", "start-timeout", "stop-timeout", "min-uptime", "drain-timeout", "on"), 2),
     **dict.fromkeys(("after", "with", "apart-from"), "other"),
     **dict.fromkeys(("build", "migrate", "user", "source", "probe-host"), "make"),
     "env": {"A": "b"},
@@ -188,8 +194,11 @@ SERVICE: dict[str, Any] = {
     "cpu": "1",
     "database": "db",
     "secret": "TOKEN",
+    "domain": "shop.example.org",
+    "port": 8000,
 }
 _NEEDED = {
+    **{key: {"domain": "old.example.org", "port": 3000} for key in ("domain", "port", "drain-timeout")},
     "data": {"on": 0, "failover": False},
     "failover": {"on": 0},
     "probe-host": {"ready": "http://localhost/"},

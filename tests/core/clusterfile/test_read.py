@@ -28,7 +28,7 @@ def test_the_example_describes_an_application_and_its_database() -> None:
     spec = parsed(EXAMPLE).spec
     assert (spec.name, spec.provider, spec.size, spec.database_ids) == ("guestbook", "local", 3, ["db"])
     assert Need("user", "guestbook") in spec.software.needs
-    assert (spec.services[0].source, spec.services[0].address) == ("/repo/guestbook", "auto")
+    assert (spec.services[0].source, spec.services[0].port) == ("/repo/guestbook", 8000)
 
 
 def test_every_part_of_a_specification_has_a_key() -> None:

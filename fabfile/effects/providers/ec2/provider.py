@@ -22,6 +22,7 @@ from ....core.ec2.instances import (
 from ....core.ec2.launch import PlannedLaunch, disk_size, is_spot, markets, placed, profile_of
 from ....core.ec2.lifetime import ending, ending_of, is_over
 from ....core.ec2.prices import Price
+from ....core.ec2.rules import Rule
 from ....core.ec2.tags import TAG_ENDS, TAG_IMPORTED, TAG_POWER, TAG_SPEC, cluster_tags, tags_of
 from ....core.errors import ClusterError, Problem, UsageError
 from ....core.fencing.device import Device, Fencing
@@ -423,6 +424,18 @@ class Ec2Provider:
             addresses.release(self.api, self.spec, leaving)
         except ClusterError as error:
             report.warn(f"EC2 still leads {listed(sorted(leaving))} to the nodes: {error}")
+
+    def closed_web_ports(self) -> tuple[Rule, ...]:
+        """The rules that the security group lacks for the proxy."""
+        return security_groups.closed_web_ports(self.api, self.spec)[1]
+
+    def require_web_ports(self) -> None:
+        """Raise UsageError if open_web_ports() would have to change a group that this tool did not create."""
+        security_groups.require_web_ports(self.api, self.spec)
+
+    def open_web_ports(self) -> None:
+        """Let the security group admit clients of the proxy."""
+        security_groups.open_web_ports(self.api, self.spec)
 
     def notes(self) -> dict[str, str]:
         return notes.read(self.api, self.spec.name)

@@ -11,6 +11,7 @@ import urllib.request
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from ....core.ec2 import rules
 from ....core.ec2.rules import Rule, difference, permission, rules_of, wanted_rules
 from ....core.ec2.tags import GROUP_TAG, GROUP_TAG_VALUE, tags_of
 from ....core.errors import ClusterError, NotFound, Preflight, Problem, UsageError, named
@@ -116,6 +117,32 @@ def matching(api: Api, wanted: Mapping[str, str | Sequence[str]]) -> list[Group]
         )
         for group in api.find("describe_security_groups", wanted)
     ]
+
+
+def closed_web_ports(api: Api, spec: ClusterSpec) -> tuple[Group, tuple[Rule, ...]]:
+    """The group of the machines as it is now, and the rules that it lacks for the proxy."""
+    known = group(api, spec)
+    present = next(iter(find_groups(api, known.id)), known)
+    return present, rules.closed_web_ports(present.id, present.rules)
+
+
+def require_web_ports(api: Api, spec: ClusterSpec) -> None:
+    """Raise UsageError if a group that this tool did not create keeps clients from the proxy."""
+    present, closed = closed_web_ports(api, spec)
+    if closed and not present.ours:
+        command = f"fab ec2.security-create {present.name} --region={api.region} --open=80/tcp --open=443/tcp"
+        raise UsageError(
+            f"a domain needs {few(map(str, closed))}, which the security group {present.name!r} does not"
+            f" allow. To allow it: {command}"
+        )
+
+
+def open_web_ports(api: Api, spec: ClusterSpec) -> None:
+    """Add the rules that the proxy needs to a group that this tool has created."""
+    present, closed = closed_web_ports(api, spec)
+    if closed and present.ours:
+        admitted = [permission(rule) for rule in closed]
+        api.ec2.authorize_security_group_ingress(GroupId=present.id, IpPermissions=admitted)
 
 
 def own_network() -> str:

@@ -21,9 +21,11 @@ class sirikata_cluster::install {
   }
   $packages = ($sirikata_cluster::packages + $ours + $fencing).unique
 
-  ['sirikata-releases', 'sirikata-software'].each |String $name| {
-    file { "/etc/systemd/system/${name}.service":
-      content => file("sirikata_cluster/tools/${name}.service"),
+  # They run when a program of ours starts them.
+  $units = ['releases.service', 'software.service', 'proxy.service', 'proxy-sync.service', 'proxy-sync.timer']
+  $units.each |String $name| {
+    file { "/etc/systemd/system/sirikata-${name}":
+      content => file("sirikata_cluster/tools/sirikata-${name}"),
       notify  => Exec['sirikata_cluster: reload systemd'],
     }
   }

@@ -10,7 +10,7 @@ class sirikata_cluster::programs {
     ensure => directory,
   }
 
-  ['event-agent', 'install-daemon', 'service-ended', 'tools/membership'].each |String $source| {
+  ['event-agent', 'install-daemon', 'reset-connections', 'service-ended', 'tools/membership'].each |String $source| {
     $name = $source.split('/')[-1]
     file { "${folder}/${name}":
       mode    => '0755',
@@ -22,6 +22,12 @@ class sirikata_cluster::programs {
     mode    => '0755',
     content => file('sirikata_cluster/agents/service'),
     require => File["${folder}/service-ended"],
+  }
+
+  file { "${agents}/address":
+    mode    => '0755',
+    content => file('sirikata_cluster/agents/address'),
+    require => File["${folder}/reset-connections"],
   }
 
   if $provider == 'ec2' {

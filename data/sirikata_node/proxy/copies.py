@@ -1,0 +1,87 @@
+"""The map that tells the proxy which services run on this node.  It is kept in a file and in each worker.
+
+ID         the port of a copy, from its start until it has ended
+ID.ready   present while the proxies of all nodes are to choose that copy
+
+proxy.copies load      after HAProxy has started: gives it what has changed meanwhile
+proxy.copies end ID    after a copy has ended by itself
+"""
+
+import time
+
+from .. import files
+from . import control, layout
+
+# Seconds in which the health checks of all proxies notice a change: templates/proxy/haproxy.cfg.j2.
+NOTICE_TIME = 1.0
+_POLL_INTERVAL = 0.1
+
+
+def serve(service: str, port: str) -> None:
+    """Let a copy get requests."""
+    _update({service: port, _ready_key(service): "1"})
+
+
+def withdraw(service: str) -> bool:
+    """Let a copy get no further requests.  Returns whether it was getting some."""
+    return _update({_ready_key(service): ""})
+
+
+def drain(service: str, seconds: float) -> None:
+    """Withdraw a copy, and wait at most that long until it has answered its requests."""
+    deadline = time.monotonic() + seconds
+    if not withdraw(service):
+        return
+    time.sleep(min(NOTICE_TIME, seconds))
+    while time.monotonic() < deadline and control.requests_in_progress(f"copy:{service}"):
+        time.sleep(_POLL_INTERVAL)
+
+
+def end(service: str) -> None:
+    """Forget a copy.  The proxies send the requests that still arrive for it to another one."""
+    _update({_ready_key(service): "", service: ""})
+
+
+def _ready_key(service: str) -> str:
+    return f"{service}.ready"
+
+
+def _read() -> dict[str, str]:
+    return dict(line.split() for line in files.read_text(layout.COPIES).splitlines())
+
+
+def _update(changes: dict[str, str]) -> bool:
+    """An empty value deletes its key.  Returns whether anything has changed."""
+    with control.locked():
+        before = _read()
+        after = {key: value for key, value in (before | changes).items() if value}
+        if after == before:
+            return False
+        files.replace(layout.COPIES, "".join(f"{key} {value}\n" for key, value in after.items()).encode())
+        for worker in control.workers():
+            _tell(worker, changes)
+    return True
+
+
+def _tell(worker: str, changes: dict[str, str]) -> None:
+    for key, value in changes.items():
+        if not value:
+            control.send(f"@!{worker} del map {layout.COPIES} {key}")
+        elif "not found" in (control.send(f"@!{worker} set map {layout.COPIES} {key} {value}") or ""):
+            control.send(f"@!{worker} add map {layout.COPIES} {key} {value}")
+
+
+def _load() -> None:
+    with control.locked():
+        for worker in control.workers():
+            rows = (control.send(f"@!{worker} show map {layout.COPIES}") or "").splitlines()
+            known = [row.split()[1] for row in rows if row.startswith("0x")]
+            _tell(worker, dict.fromkeys(known, "") | _read())
+
+
+def main(arguments: list[str]) -> int:
+    if arguments[0] == "load":
+        _load()
+    else:
+        end(arguments[1])
+    return 0

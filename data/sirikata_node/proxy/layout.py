@@ -1,0 +1,14 @@
+"""Where the proxy has its files.  templates/proxy/ and the units have the same paths."""
+
+UNIT = "sirikata-proxy.service"
+SYNC_UNIT = "sirikata-proxy-sync.service"
+SYNC_TIMER = "sirikata-proxy-sync.timer"
+
+FOLDER = "/etc/sirikata-cluster/proxy"
+CONFIGURATION = f"{FOLDER}/haproxy.cfg"
+# What HAProxy has loaded: see Loaded in loaded.py.
+LOADED = f"{FOLDER}/loaded.json"
+
+RUNTIME = "/run/sirikata-proxy"
+MASTER_SOCKET = f"{RUNTIME}/master.sock"
+COPIES = f"{RUNTIME}/copies.map"

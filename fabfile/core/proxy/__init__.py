@@ -1,0 +1,1 @@
+"""The proxy on every node: its configuration, its address and its certificates."""

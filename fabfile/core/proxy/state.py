@@ -1,0 +1,55 @@
+"""What a node has of the proxy, and the scripts that change it."""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from typing import Final
+
+import msgspec
+
+from ..errors import ClusterError
+from ..look import Question
+from ..result import Result
+from ..templates import Script, script
+
+
+@dataclass(frozen=True, kw_only=True)
+class State:
+    """The proxy of a node.
+
+    bundle        the checksum of the bundle that it has loaded; empty if a file has changed since
+    routes        as bundle.described() has them
+    certificates  the file that it serves for each name
+    expiries      a sentence for each certificate near its end
+    """
+
+    installed: bool = False
+    responds: bool = False
+    bundle: str = ""
+    routes: tuple[str, ...] = ()
+    certificates: dict[str, str] = field(default_factory=dict)
+    expiries: tuple[str, ...] = ()
+
+
+def _parse(result: Result) -> State:
+    try:
+        return msgspec.json.decode(result.out, type=State)
+    except msgspec.DecodeError as error:
+        raise ClusterError(f"the state of the proxy cannot be read: {error}") from error
+
+
+STATE: Final = Question(script("proxy/look.sh"), _parse)
+
+
+def taken_ports(ports: Sequence[int]) -> Question[Mapping[int, str]]:
+    """The name of the program on each of those ports that another one than the proxy has."""
+
+    def read(result: Result) -> dict[int, str]:
+        rows = [line.split(" ", 1) for line in result.out.splitlines()]
+        return {int(port): program for port, program in rows}
+
+    return Question(script("proxy/ports.sh", ports=ports), read)
+
+
+def sync_script() -> Script:
+    """Give a node the proxy of the master's bundle, with its package."""
+    return script("sh/heartbeat.sh", "puppet/applied.sh", "proxy/sync.sh", catalog="")

@@ -1,0 +1,67 @@
+"""Debian's pebble on this host: an ACME directory, and the DNS that it asks."""
+
+import json
+import os
+import ssl
+import subprocess
+from collections.abc import Iterator
+from contextlib import ExitStack, contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+from urllib.request import HTTPSHandler, ProxyHandler, build_opener
+
+from fabfile.effects import certificates
+from fabfile.effects.host import free_port
+
+from .lab import eventually
+
+
+@dataclass(frozen=True)
+class Pebble:
+    """`root` verifies the directory, and `authority` the certificates that it issues."""
+
+    directory: str
+    root: str
+    authority: str
+    log: Path
+
+    def orders(self) -> int:
+        return self.log.read_text().count("POST /order-plz")
+
+
+@contextmanager
+def pebble(folder: Path, host: str, target: str, lifetime: int) -> Iterator[Pebble]:
+    """A directory at the address `host`, for which every name leads to `target`.  `lifetime`: in seconds."""
+    port, management, dns, dns_management = (free_port(wanted) for wanted in (14000, 15000, 8053, 8055))
+    issuer = certificates.authority("pebble's own")
+    (folder / "server.pem").write_bytes(certificates.issue(issuer, [host], client=False))
+    settings = {
+        "listenAddress": f"{host}:{port}",
+        "managementListenAddress": f"{host}:{management}",
+        "certificate": str(folder / "server.pem"),
+        "privateKey": str(folder / "server.pem"),
+        "httpPort": 80,
+        "tlsPort": 443,
+        "certificateValidityPeriod": lifetime,
+    }
+    (folder / "pebble.json").write_text(json.dumps({"pebble": settings}))
+    resolver = ["pebble-challtestsrv", f"-dns01=127.0.0.1:{dns}", f"-management=127.0.0.1:{dns_management}"]
+    resolver += [f"-defaultIPv4={target}", "-defaultIPv6=", "-http01=", "-https01=", "-tlsalpn01="]
+    server = ["pebble", f"-config={folder}/pebble.json", f"-dnsserver=127.0.0.1:{dns}"]
+    # dehydrated repeats no request whose nonce was rejected at random; its next run would, much later.
+    environment = {"PATH": os.environ["PATH"], "PEBBLE_VA_NOSLEEP": "1", "PEBBLE_WFE_NONCEREJECT": "0"}
+
+    log = folder / "pebble.log"
+    with ExitStack() as stack:
+        output = stack.enter_context(log.open("w"))
+        for command in (resolver, server):
+            process = subprocess.Popen(command, env=environment, stdout=output, stderr=output)
+            stack.enter_context(process)
+            stack.callback(process.kill)
+        eventually(lambda: "ACME directory available" in log.read_text(), within=10, what="pebble listens")
+
+        root = certificates.public(issuer).decode()
+        opener = build_opener(ProxyHandler({}), HTTPSHandler(context=ssl.create_default_context(cadata=root)))
+        with opener.open(f"https://{host}:{management}/roots/0", timeout=10) as response:
+            authority = response.read().decode()
+        yield Pebble(f"https://{host}:{port}/dir", root, authority, log)

@@ -1,0 +1,138 @@
+"""Certificates of the proxy: the user's own, and those of an ACME directory."""
+
+import json
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from fabfile.effects import certificates
+
+from . import programs
+from .lab import Home, eventually, machine
+from .mirrored import DOMAIN, Mirrored, mirrored
+from .pebble import Pebble, pebble
+from .web import PING, PONG, Site, load, open_websocket
+
+DAY = 24 * 3600
+
+
+@pytest.fixture(scope="module")
+def shop(real_machines: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Mirrored]:
+    programs.require("pebble", "pebble")
+    with mirrored(tmp_path_factory.mktemp("certificates")) as operator:
+        yield operator
+
+
+@contextmanager
+def with_keys(shop: Mirrored, keys: str, **secrets: str) -> Iterator[Mirrored]:
+    """The operator with those variables, and with those lines in the file for the time of the block."""
+    text = shop.file.read_text()
+    shop.file.write_text(keys + text)
+    try:
+        yield replace(shop, home=Home(shop.home.path, secrets))
+    finally:
+        shop.file.write_text(text)
+
+
+@contextmanager
+def with_acme(shop: Mirrored, folder: Path, lifetime: int) -> Iterator[tuple[Mirrored, Pebble]]:
+    """Only DOMAIN leads to the cluster.  Local machines have no DNS, so the master's hosts file says so."""
+    address = shop.cluster.spec()["proxy_ip"]
+    shop.cluster.machine("puppet").said(f"echo '{address} {DOMAIN}' >>/etc/hosts")
+    with (
+        pebble(folder, address.rpartition(".")[0] + ".1", address, lifetime) as directory,
+        with_keys(shop, f"acme: {directory.directory}\nacme-root: ROOT\n", ROOT=directory.root) as operator,
+    ):
+        yield operator, directory
+
+
+def serials(sites: list[Site]) -> set[int | None]:
+    served = [site.certificate() for site in sites]
+    return {certificate.serial_number if certificate else None for certificate in served}
+
+
+def test_a_certificate_of_the_user_serves_its_names_and_is_replaced_by_its_secret(
+    shop: Mirrored, tmp_path: Path
+) -> None:
+    issuer = certificates.authority("a company")
+    first = certificates.issue(issuer, [DOMAIN], client=False).decode()
+    sites = shop.sites(certificates.public(issuer).decode())
+    with with_keys(shop, "certificates: [SHOP]\n", SHOP=first) as operator:
+        operator.up()
+        [before] = serials(sites)
+        assert before is not None
+        assert None not in serials(shop.sites(name="www.example.org"))
+
+        (tmp_path / "new.pem").touch(0o600)
+        (tmp_path / "new.pem").write_bytes(certificates.issue(issuer, ["*.example.org"], client=False))
+        with load(sites, slow=False) as result:
+            shop.cluster.ok("secrets.set", "SHOP", f"--file={tmp_path}/new.pem")
+        assert result.failures == []
+        [after] = serials([*sites, replace(sites[0], name="www.example.org")])
+        assert after not in (None, before)
+        assert "is used by the proxy" in shop.cluster.fab("secrets.remove", "SHOP").err
+    shop.up()
+    assert None not in serials(shop.sites())
+
+
+def test_a_certificate_renews_without_this_host_and_one_that_cannot_raises_an_alert(
+    shop: Mirrored, tmp_path: Path
+) -> None:
+    with with_acme(shop, tmp_path, lifetime=120) as (operator, directory):
+        sites = shop.sites(directory.authority)
+        done = operator.up()
+        assert "www.example.org gets no certificate: DNS has no address for it" in done.err
+        assert directory.orders() == 1
+        [first] = serials(sites)
+        assert first is not None
+
+        # So short a certificate may expire before the timers have brought the next one.
+        def served() -> set[str]:
+            files = "sha256sum /etc/sirikata-cluster/proxy/acme-*"
+            return {shop.cluster.machine(index).said(files) for index in range(3)}
+
+        before = served()
+        others = shop.sites(name="www.example.org")
+        with load(others) as result, open_websocket(sites[0]) as websocket:
+            eventually(lambda: served().isdisjoint(before), within=60, what="all nodes have a new one")
+            eventually(lambda: None not in serials(sites), within=20, what="all nodes serve a new one")
+            websocket.sendall(PING)
+            assert websocket.recv(2) == PONG
+        assert first not in serials(sites)
+        assert (result.failures, result.endings) == ([], [])
+
+    def is_reported() -> bool:
+        return f"the certificate of {DOMAIN} " in shop.cluster.ok("cluster.timeline").out
+
+    eventually(is_reported, within=60, what="an alert about the certificate")
+    assert f"the certificate of {DOMAIN} " in " ".join(shop.cluster.status()["problems"])
+    shop.up()
+    assert shop.cluster.status()["problems"] == []
+    assert shop.cluster.machine("puppet").said("systemctl list-timers --quiet 'sirikata-acme-*'") == ""
+
+
+def test_a_certificate_survives_new_machines_without_another_order(shop: Mirrored, tmp_path: Path) -> None:
+    cluster = shop.cluster
+    with with_acme(shop, tmp_path, lifetime=90 * DAY) as (operator, directory):
+        operator.up()
+        ordered = serials(shop.sites(directory.authority))
+        assert None not in ordered
+        assert operator.colleague("bob").steps() == []
+
+        # Like one that the master has renewed since the last command.
+        [saved] = (shop.home.path / "clusters" / cluster.name / "secrets").glob(f"acme-*-{DOMAIN}.pem")
+        saved.unlink()
+        assert machine("remove", cluster.id, "puppet").exit == 0
+        operator.up()
+        cluster.ok("cluster.nodes.replace", "1")
+        assert serials(shop.sites(directory.authority)) == ordered
+
+        saved.unlink()
+        cluster.ok("down")
+        operator.up()
+        assert serials(shop.sites(directory.authority)) == ordered
+        assert directory.orders() == 1
+        assert json.loads(cluster.ok("service.status", "web", "--json").out)["state"] == "running"
