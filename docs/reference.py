@@ -99,9 +99,11 @@ def agent(text: str) -> str:
     for option in (option for option in FIELDS.values() if option.option.parameter):
         short = escape(option.option.help[0].upper() + option.option.help[1:])
         unique, long = known.get(option.name, ("0", f"{short}.\n"))
-        kind = "integer" if option.type is int else "string"
-        # A default in several words says what happens without one.
-        default = "" if " " in option.shown_default else option.shown_default
+        kind = {int: "integer", bool: "boolean"}.get(option.type, "string")
+        # A default in several words, or `none`, says what happens without one.
+        default = (
+            "" if " " in option.shown_default or option.shown_default == "none" else option.shown_default
+        )
         content = f' default="{default}"' if default else ""
         new += (
             f'<parameter name="{option.name}" unique="{unique}" required="{int(option.required)}">\n'

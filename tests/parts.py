@@ -65,6 +65,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     "deploy": ("test_deploy.py",),
     "proxy": ("test_proxy.py",),
     "certificates": ("test_certificates.py",),
+    "jobs": ("test_jobs.py",),
     "cluster-file": ("test_cluster_file.py",),
     "postgresql-troubles": ("test_postgresql_troubles.py",),
     "postgresql-membership": ("test_postgresql_membership.py",),

@@ -42,7 +42,18 @@ def rewrite(program: Program) -> None:
         program.args.help.value = helped[0]
         typed.clear()
     join_parameters(typed)
+    name_command(typed, tasks)
     omit_name(typed, tasks)
+
+
+def name_command(typed: list[str], tasks: Collection[str]) -> None:
+    """Read `service.run NAME ID COMMAND` as `--command=COMMAND`, since Invoke has no optional arguments."""
+    for place, word in enumerate(typed):
+        arguments = typed[place + 1 : place + 4]
+        if word not in tasks or word.split(".")[-2:] != ["service", "run"] or len(arguments) < 3:
+            continue
+        if arguments[2] not in tasks and not any(argument.startswith("-") for argument in arguments):
+            typed[place + 3] = f"--command={arguments[2] or ' '}"
 
 
 def omit_name(typed: list[str], tasks: Collection[str]) -> None:

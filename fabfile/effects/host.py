@@ -144,12 +144,38 @@ def require_root() -> None:
 
 def replace_by(command: Sequence[str]) -> None:
     """Replace this process by a program, which keeps the terminal.  Raises Preflight if it is missing."""
+    _prepare_handover(command)
+    os.execvp(command[0], list(command))
+
+
+def attend(command: Sequence[str], interrupt: Callable[[], None]) -> int:
+    """Run a program with the streams of this process, and return its exit code.  Raises like replace_by().
+
+    The program ignores Ctrl-C, which calls `interrupt` instead; a second one ends the program.
+    """
+    _prepare_handover(command)
+    with subprocess.Popen(["sh", "-c", 'trap "" INT; exec "$@"', "sh", *command]) as process:
+        try:
+            try:
+                return process.wait()
+            except KeyboardInterrupt:
+                interrupt()
+                return process.wait()
+        finally:
+            process.terminate()
+
+
+def has_terminal() -> bool:
+    """Whether both the input and the output of this process are a terminal."""
+    return os.isatty(0) and os.isatty(1)
+
+
+def _prepare_handover(command: Sequence[str]) -> None:
     if shutil.which(command[0]) is None:
         package = "openssh-client" if command[0] == "ssh" else command[0]
         raise Preflight(f"{command[0]!r} is not installed: apt-get install {package}")
     sys.stdout.flush()
     sys.stderr.flush()
-    os.execvp(command[0], list(command))
 
 
 def name() -> str:

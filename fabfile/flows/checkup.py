@@ -61,7 +61,7 @@ def danger_problems(
         for danger in answer:
             if danger.kind == "disk":
                 problems.append(danger.text)
-            elif danger.kind in ("proxy", "certificate"):
+            elif danger.kind in ("proxy", "certificate", "job"):
                 continue  # the status has them
             elif danger.kind == "master":
                 problems.append(f"{danger.text}. If it has stopped, start it: fab up {spec.name}")

@@ -173,6 +173,9 @@ def status(session: Session) -> Status:
         return basics
 
     cib = pacemaker.cib(session, [node for node in nodes if node.running])
+    for view in basics.services:
+        if view.last_result == "failed":
+            problems.append(f"{view.id}: {view.runs}. To see why: fab service.logs {spec.name} {view.id}")
     return replace(
         basics,
         coordinator=cluster.coordinator,

@@ -686,6 +686,13 @@ class Cluster:
         """
         return flows.services.open.connect(self._look(), service_id)
 
+    def run_as_service(self, service_id: str, command: str = "") -> int:
+        """Run a shell command on one node as that service would run, with the streams of this process.
+
+        Without one it opens a shell, or runs a job now.  Returns the exit code.
+        """
+        return flows.services.run.run(self._look(), service_id, command)
+
     def move_service(self, service_id: str, *, to: int) -> "ServiceView":
         """Move a service to the node of that index."""
         return self._do("service.move", flows.services.move.move, service_id, to)

@@ -7,6 +7,8 @@ from contextlib import suppress
 from functools import partial
 from typing import TYPE_CHECKING, Any
 
+from invoke.exceptions import Exit
+
 from ..core.preview import summary
 from ..core.spec.service_options import OPTIONS
 from . import accepts, cluster_named, node_named, options, show, task
@@ -65,7 +67,7 @@ def apply(c: Any, name: str, file: str, dry_run: bool = False, keep: bool = Fals
 # The options of service.add that a deployment can change.
 _SETTINGS = (
     *("command", "user", "cwd", "env", "ready", "health", "probe_host", "port", "start_timeout"),
-    *("build", "migrate", "min_uptime", "database", "secrets"),
+    *("env_from", "build", "build_env", "migrate", "min_uptime", "database", "secrets"),
 )
 _DEPLOY_OPTIONS: dict[str, object] = {
     parameter(OPTIONS[name]): [] if OPTIONS[name].repeatable else None for name in _SETTINGS
@@ -160,6 +162,17 @@ def open_service(c: Any, name: str, id: str, print: bool = False) -> None:
             with suppress(KeyboardInterrupt):
                 while True:
                     time.sleep(3600)
+
+
+@task(changes=True, help={**_ID, "command": "a shell command line; it may also follow the id"})
+def run(c: Any, name: str, id: str, command: str = "") -> None:
+    """Run a command with a service's release, user, variables and database.
+
+    Without a command it opens a shell, or runs a scheduled job now.  Exits with the command's code.
+    """
+    code = cluster_named(c, name).run_as_service(id, command)
+    if code and not c.config.run.warn:
+        raise Exit(code=code)
 
 
 @task(changes=True, help={**_ID, "index": "the index of the new node, from 0"})

@@ -7,6 +7,7 @@ places='
   /etc/sirikata-cluster /usr/lib/sirikata-cluster /usr/local/lib/sirikata-cluster /usr/lib/ocf/resource.d/sirikata
   /opt/sirikata /opt/sirikata-cluster /run/sirikata-cluster-releases.lock /var/lib/sirikata /var/log/sirikata /run/sirikata /run/sirikata-cluster/maps /run/sirikata-cluster/applied
   /run/sirikata-cluster/accepted /run/sirikata-events /run/sirikata-cluster.apt-lists /usr/sbin/fence_sirikata_*
+  /var/cache/sirikata-builds /run/sirikata-jobs /run/sirikata-cluster/migrations
   /run/sirikata-cluster-run.* /run/sirikata-cluster-puppet.lock /etc/hosts.sirikata
   /etc/needrestart/conf.d/sirikata-cluster.conf /etc/cloud/cloud.cfg.d/99_sirikata_*.cfg
   /var/lib/cloud/scripts/per-boot/sirikata-*

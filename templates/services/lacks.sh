@@ -7,6 +7,7 @@ printf '%s\n' "$needs" | while IFS=' ' read -r kind value; do
     unit) systemctl cat -- "$value" >/dev/null 2>&1 ;;
     user) id -- "$value" >/dev/null 2>&1 ;;
     cwd) [ -d "$value" ] ;;
+    timezone) [ -f "/usr/share/zoneinfo/$value" ] ;;
     release) [ -e "/opt/sirikata-cluster/releases/$value.ready" ] ;;
     secrets) [ -e "/etc/sirikata-cluster/secrets/$value" ] ;;
     sirikata) [ "$(readlink /opt/sirikata/current)" = "/opt/sirikata/versions/$value" ] && [ -d /opt/sirikata/current ] ;;

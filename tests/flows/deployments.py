@@ -288,7 +288,7 @@ class Deployments(Cluster):
         release = parameters.get("release")
         version = parameters.get("secrets_version")
         secrets = self.staged.get(f"{place[0]}.{version}") if version else {}
-        has_release = not release or f"{place[0]}/{release}" in self.staged
+        has_release = not release or f"{parameters.get('extends', place[0])}/{release}" in self.staged
         exits = "MODE=exits" in parameters.get("env", "")
         if has_release and not exits and secrets is not None and "wrong" not in secrets.values():
             return Process(parameters, self.starts, "running")

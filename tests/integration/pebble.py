@@ -1,5 +1,6 @@
 """Debian's pebble on this host: an ACME directory, and the DNS that it asks."""
 
+import itertools
 import json
 import os
 import ssl
@@ -14,6 +15,8 @@ from fabfile.effects import certificates
 from fabfile.effects.host import free_port
 
 from .lab import eventually
+
+_PORTS = itertools.count(14000)
 
 
 @dataclass(frozen=True)
@@ -32,7 +35,9 @@ class Pebble:
 @contextmanager
 def pebble(folder: Path, host: str, target: str, lifetime: int) -> Iterator[Pebble]:
     """A directory at the address `host`, for which every name leads to `target`.  `lifetime`: in seconds."""
-    port, management, dns, dns_management = (free_port(wanted) for wanted in (14000, 15000, 8053, 8055))
+    # Another URL each time, since it is another authority.
+    port = free_port(next(_PORTS))
+    management, dns, dns_management = (free_port(wanted) for wanted in (15000, 8053, 8055))
     issuer = certificates.authority("pebble's own")
     (folder / "server.pem").write_bytes(certificates.issue(issuer, [host], client=False))
     settings = {

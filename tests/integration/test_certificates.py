@@ -105,10 +105,11 @@ def test_a_certificate_renews_without_this_host_and_one_that_cannot_raises_an_al
         assert (result.failures, result.endings) == ([], [])
 
     def is_reported() -> bool:
-        return f"the certificate of {DOMAIN} " in shop.cluster.ok("cluster.timeline").out
+        problems = " ".join(shop.cluster.status()["problems"])
+        timeline = shop.cluster.ok("cluster.timeline").out
+        return all(f"the certificate of {DOMAIN} " in text for text in (problems, timeline))
 
     eventually(is_reported, within=60, what="an alert about the certificate")
-    assert f"the certificate of {DOMAIN} " in " ".join(shop.cluster.status()["problems"])
     shop.up()
     assert shop.cluster.status()["problems"] == []
     assert shop.cluster.machine("puppet").said("systemctl list-timers --quiet 'sirikata-acme-*'") == ""

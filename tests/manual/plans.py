@@ -114,6 +114,7 @@ SERVICES_PAGES = (
     ),
     Plan("sirikata", before={"BUILD": _BUILD_STAND_IN}, undo=_REMOVE_SERVICES),
     Plan("https", undo="true"),
+    Plan("jobs", undo="true"),
     Plan("nodes"),
     Plan("software", undo=_REMOVE_SERVICES),
     Plan(

@@ -119,6 +119,7 @@ PRINTED = {
     "service.logs": "a line of the log",
     "service.migrate": "dry run of migrate:\n  web: migrate: true",
     "service.move": "web: move to node1",
+    "service.run": "job: run a command on node0",
     "service.open": "http://198.18.0.10:8080",
     "service.releases": "current",
     "service.remove": "web: stop it, remove it from the cluster",

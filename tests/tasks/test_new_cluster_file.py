@@ -16,10 +16,14 @@ DATABASE = {key: value for key, (value, *_) in samples.DATABASE.items() if key !
 
 def with_service(*left_out: str) -> dict[str, Any]:
     """Services with every key, except those that exclude others."""
-    keys = {key: value for key, value in samples.SERVICE.items() if key not in (*left_out, "with", "address")}
+    of_job = ("schedule", "timezone", "time-limit")
+    left_out = (*left_out, *of_job, "extends", "with", "address")
+    keys = {key: value for key, value in samples.SERVICE.items() if key not in left_out}
+    job = {"extends": "web", "command": "./run", **{key: samples.SERVICE[key] for key in of_job}}
     web = keys | {"database": "db/shop", "ready": "http://localhost:8000/"}
     beside = {"command": "/bin/true", "with": "other", "address": "auto"}
-    return {"services": {"other": "/bin/true", "beside": beside, "db": {"postgresql": DATABASE}, "web": web}}
+    others = {"other": "/bin/true", "beside": beside, "db": {"postgresql": DATABASE}}
+    return {"services": {**others, "web": web, "job": job}}
 
 
 FILES: dict[str, dict[str, Any]] = {

@@ -67,7 +67,7 @@ def test_the_task_has_every_option_with_its_help() -> None:
         argument = arguments[parameter(each)]
         assert argument.help == each.help
         assert (argument.positional, argument.incrementable) == (each.required, False)
-        assert argument.kind is (list if each.repeatable else bool if each.switch else str)
+        assert argument.kind is (list if each.repeatable else bool if each.type is bool else str)
 
 
 def test_the_library_has_every_option_with_its_default() -> None:
@@ -110,10 +110,18 @@ def test_a_file_has_every_option() -> None:
         min_uptime=1,
         database="pg/shop",
         secrets=["KEY"],
+        env_from={"HOST": "database.host"},
+        build_env={"B": "2"},
+        open_files=4096,
+        low_ports=True,
     )
-    text = file.write([whole, Service("db", "/bin/b"), Service("oh", "/bin/c")])
-    assert services_of(text, databases=(Database(id="pg", address="auto"),))[2] == whole
-    assert set(file.plain(whole)) == {each.word for each in OPTIONS.values()} - {"id", "copies"}
+    job = Service("job", "/bin/d", extends="db", schedule="@daily", timezone="Asia/Tokyo", time_limit=1)
+    text = file.write([whole, job, Service("db", "/bin/b"), Service("oh", "/bin/c")])
+    assert services_of(text, databases=(Database(id="pg", address="auto"),))[1::2] == [job, whole]
+    assert {*file.plain(whole), *file.plain(job)} == {each.word for each in OPTIONS.values()} - {
+        "id",
+        "copies",
+    }
 
 
 def described(element: ET.Element | None) -> str:
@@ -130,8 +138,8 @@ def test_the_agent_describes_an_option_as_it_is_declared(option: Field) -> None:
     assert content is not None
     assert found.get("required") == str(int(option.required))
     assert described(found.find("shortdesc")) == option.option.help
-    assert content.get("type") == ("integer" if option.type is int else "string")
-    default = "" if " " in option.shown_default else option.shown_default
+    assert content.get("type") == {int: "integer", bool: "boolean"}.get(option.type, "string")
+    default = "" if " " in option.shown_default or option.shown_default == "none" else option.shown_default
     assert content.get("default", "") == default
 
 

@@ -9,13 +9,14 @@ _GRACE = {
     "master": 180,  # a Puppet server is slow to restart
     "proxy": 30,  # systemd restarts it
     "certificate": 0,
+    "job": 0,
     "backup": 120,  # a new repository is empty until its first backup begins
     "standby": 120,  # standbys reconnect after a switchover
     "archive": 120,  # archives are retried
     "etcd": 120,  # a member joins after its node
     "failover": 30,  # an election refuses writes
 }
-# The other kinds are those of a database.
+# The other kinds are those of a resource: a database or a job.
 _OF_A_NODE = ("disk", "proxy")
 _OF_THE_CLUSTER = ("master", "certificate")
 # The seconds for which it has to be gone, longer than the pause between two checks.
@@ -25,6 +26,7 @@ _RESOLUTIONS = {
     "master": "the Puppet master responds again",
     "proxy": "the proxy of {0} responds again",
     "certificate": "{0} has no expiring certificate any more",
+    "job": "the last run of {0} has succeeded",
     "backup": "{0} has a recent backup again",
     "standby": "the standby of {0} on {1} streams again",
     "archive": "{0} archives its WAL again",

@@ -1,4 +1,4 @@
-"""Finds the quiet dangers of this node: full disks, a dead Puppet master, its proxy, its databases.
+"""Finds the quiet dangers of this node: full disks, a dead Puppet master, its proxy, jobs and databases.
 
 events.probes   prints them as JSON
 """
@@ -20,6 +20,7 @@ from ..files import read_text
 from . import filesystems, proxy, puppet
 from .databases import SlowChecks, etcd_dangers
 from .filesystems import Usage
+from .jobs import Jobs
 from .review import Danger
 from .thresholds import BACKUP_OVERDUE, FULL
 
@@ -84,6 +85,7 @@ class Probes:
     """The checks.  What cannot be checked keeps its last result."""
 
     def __init__(self) -> None:
+        self._jobs = Jobs()
         self._servers: dict[str, Mapping[str, Any]] = {}
         self._slow_checks: dict[str, SlowChecks] = {}
         self._backups: dict[str, tuple[float, str]] = {}
@@ -96,7 +98,7 @@ class Probes:
             if "version" in values and "port" in values:
                 server = installed(database, int(values["version"]), int(values["port"]))
                 dangers += self._of_database(replace(server, patience=_TIMEOUT), node)
-        dangers += proxy.dangers(node)
+        dangers += proxy.dangers(node) + self._jobs.dangers(node)
         return disk_dangers(node, filesystems.usages()) + puppet.dangers(node) + dangers
 
     def _of_database(self, server: Server, node: str) -> list[Danger]:

@@ -88,6 +88,7 @@ class Status:
     fencing: bool = True
     failures: tuple[Failure, ...] = ()
     fencings: tuple[Fencing, ...] = ()
+    unclean: tuple[str, ...] = ()  # the nodes that are lost, and not fenced yet
 
 
 def read() -> Status | None:
@@ -148,6 +149,7 @@ def parse(xml: str) -> Status | None:
         coordinator=cluster.coordinator or "",
         quorate=cluster.quorate,
         fencing=cluster.fencing,
+        unclean=tuple(cluster.unclean),
         failures=tuple(map(_failure, failures)),
         fencings=tuple(_fencing(event) for event in cluster.fence_events if event.action != "on"),
     )

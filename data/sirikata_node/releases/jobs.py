@@ -2,6 +2,10 @@
 
 import os
 import re
+import subprocess
+import sys
+from collections.abc import Iterator
+from contextlib import contextmanager, nullcontext
 from typing import NamedTuple
 
 from .. import files
@@ -20,6 +24,7 @@ class Job(NamedTuple):
     user: str
     cwd: str
     variables: dict[str, str]
+    is_shown: bool = False  # whether its output also goes to the standard error of this process
 
 
 def run_job(job: Job, properties: dict[str, str]) -> Result:
@@ -50,7 +55,8 @@ def run_job(job: Job, properties: dict[str, str]) -> Result:
     request += [f"--property={name}={value}" for name, value in properties.items()]
     request += ["--", "/bin/sh", "-ec", job.script.replace("$", "$$")]  # systemd expands variables
     try:
-        result = run(*request)
+        with _showing(output_file) if job.is_shown else nullcontext():
+            result = run(*request)
         lines = [_last_lines(output_file) or result.err.strip()]
         if result.code == NOT_FOUND:
             lines += _script_problems(job)
@@ -58,6 +64,24 @@ def run_job(job: Job, properties: dict[str, str]) -> Result:
     finally:
         files.remove(variables_file)
         files.remove(output_file)
+
+
+@contextmanager
+def _showing(path: str) -> Iterator[None]:
+    """Copy what is written to a file during the block.  If the reader leaves, only the copy ends."""
+    with subprocess.Popen(["cat"], stdin=subprocess.PIPE) as sentinel:
+        follow = [
+            "tail",
+            "--follow",
+            "--lines=+1",
+            "--sleep-interval=0.1",
+            f"--pid={sentinel.pid}",
+            "--",
+            path,
+        ]
+        copier = subprocess.Popen(follow, stdout=sys.stderr)
+        yield
+    copier.wait()
 
 
 def _script_problems(job: Job) -> list[str]:

@@ -2,6 +2,7 @@
 
 ROOT = "/opt/sirikata-cluster"
 SECRETS = "/etc/sirikata-cluster/secrets"
+BUILD_CACHES = "/var/cache/sirikata-builds"
 SIRIKATA = "/opt/sirikata"
 # Fetches what is missing, and repeats that until it succeeds.
 UNIT = "sirikata-releases.service"
@@ -22,3 +23,7 @@ def ready_file(service: str, release: str) -> str:
 
 def secrets_file(service: str, version: str) -> str:
     return f"{SECRETS}/{service}.{version}"
+
+
+def build_cache(service: str) -> str:
+    return f"{BUILD_CACHES}/{service}"

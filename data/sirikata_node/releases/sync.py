@@ -8,6 +8,7 @@ import json
 import os
 import sys
 from collections.abc import Collection
+from contextlib import ExitStack
 from typing import Any
 
 from .. import files, master
@@ -45,13 +46,18 @@ def synchronize(manifest: dict[str, Any], node: str) -> dict[str, dict[str, obje
     """Stage everything that can be staged.  Returns the failures."""
     failures: dict[str, dict[str, object]] = {}
     arrived = _write_secrets(manifest["secrets"])
+    staged = set()
     for release in manifest["releases"]:
+        subject = f"{release['service']}/{release['id']}"
+        if node not in release["nodes"] or subject in failures:
+            continue
         try:
-            if node in release["nodes"] and tree.stage(release):
-                arrived.add(release["service"])
+            if tree.stage(release):
+                staged.add(subject)
         except (Rejected, OSError) as error:
-            subject = f"{release['service']}/{release['id']}"
             failures[subject] = {"reason": str(error), "no_space": isinstance(error, tree.NoSpace)}
+        if subject in staged:
+            arrived.add(release.get("follower", release["service"]))
 
     _refresh_current(manifest["releases"])
 
@@ -104,11 +110,33 @@ def prune(manifest: dict[str, Any], cib: str) -> None:
         folder = f"{layout.ROOT}/releases/{service}"
         for release in {name.removesuffix(".ready") for name in archives.names_in(folder)}:
             if is_unused(f"{service}/{release}", release, manifest["kept_releases"], cib):
-                files.remove(layout.ready_file(service, release))
-                archives.remove(layout.release_folder(service, release))
+                _remove_unless_held(service, release)
         if not archives.names_in(folder):
             os.rmdir(folder)
+
+    for service in set(archives.names_in(layout.BUILD_CACHES)).difference(_built(manifest)):
+        archives.remove(layout.build_cache(service))
 
     for name in archives.names_in(f"{layout.ROOT}/archives"):
         if name not in manifest["kept_archives"] and os.path.exists(layout.archive_folder(name)):
             archives.discard(layout.archive_folder(name))
+
+
+def _built(manifest: dict[str, Any]) -> set[str]:
+    """The services that have a release."""
+    return {release.partition("/")[0] for release in manifest["kept_releases"]}
+
+
+def _remove_unless_held(service: str, release: str) -> None:
+    """A command or a job that runs from a release holds a lock on its folder: service/once.py."""
+    folder = layout.release_folder(service, release)
+    with ExitStack() as stack:
+        if os.path.isdir(folder):
+            descriptor = os.open(folder, os.O_RDONLY)
+            stack.callback(os.close, descriptor)
+            try:
+                fcntl.flock(descriptor, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            except BlockingIOError:
+                return
+        files.remove(layout.ready_file(service, release))
+        archives.remove(folder)

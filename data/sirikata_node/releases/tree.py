@@ -14,7 +14,12 @@ from .archives import Rejected
 RESERVE = 100 << 20
 
 
-class Release(TypedDict):
+class _Extras(TypedDict, total=False):
+    build_env: dict[str, str]
+    follower: str  # the service that needs it, if that only extends its own
+
+
+class Release(_Extras):
     """A release in the manifest: fabfile/core/releases/manifest.py."""
 
     service: str
@@ -105,9 +110,14 @@ def _link(source: str, path: str) -> None:
 def _build(release: Release, folder: str) -> None:
     """Run the build as the service's user, who owns the folder for that long."""
     _give(folder, release["user"])
-    variables = {"HOME": "/tmp", "SIRIKATA_RELEASE": release["id"]}
-    job = jobs.Job(f"build-{release['service']}", release["build"], release["user"], folder, variables)
-    result = jobs.run_job(job, {"PrivateTmp": "yes"})
+    cache = layout.build_cache(release["service"])
+    variables = {"HOME": "/tmp", "XDG_CACHE_HOME": cache, "npm_config_cache": f"{cache}/npm"}
+    variables |= {"PYTHONUNBUFFERED": "1", "SIRIKATA_RELEASE": release["id"], **release.get("build_env", {})}
+    name = f"build-{release['service']}"
+    job = jobs.Job(name, release["build"], release["user"], folder, variables, is_shown=True)
+    # systemd makes the cache, and gives it to the user.
+    cache_properties = {"CacheDirectory": cache.removeprefix("/var/cache/"), "CacheDirectoryMode": "0700"}
+    result = jobs.run_job(job, {"PrivateTmp": "yes", **cache_properties})
     if not result.ok:
         raise Rejected(f"the build of {release['service']} exited with {result.code}:\n{result.out}")
     _give(folder, "root:root")

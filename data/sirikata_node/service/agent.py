@@ -153,6 +153,10 @@ OPERATIONS = {"start": start, "monitor": monitor, "stop": stop, "validate-all": 
 def main(arguments: list[str]) -> int:
     os.environ["LC_ALL"] = "C.UTF-8"  # for the messages of other programs
     operation = OPERATIONS[arguments[0]]
+    if parameter("schedule"):
+        from ..schedule import timer
+
+        operation = timer.OPERATIONS[arguments[0]]
     try:
         if os.geteuid() != 0:
             raise ocf.Failed("only root can run this agent", ocf.ERR_PERM)

@@ -58,7 +58,8 @@ class Service:
         self.starts_file = f"{self.state_folder}/sirikata-starts/{escaped_name}"
 
         release = parameter("release")
-        self.release_folder = layout.release_folder(name, release) if release else ""
+        self.release_owner = parameter("extends") or name
+        self.release_folder = layout.release_folder(self.release_owner, release) if release else ""
         version = parameter("secrets_version")
         self.secrets_file = layout.secrets_file(name, version) if version else ""
 

@@ -22,39 +22,65 @@ class NotReady(NotStarted):
     """The service runs, but its time to become ready is over."""
 
 
-def unit_properties(service: Service) -> dict[str, str]:
-    """The settings of its unit, apart from those for its log (systemd.service(5), systemd.exec(5))."""
+def execution_properties(service: Service) -> dict[str, str]:
+    """The settings of every unit that runs as the service (systemd.service(5), systemd.exec(5))."""
     properties = {
-        # Pacemaker ends first when the machine shuts down, so that it can stop or move the service.
-        "Before": "pacemaker.service pacemaker_remote.service",
         "Type": "exec",
         "User": service.user,
         "KillMode": "control-group",
-        "KillSignal": service.stop_signal,
         "TimeoutStopSec": parameter("stop_timeout"),
-        "TimeoutStartSec": "infinity",
         # By default, the journal drops all but about 10,000 lines in 30 s.  Older systemds take 0 for unset.
         "LogRateLimitBurst": "100000000",
-        "ExecStopPost": f"-+/usr/lib/sirikata-cluster/service-ended {service.running_file}",
     }
-    if service.pidfile:
-        properties["Type"] = "forking"
-        properties["GuessMainPID"] = "no"
-    if parameter("memory"):
-        properties["MemoryMax"] = parameter("memory")
-        properties["MemorySwapMax"] = "0"
-    if parameter("cpu"):
-        properties["CPUQuota"] = cpu_quota(parameter("cpu"))
+    if int(parameter("open_files") or 0):
+        properties["LimitNOFILE"] = parameter("open_files")
+    if parameter("low_ports") == "true":
+        properties["AmbientCapabilities"] = "CAP_NET_BIND_SERVICE"
     if service.cwd:
         properties["WorkingDirectory"] = service.cwd
     if service.release_folder:
         # Releases share their files, and root could change them.
         properties["ReadOnlyPaths"] = service.release_folder
+    return properties | environment.restrictions(service.user, service.variables())
 
-    variables = service.variables()
-    if variables:
+
+def program_properties(service: Service) -> dict[str, str]:
+    """The further settings of a unit that runs the service's own command."""
+    properties = {
+        # Pacemaker ends first when the machine shuts down, so that it can stop or move the service.
+        "Before": "pacemaker.service pacemaker_remote.service",
+        "KillSignal": service.stop_signal,
+    }
+    if parameter("memory"):
+        properties["MemoryMax"] = parameter("memory")
+        properties["MemorySwapMax"] = "0"
+    if parameter("cpu"):
+        properties["CPUQuota"] = cpu_quota(parameter("cpu"))
+    return properties
+
+
+def unit_properties(service: Service) -> dict[str, str]:
+    """The settings of the unit that keeps it running, apart from those for its log."""
+    properties = execution_properties(service) | program_properties(service)
+    properties["TimeoutStartSec"] = "infinity"
+    properties["ExecStopPost"] = f"-+/usr/lib/sirikata-cluster/service-ended {service.running_file}"
+    if service.pidfile:
+        properties["Type"] = "forking"
+        properties["GuessMainPID"] = "no"
+    if service.variables():
         properties["EnvironmentFile"] = f"-{service.environment_file}"
-    return properties | environment.restrictions(service.user, variables)
+    return properties
+
+
+def with_log(service: Service, command: list[str]) -> tuple[list[str], dict[str, str]]:
+    """The command, and the settings of its unit, with which its output goes to the service's log."""
+    if account := logs.opener(service):
+        logs.hand_over(service.log, account)
+        return ["/bin/sh", "-c", 'exec "$@" >>"$0" 2>&1', service.log, *command], {}
+    if not service.log:
+        return command, {}
+    logs.protect(service.log)
+    return command, {"StandardOutput": f"append:{service.log}", "StandardError": "inherit"}
 
 
 def launch(service: Service, unit: Unit, deadline: Deadline) -> None:
@@ -63,17 +89,8 @@ def launch(service: Service, unit: Unit, deadline: Deadline) -> None:
     if variables := service.variables():
         environment.write(service.environment_file, variables)
 
-    command = service.command
-    properties = unit_properties(service)
-    account = logs.opener(service)
-    if account:
-        logs.hand_over(service.log, account)
-        command = ["/bin/sh", "-c", 'exec "$@" >>"$0" 2>&1', service.log, *command]
-    elif service.log:
-        logs.protect(service.log)
-        properties["StandardOutput"] = f"append:{service.log}"
-        properties["StandardError"] = "inherit"
-
+    command, log_properties = with_log(service, service.command)
+    properties = unit_properties(service) | log_properties
     request = ["systemd-run", "--quiet", "--no-ask-password", f"--unit={unit.name}"]
     request.append(f"--description=Cluster service {service.name}")
     request += [f"--property={name}={value}" for name, value in properties.items()]

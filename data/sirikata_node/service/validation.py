@@ -28,7 +28,7 @@ def validate(service: Service) -> None:
 def _check_staged(service: Service) -> None:
     """A node that has missed a deployment never runs what it has; it fetches the rest."""
     release = parameter("release")
-    if release and not os.path.exists(layout.ready_file(service.name, release)):
+    if release and not os.path.exists(layout.ready_file(service.release_owner, release)):
         reason = f"release: this node has not staged {release} yet"
     elif service.secrets_file and not os.path.exists(service.secrets_file):
         reason = "secrets_version: this node has not fetched these secrets yet"
@@ -60,6 +60,9 @@ def _check_limits(service: Service) -> None:
         seconds = parameter(name)
         if not (seconds.isascii() and seconds.isdecimal() and int(seconds) > 0):
             raise Invalid(f"{name}: not a number of seconds: {seconds}")
+    for name in ("open_files", "time_limit"):
+        if not (parameter(name) or "0").isdecimal():
+            raise Invalid(f"{name}: not a number: {parameter(name)}")
     if service.port and not (service.port.isdecimal() and int(service.port) < 65536):
         raise Invalid(f"port: not a port: {service.port}")
     if parameter("cpu"):

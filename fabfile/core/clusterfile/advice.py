@@ -28,7 +28,6 @@ _IN_A_SERVICE = {
     "expose": "A service listens on its node, so leave it out",
     "networks": _AT_THE_TOP["networks"],
     "volumes": "A service uses the folders of its node: leave it out, and see 'data'",
-    "env-file": "List the variables in 'env'; in a cluster file, 'NAME:' alone takes its value from .env",
     "healthcheck": "Write the probe in 'ready' or 'health', as 'health: http://localhost:8000/'",
     "deploy": "Use 'copies', 'memory' and 'cpu'",
     "container-name": f"{_NO_CONTAINER}: leave it out",

@@ -50,3 +50,5 @@ FILE_KEYS: Final = ("path", "source", "sudo", "type")
 ALERT_KEYS: Final[Mapping[str, bool]] = {
     field.name: field.default == () for field in fields(Alert) if field.name != "id"
 }
+# The key of a service that is no option: the reader turns it into `env`.
+ENV_FILE: Final = "env-file"

@@ -8,6 +8,7 @@ from ..files.yaml import Path, line_of, load
 from ..postgresql import settings
 from ..postgresql.file import DATABASE
 from ..services.capacity import wish_problems
+from ..spec import family
 from ..spec import service as services
 from ..spec.capabilities import holders
 from ..spec.cluster import MAX_INDEX, ClusterSpec, validate
@@ -93,6 +94,8 @@ def read(path: str, text: str, surroundings: Surroundings) -> ClusterFile:
     reader = Reader(document, surroundings)
     request = reader.options()
     described, databases = reader.services()
+    reader.problems += family.source_problems(described)
+    described = family.resolved(described)
     spec = replace(
         request,
         types=reader.types(),
@@ -119,11 +122,12 @@ def read_services(
     unset = variables.substitute(document, surroundings.variable)
     reader = Reader(document, surroundings)
     described, databases = reader.services()
-    spec = replace(cluster, services=tuple(described), databases=tuple(databases))
-    file = ClusterFile(path=path, spec=spec, lines=document.lines)
-
     ids = {service.id for service in described}
     kept = [service for service in cluster.services if keep and service.id not in ids]
+    reader.problems += family.source_problems(described, kept)
+    described = family.resolved(described, kept)
+    spec = replace(cluster, services=tuple(described), databases=tuple(databases))
+    file = ClusterFile(path=path, spec=spec, lines=document.lines)
     _require_valid(file, reader, unset, [*_entry_problems(spec, cluster, kept), *_unapplied_options(spec)])
     return file
 

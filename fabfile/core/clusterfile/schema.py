@@ -93,6 +93,12 @@ def _host() -> Schema:
 
 def _service() -> Schema:
     options = {word: _field(OPTIONS[name]) for name, word in WORDS.items()}
+    options[keys.ENV_FILE] = {
+        "description": "files of NAME=VALUE with more of its environment variables",
+        "type": ["array", "string"],
+        "items": _object({"path": _TEXT, "required": _SWITCH}, required=("path",))
+        | {"type": ["object", "string"]},
+    }
     database = {key: _option(option) for key, option in keys.DATABASE_OPTIONS.items()}
     options[DATABASE] = _object(database) | {
         "type": ["object", "null"],

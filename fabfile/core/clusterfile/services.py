@@ -5,15 +5,15 @@ from dataclasses import replace
 from typing import Any
 
 from .. import words
-from ..errors import Problem, shown
+from ..errors import Problem, UsageError, shown
 from ..files.yaml import Path
 from ..postgresql.file import DATABASE
 from ..services import typed
 from ..spec.database import Database
-from ..spec.service import Service, Variables
+from ..spec.service import DATABASE_URL, Service, Variables
 from ..spec.service_checks import AUTO, is_url
 from ..spec.service_options import OPTIONS, Field
-from . import advice, keys
+from . import advice, dotenv, keys
 from .surroundings import Surroundings
 from .values import Values, is_empty
 
@@ -73,8 +73,9 @@ class ServicesReader:
         return replace(database, backup=database.backup.rstrip("/"))
 
     def _service(self, service_id: str, entry: Any) -> Service:
+        from_files: dict[str, str] = {}
         if isinstance(entry, dict):
-            given = self._options(service_id, entry)
+            given, from_files = self._options(service_id, entry)
         else:
             given = {"command": self._unfolded(("services", service_id), entry)}
         if "command" not in given:
@@ -82,16 +83,21 @@ class ServicesReader:
 
         service, problems = typed.service(service_id, given)
         self.problems += [replace(problem, subject=service_id) for problem in problems]
+        service = _with_defaults(service, from_files)
         if service.source and not is_url(service.source):
             return replace(service, source=self._surroundings.absolute(service.source))
         return service
 
-    def _options(self, service_id: str, entry: dict[str, Any]) -> dict[str, Any]:
-        """The values of the options that are not empty, by field."""
+    def _options(self, service_id: str, entry: dict[str, Any]) -> tuple[dict[str, Any], dict[str, str]]:
+        """The values of the options that are not empty, by field; and the variables of its `env-file`."""
         given = {}
         seen = set()
+        from_files: dict[str, str] = {}
         for key, value in entry.items():
             field = typed.option(key)
+            if keys.word(key.lower()) == keys.ENV_FILE:
+                from_files |= self._env_files(service_id, key, value)
+                continue
             if key.startswith("x-") or (key.lower() == "restart" and value in ("always", "unless-stopped")):
                 continue
             if field is None:
@@ -103,7 +109,35 @@ class ServicesReader:
                 self._values.respell(("services", service_id), key, field.word, value)
                 if field.required or not is_empty(value):
                     given[field.name] = self._value(service_id, key, field, value)
-        return given
+        return given, from_files
+
+    def _env_files(self, service_id: str, key: str, value: Any) -> dict[str, str]:
+        """The variables of the files; as in Compose, those of later ones win."""
+        variables: dict[str, str] = {}
+        for item in value if isinstance(value, list) else [value]:
+            entry = item if isinstance(item, dict) else {"path": item}
+            path = entry.get("path")
+            is_required = typed.TRUTH.get(str(entry.get("required", "true")).lower())
+            if (
+                not (isinstance(path, str) and path)
+                or is_required is None
+                or entry.keys() - {"path", "required"}
+            ):
+                forms = "a path, or a list of paths or of {path: PATH, required: false}"
+                self._refuse(service_id, (key,), f"{keys.ENV_FILE} must be {forms}")
+                continue
+            path = self._surroundings.absolute(path)
+            if not (is_required or self._surroundings.exists(path)):
+                continue
+            try:
+                parsed = dotenv.parse(path, self._surroundings.read(path), self._surroundings.environment)
+                problems = list(dict.fromkeys(parsed.problems.values()))
+                variables |= parsed.values
+            except UsageError as error:
+                problems = list(error.problems)
+            for problem in problems:
+                self._refuse(service_id, (key,), f"{keys.ENV_FILE}: {problem}")
+        return variables
 
     def _value(self, service_id: str, key: str, field: Field, value: Any) -> Any:
         if typed.turns_off(key):
@@ -171,6 +205,15 @@ class ServicesReader:
 
     def _refuse(self, entry_id: str, place: Path, text: str) -> None:
         self._values.refuse(("services", entry_id, *place), f"{entry_id}: {text}")
+
+
+def _with_defaults(service: Service, variables: dict[str, str]) -> Service:
+    """The service with those variables, except the ones that its other options set."""
+    own = {*dict(service.env), *dict(service.env_from), *service.secrets}
+    if service.database:
+        own.add(DATABASE_URL)
+    defaults = [(name, value) for name, value in variables.items() if name not in own]
+    return replace(service, env=(*defaults, *service.env))
 
 
 def is_database(entry: Any) -> bool:

@@ -13,12 +13,14 @@ class Surroundings:
     dotenv    returns the contents of `.env` beside the file; raises UsageError
     absolute  returns the absolute form of a path in the file
     read      returns the text of the file at such a path; raises UsageError
+    exists    returns whether there is a file at such a path
     """
 
     environment: Mapping[str, str] = field(default_factory=dict, repr=False)
     dotenv: Callable[[], Dotenv] = Dotenv
     absolute: Callable[[str], str] = str
     read: Callable[[str], str] = str
+    exists: Callable[[str], bool] = bool
 
     def variable(self, name: str) -> str | None:
         """The value in the environment, or else in `.env`; None if neither has one.  Raises UsageError.

@@ -9,6 +9,7 @@ from ..postgresql import file as database_file
 from ..puppet.software import SERVED
 from ..services import file as service_file
 from ..spec.cluster import ClusterSpec, new_spec
+from ..spec.family import all_as_written
 from ..spec.host import Host
 from ..spec.options import Option
 from ..spec.service_checks import is_url
@@ -96,7 +97,7 @@ def _services(spec: ClusterSpec, relative: Relative) -> dict[str, Any]:
     section = {}
     for database in spec.databases:
         section[database.id] = database_file.entry(database)
-    for service in sorted(spec.services, key=lambda service: service.id):
+    for service in sorted(all_as_written(spec.services), key=lambda service: service.id):
         if service.source and not is_url(service.source):
             service = replace(service, source=relative(service.source))
         section[service.id] = service_file.entry(service)

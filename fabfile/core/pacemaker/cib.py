@@ -9,9 +9,10 @@ from typing import Any
 from .. import words
 from ..errors import ClusterError
 from ..printable import is_printable
+from ..spec import schedule
 from ..spec.agents import agent_of, parameters, written
 from ..spec.node import Node
-from ..spec.service import Service, drain_seconds
+from ..spec.service import Service, Variables, drain_seconds
 from ..spec.service_options import FIELDS
 from . import addresses, edit
 from .addresses import IPADDR2, Agent
@@ -33,6 +34,7 @@ ADVISED = "timeout advised by the agent"
 _PARAMETERS = [field for field in FIELDS.values() if field.option.parameter]
 _TEXTS = [field.name for field in _PARAMETERS if field.type is str]
 _NUMBERS = [field.name for field in _PARAMETERS if field.type is int]
+_SWITCHES = [field.name for field in _PARAMETERS if field.type is bool]
 _COMMANDS = [field.name for field in _PARAMETERS if field.option.split]
 # The fields that are meta attributes, by their names there.
 META = {f"sirikata-{field.word}": field for field in FIELDS.values() if field.option.meta}
@@ -87,8 +89,11 @@ def agent_parameters(service: Service) -> dict[str, str]:
     given = {name: getattr(service, name) for name in (*_TEXTS, *_NUMBERS)}
     values = {name: str(value) for name, value in given.items() if value != FIELDS[name].default}
     values |= {name: encode(values[name]) for name in _COMMANDS if name in values}
+    values |= {name: "true" for name in _SWITCHES if getattr(service, name)}
     if service.env:
         values["env"] = variables(service.env)
+    if service.schedule and not schedule.problems(service.schedule):
+        values["calendar"] = ";".join(schedule.calendars(service.schedule, service.timezone))
     return values
 
 
@@ -99,6 +104,8 @@ def _meta_attributes(service: Service) -> dict[str, str]:
         value = getattr(service, field.name)
         if value != field.default:
             texts = value if field.repeatable else [str(value)]
+            if field.type == Variables:
+                texts = [f"{key}={text}" for key, text in value]
             attributes[name] = " ".join(map(word, texts))
     return attributes
 
@@ -108,7 +115,10 @@ def _meta_options(primitive: ET.Element) -> dict[str, Any]:
     options: dict[str, Any] = {}
     for name, field in META.items():
         with suppress(ValueError):
-            if texts := words.split(edit.meta(primitive, name) or "", ansi=True):
+            texts = words.split(edit.meta(primitive, name) or "", ansi=True)
+            if field.type == Variables:
+                options[field.name] = tuple(text.partition("=")[::2] for text in texts)
+            elif texts:
                 options[field.name] = tuple(texts) if field.repeatable else field.type(texts[0])
     return options
 
@@ -161,6 +171,7 @@ def _service(primitive: ET.Element, root: ET.Element, places: Mapping[str, int])
         return constrained(Service(service_id, **given), root, places)
     given |= _meta_options(primitive)
     given |= {name: values[name] for name in _TEXTS if name in values}
+    given |= {name: values.get(name) == "true" for name in _SWITCHES}
     given |= {name: decode(given[name]) for name in _COMMANDS if name in values}
     given |= {
         name: int(values[name]) for name in _NUMBERS if values.get(name, "").removeprefix("-").isdecimal()

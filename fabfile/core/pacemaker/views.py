@@ -43,6 +43,8 @@ class ServiceView:
     halted   a command has stopped it, so it is not supposed to run
     address  where clients find it, if it has a domain, or an address that follows it
     preview  where this host finds a service with a domain in a local cluster, without DNS
+    schedule  of a job, which counts as running while a node has its timer
+    runs     a sentence about a job's last run and its next; `last_result`: running, succeeded, failed or ''
     serving  the nodes on which a service runs and is ready; `unready`: those on which its probe `ready` fails
     copies   the number of its copies in a whole cluster; 0 if it has none, or other services decide that
     """
@@ -59,6 +61,9 @@ class ServiceView:
     unready: tuple[str, ...] = ()
     copies: int = 0
     preview: str = ""
+    schedule: str = ""
+    runs: str = ""
+    last_result: str = ""
 
     @property
     def running(self) -> bool:
@@ -71,7 +76,9 @@ class ServiceView:
 
     @property
     def condition(self) -> str:
-        """Its state for people: also `not ready`, or `2 of 3 ready`."""
+        """Its state for people: also `scheduled`, `not ready`, or `2 of 3 ready`."""
+        if self.schedule and self.running:
+            return "last run failed" if self.last_result == "failed" else "scheduled"
         if not self.degraded:
             return self.state
         if not self.serving:
@@ -160,6 +167,7 @@ def unknown(service: Service, why: tuple[str, ...]) -> ServiceView:
         reasons=why,
         failover=service.failover,
         address=reached(service),
+        schedule=service.schedule,
     )
 
 

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from ..spec.cluster import ClusterSpec
 from ..spec.release import Content, Release, Status
-from ..spec.service import Service
+from ..spec.service import Service, release_owner
 from ..spec.service_options import FIELDS
 
 # The releases of a service that are kept besides its current one, for rollbacks.
@@ -29,7 +29,7 @@ def _has_settings(service: Service | None, release: Release) -> bool:
     if service is None:
         return False
     # Secrets change without a deployment.
-    settings = replace(release.service, secrets_version=service.secrets_version)
+    settings = replace(release.service, secrets_version=service.secrets_version, peers=service.peers)
     return with_settings(service, settings) == service
 
 
@@ -48,12 +48,18 @@ def previous(spec: ClusterSpec, service_id: str) -> Release | None:
     return with_status(spec, service_id, "superseded")
 
 
-def content_of(spec: ClusterSpec, service: Service) -> Content | None:
-    """The files of a service's release; None if it has none, or if another computer has deployed it."""
+def release_of(spec: ClusterSpec, service: Service) -> Release | None:
+    """The release that a service runs from; None if it has none, or if another computer has deployed it."""
     for release in reversed(stored(spec)):
-        if (release.service.id, release.service.release) == (service.id, service.release):
-            return release.content
+        if (release.service.id, release.service.release) == (release_owner(service), service.release):
+            return release
     return None
+
+
+def content_of(spec: ClusterSpec, service: Service) -> Content | None:
+    """The files of that release."""
+    release = release_of(spec, service)
+    return release.content if release else None
 
 
 def is_saved(spec: ClusterSpec, service: Service) -> bool:
@@ -69,7 +75,9 @@ def stored(spec: ClusterSpec) -> list[Release]:
     return [release for release in spec.releases if release.status in ("pending", "current", *GOOD)]
 
 
-def begin(spec: ClusterSpec, service: Service, content: Content, time: str) -> ClusterSpec:
+def begin(
+    spec: ClusterSpec, service: Service, content: Content, time: str, followers: tuple[Service, ...] = ()
+) -> ClusterSpec:
     """Record a deployment as pending.  If the same one was interrupted, it is resumed."""
     pending = with_status(spec, service.id, "pending")
     if pending and _has_settings(service, pending):
@@ -77,7 +85,9 @@ def begin(spec: ClusterSpec, service: Service, content: Content, time: str) -> C
     if pending:
         spec = _update(spec, pending, status="interrupted")
     number = max((release.number for release in of(spec, service.id)), default=0) + 1
-    release = Release(number=number, time=time, status="pending", service=service, content=content)
+    release = Release(
+        number=number, time=time, status="pending", service=service, content=content, followers=followers
+    )
     return replace(spec, releases=(*spec.releases, release))
 
 

@@ -29,7 +29,10 @@ def index_of(entries: Sequence[Entry], names: Mapping[str, str]) -> bytes:
 def release_id(index_sha256: str, service: Service) -> str:
     """The name of a release's folder.  It changes with the files and with the way that they are built."""
     builder = service.user if service.build else ""
-    text = json.dumps([index_sha256, service.build, builder])
+    parts: list[object] = [index_sha256, service.build, builder]
+    if service.build_env:
+        parts.append(sorted(service.build_env))
+    text = json.dumps(parts)
     return hashlib.sha256(text.encode()).hexdigest()[:12]
 
 

@@ -7,7 +7,7 @@ from dataclasses import asdict, dataclass
 from ..spec.capabilities import may_run
 from ..spec.cluster import ClusterSpec
 from ..spec.node import node_name
-from ..spec.service import Service
+from ..spec.service import Service, release_owner
 from ..templates import Script, script
 from . import history
 
@@ -40,19 +40,26 @@ def render(
     """
     wanted = []
     for service in services:
-        content = history.content_of(spec, service)
-        if content is None:
+        deployed = history.release_of(spec, service)
+        if deployed is None:
             continue
+        content = deployed.content
+        builder = deployed.service if service.extends else service
         release = {
-            "service": service.id,
+            "service": builder.id,
             "id": service.release,
             "index": content.index,
             "archives": dict(content.archives),
             "bytes": content.bytes,
-            "build": service.build,
-            "user": service.user or "root",
+            "build": builder.build,
+            "user": builder.user or "root",
             "nodes": [node_name(index) for index in spec.indexes if may_run(spec, service, index)],
         }
+        # Only where needed, so that the manifest of an earlier version stays as it is.
+        if service.extends:
+            release["follower"] = service.id
+        if builder.build_env:
+            release["build_env"] = dict(builder.build_env)
         wanted.append(release)
 
     stored = history.stored(spec)
@@ -75,7 +82,7 @@ def render(
 
 def subject(service: Service) -> str:
     """The subject of a node's failure to stage a service's release."""
-    return f"{service.id}/{service.release}"
+    return f"{release_owner(service)}/{service.release}"
 
 
 def secrets_file(service: Service) -> str:

@@ -10,10 +10,10 @@ from ..services.difference import Changed, described, differing
 from ..services.rolling import is_switched
 from ..spec.agents import visible
 from ..spec.cluster import ClusterSpec
-from ..spec.relations import in_start_order
+from ..spec.relations import in_start_order, needed_by
 from ..spec.release import Content, Release
 from ..spec.routes import routes_of
-from ..spec.service import Service
+from ..spec.service import Service, release_owner
 from . import history
 from .steps import (
     Activate,
@@ -31,7 +31,7 @@ from .steps import (
 )
 
 # A change of one of these fields makes a new release.  Secrets change without a deployment.
-_RELEASED = frozenset(history.SETTINGS) - {"source", "secrets_version"}
+_RELEASED = frozenset(history.SETTINGS) - {"source", "secrets_version", "peers"}
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -121,7 +121,7 @@ def _irreversible(goal: Goal, facts: Facts) -> list[Problem]:
     problems = []
     for service in goal.services:
         present = facts.present.get(service.id)
-        if present is None or service.id not in goal.contents:
+        if present is None or release_owner(service) not in goal.contents:
             continue
         if present.release not in ("", service.release) and not is_switched(present, service):
             text = (
@@ -195,18 +195,25 @@ def _delivery_steps(spec: ClusterSpec, goal: Goal, facts: Facts, service: Servic
     """The steps that prepare the nodes and the database for a service."""
     saved = spec.service(service.id) or Service(service.id, "")
     is_new = _is_new_release(spec, goal, facts, service)
-    if is_new or service.release not in ("", saved.release):
+    is_migrated = (saved.release, saved.migrate) == (service.release, service.migrate)
+    migrates = bool(service.migrate) and not is_migrated and (is_new or not service.release)
+    if service.extends and service.release not in ("", saved.release):
+        action = f"share the release of {service.extends}"
+    elif is_new or service.release not in ("", saved.release):
         action = f"stage the release {service.release} on its nodes"
     elif service.secrets_version not in ("", saved.secrets_version):
         action = "stage its secrets on its nodes"
+    elif migrates:
+        action = "prepare its nodes"
     else:
         return []
 
     content = goal.contents[service.id] if is_new else None
     runs = service.id in facts.running
-    steps: list[Step] = [Stage(service.id, action, service=service, content=content, runs=runs)]
-    is_migrated = (saved.release, saved.migrate) == (service.release, service.migrate)
-    if is_new and service.migrate and not is_migrated:
+    followers = tuple(other for other in goal.services if other.extends == service.id)
+    stage = Stage(service.id, action, service=service, content=content, runs=runs, followers=followers)
+    steps: list[Step] = [stage]
+    if migrates:
         steps.append(Migrate(service.id, f"migrate: {service.migrate}", service=service))
     return steps
 
@@ -218,7 +225,8 @@ def _change_steps(spec: ClusterSpec, goal: Goal, facts: Facts, service: Service)
     is_halted = service.id in facts.halted
 
     if present is None and goal.add_missing:
-        return [Add(service.id, "add", tuple(described(service)), service=service)]
+        is_late = _awaits_base(spec, goal, service)
+        return [Add(service.id, "add", tuple(described(service)), service=service, is_late=is_late)]
     if present and saved and not is_halted and _needs_switch(saved, present, service, facts):
         return [*_placement_steps(saved, present, service), _switch_step(spec, facts, saved, service)]
     if present and is_halted and not goal.start_stopped and differing(present, service):
@@ -235,6 +243,14 @@ def _change_steps(spec: ClusterSpec, goal: Goal, facts: Facts, service: Service)
     if saved is None or differing(saved, service) or is_released:
         return [Save(service.id, "save its definition", service=service)]
     return []
+
+
+def _awaits_base(spec: ClusterSpec, goal: Goal, service: Service) -> bool:
+    """Whether a new service would run from a release that may yet be undone, and nothing needs it before."""
+    base = spec.service(service.extends)
+    if base is None or base.release in ("", service.release):
+        return False
+    return not needed_by(service.id, goal.services)
 
 
 def _plain_change(change: Changed, saved: Service) -> Change:
@@ -272,6 +288,8 @@ def _switch_step(spec: ClusterSpec, facts: Facts, saved: Service, wanted: Servic
         return Restore(wanted.id, "restore its release and settings", details, "restart", service=wanted)
 
     action = "change and restart its copies one at a time" if wanted.copies else "change and restart"
+    if wanted.schedule and saved.schedule:
+        action = "change it from its next run on"
     may_undo = _has_worked(spec, facts, saved)
     return Switch(
         wanted.id, action, _setting_lines(saved, wanted), "restart", service=wanted, may_undo=may_undo

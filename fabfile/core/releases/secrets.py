@@ -30,6 +30,19 @@ def database_url(service: Service, server: Database, password: str) -> str:
     return f"postgresql://{name}:{escaped}@{host}:{server.port}/{name}"
 
 
+def database_parts(service: Service, server: Database, password: str) -> dict[str, str]:
+    """What the references to a service's database stand for."""
+    name = database_name(service, server)
+    return {
+        "database.host": ip_of(server.address),
+        "database.port": str(server.port),
+        "database.name": name,
+        "database.user": name,
+        "database.password": password,
+        "database.url": database_url(service, server, password),
+    }
+
+
 def database_problems(service: Service, servers: Sequence[Database]) -> list[Problem]:
     """The problem of a service whose server lacks the database that it names."""
     for server in servers:

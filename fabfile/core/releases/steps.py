@@ -26,11 +26,13 @@ class Stage(Step):
 
     content  the files of a new release; None if the history has its release, or it has none
     runs     whether the service runs now, which proves its current release
+    followers  the services that extend it
     """
 
     service: Service
     content: Content | None
     runs: bool
+    followers: tuple[Service, ...] = ()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -54,7 +56,9 @@ class Save(Step):
 
 @dataclass(frozen=True, kw_only=True)
 class Add(Save):
-    """Add a service to Pacemaker's configuration."""
+    """Add a service to Pacemaker's configuration.  `is_late`: only after its base has switched."""
+
+    is_late: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -19,6 +19,7 @@ from ..pacemaker.constraints import (
 from ..pacemaker.foreign import is_own_device
 from ..spec.node import Node
 from ..spec.service import Service
+from . import jobs
 
 # The `target-role` of a stopped resource.
 ROLE = "target-role"
@@ -184,6 +185,7 @@ def drop(cib: ET.Element, ids: Collection[str]) -> None:
         lambda each: each.tag in ("primitive", "clone") and service_of(each.get("id", "")) in ids,
     )
     _prune(cib)
+    jobs.forget(cib, ids)
     scores = {f"master-{each}" for each in ids}  # crm_attribute(8), --promotion
     edit.erase(edit.section(cib, "nodes"), lambda pair: pair.get("name") in scores)
     options = edit.section(cib, "crm_config")

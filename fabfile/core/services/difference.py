@@ -8,12 +8,13 @@ from .. import words
 from ..pacemaker import cib
 from ..preview import Step
 from ..spec.agents import agent_of, visible
-from ..spec.service import Service
-from ..spec.service_options import OPTIONS, WORDS
+from ..spec.service import Service, Variables
+from ..spec.service_options import FIELDS, OPTIONS, WORDS
 from .file import plain
 
 # Not parameters of the resource: Pacemaker applies a change without a restart.
 _OUTSIDE = {name for name, field in OPTIONS.items() if not field.option.parameter} - {"copies"}
+_VARIABLES = {name: field.word for name, field in FIELDS.items() if field.type == Variables}
 _COMMANDS = {name for name, field in OPTIONS.items() if field.option.split}
 
 
@@ -57,12 +58,12 @@ class Changed:
         found = ["stopped by a command -> running"] if self.halted else []
         for field in differing(self.before, self.after):
             old, new = getattr(self.before, field), getattr(self.after, field)
-            if field == "env":
+            if field in _VARIABLES:
                 # The values may be secrets, and the output may end up in logs.
                 old, new = dict(old), dict(new)
                 deeds = {(True, True): "another value", (False, True): "added", (True, False): "removed"}
                 names = [name for name in {**old, **new} if old.get(name) != new.get(name)]
-                found += [f"env {name}: {deeds[name in old, name in new]}" for name in names]
+                found += [f"{_VARIABLES[field]} {name}: {deeds[name in old, name in new]}" for name in names]
             elif field == "secrets_version":
                 found.append("secrets: other values")
             else:
@@ -169,7 +170,7 @@ def _meaning(service: Service, field: str) -> Any:
             return frozenset(words.split(value)) if agent_of(value) else words.split(value)
         except ValueError:
             return value
-    if field == "env":
+    if field in _VARIABLES:
         return dict(value)
     return frozenset(value) if isinstance(value, tuple) else value
 
@@ -177,7 +178,7 @@ def _meaning(service: Service, field: str) -> Any:
 def _shown(word: str, value: Any) -> str:
     if word == "command":
         return visible(value)
-    if word == "env":
+    if word in _VARIABLES.values():
         return ", ".join(value)
     if word == "on":
         return "any" if value is None else str(value)

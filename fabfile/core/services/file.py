@@ -7,14 +7,15 @@ from typing import Any
 
 from .. import words
 from ..files.yaml import dump
-from ..spec.service import Service
+from ..spec.family import all_as_written
+from ..spec.service import Service, Variables
 from ..spec.service_options import OPTIONS, WORDS
 
 
 def write(services: Sequence[Service], comments: Sequence[str] = ()) -> str:
     """A services file of these services, by id, without defaults.  `comments`: its top lines."""
     parts = ["".join(f"# {' '.join(comment.split())}\n" for comment in comments)]
-    for service in sorted(services, key=lambda service: service.id):
+    for service in sorted(all_as_written(services), key=lambda service: service.id):
         parts.append(with_plain_on(dump({service.id: entry(service)})))
     return "\n".join(part for part in parts if part) if services else parts[0] + "{}\n"
 
@@ -43,5 +44,5 @@ def plain(service: Service) -> dict[str, Any]:
         value = getattr(service, field)
         if value != OPTIONS[field].default:
             listed = list(value) if isinstance(value, tuple) else value
-            given[word] = dict(value) if field == "env" else listed
+            given[word] = dict(value) if OPTIONS[field].type == Variables else listed
     return given

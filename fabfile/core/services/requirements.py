@@ -6,7 +6,7 @@ from .. import words
 from ..look import Question
 from ..spec.agents import agent_of
 from ..spec.placeholders import fill
-from ..spec.service import Service, release_folder, with_absolute_paths
+from ..spec.service import Service, release_folder, release_owner, with_absolute_paths
 from ..templates import script
 
 _MISSING = {
@@ -15,6 +15,7 @@ _MISSING = {
     "unit": "no unit {}",
     "user": "no user {}",
     "cwd": "no directory {}",
+    "timezone": "no time zone {}: check its name, and that the package tzdata is installed",
     "release": "not staged the release {}",
     "secrets": "not fetched the secrets {}",
     "sirikata": "not installed Sirikata {:.12}",
@@ -36,6 +37,7 @@ def needs(service: Service, filled: Mapping[str, str]) -> dict[str, str]:
         if field == "command" or command.startswith("/")
     }
     others = {"user": service.user, "cwd": fill(service.cwd, filled), "cpu": service.cpu}
+    others["timezone"] = service.timezone if service.timezone != "UTC" else ""
     return (
         staged(service) | programs | {f"{field} {value}": field for field, value in others.items() if value}
     )
@@ -45,7 +47,7 @@ def staged(service: Service) -> dict[str, str]:
     """The requirements of a service that this tool delivers: its release and its secrets."""
     delivered = {}
     if service.release:
-        delivered[f"release {service.id}/{service.release}"] = "source"
+        delivered[f"release {release_owner(service)}/{service.release}"] = "source"
     if service.secrets_version:
         delivered[f"secrets {service.id}.{service.secrets_version}"] = "secrets"
     return delivered

@@ -30,6 +30,8 @@ _ALSO = {
     "cwd": "working_dir WorkingDirectory",
     "env": "environment",
     "after": "depends_on",
+    "timezone": "tz",
+    "open_files": "LimitNOFILE",
     "start_timeout": "TimeoutStartSec",
     "stop_timeout": "stop_grace_period TimeoutStopSec",
     "stop_signal": "KillSignal",

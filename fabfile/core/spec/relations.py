@@ -10,6 +10,7 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from graphlib import CycleError, TopologicalSorter
 
 from ..errors import Problem, named, shown
+from . import family, references
 from .service import Service, database_of, ip_of
 from .service_checks import AUTO
 from .service_options import RELATIONS
@@ -63,6 +64,12 @@ def set_problems(
                 f" {', '.join(databases) or 'none'}). To add one: fab postgresql.add NAME ID"
             )
             problems.append(Problem(service.id, "database", text))
+        for other in references.addressed(service.env_from):
+            if other not in known or not known[other].address:
+                lack = "has no address" if other in known else "is not a service"
+                text = f"{named('env_from')} needs the address of {other}, which {lack}"
+                problems.append(Problem(service.id, "env_from", text))
+    problems += family.problems(services)
     problems += _cycle_problems(known, "after") + _cycle_problems(known, "beside")
     problems += _share_problems(known, nodes, holders or {})
     return problems + _apart_problems(known, nodes, holders or {})
@@ -108,6 +115,10 @@ def needed_by(service_id: str, services: Sequence[Service]) -> dict[str, list[st
         fields = [field for field in RELATIONS if service_id in getattr(service, field)]
         if database_of(service) == service_id:
             fields.append("database")
+        if service.extends == service_id:
+            fields.append("extends")
+        if service_id in references.addressed(service.env_from):
+            fields.append("env_from")
         if fields and service.id != service_id:
             dependents[service.id] = fields
     return dependents

@@ -30,6 +30,7 @@ class Release:
     time     when it began, in UTC: `2026-01-31 18:00:00`
     service  the service with its settings, and with the id of its folder on the nodes
     proven   whether the service was seen to run with it
+    followers  the services that extended it at that time, with their settings
     """
 
     number: int
@@ -38,3 +39,4 @@ class Release:
     service: Service
     content: Content
     proven: bool = False
+    followers: tuple[Service, ...] = ()

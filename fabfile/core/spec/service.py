@@ -9,6 +9,8 @@ from typing import TYPE_CHECKING, Any, Final
 
 from .. import words
 from ..errors import Problem, named
+from . import references
+from . import schedule as schedules
 from . import service_checks as checks
 from .agents import agent_of
 from .types import Holders, place_problems, required_capability
@@ -111,9 +113,38 @@ class Service:
         unset="any",
         parameter=False,
     )
+    extends: str = _option(
+        "",
+        "the service whose release, user, folder, variables, secrets and database it shares",
+        metavar="ID",
+        check=checks.identifier,
+    )
+    schedule: str = _option(
+        "",
+        "run it at these times, in cron's syntax, instead of keeping it running",
+        metavar="TIMES",
+        check=schedules.problems,
+    )
+    timezone: str = _option(
+        "", "the time zone of its schedule", metavar="ZONE", unset="UTC", check=checks.timezone
+    )
+    time_limit: int = _option(
+        0,
+        "seconds after which a scheduled run is stopped",
+        metavar="SECONDS",
+        unset="none",
+        check=checks.limit,
+    )
     user: str = _option("", "the user to run as", metavar="USER", unset="root", check=checks.user)
     cwd: str = _option("", "the working directory", unset="/, or its release", **_PATH)
     env: Variables = _option((), "environment variables", metavar="KEY=VALUE", check=checks.environment)
+    env_from: Variables = _option(
+        (),
+        "variables with database.host, .port, .name, .user, .password or .url, or a service's ID.address",
+        metavar="KEY=REFERENCE",
+        check=checks.references,
+        **_META,
+    )
     monitor: int = _option(10, "seconds between two checks", parameter=False, **_SECONDS)
     failover: bool = _option(
         True,
@@ -188,6 +219,10 @@ class Service:
     cpu: str = _option(
         "", "the CPU limit, in cores (1.5) or percent of one core (150%)", metavar="CORES", check=checks.cpu
     )
+    open_files: int = _option(
+        0, "the limit of open files", metavar="NUMBER", unset="1024", check=checks.open_files
+    )
+    low_ports: bool = _option(False, "let it listen on ports below 1024 without being root")
     source: str = _option(
         "",
         "its program: a folder, an archive, or the URL of an archive that ends in #sha256=CHECKSUM",
@@ -202,9 +237,12 @@ class Service:
         check=checks.shell_command,
         **_META,
     )
+    build_env: Variables = _option(
+        (), "environment variables of its build", metavar="KEY=VALUE", check=checks.environment, **_META
+    )
     migrate: str = _option(
         "",
-        "a shell command that runs once for each new release, before the service switches to it",
+        "a shell command that runs once when it is set and for each new release, before the service has that",
         metavar="SCRIPT",
         check=checks.shell_command,
         **_META,
@@ -227,6 +265,7 @@ class Service:
     )
     release: str = _option("", "the id of the release that it runs from", derived=True)
     secrets_version: str = _option("", "the version of the file with its secrets", derived=True)
+    peers: Variables = _option((), "the addresses that env_from names, by service", derived=True, **_META)
 
     def __post_init__(self) -> None:
         """Convert lists, single ids and None to tuples, and mappings of variables, too."""
@@ -257,9 +296,14 @@ def database_of(service: Service) -> str:
     return service.database.partition("/")[0]
 
 
+def release_owner(service: Service) -> str:
+    """The id of the service whose releases a service runs from."""
+    return service.extends or service.id
+
+
 def release_folder(service: Service) -> str:
     """The folder of a service's release on the nodes, as in sirikata_node/releases/layout.py."""
-    return f"/opt/sirikata-cluster/releases/{service.id}/{service.release}"
+    return f"/opt/sirikata-cluster/releases/{release_owner(service)}/{service.release}"
 
 
 def with_absolute_paths(service: Service) -> Service:
@@ -309,6 +353,8 @@ def validate(service: Service, nodes: Collection[int], holders: Holders | None =
     texts += [(problem.field, problem.text) for problem in place_problems(service.on, nodes, holders)]
     texts += _binding_problems(service)
     texts += _deployment_problems(service)
+    texts += _variable_problems(service)
+    texts += _job_problems(service)
     has_http_probe = (
         service.port or service.ready.startswith("http://") or service.health.startswith("http://")
     )
@@ -340,17 +386,46 @@ def _binding_problems(service: Service) -> Iterator[tuple[str, str]]:
 
 
 def _deployment_problems(service: Service) -> Iterator[tuple[str, str]]:
-    """The conflicts of its source, its database and its secrets: each field, and a sentence."""
-    for name in ("build", "migrate"):
-        if getattr(service, name) and not service.source:
-            yield name, f"{named(name)} runs in a release: add {named('source')}"
+    """The conflicts of its source and its base: each field, and a sentence."""
+    if service.extends:
+        for name in ("build", "build_env", "migrate"):
+            if getattr(service, name):
+                yield name, f"{named(name)} runs once for all, so it belongs to {service.extends}"
+    elif service.build and not service.source:
+        yield "build", f"{named('build')} runs in a release: add {named('source')}"
+    elif service.build_env and not service.build:
+        yield "build_env", f"{named('build_env')} needs {named('build')}"
 
+
+def _variable_problems(service: Service) -> Iterator[tuple[str, str]]:
+    """The conflicts of its variables, its secrets and its database: each field, and a sentence."""
     variables = dict(service.env)
     for name in service.secrets:
         if name in variables:
             yield "secrets", f"{name} is in both {named('secrets')} and {named('env')}: keep one of them"
+    for name, _ in service.env_from:
+        if name in variables or name in service.secrets:
+            other = named("env" if name in variables else "secrets")
+            yield "env_from", f"{name} is in both {named('env_from')} and {other}: keep one of them"
     if service.database and (DATABASE_URL in variables or DATABASE_URL in service.secrets):
         yield "database", f"{named('database')} sets {DATABASE_URL}, which it has already: keep one of them"
+    if references.needs_database(service.env_from) and not service.database:
+        yield "env_from", f"{named('env_from')} refers to its database: add {named('database')}"
+
+
+def _job_problems(service: Service) -> Iterator[tuple[str, str]]:
+    """The options that only jobs have, and those that they lack: each field, and a sentence."""
+    if not service.schedule:
+        for name in ("timezone", "time_limit"):
+            if getattr(service, name):
+                yield name, f"{named(name)} is for a job: add {named('schedule')}"
+        return
+    for name in ("copies", "address", "domains", "pidfile", "ready", "health"):
+        if getattr(service, name):
+            yield (
+                name,
+                f"{named(name)} is for a service that keeps running, not for one with {named('schedule')}",
+            )
 
 
 def _copies_problems(service: Service) -> Iterator[tuple[str, str]]:

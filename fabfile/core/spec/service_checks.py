@@ -19,6 +19,7 @@ from .. import limits, words
 from ..errors import named, shown
 from ..printable import is_printable
 from . import agents
+from . import references as reference_syntax
 from .names import is_user
 
 # The address of a service for which an unused one is chosen.
@@ -60,6 +61,7 @@ database = _form(r"[a-z][a-z0-9]*(/[a-z_][a-z0-9_-]*)?", "the id of a database, 
 host_header = _form(
     rf"({_HOST.pattern})(:[0-9]{{1,5}})?", "a host name, such as www.example.edu, or NAME:PORT"
 )
+timezone = _form(r"[A-Za-z][A-Za-z0-9_+-]*(/[A-Za-z0-9_+-]+){0,2}", "a time zone, such as Europe/Berlin")
 folder = _form(r"(/(?!\.{1,2}(/|$))[ -.0-~]+){2,}", "the path of a folder such as /var/lib/web")
 
 
@@ -169,6 +171,21 @@ def environment(variables: tuple[tuple[str, str], ...]) -> list[str]:
             expected = "names of letters, digits and '_' that do not start with a digit"
             problems.append(f"expects {expected}, got {shown(name)}")
     return problems
+
+
+def references(variables: tuple[tuple[str, str], ...]) -> list[str]:
+    """Variables whose values refer to a database or to other services."""
+    return environment(variables) + reference_syntax.problems(variables)
+
+
+def open_files(number: int) -> list[str]:
+    """At most the kernel's default for fs.nr_open."""
+    return [] if 64 <= number <= 1048576 else [f"must be from 64 to 1048576, got {shown(number)}"]
+
+
+def limit(number: int) -> list[str]:
+    """The time limit of a job."""
+    return [] if 1 <= number <= 7 * 24 * 3600 else [f"must be from 1 second to a week, got {shown(number)}"]
 
 
 def secret_names(names: tuple[str, ...]) -> list[str]:

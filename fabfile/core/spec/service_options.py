@@ -61,9 +61,12 @@ class Field:
         """The help text of its option, with the default."""
         text = self.option.negated or self.option.help
         if self.repeatable:
-            form = ", as KEY=VALUE, or KEY to copy its value from here" if self.type == Variables else ""
+            form = f", as {self.option.metavar}" if self.type == Variables else ""
+            form += ", or KEY to copy its value from here" if self.option.metavar == "KEY=VALUE" else ""
             return f"{text}{form}; may be repeated"
-        return text if self.switch or not self.shown_default else f"{text} (default: {self.shown_default})"
+        return (
+            text if self.type is bool or not self.shown_default else f"{text} (default: {self.shown_default})"
+        )
 
 
 def fields_of(service: type[Service]) -> dict[str, Field]:
@@ -103,7 +106,7 @@ def table(options: Mapping[str, Field] = OPTIONS) -> list[tuple[str, str, str, s
             typed = field.option.metavar
         elif field.switch:
             text = f"{field.option.negated}; in a file: `{field.word}: no`"
-        else:
+        elif field.type is not bool:
             typed += f"={field.option.metavar}"
         if field.repeatable:
             text += "; may be repeated"

@@ -26,4 +26,5 @@ def of_file(path: str) -> Surroundings:
         dotenv=read_dotenv,
         absolute=lambda inner: whole(inner, str(folder)),
         read=read_text,
+        exists=lambda inner: Path(inner).exists(),
     )

@@ -102,6 +102,12 @@ class Remote:
         call = Call(script, keys.mark(), root=True, seconds=limit, stdin=stdin)
         return self._change(node, call, timeout, check=check)
 
+    def watch(self, node: Node, script: str, on_output: OnOutput, *, timeout: float) -> Result:
+        """Like `sudo`, whatever the script exits with.  `on_output` hears its lines as they come."""
+        return self._change(
+            node, Call(script, keys.mark(), root=True, on_output=on_output), timeout, check=False
+        )
+
     def follow(self, node: Node, script: str, on_output: OnOutput, *, kept: int, limit: float = 0) -> Result:
         """Run a `sh` script that may print without end, whatever it exits with; otherwise like `run`.
 

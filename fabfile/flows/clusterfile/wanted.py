@@ -82,7 +82,7 @@ def read(session: Session, file: ClusterFile) -> Wanted:
     goal = Goal(services=())
     with _collecting(problems):
         planned = replace(session, spec=replace(existing, databases=tuple(edited.databases)))
-        goal = goals.read(planned, file.spec.services, renew_secrets=True)
+        goal = goals.read(planned, file.spec.services, renew_secrets=True, keep_others=False)
     if problems:
         raise file.error(problems)
 

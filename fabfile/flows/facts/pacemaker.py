@@ -1,7 +1,7 @@
 """Pacemaker's facts on the nodes: the cluster's status, its configuration, its services."""
 
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 from ...core.errors import ClusterError, NodeError
@@ -10,6 +10,7 @@ from ...core.pacemaker import views
 from ...core.pacemaker.cib import QUERY, parse_services
 from ...core.pacemaker.status import STATUS_COMMAND, ClusterStatus, NotRunning, status_of
 from ...core.pacemaker.views import ServiceView
+from ...core.services import jobs
 from ...core.spec.node import Node
 from ...core.spec.service import Service
 from ...effects import changes
@@ -126,6 +127,19 @@ def parsed(session: Session, xml: str, nodes: Sequence[Node]) -> dict[str, Servi
 def service_views(session: Session, nodes: Sequence[Node], looked: Look) -> list[ServiceView]:
     """Every service that is defined, and every resource without a definition."""
     if looked.found is not None:
-        return views.services(session.spec, nodes, looked.found)
+        return _with_runs(session, nodes, views.services(session.spec, nodes, looked.found))
     why = tuple(looked.problems) or (session.none_runs(),)
     return [views.unknown(service, why) for service in session.spec.services]
+
+
+def _with_runs(session: Session, nodes: Sequence[Node], found: list[ServiceView]) -> list[ServiceView]:
+    """The views, those of jobs with their last and their next run."""
+    if not any(view.schedule for view in found):
+        return found
+    runs = jobs.runs(cib(session, [node for node in nodes if node.running]))
+    return [
+        replace(view, runs=runs[view.id].sentence(), last_result=runs[view.id].result)
+        if view.schedule and view.id in runs
+        else view
+        for view in found
+    ]

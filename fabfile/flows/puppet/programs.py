@@ -6,7 +6,7 @@ from ..session import Session
 from . import provision
 
 # Puppet installs these files and the latest programs in one run.
-_UNIT = "/etc/systemd/system/sirikata-proxy.service"
+_UNIT = "/etc/systemd/system/sirikata-job@.service"
 _AGENT = "/usr/lib/ocf/resource.d/sirikata/address"
 INSTALLED = Question(
     f"test -x {LAUNCH} && test -e {_UNIT} && test -x {_AGENT}", lambda done: done.ok, checked=False

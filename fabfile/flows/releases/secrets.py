@@ -4,6 +4,7 @@ from collections.abc import Iterable, Mapping
 from dataclasses import replace
 
 from ...core.releases import secrets
+from ...core.spec import references
 from ...core.spec.service import DATABASE_URL, Service, database_of
 from ...effects import keys
 from ...effects.store import log
@@ -46,13 +47,22 @@ def variables(session: Session, service: Service, unsaved: Unsaved | None = None
         if text is None:
             return None
         values[name] = text
-    for server in session.spec.databases:
-        if server.id == database_of(service):
-            password = postgresql.passwords(session, server).get(secrets.database_name(service, server))
-            if password is None:
-                return None
-            values[DATABASE_URL] = secrets.database_url(service, server, password)
+
+    referenced = {f"{other}.address": address for other, address in service.peers}
+    server = session.spec.database(database_of(service))
+    if server:
+        password = postgresql.passwords(session, server).get(secrets.database_name(service, server))
+        if password is None:
+            return None
+        referenced |= secrets.database_parts(service, server, password)
+        values[DATABASE_URL] = referenced["database.url"]
+        log.conceal([password])
     log.conceal(values.values())
+
+    for name, text in service.env_from:
+        if not referenced.keys() >= set(references.used(text)):  # its database is not there yet
+            return None
+        values[name] = references.fill(text, referenced)
     return values
 
 
@@ -84,8 +94,9 @@ def masked(session: Session, text: str, services: Iterable[Service], unsaved: Un
     """The output of a program without the secrets of those services."""
     hidden = set()
     for service in services:
-        for text_of_secret in (variables(session, service, unsaved) or {}).values():
-            hidden.update(text_of_secret.splitlines())
+        for name, text_of_secret in (variables(session, service, unsaved) or {}).items():
+            if name not in dict(service.env_from):  # only the passwords in those are secret
+                hidden.update(text_of_secret.splitlines())
     for server in session.spec.databases:
         hidden.update(postgresql.passwords(session, server).values())
     for line in sorted(hidden, key=len, reverse=True):

@@ -7,6 +7,7 @@ from ...core.errors import ClusterError, NodeError, NodeFailures, UsageError
 from ...core.pacemaker.cib import agent_parameters
 from ...core.releases import manifest
 from ...core.releases.manifest import Failure
+from ...core.result import Result
 from ...core.spec.capabilities import may_run
 from ...core.spec.node import Node
 from ...core.spec.release import Release
@@ -43,12 +44,27 @@ def publish(
     puppet_master.publish(session, manifest.FILE, render(session, candidates, unsaved))
 
 
-def synchronize(session: Session, nodes: Sequence[Node]) -> dict[str, dict[str, Failure] | NodeError]:
-    """Let nodes stage what the manifest lists.  Returns each node's failures, or why it does not respond."""
+def synchronize(
+    session: Session, nodes: Sequence[Node], shown: Node | None = None
+) -> dict[str, dict[str, Failure] | NodeError]:
+    """Let nodes stage what the manifest lists.  Returns each node's failures, or why it does not respond.
+
+    `shown`: the node whose builds show their output.
+    """
+
+    def run(node: Node) -> Result:
+        def show(lines: str, is_error: bool) -> None:
+            for line in lines.splitlines():
+                if is_error and line.strip():
+                    session.report.node(node.name, line)
+
+        if node == shown:
+            return session.remote.watch(node, manifest.sync_script(), show, timeout=_SILENCE)
+        return session.remote.sudo(node, manifest.sync_script(), check=False, timeout=_SILENCE)
 
     def fetch(node: Node) -> dict[str, Failure] | NodeError:
         try:
-            result = session.remote.sudo(node, manifest.sync_script(), check=False, timeout=_SILENCE)
+            result = run(node)
         except NodeError as error:
             session.remote.forget(node)
             return error
@@ -76,7 +92,9 @@ def stage(
     publish(session, candidates, unsaved)
     nodes = session.running()
     with session.report.step(f"stage {title}"):
-        answers = synchronize(session, nodes)
+        built = [service for service in candidates or session.spec.services if service.build]
+        builders = [node for node in nodes for service in built if may_run(session.spec, service, node.index)]
+        answers = synchronize(session, nodes, builders[0] if builders else None)
 
     staged = []
     errors: dict[str, ClusterError] = {}

@@ -14,6 +14,7 @@ if TYPE_CHECKING:
     from . import move as move
     from . import open as open
     from . import remove as remove
+    from . import run as run
     from . import secrets as secrets
     from . import views as views
 

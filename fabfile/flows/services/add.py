@@ -11,7 +11,7 @@ from ...effects import changes
 from ..pacemaker import configuration, quorum, settling
 from ..session import Session
 from . import addresses, deploy, goals, hosts, planning, reconcile, running
-from .checks import check
+from .checks import check, with_bases
 
 
 def add(session: Session, service: Service) -> ServiceView:
@@ -20,10 +20,11 @@ def add(session: Session, service: Service) -> ServiceView:
     Raises UsageError with every problem before anything is changed; ClusterError if it does not run: then it
     stays defined for inspection.
     """
+    [service] = with_bases(session, [service])
     others = check(session, service)
     nodes = session.running()
     goal = goals.read(session, addresses.chosen(session, [service]))
-    [service] = goal.services
+    service = goal.services[0]
     hosts.look(session, nodes, [service])
     settling.require_free(session, quorum.require(session), [service.id])
 

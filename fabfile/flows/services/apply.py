@@ -12,7 +12,7 @@ from ...core.spec.service import Service, shell_problems
 from ..facts import pacemaker
 from ..session import Session
 from . import addresses, goals, planning, reconcile
-from .checks import check
+from .checks import check, with_bases
 
 
 def apply(
@@ -29,13 +29,14 @@ def apply(
     is one change of the cluster's configuration; deployments follow it.  May be interrupted and repeated.
     Raises UsageError with every problem before anything is changed, ClusterError if a service does not run.
     """
+    wanted = with_bases(session, wanted)
     check(session, *wanted, keep_others=keep_others)
     for service in wanted:
         for problem in shell_problems(service):
             session.report.warn(str(problem))
 
     session.running()  # without nodes, no source is read
-    goal = goals.read(session, addresses.chosen(session, wanted))
+    goal = goals.read(session, addresses.chosen(session, wanted), keep_others=keep_others)
     goal = replace(goal, remove_others=not keep_others, start_stopped=True)
     facts = planning.gather(session, goal, pacemaker.cib(session, session.running()))
     steps = plan.plan(session.spec, goal, facts)

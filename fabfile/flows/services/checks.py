@@ -1,7 +1,10 @@
 """The checks of services that come before those of what their nodes offer."""
 
+from collections.abc import Sequence
+
 from ...core.errors import UsageError
 from ...core.services.capacity import wish_problems
+from ...core.spec import family
 from ...core.spec.capabilities import holders
 from ...core.spec.service import Service, shell_problems, validate
 from ...effects.store import log
@@ -9,8 +12,16 @@ from ..machines import data_restore
 from ..session import Session
 
 
+def with_bases(session: Session, wanted: Sequence[Service]) -> list[Service]:
+    """The services with what they take from those that they extend.  Raises UsageError for own sources."""
+    if problems := family.source_problems(wanted, session.spec.services):
+        raise UsageError(problems)
+    return family.resolved(wanted, session.spec.services)
+
+
 def check(session: Session, *wanted: Service, keep_others: bool = True) -> list[Service]:
     """Raise UsageError with every problem that is visible without a node; returns the services to keep."""
+    wanted = tuple(family.resolved(wanted, session.spec.services))
     log.conceal(value for service in wanted for _, value in service.env)
     ids = {service.id for service in wanted}
     others = [known for known in session.spec.services if keep_others and known.id not in ids]

@@ -11,8 +11,9 @@ from ...core.preview import Step
 from ...core.releases import history, manifest
 from ...core.releases.plan import Goal, with_known_source
 from ...core.services import change, rolling
+from ...core.spec import family
 from ...core.spec.release import Release
-from ...core.spec.service import Service
+from ...core.spec.service import Service, release_owner
 from ...effects import changes, keys
 from ..facts import pacemaker
 from ..pacemaker import quorum, settling
@@ -55,7 +56,8 @@ class ReleaseView:
 
 def releases(session: Session, service_id: str) -> list[ReleaseView]:
     """The releases of a service, oldest first.  Raises NotFound."""
-    found = history.of(session.spec, service_id)
+    saved = session.spec.service(service_id)
+    found = history.of(session.spec, release_owner(saved) if saved else service_id)
     if not found:
         _saved(session, service_id)
     return [
@@ -74,7 +76,7 @@ def releases(session: Session, service_id: str) -> list[ReleaseView]:
 
 def with_changes(session: Session, service_id: str, source: str, settings: Mapping[str, Any]) -> Service:
     """A service with another source and other settings, checked.  Variables and secrets are added."""
-    saved = _saved(session, service_id)
+    saved = _saved_base(session, service_id)
     if unknown := settings.keys() - set(history.SETTINGS):
         raise UsageError(f"a deployment cannot change {', '.join(sorted(unknown))}: use service.apply")
     if not source:
@@ -82,8 +84,13 @@ def with_changes(session: Session, service_id: str, source: str, settings: Mappi
             Problem("", "source", "the path of the source is empty; for the current folder, use '.'")
         )
     wanted = replace(saved, source=source, **settings)
-    variables = tuple((dict(saved.env) | dict(wanted.env)).items())
-    wanted = replace(wanted, env=variables, secrets=tuple(dict.fromkeys((*saved.secrets, *wanted.secrets))))
+    wanted = replace(
+        wanted,
+        env=dict(saved.env) | dict(wanted.env),
+        env_from=dict(saved.env_from) | dict(wanted.env_from),
+        build_env=dict(saved.build_env) | dict(wanted.build_env),
+        secrets=tuple(dict.fromkeys((*saved.secrets, *wanted.secrets))),
+    )
     check(session, wanted)
     return wanted
 
@@ -99,8 +106,8 @@ def deploy(session: Session, service_id: str, source: str, settings: Mapping[str
 
 
 def update(session: Session, goal: Goal) -> Deployed:
-    """Like deploy(), for a goal of one service."""
-    [wanted] = goal.services
+    """Like deploy(), for a goal of one service and those that extend it."""
+    wanted = goal.services[0]
     hosts.look(session, session.running(), [wanted])
     _require_switchable(session, wanted.id)
 
@@ -114,28 +121,57 @@ def rollback(session: Session, service_id: str, number: int | None = None) -> De
 
     Otherwise like deploy().
     """
-    saved = _saved(session, service_id)
+    saved = _saved_base(session, service_id)
     current = history.with_status(session.spec, service_id, "current")
     if current and number in (None, current.number) and _is_unfinished(session, service_id):
         _require_switchable(session, service_id)
-        return _reach(session, Goal(services=[saved]))
+        return _reach(session, Goal(services=[saved, *_extending(session, service_id)]))
     release = _earlier(session, service_id, number)
     if release == current:
         changes.begin()
         return _result(session, quorum.require(session), service_id, changed=False)
-    wanted = secrets.with_version(session, history.with_settings(saved, release.service))
-    if bool(wanted.port) != bool(saved.port):  # it has got or lost its domain since
-        wanted = replace(wanted, port=saved.port, drain_timeout=saved.drain_timeout)
-    if lacking := [name for name in wanted.secrets if secrets.value(session, name) is None]:
+    services = _as_released(session, saved, release)
+    needed = [name for service in services for name in service.secrets]
+    if lacking := [name for name in needed if secrets.value(session, name) is None]:
         text = f"release {release.number} needs the secret {lacking[0]}. To set it: fab secrets.set"
         raise UsageError(Problem(service_id, "", f"{text} {session.spec.name} {lacking[0]}"))
-    check(session, wanted)
+    check(session, *services)
     _require_switchable(session, service_id)
-    return _reach(session, Goal(services=[wanted], rollback=release))
+    return _reach(session, goals.with_versions(session, Goal(services=services, rollback=release)))
+
+
+def _as_released(session: Session, base: Service, release: Release) -> list[Service]:
+    """A service, and those that extend it, in their places with the settings that they had in a release."""
+    earlier = {service.id: service for service in (release.service, *release.followers)}
+    wanted = [_with_settings(base, release.service)]
+    for follower in _extending(session, base.id):
+        if follower.id in earlier:
+            wanted.append(_with_settings(follower, earlier[follower.id]))
+    return [*wanted, *family.following(session.spec.services, wanted)]
+
+
+def _with_settings(saved: Service, earlier: Service) -> Service:
+    wanted = history.with_settings(saved, earlier)
+    if bool(wanted.port) != bool(saved.port):  # it has got or lost its domain since
+        return replace(wanted, port=saved.port, drain_timeout=saved.drain_timeout)
+    return wanted
+
+
+def _extending(session: Session, service_id: str) -> list[Service]:
+    return [service for service in session.spec.services if service.extends == service_id]
+
+
+def _saved_base(session: Session, service_id: str) -> Service:
+    """Like _saved().  Raises UsageError for a service that extends another one."""
+    saved = _saved(session, service_id)
+    if saved.extends:
+        text = f"runs from the releases of {saved.extends}. Name that service: {service_id} moves with it"
+        raise UsageError(Problem(service_id, "", text))
+    return saved
 
 
 def _reach(session: Session, goal: Goal) -> Deployed:
-    [wanted] = goal.services
+    wanted = goal.services[0]
     result = reconcile.run(session, goal)
     return _result(result.session, result.status, wanted.id, changed=bool(result.steps))
 

@@ -9,8 +9,9 @@ from ...core.errors import Problem, UsageError, named
 from ...core.releases import history, index
 from ...core.releases.plan import Goal
 from ...core.releases.secrets import database_problems
+from ...core.spec import family, references
 from ...core.spec.release import Content
-from ...core.spec.service import Service
+from ...core.spec.service import Service, ip_of
 from ...core.spec.service_checks import is_url
 from ...effects import keys
 from ...effects.files.text import whole
@@ -18,10 +19,13 @@ from ..releases import secrets, sources
 from ..session import Session
 
 
-def read(session: Session, services: Sequence[Service], *, renew_secrets: bool = False) -> Goal:
+def read(
+    session: Session, services: Sequence[Service], *, renew_secrets: bool = False, keep_others: bool = True
+) -> Goal:
     """The goal of running valid services.  Raises UsageError with every problem.
 
     `renew_secrets`: variables of the environment also replace the secrets that the cluster has.
+    `keep_others`: the saved services stay, so those that extend one of these follow it.
     """
     problems: list[Problem] = []
     unsaved: dict[str, str] = {}
@@ -31,7 +35,7 @@ def read(session: Session, services: Sequence[Service], *, renew_secrets: bool =
         problems += database_problems(service, session.spec.databases)
         problems += _take_secrets(session, service, unsaved, renew=renew_secrets)
         service = replace(service, release="")
-        if service.source:
+        if service.source and not service.extends:
             if not is_url(service.source):
                 service = replace(service, source=whole(service.source))
             try:
@@ -45,12 +49,22 @@ def read(session: Session, services: Sequence[Service], *, renew_secrets: bool =
         released.append(service)
     if problems:
         raise UsageError(problems)
+    bases = {service.id: service for service in (*session.spec.services, *released)}
+    for place, service in enumerate(released):
+        if base := bases.get(service.extends):
+            released[place] = replace(service, source=base.source, release=base.release)
+    if keep_others:
+        released += family.following(session.spec.services, released)
     return with_versions(session, Goal(services=released, contents=contents, secrets=unsaved))
 
 
 def with_versions(session: Session, goal: Goal) -> Goal:
-    """The goal with the versions of its secrets, which also cover the present URLs of the databases."""
-    services = [secrets.with_version(session, service, goal.secrets) for service in goal.services]
+    """The goal with the versions of its secrets, which also cover the present addresses of others."""
+    addresses = {service.id: ip_of(service.address) for service in (*session.spec.services, *goal.services)}
+    services = []
+    for service in goal.services:
+        peers = {other: addresses.get(other, "") for other in references.addressed(service.env_from)}
+        services.append(secrets.with_version(session, replace(service, peers=peers), goal.secrets))
     return replace(goal, services=services)
 
 

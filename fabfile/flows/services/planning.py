@@ -20,7 +20,7 @@ from ..session import Session
 from . import goals, hosts, routing, views
 
 # Fields that require something of the node: a change of them requires a check of the nodes.
-_ON_THE_NODE = {"address", "command", "ready", "health", "user", "cwd", "cpu", "source"}
+_ON_THE_NODE = {"address", "command", "ready", "health", "user", "cwd", "cpu", "source", "timezone"}
 
 
 def present(session: Session) -> dict[str, Service]:

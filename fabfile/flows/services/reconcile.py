@@ -31,7 +31,7 @@ from ...core.report import listed
 from ...core.services.attempts import Attempts
 from ...core.spec.routes import routes_of
 from ...core.spec.service import Service, ip_of
-from ...effects import changes
+from ...effects import changes, keys
 from ..machines import data_restore
 from ..pacemaker import configuration, quorum, settling
 from ..puppet import programs
@@ -83,6 +83,8 @@ def execute(session: Session, steps: Sequence[Step]) -> Result:
     """
     before = session
     with _giving_up_on_error(session, steps):
+        if any(_needs_latest_programs(step.service) for step in of_kind(steps, Save)):
+            programs.install_programs(session)
         session = _stage(session, steps)
         session = _route(session, steps)
         session, status = _configure(session, steps)
@@ -90,6 +92,9 @@ def execute(session: Session, steps: Sequence[Step]) -> Result:
         session = _switch(session, steps)
         session = _correct(session, steps)
         _change_stopped(session, steps)
+        if late := [step.service for step in of_kind(steps, Add) if step.is_late]:
+            session = _save(session, steps, late)
+            status = running.put(session, late)
 
     if of_kind(steps, Reroute):
         if set(routes_of(session.spec.services)) != set(planning.routes_meanwhile(before, steps)):
@@ -152,6 +157,13 @@ def _giving_up_on_error(session: Session, steps: Sequence[Step]) -> Iterator[Non
         raise
 
 
+def _needs_latest_programs(service: Service) -> bool:
+    """Whether a node of an earlier version would lack an agent for a service, or ignore an option."""
+    return bool(
+        service.address or service.schedule or service.extends or service.open_files or service.low_ports
+    )
+
+
 def _record(session: Session, steps: Sequence[Step]) -> Session:
     """Save the deployments as pending."""
     spec = session.spec
@@ -160,7 +172,7 @@ def _record(session: Session, steps: Sequence[Step]) -> Session:
         if step.runs:
             spec = history.prove(spec, [step.subject])
         if step.content:
-            spec = history.begin(spec, step.service, step.content, now)
+            spec = history.begin(spec, step.service, step.content, now, step.followers)
     return session if spec == session.spec else session.save_spec(spec)
 
 
@@ -183,8 +195,8 @@ def _stage(session: Session, steps: Sequence[Step]) -> Session:
 
     for step in of_kind(steps, Migrate):
         pending = history.with_status(session.spec, step.subject, "pending")
-        assert pending is not None
-        staging.migrate(session, nodes, step.service, staging.deployment_name(pending), unsaved)
+        deployment = staging.deployment_name(pending) if pending else keys.mark()
+        staging.migrate(session, nodes, step.service, deployment, unsaved)
     return session
 
 
@@ -192,8 +204,6 @@ def _route(session: Session, steps: Sequence[Step]) -> Session:
     """Give the nodes what leads clients to the services.  Former routes stay until the change has worked."""
     services = [step.service for step in of_kind(steps, Save)]
     addresses_in_use = {ip_of(service.address) for service in services if service.address}
-    if addresses_in_use:
-        programs.install_programs(session)
     if not of_kind(steps, Reroute):
         return session
     return routing.route(session, planning.routes_meanwhile(session, steps), addresses_in_use)
@@ -206,12 +216,12 @@ def _configure(session: Session, steps: Sequence[Step]) -> tuple[Session, Cluste
     cluster refuses it, the specification is restored.
     """
     services = [step.service for step in of_kind(steps, Save) if not _is_saved_last(step)]
-    added = [step.service for step in of_kind(steps, Add)]
+    added = [step.service for step in of_kind(steps, Add) if not step.is_late]
     changed = [step.configured for step in of_kind(steps, Change) if not step.stays_stopped]
     removals = of_kind(steps, Remove)
     leaving = [step.service for step in removals if step.is_configured]
     # Removed services stay known until they are gone, without relations that would keep others from running.
-    unrelated = [replace(step.service, after=(), beside=(), apart_from=()) for step in removals]
+    unrelated = [replace(step.service, after=(), beside=(), apart_from=(), env_from=()) for step in removals]
 
     before = session
     _save_secrets(session, _secrets_for(services, steps))
@@ -234,6 +244,8 @@ def _configure(session: Session, steps: Sequence[Step]) -> tuple[Session, Cluste
 
 def _is_saved_last(step: Save) -> bool:
     """Whether the service of a step keeps its saved state until the switches have succeeded."""
+    if isinstance(step, Add):
+        return step.is_late
     return isinstance(step, Switch) or (isinstance(step, Change) and step.stays_stopped)
 
 

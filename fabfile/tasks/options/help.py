@@ -27,7 +27,9 @@ def untyped(field: Field) -> Any:
     """The value that Invoke passes for an option of a service that was not typed."""
     if field.required:
         return inspect.Parameter.empty
-    return [] if field.repeatable else not field.default if field.switch else None
+    if field.repeatable:
+        return []
+    return False if field.type is bool else None
 
 
 SERVICE_HELP = {parameter(field): field.help for field in OPTIONS.values()}

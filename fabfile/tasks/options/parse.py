@@ -1,7 +1,7 @@
 """Typed options as values; problems are collected, so that all are shown at once."""
 
 import os
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from ...core.errors import ClusterError, Problem, UsageError, as_problems, named, shown
@@ -139,17 +139,25 @@ def service(given: Mapping[str, Any], typed: Typed) -> Service:
     for name, field in OPTIONS.items():
         value = given.get(parameter(field), untyped(field))
         if value != untyped(field):
-            values[name] = "no" if field.switch else value
-    # A KEY without a value takes it from the environment, not from the command line.
-    words, values["env"] = values.get("env", ()), []
-    for word in words:
-        if "=" in word or not word.isidentifier():
-            values["env"].append(word)
-        elif word in os.environ:
-            values["env"].append(f"{word}={os.environ[word]}")
-        else:
-            text = f"expects KEY=VALUE, got {shown(word)}, and no environment variable has that name"
-            typed.problem("env", text)
+            values[name] = value
+        if value and field.type is bool:
+            values[name] = "no" if field.switch else "yes"
+    for name in ("env", "build_env"):
+        values[name] = _with_values(values.get(name, ()), name, typed)
     found, problems = typed_service(values.pop("id"), values)
     typed.problems += problems
     return found
+
+
+def _with_values(words: Iterable[str], field: str, typed: Typed) -> list[str]:
+    """Each as KEY=VALUE.  A KEY without a value takes it from the environment, not from the command line."""
+    variables = []
+    for word in words:
+        if "=" in word or not word.isidentifier():
+            variables.append(word)
+        elif word in os.environ:
+            variables.append(f"{word}={os.environ[word]}")
+        else:
+            text = f"expects KEY=VALUE, got {shown(word)}, and no environment variable has that name"
+            typed.problem(field, text)
+    return variables

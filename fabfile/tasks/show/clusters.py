@@ -148,6 +148,8 @@ def status_parts(found: "Status") -> "list[RenderableType]":
     ]
     if found.services:
         parts += ["", listed(found.services)]
+    if jobs := [f"{view.id}: {view.runs}" for view in found.services if view.runs]:
+        parts += ["", *jobs]
     if found.objects:
         counts = [f"{'unknown' if n is None else n} in {space}" for space, n in found.objects.items()]
         parts += ["", f"objects: {', '.join(counts)}"]

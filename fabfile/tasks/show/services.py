@@ -32,7 +32,10 @@ def service(found: "ServiceView", *, as_json: bool = False, verdict: bool = Fals
         document(found)
     else:
         where = f" on {found.node}" if found.node else ""
-        line(f"{found.id} is {found.state}{where}{found.address and f': {found.address}'}")
+        state = "scheduled" if found.schedule and found.running else found.state
+        line(f"{found.id} is {state}{where}{found.address and f': {found.address}'}")
+        if found.runs:
+            line(f"  {found.runs}")
         if found.preview:
             line(f"  on this host, without DNS: {found.preview}")
         for reason in found.reasons:

@@ -196,8 +196,19 @@ SERVICE: dict[str, Any] = {
     "secret": "TOKEN",
     "domain": "shop.example.org",
     "port": 8000,
+    "extends": "base",
+    "schedule": "@daily",
+    "timezone": "Europe/Berlin",
+    "time-limit": 60,
+    "env-from": {"HOST": "database.host"},
+    "build-env": {"B": "c"},
+    "open-files": 4096,
+    "low-ports": True,
 }
-_NEEDED = {
+_NEEDED: dict[str, dict[str, Any]] = {
+    **{key: {"schedule": "@hourly"} for key in ("timezone", "time-limit")},
+    "env-from": {"database": "db"},
+    "build-env": {"build": "true"},
     **{key: {"domain": "old.example.org", "port": 3000} for key in ("domain", "port", "drain-timeout")},
     "data": {"on": 0, "failover": False},
     "failover": {"on": 0},
@@ -207,7 +218,7 @@ _NEEDED = {
 
 @pytest.mark.parametrize("key", WORDS.values())
 def test_an_option_of_a_service(key: str) -> None:
-    others = {"other": "/bin/true", "db": {"postgresql": {}}}
+    others = {"other": "/bin/true", "db": {"postgresql": {}}, "base": {"command": "./a", "source": "app"}}
     web = {"command": "/bin/true", "source": "app", **_NEEDED.get(key, {})}
     before, after = (
         LOCAL | {"services": others | {"web": entry}} for entry in (web, web | {key: SERVICE[key]})

@@ -97,7 +97,6 @@ def test_an_option_whose_variable_is_empty_counts_as_left_out(described: Read) -
     [
         ("    ports: ['80:80']", "A service listens on its node"),
         ("    image: python", "name its files in 'source'"),
-        ("    env_file: .env", "List the variables in 'env'"),
         ("    healthcheck: {test: a}", "Write the probe in 'ready' or 'health'"),
         ("    restart: on-failure", "always started again"),
         ("    packages: [curl]", "It belongs at the top of a cluster file"),

@@ -22,7 +22,9 @@ class sirikata_cluster::install {
   $packages = ($sirikata_cluster::packages + $ours + $fencing).unique
 
   # They run when a program of ours starts them.
-  $units = ['releases.service', 'software.service', 'proxy.service', 'proxy-sync.service', 'proxy-sync.timer']
+  $units = [
+    'releases.service', 'software.service', 'proxy.service', 'proxy-sync.service', 'proxy-sync.timer', 'job@.service',
+  ]
   $units.each |String $name| {
     file { "/etc/systemd/system/sirikata-${name}":
       content => file("sirikata_cluster/tools/sirikata-${name}"),

@@ -1,0 +1,1 @@
+"""Scheduled jobs: a timer on the node that Pacemaker chooses, and a record that all nodes share."""

@@ -1,0 +1,79 @@
+"""A unit that runs once as a service would: a command of the user's, or a run of a job."""
+
+import fcntl
+import os
+import select
+import signal
+import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from .. import files
+from ..commands import run
+from . import environment, startup
+from .parameters import Service
+
+# systemd counts an end by these signals as a success.  A shell that stays reports them in its exit code.
+_REPORTING = ["/bin/sh", "-c", 'trap : HUP INT TERM PIPE; "$@"; exit $?', "sh"]
+_POLL_INTERVAL = 200  # milliseconds
+
+
+def configure(parameters: dict[str, str]) -> None:
+    """Give this process the parameters of a resource, as Pacemaker gives them to the agent."""
+    for name, value in parameters.items():
+        os.environ[f"OCF_RESKEY_{name}"] = value
+
+
+@contextmanager
+def holding_release(service: Service) -> Iterator[None]:
+    """Keep the release from being pruned: releases/sync.py."""
+    if not service.release_folder:
+        yield
+        return
+    descriptor = os.open(service.release_folder, os.O_RDONLY)
+    try:
+        fcntl.flock(descriptor, fcntl.LOCK_SH)
+        yield
+    finally:
+        os.close(descriptor)
+
+
+def execute(service: Service, unit: str, command: list[str], *, attached: bool) -> int:
+    """Run a command to its end.  Returns its exit code, or 128 and the number of the signal that ended it.
+
+    `attached`: it has the input and the output of this process, and ends when nobody reads that any more.
+    """
+    variables_file = f"{service.state_folder}/{unit}.env"
+    os.makedirs(service.state_folder, exist_ok=True)
+    environment.write(variables_file, service.variables())
+    properties = startup.execution_properties(service) | {"EnvironmentFile": variables_file}
+    if not attached:
+        command, log_properties = startup.with_log(service, command)
+        properties |= log_properties | startup.program_properties(service)
+        properties["SyslogIdentifier"] = service.name
+
+    request = ["systemd-run", "--quiet", "--wait", "--collect", f"--unit={unit}"]
+    request.append(f"--description=Run of {service.name}")
+    if attached:
+        request.append("--pty" if os.isatty(0) and os.isatty(1) else "--pipe")
+    request += [f"--property={name}={value}" for name, value in properties.items()]
+    request += ["--", *(word.replace("$", "$$") for word in (*_REPORTING, *command))]
+    try:
+        with subprocess.Popen(request) as process:
+            if attached:
+                _stop_when_abandoned(process, unit)
+            return process.wait()
+    finally:
+        files.remove(variables_file)
+
+
+def _stop_when_abandoned(process: "subprocess.Popen[bytes]", unit: str) -> None:
+    """Returns when the process has ended, or when the unit was stopped after the loss of the connection."""
+    signal.signal(signal.SIGHUP, signal.SIG_IGN)
+    output = select.poll()
+    output.register(1, 0)  # errors and hang-ups are always reported
+    while process.poll() is None:
+        if output.poll(_POLL_INTERVAL):
+            break
+    if process.returncode != 0:
+        run("systemctl", "stop", "--", unit)

@@ -1,0 +1,41 @@
+"""What `fab service.run` does on the node.
+
+service.run start TOKEN       runs the request saved under that token: the `service`, the `parameters`
+                              of its agent, and the `command`
+service.run interrupt TOKEN   sends that command the signal of Ctrl-C
+"""
+
+import json
+import os
+import sys
+
+from .. import files, ocf
+from ..commands import run
+from ..schedule import job
+from . import once
+from .parameters import Service, parameter
+
+_SHELL = "/bin/bash"
+
+
+def main(arguments: list[str]) -> int:
+    action, token = arguments
+    unit = f"sirikata-run-{token}.service"
+    if action == "interrupt":
+        run("systemctl", "kill", "--signal=INT", "--", unit)
+        return 0
+
+    path = f"/run/sirikata-cluster/request-{token}"
+    request = json.loads(files.read_text(path))
+    os.unlink(path)
+    once.configure(request["parameters"])
+    service = Service(request["service"])
+    try:
+        if parameter("schedule") and not request["command"]:
+            return job.run_now(service, unit)
+        command = ["/bin/sh", "-c", request["command"]] if request["command"] else [_SHELL]
+        with once.holding_release(service):
+            return once.execute(service, unit, command, attached=True)
+    except (ocf.Failed, OSError) as error:
+        print(f"{service.name}: {error}", file=sys.stderr)
+        return 1

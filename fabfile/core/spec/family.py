@@ -1,0 +1,100 @@
+"""Services that extend another one, their base.  Each is saved with all that it has taken from there."""
+
+from collections.abc import Iterable, Sequence
+from dataclasses import replace
+from typing import Any
+
+from ..errors import Problem, named, shown
+from .service import DATABASE_URL, Service
+
+# A service takes these unless it has its own.  Its source and release are always those of its base.
+_SINGLE = ("user", "cwd", "database")
+
+
+def resolved(services: Sequence[Service], known: Iterable[Service] = ()) -> list[Service]:
+    """The services, each with what it takes from its base, which is among them or the `known` ones."""
+    bases = {service.id: service for service in (*known, *services)}
+    return [
+        _inherit(service, bases[service.extends]) if service.extends in bases else service
+        for service in services
+    ]
+
+
+def _inherit(service: Service, base: Service) -> Service:
+    """Each of its own variables replaces one of that name, from wherever the base has it."""
+    own = {*service.secrets, *dict(service.env), *dict(service.env_from)}
+    taken: dict[str, Any] = {name: getattr(service, name) or getattr(base, name) for name in _SINGLE}
+    if DATABASE_URL in own:
+        taken["database"] = service.database
+    if service.database:
+        own.add(DATABASE_URL)
+    return replace(
+        service,
+        **taken,
+        source=service.source or base.source,
+        env=(*(pair for pair in base.env if pair[0] not in own), *service.env),
+        env_from=(*(pair for pair in base.env_from if pair[0] not in own), *service.env_from),
+        secrets=(*(name for name in base.secrets if name not in own), *service.secrets),
+    )
+
+
+def as_written(service: Service, base: Service) -> Service:
+    """A service without what it has in common with its base."""
+    common: dict[str, Any] = {name: "" for name in _SINGLE if getattr(service, name) == getattr(base, name)}
+    return replace(
+        service,
+        **common,
+        source="",
+        env=tuple(pair for pair in service.env if pair not in base.env),
+        env_from=tuple(pair for pair in service.env_from if pair not in base.env_from),
+        secrets=tuple(name for name in service.secrets if name not in base.secrets),
+    )
+
+
+def all_as_written(services: Sequence[Service]) -> list[Service]:
+    """The services as a file has them."""
+    bases = {service.id: service for service in services}
+    return [
+        as_written(service, bases[service.extends]) if service.extends in bases else service
+        for service in services
+    ]
+
+
+def following(saved: Sequence[Service], wanted: Sequence[Service]) -> list[Service]:
+    """The other saved services that extend a wanted one, as they are with that base."""
+    before = {service.id: service for service in saved}
+    after = {service.id: service for service in wanted}
+    followers = []
+    for service in saved:
+        if service.extends in after and service.id not in after:
+            base = after[service.extends]
+            follower = _inherit(as_written(service, before[service.extends]), base)
+            followers.append(replace(follower, release=base.release))
+    return followers
+
+
+def problems(services: Sequence[Service]) -> list[Problem]:
+    """The problems of the bases that services name."""
+    known = {service.id: service for service in services}
+    found = []
+    for service in services:
+        base = known.get(service.extends)
+        if service.extends and (base is None or base is service):
+            text = f"names {shown(service.extends)}, which is not another service"
+            found.append(Problem(service.id, "extends", f"{named('extends')} {text}"))
+        elif base and base.extends:
+            text = f"names {base.id}, which extends {base.extends} itself: name that one"
+            found.append(Problem(service.id, "extends", f"{named('extends')} {text}"))
+    return found
+
+
+def source_problems(services: Sequence[Service], known: Iterable[Service] = ()) -> list[Problem]:
+    """The problems of services that state another source than their base has."""
+    bases = {service.id: service for service in (*known, *services)}
+    found = []
+    for service in services:
+        base = bases.get(service.extends)
+        if base and service.source not in ("", base.source):
+            text = f"{named('source')}: it runs from the release of {base.id}, so leave that out"
+            found.append(Problem(service.id, "source", text))
+    return found

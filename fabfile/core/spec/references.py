@@ -1,0 +1,51 @@
+"""The values of `env-from`: `database.host`, or a text with references in braces: `redis://{cache.address}`."""
+
+import re
+from collections.abc import Mapping
+from typing import Final
+
+from ..errors import shown
+
+DATABASE_PARTS: Final = ("host", "port", "name", "user", "password", "url")
+_REFERENCE = r"[A-Za-z][\w-]*\.\w+"
+_ADDRESS = ".address"
+
+
+def _as_text(value: str) -> str:
+    return f"{{{value}}}" if re.fullmatch(_REFERENCE, value) else value
+
+
+def used(value: str) -> list[str]:
+    """The references in a value."""
+    return re.findall(rf"\{{({_REFERENCE})\}}", _as_text(value))
+
+
+def fill(value: str, known: Mapping[str, str]) -> str:
+    """The value with what each of its references stands for."""
+    return re.sub(rf"\{{({_REFERENCE})\}}", lambda match: known[match[1]], _as_text(value))
+
+
+def addressed(variables: tuple[tuple[str, str], ...]) -> list[str]:
+    """The ids of the services whose addresses those variables have."""
+    references = {reference for _, value in variables for reference in used(value)}
+    return sorted(
+        reference.removesuffix(_ADDRESS) for reference in references if reference.endswith(_ADDRESS)
+    )
+
+
+def needs_database(variables: tuple[tuple[str, str], ...]) -> bool:
+    return any(not reference.endswith(_ADDRESS) for _, value in variables for reference in used(value))
+
+
+def problems(variables: tuple[tuple[str, str], ...]) -> list[str]:
+    """The problems of the values, as predicates."""
+    valid = [f"database.{part}" for part in DATABASE_PARTS]
+    forms = f"{', '.join(valid)}, or ID.address; within a text, in braces"
+    found = []
+    for name, value in variables:
+        unknown = [word for word in used(value) if word not in valid and not word.endswith(_ADDRESS)]
+        if unknown:
+            found.append(f"sets {name} to {shown(unknown[0])}, which is unknown: use {forms}")
+        elif not used(value):
+            found.append(f"sets {name} to a value that refers to nothing: use {forms}")
+    return found

@@ -1,0 +1,78 @@
+"""Run a command as a service would run, on one node, with this host's terminal."""
+
+import json
+from contextlib import suppress
+
+from ...core.errors import ClusterError, Problem, UsageError, named
+from ...core.pacemaker.cib import agent_parameters
+from ...core.preview import Step
+from ...core.services import requirements
+from ...core.spec.agents import agent_of
+from ...core.spec.capabilities import may_run
+from ...core.spec.node import Node
+from ...core.spec.service import Service
+from ...core.templates import script
+from ...effects import changes, host, keys
+from ...effects.ssh import openssh
+from ..alerts import history
+from ..facts import pacemaker
+from ..puppet import programs
+from ..session import Session
+from . import views
+
+_LAUNCH = "/usr/lib/sirikata-cluster/launch service.run"
+
+
+def run(session: Session, service_id: str, command: str) -> int:
+    """Run a shell command; without one a shell, or a job's own command.  Returns the exit code.
+
+    It takes no lock, so that deployments go on meanwhile.  Raises NotFound, UsageError, and ClusterError if
+    no node has what the service needs.
+    """
+    service = views.definition(session, service_id)
+    if agent := agent_of(service.command):
+        text = f"{agent} has no user and no variables here. For a shell: fab cluster.nodes.ssh"
+        raise UsageError(Problem(service_id, "", f"{text} {session.spec.name} INDEX"))
+    if command and not command.strip():
+        raise UsageError(Problem("", "command", f"{named('command')} is empty"))
+    node = _choose_node(session, service)
+    client = openssh.client(node, session.remote.access)
+
+    token = keys.mark()[:12]
+    request = {
+        "service": service.id,
+        "parameters": {**agent_parameters(service), "CRM_meta_on_node": node.name},
+        "command": command,
+    }
+    action = "run a command" if command else "run it now" if service.schedule else "open a shell"
+    with history.recording(session, "service.run"):
+        changes.begin(Step(service.id, f"{action} on {node.name}"))
+        # Not in the command line, which every account of the node can read.
+        saving = script("services/save-request.sh", token=token)
+        session.remote.sudo(node, saving, stdin=json.dumps(request).encode())
+
+    def interrupt() -> None:
+        with suppress(ClusterError):
+            session.remote.sudo(node, f"{_LAUNCH} interrupt {token}")
+
+    terminal = "-t" if host.has_terminal() else "-T"
+    remote = f'if [ "$(id -u)" = 0 ]; then {_LAUNCH} start {token}; else sudo -n {_LAUNCH} start {token}; fi'
+    return host.attend([client[0], terminal, "-o", "LogLevel=ERROR", *client[1:], remote], interrupt)
+
+
+def _choose_node(session: Session, service: Service) -> Node:
+    """A node that has its release and its secrets; first one on which it runs, where its files are."""
+    name = session.spec.name
+    allowed = [node for node in session.running() if may_run(session.spec, service, node.index)]
+    lacking = requirements.lacking(requirements.staged(service))
+    answers = session.ask(allowed, lacking, programs.INSTALLED, pacemaker.STATUS)
+    installed = session.answers(allowed, programs.INSTALLED)
+    able = [node for node in allowed if installed.get(node.name) and answers[node.name] == frozenset()]
+    if not able:
+        raise ClusterError(f"no running node has all that {service.id} needs. To repair it: fab up {name}")
+
+    statuses = session.answers(able, pacemaker.STATUS)
+    able.sort(
+        key=lambda node: node.name not in statuses or service.id not in statuses[node.name].on(node.name)
+    )
+    return able[0]
