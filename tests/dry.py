@@ -132,7 +132,7 @@ ROWS: dict[str, str] = {
     "service.move": f"{_SERVICE} service.move {{name}} web 1",
     "resource.add": "resource.add {name} dummy ocf:pacemaker:Dummy&fake=1",
     "resource.agents": "resource.agents {name}",
-    "service.run": "service.run {name} job true",
+    "service.run": "service.run {name} job --command=true",
     "service.open": "service.open {name} job --print",
     "service.releases": f"{_SERVICE} --source={{build}} service.releases {{name}} web",
     "service.remove": f"{_SERVICE} service.remove {{name}} web",

@@ -86,6 +86,7 @@ PARTS: dict[str, tuple[str, ...]] = {
         "test_shared_master.py",
         "test_stock.py",
     ),
+    "rented-hosts": ("test_rented.py",),
     "ec2": (
         "test_ec2lab.py",
         "test_ec2.py",

@@ -23,7 +23,7 @@ from invoke.parser import Parser
 import fabfile
 from docs.picture import PICTURE, picture
 from fabfile import Cluster, ns
-from fabfile.console.command_line import join_parameters
+from fabfile.console.command_line import join_parameters, name_command
 from tests import pages
 from tests.pages import DOCS, PAGES, README, Block
 from tests.paths import ROOT
@@ -79,6 +79,7 @@ def command_problem(command: str) -> str:
     if words[0] == "--dry":  # Fabric's own
         words = words[1:]
     join_parameters(words)
+    name_command(words, TASKS)
     try:
         parser(of_example=words[0] in examples().task_names).parse_argv(words)
     except ParseError as error:

@@ -56,6 +56,11 @@ def of_s3() -> tuple[str, str] | None:
     return (found[0], found[1]) if found[0] and found[1] else None
 
 
+def has_session_token() -> bool:
+    """Whether the access key of the environment is a temporary one."""
+    return bool(os.environ.get("AWS_SESSION_TOKEN"))
+
+
 def of_environment(name: str) -> str:
     """The secret in a variable of the environment; empty if there is none."""
     return os.environ.get(name, "")

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from ..core.alerts import monitor
 from ..core.alerts.monitor import Danger, Monitor
 from ..core.errors import ClusterError
-from ..core.fencing.configuration import turned_off
+from ..core.fencing.configuration import WITHOUT_DEVICES, turned_off
 from ..core.spec.cluster import ClusterSpec
 from .session import Session
 from .status import Status
@@ -44,7 +44,7 @@ def check(session: Session, status: Status) -> Checked:
 def status_problems(spec: ClusterSpec, status: Status) -> list[str]:
     """The problems of a status, without what the user has asked for: standby, maintenance, no fencing."""
     chosen = {f"{node.name} is in {node.member}" for node in status.nodes if node.member in _HELD}
-    chosen.add(turned_off(spec.name))
+    chosen |= {turned_off(spec.name), WITHOUT_DEVICES}
     found = [*status.missing, *status.failures, *status.problems]
     return [problem for problem in found if problem not in chosen]
 

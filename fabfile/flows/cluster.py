@@ -16,6 +16,7 @@ from ..effects.providers import provider_for
 from ..effects.ssh.options import Pem
 from ..effects.ssh.private_keys import check_pem
 from ..effects.store.store import Store
+from . import account
 from .machines import data_save
 from .membership import device
 from .puppet import cleanup
@@ -115,7 +116,14 @@ def destroy(session: Session) -> None:
         device.forget(session)
         data_save.withdraw_note(session)
         session.provider.release(session.report)
+        account.remove(session)
 
     forget = Step(name, "delete the specification and the keys")
-    changes.do(clean, *cleanup.cluster_steps(session), *device.steps(session), forget)
+    changes.do(
+        clean,
+        *cleanup.cluster_steps(session),
+        *device.steps(session),
+        *account.removal_steps(session),
+        forget,
+    )
     session.store.destroy(session.spec.id)

@@ -1,9 +1,11 @@
 """EC2 alone: security groups, launch checks, a separate Puppet master, IAM policies, profiles, lifetimes."""
 
+import json
 from collections.abc import Sequence
 from dataclasses import replace
 from string import Template
 
+from ..core.ec2.account import bucket_statements, buckets
 from ..core.ec2.launch import PlannedLaunch, loss
 from ..core.ec2.rules import group_problems
 from ..core.ec2.tags import TAG_ID
@@ -145,7 +147,12 @@ def node_policy(name: str, region: str = "") -> str:
     except ClusterError as error:
         notices.tell(f"warning: the policy covers the route tables of every VPC: {error}")
         vpc = ""
-    return limited_policy(name, cluster_id=spec.id, region=region, vpc=vpc)
+    policy = limited_policy(name, cluster_id=spec.id, region=region, vpc=vpc)
+    if not buckets(spec.databases):
+        return policy
+    document = json.loads(policy)
+    document["Statement"] += bucket_statements(buckets(spec.databases), partition(region))
+    return json.dumps(document, indent=2) + "\n"
 
 
 def limited_policy(name: str, *, cluster_id: str = "", region: str = "", vpc: str = "") -> str:

@@ -9,6 +9,7 @@ from dataclasses import replace
 from ..core.clusterfile import plan as edits
 from ..core.clusterfile.wanted import Wanted
 from ..core.corosync.device import OFF
+from ..core.ec2.account import own_name
 from ..core.errors import UsageError
 from ..core.preview import Step, of_kind
 from ..core.releases.plan import secret_step
@@ -61,7 +62,7 @@ def problems_of(session: Session, target: ClusterSpec) -> list[str]:
     problems += link.change_problems(session, target.link)
     problems += access.change_problems(session, target)
     profile = target.ec2.instance_profile
-    if profile != session.spec.ec2.instance_profile:
+    if profile not in (session.spec.ec2.instance_profile, own_name(target)):
         problems += on_ec2(session.provider).profile_problems(profile)
     return problems
 

@@ -18,7 +18,7 @@ from ..core.spec.node import Node, master, members
 from . import inventory
 from .facts import failures, pacemaker, requirements, sirikata
 from .facts.corosync import links, quorum_device
-from .nodes import elsewhere
+from .nodes import elsewhere, updates
 from .proxy import status as proxy
 from .session import Session
 
@@ -38,6 +38,7 @@ class Status:
     links    the links between its members, if a second link was requested
     holds    obstacles for Pacemaker, such as a node in standby, each with the command that removes it
     foreign  constraints and options in Pacemaker's configuration that were made by other tools
+    updates  the packages that wait for a security update, by node
     objects  the number of objects in each space of a Sirikata world; None for one that does not answer
     price    the price of its machines; None if they are free of charge
     ends     when they expire, `2026-01-31T18:00Z`; empty: never
@@ -60,6 +61,7 @@ class Status:
     foreign: list[str] = field(default_factory=list)
     links: list[LinkView] = field(default_factory=list)
     objects: dict[str, int | None] = field(default_factory=dict)
+    updates: dict[str, list[str]] = field(default_factory=dict)
 
     @property
     def missing(self) -> list[str]:
@@ -184,6 +186,7 @@ def status(session: Session) -> Status:
         fenced=in_force(cluster),
         holds=holds(spec.name, cluster),
         foreign=foreign(cib),
+        updates=updates.waiting(session, online),
     )
 
 

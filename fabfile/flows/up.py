@@ -12,7 +12,7 @@ from ..core.preview import Preview, Step, summary
 from ..core.releases import manifest
 from ..core.spec.cluster import ClusterSpec
 from ..effects import changes
-from . import settings
+from . import account, settings
 from .alerts import phase as alerts
 from .fencing import phase as fencing
 from .machines import access, data_restore, names
@@ -87,6 +87,7 @@ def phases(run: Run) -> list[Phase[Any]]:
     early = [*foundations, releases.PHASE, services.PHASE] if keeps_services else foundations
     return [
         *([leaving] if keeps_services else []),
+        *_account(wanted),
         machines.phase(run.timeout),
         operators.PHASE,
         access.PHASE,
@@ -105,6 +106,14 @@ def phases(run: Run) -> list[Phase[Any]]:
         *([] if keeps_services else [leaving]),
         metrics.PHASE,
     ]
+
+
+def _account(wanted: Wanted) -> list[Phase[Any]]:
+    """Only a file says all that a cluster will need."""
+    if wanted.databases is None or wanted.services is None:
+        return []
+    has_domains = any(service.domains for service in wanted.services.services)
+    return [account.phase(wanted.databases, has_domains=has_domains)]
 
 
 def _while_puppet_starts(run: Run, early: Phases) -> Callable[[Session], None]:

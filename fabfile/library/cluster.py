@@ -469,15 +469,17 @@ class Cluster:
             flows.postgresql.phase.PHASE.run(session)
             return flows.status.status(session)
 
-    def replace_node(self, index: int, *, host: str = "", instance_type: str = "") -> "Status":
+    def replace_node(
+        self, index: int, *, host: str = "", instance_type: str = "", disk: str = ""
+    ) -> "Status":
         """Replace a node's machine, dead or alive, after its services have moved.
 
-        `host`: the new host of an ad-hoc cluster; `instance_type`: of the new machine on EC2, and of later
-        ones.
+        `host`: the new host of an ad-hoc cluster; `instance_type` and `disk`, in GiB: of the new machine on
+        EC2, and of later ones.
         """
         with self._launch("cluster.nodes.replace") as session:
             clear = flows.membership.replace.clear
-            session = clear(session, index, host=host, instance_type=instance_type)
+            session = clear(session, index, host=host, instance_type=instance_type, disk=disk)
             return _status_after(flows.up.Run(session))
 
     def change_release(self, release: str) -> "Status":

@@ -272,9 +272,10 @@ def remove(c: Any, name: str, index: str) -> None:
     help={
         "host": "[user@]host[:port] of the new host, in a cluster of your own hosts",
         "instance_type": "the EC2 instance type of the new machine and of later replacements",
+        "disk": "the disk size in GiB of the new machine on EC2 and of later replacements",
     },
 )
-def replace(c: Any, name: str, index: str, host: str = "", instance_type: str = "") -> None:
+def replace(c: Any, name: str, index: str, host: str = "", instance_type: str = "", disk: str = "") -> None:
     """Replace the machine of a node."""
     cluster, node = node_named(c, name, index)
-    show.clusters.status(cluster.replace_node(node, host=host, instance_type=instance_type))
+    show.clusters.status(cluster.replace_node(node, host=host, instance_type=instance_type, disk=disk))

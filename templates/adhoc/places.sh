@@ -9,6 +9,7 @@ places='
   /run/sirikata-cluster/accepted /run/sirikata-events /run/sirikata-cluster.apt-lists /usr/sbin/fence_sirikata_*
   /var/cache/sirikata-builds /run/sirikata-jobs /run/sirikata-cluster/migrations
   /run/sirikata-cluster-run.* /run/sirikata-cluster-puppet.lock /etc/hosts.sirikata
+  /etc/apt/apt.conf.d/52sirikata-cluster /run/sirikata-cluster/security-updates
   /etc/needrestart/conf.d/sirikata-cluster.conf /etc/cloud/cloud.cfg.d/99_sirikata_*.cfg
   /var/lib/cloud/scripts/per-boot/sirikata-*
   /etc/systemd/system/corosync.service.wants

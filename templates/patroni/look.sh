@@ -12,6 +12,9 @@ if [ -e "$etc" ] || [ "$(ls -A "$data" 2>/dev/null)" ]; then echo occupied=yes; 
 if [ -e "$data/PG_VERSION" ] && [ ! -e "$data.unfinished" ]; then echo data=yes; fi
 for file in "$data"/pg_wal/*.history; do [ ! -e "$file" ] || echo "timeline=$(basename "$file" .history)"; done
 for link in "$data"/pg_tblspc/*; do [ ! -L "$link" ] || echo "tablespace=$(readlink "$link")"; done
+folder=$data
+until [ -d "$folder/" ]; do folder=${folder%/*}; done
+df -Pm "$folder/" | awk 'NR == 2 { print "disk=" $2; print "free=" $4 }'
 ss -Hltn | awk '{ sub(/.*:/, "", $4); print "listening=" $4 }'
 sha256sum "$etc"/* "$etc"/*/* "/etc/sirikata-cluster/postgresql/$id" /etc/systemd/system/sirikata-p* /usr/lib/ocf/resource.d/sirikata/p* \
   /usr/local/lib/sirikata-cluster/p* /usr/local/lib/sirikata-cluster/patroni/* 2>/dev/null | sed 's/^/file=/'

@@ -28,9 +28,20 @@ write_files:
   - path: /etc/ssh/sshd_config.d/50-port.conf
     content: "Port {port}\\n"
 runcmd:
+  - [systemctl, restart, ssh]
+"""
+_AT_REST = """\
   - [systemctl, disable, --quiet, apt-daily.timer, apt-daily-upgrade.timer]
   - [systemctl, stop, apt-daily.timer, apt-daily-upgrade.timer, apt-daily.service, apt-daily-upgrade.service]
-  - [systemctl, restart, ssh]
+"""
+# A single address behind a router.  Only the owner's machine is a neighbour.
+_RENTED = """\
+manage_etc_hosts: true
+bootcmd:
+  - ip address flush dev eth0 scope global
+  - ip address add {address}/32 dev eth0
+  - ip route add {network}.1 dev eth0
+  - ip route add default via {network}.254 dev eth0 onlink
 """
 
 
@@ -47,6 +58,8 @@ class Own:
     behind: str = ""
     # Whether the packages of a Puppet master are there already: they take minutes.
     packages: bool = False
+    # Whether it is as providers hand them out.  It then needs Rig.route().
+    rented: bool = False
 
     @property
     def machine(self) -> Host:
@@ -73,6 +86,23 @@ class Rig:
         one = self.hosts[name]
         if one.behind:
             one.machine.said(f"ip rule add ipproto tcp sport {one.port} to {self.gate} blackhole")
+
+    def route(self, *allowed: str) -> None:
+        """Let the switch route between rented hosts: only their own addresses, and what nftables allows."""
+        hosts = list(self.hosts.values())
+        inside = [*SUDO, "ip", "netns", "exec", f"sirikata-{hosts[0].cluster}"]
+        router = f"{self.gate.rpartition('.')[0]}.254/24"
+        forwarding = ["ip_forward=1", "conf.all.send_redirects=0", "conf.ports.send_redirects=0"]
+        sources = ", ".join(own.address for own in hosts)
+        # This host passes the firewall, so that it can play a stranger to hosts that have none.
+        rules = [f"ip saddr {self.gate} accept", f"ip saddr != {{ {sources} }} drop"]
+        rules.append("ct state established,related accept")
+        rules += [f"{match} accept" for match in allowed]
+        chain = "\n".join(["type filter hook forward priority 0; policy drop", *rules])
+        firewall = f"table ip provider {{\nchain forward {{\n{chain}\n}}\n}}\n"
+        assert call([*inside, "ip", "address", "add", router, "dev", "ports"]).exit == 0
+        assert call([*inside, "sysctl", *(f"net.ipv4.{setting}" for setting in forwarding)]).exit == 0
+        assert call([*inside, "nft", "--file=-"], stdin=firewall.encode()).exit == 0
 
     def know(self, *names: str) -> None:
         """Have the owner's known_hosts hold those hosts' keys, and no others."""
@@ -113,6 +143,8 @@ def rig(cluster: str, home: Path, *wanted: dict[str, object]) -> Iterator[Rig]:
 
 def _boot(own: Own, key: str) -> None:
     text = _USER_DATA.format(user=own.user, key=key, port=own.port)
+    network = own.address.rpartition(".")[0]
+    text += _RENTED.format(address=own.address, network=network) if own.rented else _AT_REST
     env = ["env", f"PATH={os.environ['PATH']}"]
     if not own.packages:
         env.append(f"SIRIKATA_LOCAL_IMAGE={stock.image(own.suite)}")

@@ -1,5 +1,7 @@
 """The example of the README as one file on EC2, in the laboratory, for several operators."""
 
+import json
+import re
 from pathlib import Path
 
 from . import test_ec2
@@ -7,6 +9,27 @@ from .checkout import NAME, checkout, deploy_from_an_empty_home
 from .lab import call
 
 laboratory = test_ec2.laboratory
+
+
+def test_a_region_is_enough_in_an_empty_account(laboratory: test_ec2.Cloud, tmp_path: Path) -> None:
+    region = laboratory.environment["AWS_DEFAULT_REGION"]
+    alice = checkout(laboratory.home, tmp_path, f"ec2: {{region: {region}}}\n")
+    groups = laboratory.ec2.describe_security_groups()["SecurityGroups"]
+    plan = alice.fab("plan").out
+    assert all(words in plan for words in ("USD per hour", "instance profile", "TCP 443 from 0.0.0.0/0")), (
+        plan
+    )
+    assert laboratory.ec2.describe_security_groups()["SecurityGroups"] == groups
+
+    [command] = re.findall(r"curl -k .*", alice.up().out)
+    assert json.loads(call([*command.split(), "--noproxy", "*"]).out)["greeting"] == "Welcome"
+    assert alice.cluster.status()["fenced"]
+    assert alice.steps() == []
+
+    alice.cluster.ok("down", "--delete-data")
+    alice.cluster.ok("cluster.destroy")
+    assert laboratory.ec2.describe_security_groups()["SecurityGroups"] == groups
+    assert "sirikata-file" not in laboratory.home.ok("ec2.audit").out
 
 
 def test_the_same_file_works_on_ec2(laboratory: test_ec2.Cloud, tmp_path: Path) -> None:

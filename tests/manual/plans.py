@@ -114,15 +114,20 @@ SERVICES_PAGES = (
     ),
     Plan("sirikata", before={"BUILD": _BUILD_STAND_IN}, undo=_REMOVE_SERVICES),
     Plan("https", undo="true"),
-    Plan("jobs", undo="true"),
+    Plan("jobs", skipped={"./shop": "it names the reader's own application"}, undo="true"),
     Plan("nodes"),
     Plan("software", undo=_REMOVE_SERVICES),
     Plan(
         "deploy",
         values={"docs/examples": f"{DOCS}/examples"},
+        skipped={"Django": "it needs the reader's application", "Node": "it needs the reader's application"},
         undo=f"{_REMOVE_SERVICES} && {_REMOVE_DATABASE}",
     ),
-    Plan("secrets", values={"read -rs API_KEY": "read -rs API_KEY <<<secret"}),
+    Plan(
+        "secrets",
+        values={"read -rs API_KEY": "read -rs API_KEY <<<secret"},
+        skipped={"env-from:": "it is a part of a service; tests/integration/test_jobs.py has a whole one"},
+    ),
 )
 DATABASES_PAGES = (
     Plan("postgresql-settings", undo=f"{_REMOVE_SERVICES} && {_REMOVE_DATABASE}"),
@@ -174,5 +179,6 @@ TYPED_ELSEWHERE = {"tour": "tests/tour/test_tour.py", "scaling": "tests/integrat
 SKIPPED_PAGES = {
     "README": "its commands set up the clone and run the tests; .ci/run runs the second one as it stands",
     "CONTRIBUTING": "its commands set up the clone and run the tests, and its code belongs into the sources",
+    "production": "its lines go into the README's file, as in test_rented.py and test_ec2_cluster_file.py",
     "architecture": "its code is an excerpt of the sources",
 }

@@ -1,4 +1,4 @@
-"""Tells Pacemaker whether Patroni has made this node the primary, so that the address follows."""
+"""Tells Pacemaker and the proxy whether Patroni has made this node the primary, so that clients follow."""
 
 import json
 import logging
@@ -8,6 +8,7 @@ from http import HTTPStatus
 from pathlib import Path
 from typing import NoReturn
 
+from ..proxy import copies
 from . import etcd
 from .https import Unavailable
 from .server import Server
@@ -33,11 +34,15 @@ def follow(server: Server) -> NoReturn:
     """Keep this node's promotion score up to date."""
     # The resource agent keeps this file while the node has the promoted role.
     published = Path(f"/run/sirikata-patroni-promoted.{server.id}").exists()
+    is_served: bool | None = None
     repeat_at = 0.0
     eager_until = 0.0
     while True:
         files = _files(server)
         primary = _is_primary(server, was_primary=published)
+        if primary != is_served:
+            _tell_proxy(server, primary=primary)
+            is_served = primary
         due = primary != published or time.monotonic() >= repeat_at
         if due and _publish(server, _SCORES[primary]):
             if primary != published:
@@ -51,6 +56,14 @@ def follow(server: Server) -> NoReturn:
             time.sleep(_TICK)
         if _files(server) != files:
             eager_until = time.monotonic() + _EAGER
+
+
+def _tell_proxy(server: Server, *, primary: bool) -> None:
+    """The proxies of all nodes lead the clients of a database without an address here, or no longer."""
+    if primary:
+        copies.serve(server.id, str(server.port))
+    else:
+        copies.end(server.id)
 
 
 def _is_primary(server: Server, *, was_primary: bool) -> bool:

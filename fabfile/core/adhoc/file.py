@@ -23,7 +23,8 @@ from dataclasses import dataclass, fields, replace
 from typing import Any, Final
 
 from ..errors import Problem, UsageError, as_problems, hint, shown
-from ..files.yaml import Document, load
+from ..files.yaml import Document, inside, load
+from ..spec.fence import definition_problems
 from ..spec.host import Host, duplicate_problems, host_problems, parse_host
 from ..ssh.hostkeys import pasted_key
 from .fields import as_host
@@ -195,6 +196,8 @@ class _Reader:
         host = self._typed(path, value, parse_host(login or "any", base), subject=login)
         for problem in host_problems(host):
             self._add(path, problem)
+        for key, text in definition_problems(host.fence) if host.fence else ():
+            self._add(path, Problem(login, inside("fence", key), text))
         return host if login else replace(host, host="")
 
     def _typed(self, path: Path, value: Mapping[str, Any], base: Host, *, subject: str) -> Host:

@@ -13,7 +13,7 @@ from .membership import RELEASE
 from .survey import Survey
 
 # The supported systems: ID and VERSION_ID of /etc/os-release.
-SYSTEMS: Final = {"debian": ("12", "13"), "ubuntu": ("22.04", "24.04")}
+SYSTEMS: Final = {"debian": ("12", "13")}
 DISK: Final = 1024  # megabytes
 SKEW: Final = 5.0  # seconds
 
@@ -95,7 +95,7 @@ def name_problems(surveys: Mapping[str, Survey], addresses: Mapping[str, str]) -
 def _system_problems(survey: Survey) -> Iterator[str]:
     if survey.release not in SYSTEMS.get(survey.os, ()):
         system = survey.system or "an unknown system"
-        yield f"it runs {system}: a host must run Debian 12 or 13, or Ubuntu 22.04 or 24.04"
+        yield f"it runs {system}: a host must run Debian 12 or 13"
     if not survey.systemd:
         yield "services need systemd, which is not running: boot the host with systemd"
     if not survey.apt:

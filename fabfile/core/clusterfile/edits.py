@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
+from ..ec2 import account
 from ..errors import Problem, named, shown
 from ..postgresql import options as database_options
 from ..puppet.software import SERVED
@@ -13,7 +14,7 @@ from ..services.resize import grown, removal_problems, without
 from ..spec import service as services
 from ..spec.capabilities import holders
 from ..spec.cluster import CLUSTER_OPTIONS, ClusterSpec, validate
-from ..spec.database import LEAST_NODES, LOCALE, Database
+from ..spec.database import LEAST_NODES, LOCALE, NO_ADDRESS, Database
 from ..spec.ec2 import NEVER
 from ..spec.host import AdhocOptions
 from ..spec.options import Option
@@ -70,6 +71,8 @@ def edits(existing: ClusterSpec, file: ClusterFile) -> Edits:
     problems += _final_problems(existing, final)
     if problems:
         raise file.error(problems)
+    spec = account.with_profile(spec, final)
+    final = account.with_profile(final, final)
     return Edits(grown=spec, leaving=leaving, databases=databases, final=final)
 
 
@@ -98,8 +101,11 @@ def _options(existing: ClusterSpec, file: ClusterFile, problems: list[Problem]) 
 def _when_left_out(option: Option, existing: ClusterSpec, wanted: ClusterSpec) -> Any:
     """The value of an option that a file does not set."""
     present = option.value_in(existing)
-    if option.pinned or option.key == "ec2.pem":
+    is_own_profile = option.key == "ec2.instance_profile" and present == account.own_name(existing)
+    if option.pinned or option.key == "ec2.pem" or is_own_profile:
         return present
+    if option.key == "profile" and existing.provider == "adhoc":
+        return present  # earlier versions had another default
     if option.key == "ec2.ttl" and present:
         return NEVER
     if option.key.startswith("sirikata_") and existing.sirikata_url.startswith(SERVED):
@@ -153,7 +159,8 @@ def completed(existing: ClusterSpec, entry: Database) -> Database:
     known = existing.database(entry.id)
     entry = _with_default_database(known, entry)
     if known is None:
-        return entry
+        has_no_address = entry.address == AUTO and existing.provider == "adhoc"
+        return replace(entry, address=NO_ADDRESS) if has_no_address else entry
     merged = database_options.merged(known, entry, unset(known, entry))
     return replace(merged, backup=entry.backup)
 
@@ -204,12 +211,13 @@ def _final_problems(existing: ClusterSpec, final: ClusterSpec) -> list[Problem]:
         if final.size < LEAST_NODES:
             text = f"a database needs {LEAST_NODES} nodes, but the file has {final.size}"
             problems.append(Problem(database.id, "", text))
-    owners: list[services.Service | Database] = [*final.services, *final.databases]
-    for owner in owners:
-        known = existing.service(owner.id)
-        if final.provider == "adhoc" and owner.address == AUTO and not (known and known.address):
+        problems += _fencing_problems(existing, final, database)
+        problems += account.backup_problems(existing, database)
+    for service in final.services:
+        known = existing.service(service.id)
+        if final.provider == "adhoc" and service.address == AUTO and not (known and known.address):
             text = f"{named('address')} must be an address on your own hosts: only you know the unused ones"
-            problems.append(Problem(owner.id, "address", text))
+            problems.append(Problem(service.id, "address", text))
 
     typed: list[tuple[str, str]] = [(need.kind, need.type) for need in final.software.needs]
     typed += [(f"files/{kept.path}", kept.type) for kept in final.software.files]
@@ -218,3 +226,13 @@ def _final_problems(existing: ClusterSpec, final: ClusterSpec) -> list[Problem]:
             text = f"no node has the type {shown(node_type)}: give it to one in node-types"
             problems.append(Problem("", field_name, text))
     return problems
+
+
+def _fencing_problems(existing: ClusterSpec, final: ClusterSpec, database: Database) -> list[Problem]:
+    """The problem of a new database with an address, in a cluster that will not fence its nodes."""
+    if final.fencing or not database.ip or existing.database(database.id):
+        return []
+    text = (
+        f"a database with an address needs fencing: switch that on, or set {named('address')} to {NO_ADDRESS}"
+    )
+    return [Problem(database.id, "address", text)]

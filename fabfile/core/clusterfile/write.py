@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import fields, replace
 from typing import Any
 
+from ..ec2.account import own_name
 from ..files.yaml import dump
 from ..postgresql import file as database_file
 from ..puppet.software import SERVED
@@ -27,6 +28,8 @@ def write(spec: ClusterSpec, relative: Relative = str, comments: Sequence[str] =
     if spec.sirikata_url.startswith(SERVED):
         comments = [*comments, "Its Sirikata archive is not part of this file: see fab sirikata.sync."]
         spec = replace(spec, sirikata_url="", sirikata_sha256="")
+    if spec.ec2.instance_profile == own_name(spec):
+        spec = replace(spec, ec2=replace(spec.ec2, instance_profile=""))
     if spec.ec2.pem:
         spec = replace(spec, ec2=replace(spec.ec2, pem=relative(spec.ec2.pem)))
 

@@ -48,7 +48,7 @@ UNTAGGED: tuple[str, ...] = (
     "alerts",
     "heartbeat",
 )
-UNTAGGED += ("proxy_address", "proxy_ip", "acme", "acme_root", "certificates")
+UNTAGGED += ("proxy_address", "proxy_ip", "acme", "acme_root", "certificates", "metrics_clients", "databases")
 
 
 def cluster_tags(spec: ClusterSpec, home: str = "") -> dict[str, str]:

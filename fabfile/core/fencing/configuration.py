@@ -18,6 +18,10 @@ from .device import Fencing
 from .metadata import DERIVED
 
 _PRIORITY = "rsc_defaults-options-priority"
+WITHOUT_DEVICES = (
+    "fencing is off, since the hosts have no fence devices: failovers are slower, and services with one"
+    " instance, and jobs, may run twice while a host is cut off"
+)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -163,6 +167,11 @@ def in_force(found: ClusterStatus) -> bool | None:
     return None if found.untried else False
 
 
+def lacks_devices(spec: ClusterSpec) -> bool:
+    """Whether it consists of own hosts none of which has a fence device, as rented ones."""
+    return spec.provider == "adhoc" and not any(host.fence for host in spec.adhoc.hosts)
+
+
 def fencing_problems(spec: ClusterSpec, found: ClusterStatus) -> list[str]:
     """The problems that keep the cluster from surviving a failure, each with the next step."""
     name, problems = spec.name, [_unclean(spec, found, node) for node in found.unclean]
@@ -178,6 +187,8 @@ def fencing_problems(spec: ClusterSpec, found: ClusterStatus) -> list[str]:
         )
     elif not spec.fencing:
         problems.append(turned_off(name))
+    elif not found.fenced and lacks_devices(spec):
+        problems.append(WITHOUT_DEVICES)
     elif not found.fenced:
         problems.append(
             "fencing is off, so a service may run twice after a failure. To see why: fab fencing.status"

@@ -87,6 +87,10 @@ def metadata_problems(device: Device, xml: str) -> list[Problem]:
     if "off" not in found.actions or found.unfences:
         text = "does not cut the power of a host: use the agent of a power switch, such as fence_ipmilan"
         problems.append(("agent", f"{agent} {text}"))
+    elif "status" not in found.actions:
+        problems.append(
+            ("agent", f"{agent} cannot say whether a host is off, so nothing would prove that it is")
+        )
     for name, parameter in found.parameters.items():
         if not parameter.required or parameter.former:
             continue

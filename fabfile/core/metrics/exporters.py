@@ -1,7 +1,7 @@
 """The Prometheus exporters that a node runs: their Debian packages, ports and systemd units."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Literal
 
 from ..errors import Problem
@@ -9,7 +9,9 @@ from ..pacemaker.addresses import bracketed
 from ..postgresql.files import Files
 from ..spec.cluster import Specification
 from ..spec.database import PORT, Database
+from ..spec.node import Node
 from ..templates import render
+from . import access
 
 Kind = Literal["node", "cluster", "postgresql"]
 
@@ -38,6 +40,7 @@ class Exporter:
     kind: Kind
     port: int
     database: Database | None = None
+    clients: tuple[str, ...] = ()  # the only ones that may connect; empty: any
 
     @property
     def name(self) -> str:
@@ -58,7 +61,7 @@ class Exporter:
         return f"{bracketed(address)}:{self.port}"
 
 
-def wanted(spec: Specification) -> list[Exporter]:
+def wanted(spec: Specification, nodes: Sequence[Node] = ()) -> list[Exporter]:
     """The exporters of each node; none while metrics are off."""
     if not spec.metrics:
         return []
@@ -67,7 +70,8 @@ def wanted(spec: Specification) -> list[Exporter]:
         # It follows from the database's own port, so that it stays when other databases come and go.
         port = _POSTGRESQL_PORT + (database.port - PORT) % _POSTGRESQL_PORTS
         exporters.append(Exporter("postgresql", port, database))
-    return exporters
+    clients = tuple(access.clients(spec, nodes))
+    return [replace(exporter, clients=clients) for exporter in exporters]
 
 
 def packages(exporters: Sequence[Exporter]) -> list[str]:

@@ -34,7 +34,7 @@ def targets(spec: Specification, nodes: Sequence[Node]) -> list[Target]:
             if exporter.database:
                 labels["database"] = exporter.database.id
             found.append(Target([exporter.endpoint(node.address)], labels))
-    if spec.metrics and routes.routes_of(spec.services):
+    if spec.metrics and (routes.routes_of(spec.services) or any(not server.ip for server in spec.databases)):
         for node in nodes:
             labels = {"job": "sirikata-proxy", "cluster": spec.name, "instance": node.name}
             found.append(Target([f"{bracketed(node.address)}:{routes.METRICS}"], labels))

@@ -33,6 +33,7 @@ class NodeView:
     reason: str = ""
     type: str = DEFAULT
     capabilities: tuple[str, ...] = ()
+    public_address: str = ""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -108,6 +109,7 @@ def nodes(spec: ClusterSpec, machines: Sequence[Node], found: ClusterStatus | No
             machine=node.state,
             member=state,
             reason=node.reason,
+            public_address=node.public_address,
             type=node_type(spec, node.index),
             capabilities=capabilities(spec, node.index),
         )
@@ -132,7 +134,7 @@ def services(spec: ClusterSpec, machines: Sequence[Node], found: ClusterStatus) 
             state="running" if primary else "stopped" if found.resource(database.id) else "missing",
             node=" ".join(primary),
             command=f"(PostgreSQL {database.version}, {len(copies)} of {len(found.nodes)} copies run)",
-            address=f"{bracketed(database.address)}:{database.port}",
+            address=f"{bracketed(database.endpoint[0])}:{database.endpoint[1]}",
         )
         views.append(view)
 

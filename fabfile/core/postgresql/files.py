@@ -18,13 +18,17 @@ from . import settings
 Files = Mapping[str, tuple[str, int]]
 
 REPLICATOR = "replicator"
+MOST_WAL = 4096  # MiB: see Server.wal_limit in patroni.py
 
 
 def files(database: Database, nodes: Sequence[Node], subnets: Sequence[str], password: str) -> Files:
     """The settings and access rules on each of the nodes.  `password` is that of the replication."""
     folder = f"/etc/postgresql/{database.version}/{database.id}"
+    if not database.ip:  # its services come through the proxy, and the nodes' neighbours may be strangers
+        subnets = ()
     access = render(
         "postgresql/pg_hba.conf.j2",
+        is_proxied=not database.ip,
         addresses=[f"{node.address}/{128 if ':' in node.address else 32}" for node in nodes],
         clients=[*subnets, *(str(ip_network(client)) for client in database.clients)],
     )

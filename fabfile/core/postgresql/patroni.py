@@ -14,7 +14,7 @@ from ..spec.database import LOCALE, Database
 from ..spec.node import Node
 from ..templates import program, render, script, text
 from . import answers, etcd, settings
-from .files import Files
+from .files import MOST_WAL, Files
 
 LAUNCH = "/usr/lib/sirikata-cluster/launch"
 ALERT = "/usr/local/lib/sirikata-cluster/patroni-alert"
@@ -59,6 +59,7 @@ class Server:
     tablespaces  their folders
     listening    all TCP ports in use on the node
     files        checksums, by path
+    disk, free   the size of the file system of its data and the free space there, in MiB; 0 if unknown
     """
 
     installed: bool = False
@@ -71,6 +72,13 @@ class Server:
     tablespaces: tuple[str, ...] = ()
     listening: frozenset[int] = frozenset()
     files: Mapping[str, str] = field(default_factory=dict)
+    disk: int = 0
+    free: int = 0
+
+    @property
+    def wal_limit(self) -> int:
+        """The most MiB of WAL to keep for a standby, and again for backups that fail."""
+        return min(self.disk // 8 or MOST_WAL, MOST_WAL)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -102,8 +110,19 @@ def locales(database: Database) -> list[str]:
     return sorted({database.locale or LOCALE, "en_US.UTF-8"})
 
 
-def files(database: Database, node: Node, nodes: Sequence[str], secrets: Credentials, *, held: bool) -> Files:
-    """The files of Patroni on a node.  `held`: it is in maintenance, so the address cannot move there."""
+def files(
+    database: Database,
+    node: Node,
+    nodes: Sequence[str],
+    secrets: Credentials,
+    *,
+    held: bool,
+    wal: int = MOST_WAL,
+) -> Files:
+    """The files of Patroni on a node.  `held`: it is in maintenance, so the address cannot move there.
+
+    `wal`: see Server.wal_limit.
+    """
     folder = f"/etc/postgresql/{database.version}/{database.id}"
     units = "/etc/systemd/system"
     known = {
@@ -126,7 +145,7 @@ def files(database: Database, node: Node, nodes: Sequence[str], secrets: Credent
     return {
         f"/etc/sirikata-cluster/postgresql/{database.id}": (assignments, 0o644),
         f"{folder}/patroni/patroni.yml": (configuration, 0o600),
-        f"{folder}/defaults.conf": (render("patroni/defaults.conf.j2", **values), 0o644),
+        f"{folder}/defaults.conf": (render("patroni/defaults.conf.j2", **values, wal=wal), 0o644),
         # Debian's postgresql.service and pg_ctlcluster leave it alone.
         f"{folder}/start.conf": ("disabled\n", 0o644),
         f"{folder}/ca.crt": (secrets.authority, 0o644),
@@ -148,8 +167,8 @@ def config(database: Database, *, paused: bool) -> dict[str, Any]:
         if name in _SHARED:
             parameters[name] = value.lower() if name == "wal_level" else value
     return {
-        # The lease may be long, since fencing ends it early.
-        "ttl": 30,
+        # The lease may be long where fencing ends it early.  20 is the least that Patroni accepts.
+        "ttl": 30 if database.ip else 20,
         "loop_wait": 1,
         "retry_timeout": 9,
         "failsafe_mode": True,
@@ -210,4 +229,6 @@ def _server(done: Result) -> Server:
         tablespaces=tuple(values["tablespace"]),
         listening=frozenset(map(int, values["listening"])),
         files=answers.checksums(values["file"]),
+        disk=int("".join(values["disk"]) or 0),
+        free=int("".join(values["free"]) or 0),
     )

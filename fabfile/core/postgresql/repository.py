@@ -13,6 +13,7 @@ from ..look import Question
 from ..result import Result
 from ..spec.database import Database
 from ..templates import program, render, text
+from .files import MOST_WAL
 from .settings import ARCHIVER
 
 # pgBackRest's status of a repository that it cannot read.
@@ -75,21 +76,23 @@ class BackupCheck:
     size: int
 
 
-def files(database: Database, key: tuple[str, str] | None, owner: str) -> dict[str, tuple[str, int]]:
+def files(
+    database: Database, key: tuple[str, str] | None, owner: str, wal: int = MOST_WAL
+) -> dict[str, tuple[str, int]]:
     """The text and mode of each file that a node needs for backups, by its path."""
     if not database.backup:
         return {}
     folder = f"/etc/postgresql/{database.version}/{database.id}"
     unit = "/etc/systemd/system/sirikata-postgresql-backup@"
     return {
-        f"{folder}/pgbackrest.conf": (configuration(database, key, owner), 0o600),
+        f"{folder}/pgbackrest.conf": (configuration(database, key, owner, wal), 0o600),
         ARCHIVER: (program("postgresql/archive"), 0o755),
         f"{unit}.service": (text("postgresql/backup.service"), 0o644),
         f"{unit}.timer": (text("postgresql/backup.timer"), 0o644),
     }
 
 
-def configuration(database: Database, key: tuple[str, str] | None, owner: str) -> str:
+def configuration(database: Database, key: tuple[str, str] | None, owner: str, wal: int = MOST_WAL) -> str:
     """pgBackRest's configuration.
 
     `key`: the access key of S3 and its secret; None: that of the instance.  `owner`: the cluster's id.
@@ -109,6 +112,7 @@ def configuration(database: Database, key: tuple[str, str] | None, owner: str) -
         key=key,
         owner=owner,
         locale=database.locale,
+        wal=wal,
     )
 
 

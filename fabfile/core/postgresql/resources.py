@@ -28,7 +28,7 @@ def present(cib: str, database_id: str) -> bool:
 
 def has_address(cib: str, database: Database) -> bool:
     """Whether a configuration has the address that a database is supposed to have."""
-    return bool(list(edit.primitives(ET.fromstring(cib), [resource_id(database.address)])))
+    return not database.ip or bool(list(edit.primitives(ET.fromstring(cib), [resource_id(database.ip)])))
 
 
 def unconverted(cib: str, database_id: str) -> bool:
@@ -82,7 +82,8 @@ def _is_set(element: ET.Element, name: str) -> bool:
 def put(cib: ET.Element, database: Database, agent: Agent) -> None:
     """Configure and start a database with its address, which that agent moves."""
     command = written("ocf:sirikata:patroni", {})  # templates/patroni/agent
-    service = Service(database.id, command, copies="promotable", address=database.address, monitor=10)
+    address = database.address if database.ip else ""
+    service = Service(database.id, command, copies="promotable", address=address, monitor=10)
     change.put(cib, [service], (), agent)
 
     [clone] = cib.iterfind(f".//clone[@id='{copies_id(database.id)}']")

@@ -205,15 +205,17 @@ def view(
         risk = f"writes wait: only {listed(current)} {'is' if len(current) == 1 else 'are'} current"
     else:
         state = "running"
-        risk = f"{_availability(server, copies, sights)}; {_durability(server, sights)}"
+        # Without fencing, the others wait for the end of the primary's lease.
+        pause = "seconds" if database.ip else "up to 40 s"
+        risk = f"{_availability(server, copies, sights, pause)}; {_durability(server, sights)}"
 
     restart = {name for sight in sights.values() for name in sight.server.get("restart", ())}
     return DatabaseView(
         id=database.id,
         state=state,
         primary=primary,
-        address=database.address,
-        port=database.port,
+        address=database.address if database.ip else database.endpoint[0],
+        port=database.endpoint[1],
         databases=database.databases,
         copies=copies,
         size=server.get("size"),
@@ -270,7 +272,9 @@ def _under_patroni(primary: Mapping[str, Any]) -> bool:
     return not primary["standby_names"].startswith("ANY")
 
 
-def _availability(primary: Mapping[str, Any], copies: Sequence[CopyView], sights: Mapping[str, Sight]) -> str:
+def _availability(
+    primary: Mapping[str, Any], copies: Sequence[CopyView], sights: Mapping[str, Sight], pause: str
+) -> str:
     if any(sight.login for sight in sights.values()):
         return "the next failover or switchover can stop writes"
     spare = sum(copy.current for copy in copies) - majority(len(copies))
@@ -286,7 +290,7 @@ def _availability(primary: Mapping[str, Any], copies: Sequence[CopyView], sights
         spare = min(spare, candidates, spare_members)
     if spare <= 0:
         return "the loss of another machine stops writes until a copy is back"
-    return f"the loss of {plural(spare, 'machine')} interrupts writes for seconds"
+    return f"the loss of {plural(spare, 'machine')} interrupts writes for {pause}"
 
 
 def _durability(primary: Mapping[str, Any], sights: Mapping[str, Sight]) -> str:

@@ -8,6 +8,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
+from ..metrics import access
 from ..pacemaker.addresses import bracketed
 from ..spec import routes as ports
 from ..spec.cluster import ClusterSpec
@@ -84,17 +85,36 @@ def configuration(
         routes=sorted(routes, key=lambda route: (route.name, -len(route.prefix), route.prefix)),
         names=names_of(routes),
         services=sorted({route.service for route in routes}),
-        ports={"http": ports.HTTP, "https": ports.HTTPS, "peers": ports.PEERS},
+        ports={
+            "http": ports.HTTP,
+            "https": ports.HTTPS,
+            "peers": ports.PEERS,
+            "databases": ports.DATABASE_PEERS,
+        },
+        databases=spec.proxied_databases,
+        database_peers={peer.name: f"{bracketed(peer.address)}:{ports.DATABASE_PEERS}" for peer in nodes},
         previews=preview_ports(spec, routes),
         health_path=HEALTH_PATH,
         thumbprint=thumbprint,
-        metrics=f"{bracketed(node.address)}:{ports.METRICS}" if spec.metrics else "",
+        metrics=f"{bracketed(access.listening_address(spec, node))}:{ports.METRICS}" if spec.metrics else "",
+        metrics_clients=access.clients(spec, nodes),
     )
 
 
 def listening_ports(spec: ClusterSpec, routes: Sequence[Route]) -> list[int]:
     """The TCP ports that the proxy needs on every node."""
-    if not routes:
+    if not is_needed(spec, routes):
         return []
-    metrics = [ports.METRICS] if spec.metrics else []
-    return [ports.HTTP, ports.HTTPS, ports.PEERS, *metrics, *preview_ports(spec, routes).values()]
+    listening = [ports.PEERS]
+    if routes:
+        listening += [ports.HTTP, ports.HTTPS, *preview_ports(spec, routes).values()]
+    if spec.proxied_databases:
+        listening += [ports.DATABASE_PEERS, *(database.endpoint[1] for database in spec.proxied_databases)]
+    if spec.metrics:
+        listening.append(ports.METRICS)
+    return listening
+
+
+def is_needed(spec: ClusterSpec, routes: Sequence[Route]) -> bool:
+    """Whether a cluster with those routes has a proxy."""
+    return bool(routes or spec.proxied_databases)

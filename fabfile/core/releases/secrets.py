@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from ..errors import Problem, named
 from ..pacemaker.addresses import bracketed
 from ..spec.database import Database
-from ..spec.service import Service, database_of, ip_of
+from ..spec.service import Service, database_of
 
 
 def database_name(service: Service, server: Database) -> str:
@@ -23,19 +23,20 @@ def database_name(service: Service, server: Database) -> str:
 def database_url(service: Service, server: Database, password: str) -> str:
     """A URL without parameters, since each driver accepts other ones."""
     name = database_name(service, server)
-    host = bracketed(ip_of(server.address))
+    host, port = server.endpoint
     escaped = re.sub(
         rb"[^\w.~-]", lambda byte: b"%%%02X" % byte[0][0], password.encode()
     ).decode()  # RFC 3986
-    return f"postgresql://{name}:{escaped}@{host}:{server.port}/{name}"
+    return f"postgresql://{name}:{escaped}@{bracketed(host)}:{port}/{name}"
 
 
 def database_parts(service: Service, server: Database, password: str) -> dict[str, str]:
     """What the references to a service's database stand for."""
     name = database_name(service, server)
+    host, port = server.endpoint
     return {
-        "database.host": ip_of(server.address),
-        "database.port": str(server.port),
+        "database.host": host,
+        "database.port": str(port),
         "database.name": name,
         "database.user": name,
         "database.password": password,

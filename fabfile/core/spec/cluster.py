@@ -109,7 +109,7 @@ class Specification:
     profile: str = option(
         "lan",
         "how soon a silent node counts as lost: 'lan' (sooner) or 'cloud' (later)",
-        unset="lan; on EC2, cloud",
+        unset="lan; on EC2 and your own hosts, cloud",
         label="timing",
         in_place=True,
         choices=PROFILES,
@@ -170,6 +170,15 @@ class Specification:
         "run Prometheus exporters for the nodes, the cluster and its databases",
         tasks=("up",),
         in_place=True,
+    )
+    metrics_clients: tuple[str, ...] = option(
+        (),
+        "the networks that may read the metrics, beside the nodes",
+        unset="any, but only the node itself if its address is public",
+        tasks=(),
+        in_place=True,
+        valid=proxy.is_network,
+        expected="a network such as 203.0.113.7/32",
     )
     proxy_address: str = option(
         "",
@@ -292,9 +301,14 @@ class ClusterSpec(DurableState, Specification):
     @property
     def addresses(self) -> set[str]:
         """The IP addresses that follow its services, its databases and its proxy."""
-        owners: tuple[Service | Database, ...] = (*self.services, *self.databases)
-        addresses = [self.proxy_ip, *(owner.address for owner in owners)]
+        addresses = [self.proxy_ip, *(service.address for service in self.services)]
+        addresses += [server.ip for server in self.databases]
         return {ip_of(address) for address in addresses if address}
+
+    @property
+    def proxied_databases(self) -> list[Database]:
+        """The databases without an address, whose primary each node's proxy finds."""
+        return [server for server in self.databases if not server.ip]
 
     def database(self, database_id: str) -> Database | None:
         """The database of that id, or None."""
@@ -316,8 +330,8 @@ def new_spec(
     for declaration in _GENERAL_OPTIONS:
         if stated.get(declaration.name) == declaration.off:
             del stated[declaration.name]
-    if provider == "ec2":
-        # The machines of a cloud may pause for a moment without being dead.
+    if provider in ("ec2", "adhoc"):
+        # Virtual machines, as most rented hosts are, may pause for a moment without being dead.
         stated.setdefault("profile", "cloud")
     return ClusterSpec(name=name, uid="0000", provider=provider, size=size, **stated)
 

@@ -11,6 +11,7 @@ from ..errors import Problem, named, shown
 from .options import declared, option, value_problems
 
 PORT = 5432
+NO_ADDRESS = "none"
 LOCALE = "C.UTF-8"
 # The versions of PostgreSQL, by Debian's release.
 VERSIONS = {"bookworm": 15, "trixie": 17}
@@ -57,7 +58,10 @@ class Database:
 
     id: str
     address: str = option(
-        MISSING, "the address of the primary: an unused one in the nodes' network", unset="auto"
+        MISSING,
+        "the address of the primary: an unused one in the nodes' network; or 'none', to reach it through each"
+        " node's proxy",
+        unset="auto; on your own hosts, none",
     )
     version: int = 0
     port: int = option(
@@ -102,6 +106,17 @@ class Database:
         pattern=r"(C|[a-z]{2,3}_[A-Z]{2})\.UTF-8",
         expected="a locale with UTF-8, such as en_US.UTF-8",
     )
+
+    @property
+    def ip(self) -> str:
+        """The address that follows its primary, without the length of its prefix; empty if it has none."""
+        return "" if self.address == NO_ADDRESS else self.address.partition("/")[0]
+
+    @property
+    def endpoint(self) -> tuple[str, int]:
+        """The host and the port at which services reach its primary."""
+        # The prime keeps 5432 and 15432 apart.
+        return (self.ip, self.port) if self.ip else ("127.0.0.1", 10000 + self.port % 9973)
 
     @property
     def logins(self) -> tuple[str, ...]:

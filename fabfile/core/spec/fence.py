@@ -26,6 +26,10 @@ _SECRETS: Final[Mapping[str, str]] = {
     "apikey": "",
     "hexadecimal_kg": "",
 }
+_READABLE: Final = (
+    "is a secret, and would be readable in the cluster's configuration:"
+    " use an agent that reads it from a file"
+)
 # Agents that prove nothing, close a disk or a switch's port instead of cutting power, or need what is not
 # set up here.
 NOT_POWER: Final = frozenset(
@@ -88,6 +92,12 @@ def fence_problems(fence: Fence) -> Iterator[tuple[str, str]]:
             yield name, f"{name.replace('_', '-')} must be the path of a file, got {shown(path)}"
 
 
+def definition_problems(fence: Fence) -> Iterator[tuple[str, str]]:
+    """The further problems of a definition.  Saved specifications may have these, and must still open."""
+    if "api_token" in fence.parameters:
+        yield "api_token", f"api-token {_READABLE}"
+
+
 def _parameter_problem(name: str, value: str) -> str:
     """Why an agent cannot have that parameter; empty if it can."""
     key = name.replace("_", "-")
@@ -100,8 +110,7 @@ def _parameter_problem(name: str, value: str) -> str:
     elif file := _SECRETS.get(name):
         problem = f"{key} is a secret: write it to a file with mode 0600, and name the file: '{file}: PATH'"
     elif name in _SECRETS:
-        text = "is a secret, and would be readable in the cluster's configuration"
-        problem = f"{key} {text}: use an agent that reads it from a file"
+        problem = f"{key} {_READABLE}"
     elif name == "method" and value == "cycle":
         problem = "method must be onoff: with cycle the agent reports success before the host is off"
     elif not value.isascii() or not value.isprintable() or not 0 < len(value) <= 1000:

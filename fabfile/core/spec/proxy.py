@@ -1,6 +1,7 @@
 """The values of a cluster's options for its proxy."""
 
 import re
+from ipaddress import ip_network
 from typing import Final
 
 from .service_checks import AUTO, address
@@ -28,3 +29,11 @@ def acme_directory(text: str) -> str:
 
 def is_proxy_address(text: str) -> bool:
     return text in (NONE, AUTO) or not address(text)
+
+
+def is_network(text: str) -> bool:
+    try:
+        ip_network(text)
+    except ValueError:
+        return False
+    return True

@@ -11,6 +11,7 @@ from .service import Service
 HTTP: Final = 80
 HTTPS: Final = 443
 PEERS: Final = 12443
+DATABASE_PEERS: Final = 12444
 METRICS: Final = 9101
 
 

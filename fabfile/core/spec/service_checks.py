@@ -144,7 +144,7 @@ def domains(texts: tuple[str, ...]) -> list[str]:
 
 def port(number: int) -> list[str]:
     """A port that the proxy does not have itself."""
-    if number in (80, 443, 12443):
+    if number in (80, 443, 12443, 12444):
         return [
             f"must not be {number}, which the proxy has. Let the service listen on another one, such as 8000"
         ]

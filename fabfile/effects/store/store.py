@@ -44,6 +44,7 @@ class ClusterState:
     taken            ad-hoc hosts that are (being) taken in: their addresses, by node index
     quorum_device    the address of the quorum device that corosync.conf names; empty: none
     links            by machine id, its address on the members' second link
+    account          whether a security group or an instance profile was created for it on EC2
     """
 
     config_version: int = 0
@@ -55,6 +56,7 @@ class ClusterState:
     taken: dict[str, str] = field(default_factory=dict)
     quorum_device: str = ""
     links: dict[str, str] = field(default_factory=dict)
+    account: bool = False
 
     @property
     def used(self) -> bool:
@@ -74,6 +76,7 @@ class StateChanges(TypedDict, total=False):
     taken: dict[str, str]
     quorum_device: str
     links: dict[str, str]
+    account: bool
 
 
 class Store:

@@ -50,6 +50,8 @@ def checked(session: Session, file: ClusterFile, *, force: bool) -> Wanted:
     if settings.is_unused(session) and not (saved.services or saved.software):
         redefined = provider_for(replace(without_contents(file), uid=saved.uid), session.store).pinned()
         session = session.reopen(redefined)
+    if ("ec2",) in file.lines and file.spec.provider == "local":
+        session.report.warn("'ec2:' is empty, so the machines are on this host. For EC2, add its 'region'")
     wanted = read(session, file)
     target = wanted.settings
     assert target is not None

@@ -10,7 +10,6 @@ from ...core.postgresql import etcd, handover, patroni, resources
 from ...core.postgresql.files import REPLICATOR, Files
 from ...core.spec.database import Database
 from ...core.spec.node import Node
-from ...core.spec.service import ip_of
 from ...effects import certificates
 from ..session import Session
 from . import pacemaker, postgresql
@@ -131,14 +130,13 @@ def files(session: Session, database: Database, node: Node) -> Files:
         password=postgresql.passwords(session, database).get(REPLICATOR, ""),
         authority=certificates.public(_authority(session)).decode(),
         node=_node_certificate(session, node.name),
-        server=_certificate(
-            session, server_secret(database), [ip_of(database.address), *names], client=False
-        ),
+        server=_certificate(session, server_secret(database), [database.endpoint[0], *names], client=False),
     )
     held = node.name in resources.held_nodes(pacemaker.cib(session, session.running()))
+    wal = servers(session, database).get(node.name, patroni.Server()).wal_limit
     return {
-        **postgresql.files_on(session, database),
-        **patroni.files(database, node, names, secrets, held=held),
+        **postgresql.files_on(session, database, wal),
+        **patroni.files(database, node, names, secrets, held=held, wal=wal),
     }
 
 

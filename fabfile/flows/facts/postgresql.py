@@ -35,13 +35,13 @@ def passwords(session: Session, database: Database) -> dict[str, str]:
     return found
 
 
-def files_on(session: Session, database: Database) -> files.Files:
-    """The files that a node should have."""
+def files_on(session: Session, database: Database, wal: int) -> files.Files:
+    """The files that a node should have, which may keep that many MiB of WAL."""
     password = passwords(session, database).get(files.REPLICATOR, "")
     key = json.loads(session.store.secret(key_of(database)) or b"null")
     return {
         **files.files(database, session.members(), subnets.known(session), password),
-        **repository.files(database, key and tuple(key), session.spec.id),
+        **repository.files(database, key and tuple(key), session.spec.id, wal),
     }
 
 

@@ -122,7 +122,7 @@ def _check_instances(session: Session, remote: Remote, indexes: Mapping[str, int
             surveyed = results[node.name]
             name = f"{node.id} ({node.ssh_host})"
             if isinstance(surveyed, Problem):
-                other = f". Many images use another account: {named('user')}=debian, {named('user')}=ubuntu"
+                other = f". Many images use another account: {named('user')}=debian"
                 problems.append(Problem(name, "ids", surveyed.text + ("" if user else other)))
                 continue
             surveys[name] = surveyed.survey

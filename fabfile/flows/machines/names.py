@@ -13,6 +13,18 @@ from ..session import Session
 from . import hosts
 
 _HOSTS = Question("cat /etc/hosts", lambda result: result.out.splitlines(), checked=False)
+# Those of its lines that outlast a boot: templates/machines/hosts-file.sh.
+_LASTING = Question(
+    "template=/etc/cloud/templates/hosts.debian.tmpl;"
+    " if [ -e $template ]; then grep -Fxf $template /etc/hosts; else cat /etc/hosts; fi",
+    _HOSTS.read,
+    checked=False,
+)
+
+
+def _question(session: Session) -> Question[list[str]]:
+    """Only own hosts may have user-data that are not ours."""
+    return _LASTING if session.spec.provider == "adhoc" else _HOSTS
 
 
 @dataclass(frozen=True)
@@ -24,12 +36,12 @@ class Facts:
 
 
 def questions(session: Session, node: Node) -> list[Question[Any]]:
-    return [_HOSTS] if node.role == "node" else []
+    return [_question(session)] if node.role == "node" else []
 
 
 def gather(session: Session) -> Facts:
     wanted = hosts.lines(session, session.living()).splitlines()
-    return Facts(wanted, session.answers(session.running(), _HOSTS))
+    return Facts(wanted, session.answers(session.running(), _question(session)))
 
 
 def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:

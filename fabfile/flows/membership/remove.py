@@ -3,6 +3,7 @@
 from ...core.errors import ClusterError, NotFound, Problem, UsageError
 from ...core.pacemaker.formation import forget_node_script
 from ...core.preview import Step
+from ...core.proxy import bundle
 from ...core.puppet.master import forget_script
 from ...core.services.resize import removal_problems, without
 from ...core.spec.node import certname, members, node_name
@@ -89,7 +90,8 @@ def _adapt_to_size(session: Session, name: str) -> None:
     if any(not path.endswith("/nodes") for path in changed):  # only the server reads the list of its nodes
         provision.apply(session, machines)
     fencing.reconcile_fencing(session)
-    if routes := routes_of(session.spec.services):
+    routes = routes_of(session.spec.services)
+    if bundle.is_needed(session.spec, routes):
         delivery.deliver(session, routes)
     if patroni.running(session):
         etcd.reconcile_etcd(session)

@@ -6,7 +6,7 @@ from typing import Any
 
 from ...core.errors import ClusterError, Problem, UsageError
 from ...core.look import Question
-from ...core.metrics import exporters, state
+from ...core.metrics import access, exporters, state
 from ...core.metrics.state import State
 from ...core.postgresql.files import packed
 from ...core.preview import Step
@@ -32,6 +32,7 @@ class Facts:
     nodes: Mapping[str, State] = field(default_factory=dict)
     silent: Mapping[str, ClusterError] = field(default_factory=dict)
     roleless: Mapping[str, str] = field(default_factory=dict)
+    members: Sequence[Node] = ()
 
 
 def _scraped_databases(spec: ClusterSpec) -> Sequence[Database]:
@@ -42,14 +43,21 @@ def questions(session: Session, node: Node) -> list[Question[Any]]:
     if node.role != "node":
         return []
     roles = [state.lacks_role(database) for database in _scraped_databases(session.spec)]
-    return [state.question(exporters.wanted(session.spec), node.address), *roles]
+    return [
+        state.question(exporters.wanted(session.spec), access.listening_address(session.spec, node)),
+        *roles,
+    ]
 
 
 def gather(session: Session) -> Facts:
     running = session.running()
     wanted = exporters.wanted(session.spec)
     roles = {database.id: state.lacks_role(database) for database in _scraped_databases(session.spec)}
-    answers = session.ask(running, lambda node: state.question(wanted, node.address), *roles.values())
+    answers = session.ask(
+        running,
+        lambda node: state.question(wanted, access.listening_address(session.spec, node)),
+        *roles.values(),
+    )
 
     roleless = {}
     for database_id, question in roles.items():
@@ -60,11 +68,12 @@ def gather(session: Session) -> Facts:
         nodes={name: answer for name, answer in answers.items() if isinstance(answer, State)},
         silent={name: answer for name, answer in answers.items() if isinstance(answer, ClusterError)},
         roleless=roleless,
+        members=session.members(),
     )
 
 
 def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
-    wanted = exporters.wanted(spec)
+    wanted = exporters.wanted(spec, facts.members)
     steps = [Step(database_id, f"create the role {exporters.USER}") for database_id in facts.roleless]
     for name, node in facts.nodes.items():
         if missing := node.missing(wanted):
@@ -112,11 +121,16 @@ def apply(session: Session, steps: Sequence[Step]) -> None:
         nodes = [running[name] for name in names]
         with session.report.step(action):
             session.remote.fan_out(nodes, action, lambda node: _update(session, node, facts.nodes[node.name]))
+    if spec.metrics and (closed := access.closed(spec, facts.members)):
+        session.report.warn(
+            f"the exporters of {listed(closed)} listen only on 127.0.0.1, since the addresses are public. To"
+            " let your Prometheus read them, name its address in metrics-clients of the cluster file"
+        )
 
 
 def _update(session: Session, node: Node, present: State) -> None:
     """Give a node the exporters of the specification."""
-    wanted = exporters.wanted(session.spec)
+    wanted = exporters.wanted(session.spec, session.members())
     if missing := present.missing(wanted):
         session.report.node(node.name, f"installing {', '.join(missing)}")
         # The user ids of your own hosts are yours.
@@ -125,7 +139,7 @@ def _update(session: Session, node: Node, present: State) -> None:
 
     idle = present.idle(wanted)
     switch = state.switch_script([exporter.unit for exporter in idle], present.surplus(wanted))
-    session.remote.sudo(node, switch, stdin=packed(exporters.files(idle, node.address)))
+    session.remote.sudo(node, switch, stdin=packed(exporters.files(idle, present.address)))
 
 
 PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply, rehearse=rehearse)

@@ -4,6 +4,7 @@ from dataclasses import replace
 
 from ...core.errors import ClusterError, NodeFailures
 from ...core.preview import Step
+from ...core.proxy import bundle
 from ...core.spec.options import as_text
 from ...core.spec.routes import routes_of
 from ...effects import changes
@@ -36,7 +37,7 @@ def switch(session: Session, *, on: bool) -> None:
     chosen = commands.choose(session)
     if steps:
         phase.apply(session, steps)
-    if routes_of(spec.services):
+    if bundle.is_needed(spec, routes_of(spec.services)):
         routing.PHASE.run(session)
     if failures := {**chosen.absent, **facts.silent}:
         error = NodeFailures("metrics.on" if on else "metrics.off", failures, list(facts.nodes))

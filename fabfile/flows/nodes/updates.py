@@ -1,6 +1,9 @@
 """Restart machines, and install Debian updates."""
 
+from collections.abc import Sequence
+
 from ...core.errors import NodeError
+from ...core.look import Question
 from ...core.printable import plural
 from ...core.spec.node import Node
 from ...core.templates import Script, script
@@ -66,3 +69,11 @@ def updates_script() -> Script:
 def upgrade_script() -> Script:
     """Install all updates; print `yes` or `no`: whether a restart is due."""
     return script(_APT, "machines/upgrade.sh")
+
+
+def waiting(session: Session, nodes: Sequence[Node]) -> dict[str, list[str]]:
+    """The packages that have a security update, by node.  Local machines are only for rehearsals."""
+    if session.spec.provider == "local":
+        return {}
+    question = Question(script("machines/security-updates.sh"), lambda result: result.out.split())
+    return {name: packages for name, packages in session.answers(nodes, question).items() if packages}

@@ -2,6 +2,7 @@
 
 from ...core.errors import ClusterError, UsageError
 from ...core.pacemaker.addresses import resource_id
+from ...core.pacemaker.status import ClusterStatus
 from ...core.postgresql import etcd, resources
 from ...core.postgresql.patroni import NOBODY, SYNCHRONOUS
 from ...core.spec.database import Database
@@ -93,12 +94,20 @@ def is_settled(session: Session, database: Database) -> bool:
         return False
     active = {node.name for node in status.nodes if node.online and not node.standby}
     current = {copy.node for copy in view.copies if copy.current}
-    address = status.resource(resource_id(database.address))
-    if not active <= current or address is None or view.primary not in address.nodes:
+    if not active <= current or view.primary not in _led_to(status, database):
         return False
     if database not in patroni.running(session):
         return True
     return len(patroni.election(session, database).candidates) >= min(len(current), 1 + SYNCHRONOUS)
+
+
+def _led_to(status: ClusterStatus, database: Database) -> list[str]:
+    """The nodes to which clients are led: by the address, or by proxies, which are told with Pacemaker."""
+    if database.ip:
+        copies = [copy for copy in status.resources if copy.id == resource_id(database.ip)]
+    else:
+        copies = [copy for copy in status.resources if copy.id == database.id and copy.role == "Promoted"]
+    return [node for copy in copies for node in copy.nodes]
 
 
 def why_no_primary(session: Session, database: Database) -> str:

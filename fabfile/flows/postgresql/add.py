@@ -6,7 +6,7 @@ from contextlib import contextmanager, nullcontext
 from dataclasses import replace
 from datetime import datetime
 
-from ...core.errors import ClusterError, Problem, UsageError
+from ...core.errors import ClusterError, Problem, UsageError, named
 from ...core.fencing.configuration import in_force
 from ...core.look import Question
 from ...core.postgresql import options, settings
@@ -16,15 +16,17 @@ from ...core.postgresql.status import DatabaseView
 from ...core.preview import Step
 from ...core.report import listed
 from ...core.services.change import id_problems
-from ...core.spec.database import LEAST_NODES, VERSIONS, Database, problems
+from ...core.spec.database import LEAST_NODES, NO_ADDRESS, VERSIONS, Database, problems
 from ...core.spec.node import Node
+from ...core.spec.routes import routes_of
+from ...core.spec.service_checks import AUTO
 from ...effects import changes, keys
 from ...effects.store import log
 from ..facts import backups, pacemaker
 from ..facts import postgresql as facts
 from ..metrics.switch import follow_databases
 from ..pacemaker import quorum, settling
-from ..services import addresses
+from ..services import addresses, routing
 from ..session import Session
 from . import conversion, copies, recovery, servers, trial
 
@@ -44,7 +46,9 @@ def add(
     """
     known = session.spec.database(wanted.id)
     database = _checked(session, known, wanted, unset)
-    nodes = _members(session, need_all=known is None)
+    if database.address == AUTO and session.spec.provider == "adhoc":
+        database = replace(database, address=NO_ADDRESS)
+    nodes = _members(session, database, need_all=known is None)
     if known is None:
         database = _placed(session, database, nodes)
     key = copies.s3_key(session, database, anew=known is None)
@@ -75,6 +79,8 @@ def add(
     if known and view.primary:
         primary = next(node for node in nodes if node.name == view.primary)
         facts.run(session, database, primary, "sql.sh", stdin=copies.statements(session, database))
+    if not database.ip:
+        routing.PHASE.run(session)
     follow_databases(session)
     passwords = stored | made if is_new else made
     return view, {role: password for role, password in passwords.items() if role != REPLICATOR}
@@ -117,8 +123,13 @@ def _placed(session: Session, database: Database, nodes: list[Node]) -> Database
     if len(versions) != 1 or 0 in versions:
         raise UsageError(f"PostgreSQL needs one Debian release on all nodes, {' or '.join(VERSIONS)}")
     taken = id_problems([database.id], pacemaker.cib(session, nodes))
-    if refusals := [*taken, *addresses.problems(session, nodes, [database])]:
-        raise UsageError(refusals)
+    if database.ip:
+        taken += addresses.problems(session, nodes, [database])
+    if taken:
+        raise UsageError(taken)
+    if not database.ip:
+        planned = replace(session.spec, databases=(*session.spec.databases, database))
+        routing.require_ports(replace(session, spec=planned), routes_of(planned.services))
     return replace(database, version=versions.pop())
 
 
@@ -157,14 +168,16 @@ def _explain_failure(session: Session, database: Database) -> Iterator[None]:
         raise
 
 
-def _members(session: Session, *, need_all: bool) -> list[Node]:
-    """The running nodes, in a cluster that can fence them."""
-    found, name = quorum.require(session), session.spec.name
-    if in_force(found) is False:
-        raise UsageError(
-            f"{name!r} has no fencing, without which two nodes could write at once. To enable it: fab"
-            f" fencing.on {name}"
+def _members(session: Session, database: Database, *, need_all: bool) -> list[Node]:
+    """The running nodes, in a cluster that can fence them if the database needs that."""
+    name = session.spec.name
+    found = quorum.require(session)
+    if database.ip and in_force(found) is False:
+        text = (
+            f"{name!r} has no fencing, without which two nodes could have its address at once. To enable it:"
+            f" fab fencing.on {name}; or set {named('address')} to {NO_ADDRESS}"
         )
+        raise UsageError(Problem(database.id, "address", text))
     missing = [node for node in session.spec.node_names if node not in found.online]
     if missing and need_all:
         raise ClusterError(f"{listed(missing)} must be online for a first copy. To repair: fab up {name}")

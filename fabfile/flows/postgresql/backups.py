@@ -5,6 +5,7 @@ from dataclasses import asdict, replace
 from datetime import datetime
 from functools import partial
 
+from ...core.ec2.account import backup_problems
 from ...core.errors import ClusterError, Problem, UsageError, named
 from ...core.postgresql import settings
 from ...core.postgresql.repository import BackupCheck, Repository
@@ -13,6 +14,7 @@ from ...core.report import listed
 from ...core.spec.database import Database, problems
 from ...core.spec.node import Node
 from ...effects import changes
+from .. import account
 from ..facts import backups, patroni
 from ..facts import postgresql as facts
 from ..pacemaker import quorum, settling
@@ -29,12 +31,13 @@ def backup(session: Session, database_id: str, to: str = "", *, full: bool = Fal
     """
     known = views.find(session, database_id)
     database = replace(known, backup=to.rstrip("/") or known.backup)
-    _require_valid(known, database)
+    _require_valid(session, known, database)
     key = copies.s3_key(session, database, anew=database != known)
     settling.require_free(session, quorum.require(session), [database_id])
     conversion.convert_first(session, known)
     primary = views.primary(session, known)
 
+    account.allow_backups(session, database)
     # The place is saved only if it works: archiving into a bad one would leave a gap in the WAL.
     changes.do(partial(_prepare_place, session, database, primary, key, is_new=database != known))
     if key:
@@ -54,7 +57,7 @@ def backup(session: Session, database_id: str, to: str = "", *, full: bool = Fal
     return facts.backups(session, database, [primary])[primary.name]
 
 
-def _require_valid(known: Database, database: Database) -> None:
+def _require_valid(session: Session, known: Database, database: Database) -> None:
     if not database.backup:
         text = (
             f"the backups of {database.id} need a place. Add {named('to')} with a folder that all nodes have"
@@ -63,7 +66,7 @@ def _require_valid(known: Database, database: Database) -> None:
         raise UsageError(Problem(database.id, "to", text))
     earlier = set(settings.problems(known))
     conflicts = [problem for problem in settings.problems(database) if problem not in earlier]
-    if refusals := [*problems([database], ()), *conflicts]:
+    if refusals := [*problems([database], ()), *conflicts, *backup_problems(session.spec, database)]:
         raise UsageError(refusals)
 
 

@@ -100,6 +100,9 @@ def s3_key(session: Session, database: Database, *, anew: bool = True) -> tuple[
         return None
     if not anew and (stored := session.store.secret(facts.key_of(database))):
         found: tuple[str, str] | None = tuple(json.loads(stored))
+    elif keys.has_session_token():
+        text = "AWS_SESSION_TOKEN is set, so that access key expires: backups need a lasting one"
+        raise UsageError(Problem(database.id, "to", text))
     else:
         found = keys.of_s3()
     if found is None:

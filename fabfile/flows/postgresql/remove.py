@@ -12,7 +12,7 @@ from ..facts import postgresql as facts
 from ..metrics.switch import follow_databases
 from ..pacemaker import configuration, quorum, settling
 from ..replicas import etcd
-from ..services import addresses
+from ..services import addresses, routing
 from ..session import Session
 from . import views
 
@@ -61,4 +61,6 @@ def remove(session: Session, database_id: str, *, delete_data: bool = False) -> 
     session.store.forget_secret(facts.secret(database))
     session.store.forget_secret(facts.key_of(database))
     session.store.forget_secret(patroni.server_secret(database))
+    if nodes and not database.ip:
+        routing.PHASE.run(session)
     follow_databases(session)

@@ -18,6 +18,9 @@ from ..pacemaker import configuration
 from ..puppet import programs
 from ..session import Session
 
+# MiB for the packages, etcd, an empty database and the WAL of two checkpoints.
+_LEAST_FREE = 2048
+
 
 def require_room(session: Session, database: Database) -> None:
     """Raise UsageError if something else on a node has the folders or the ports of a database."""
@@ -26,6 +29,10 @@ def require_room(session: Session, database: Database) -> None:
     if foreign := [name for name, server in servers.items() if server.occupied and not server.port]:
         text = f"another PostgreSQL server is named {database.version}/{database.id} on {listed(foreign)}"
         problems.append(Problem(database.id, "id", f"{text}: remove it, or choose another id"))
+    for name, server in servers.items():
+        if server.disk and not server.port and server.free < _LEAST_FREE:
+            text = f"{name} has {server.free} MiB free for it, and needs {_LEAST_FREE}: free some space there"
+            problems.append(Problem(database.id, "", text))
     if database.port in etcd.PORTS:
         text = f"{named('port')} {database.port} belongs to etcd: choose another port"
         problems.append(Problem(database.id, "port", text))

@@ -20,7 +20,7 @@ _SILENCE = 30
 
 def render(session: Session, routes: Sequence[Route]) -> bytes:
     """The bundle for those routes."""
-    if not routes:
+    if not bundle.is_needed(session.spec, routes):
         return bundle.EMPTY
     nodes = [node for node in session.members() if node.address]
     return bundle.render(session.spec, routes, nodes, certificates.credentials(session, names_of(routes)))
@@ -43,19 +43,21 @@ def require_ports(session: Session, routes: Sequence[Route]) -> None:
         for port, program in taken.items():
             holders.setdefault((port, program), []).append(name)
 
+    subject, field = (routes[0].service, "domains") if routes else (session.spec.databases[-1].id, "port")
     problems = []
     for (port, program), names in sorted(holders.items()):
         text = f"the proxy needs port {port}, which {program} has on {listed(names)}"
-        problems.append(Problem(routes[0].service, "domains", f"{text}. Stop it, or give it another port"))
+        problems.append(Problem(subject, field, f"{text}. Stop it, or give it another port"))
     if problems:
         raise UsageError(problems)
 
 
 def deliver(session: Session, routes: Sequence[Route]) -> None:
-    """Let all running nodes route so; no routes remove the proxy.  Raises ClusterError if a node fails to."""
+    """Let all running nodes route so; or remove a proxy without a use.  Raises ClusterError."""
     programs.install_programs(session)
     puppet_master.publish(session, bundle.FILE, render(session, routes))
-    with session.report.step("configure the proxy" if routes else "remove the proxy"):
+    is_needed = bundle.is_needed(session.spec, routes)
+    with session.report.step("configure the proxy" if is_needed else "remove the proxy"):
         synchronize(session)
 
 
@@ -78,7 +80,7 @@ def synchronize(session: Session) -> None:
 def deliver_before_joining(session: Session) -> None:
     """Give new nodes the proxy: their copies start as soon as they join.  The phase reports failures."""
     routes = routes_of(session.spec.services)
-    if not routes:
+    if not bundle.is_needed(session.spec, routes):
         return
     states = session.answers(session.running(), state.STATE)
     if all(node.installed for node in states.values()):

@@ -15,7 +15,7 @@ def problems(session: Session, nodes: Sequence[Node]) -> list[str]:
     """Sentences about those nodes' proxies and certificates.  Silent machines are left out."""
     spec = session.spec
     routes = routes_of(spec.services)
-    if not (routes and nodes):
+    if not (bundle.is_needed(spec, routes) and nodes):
         return []
 
     sentences = []

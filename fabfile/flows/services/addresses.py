@@ -8,7 +8,7 @@ from ...core.errors import ClusterError, Problem, named
 from ...core.look import Question
 from ...core.pacemaker.addresses import RESETTING, Agent, binds, resource_id
 from ...core.report import listed
-from ...core.spec.database import Database
+from ...core.spec.database import NO_ADDRESS, Database
 from ...core.spec.node import Node
 from ...core.spec.service import Service, ip_of
 from ...core.spec.service_checks import AUTO
@@ -42,7 +42,7 @@ def agent(session: Session) -> Agent:
 
 def release(session: Session, before: Sequence[Service | Database]) -> None:
     """Release the addresses that only earlier ones had, where the provider keeps something of them."""
-    previous = {ip_of(owner.address) for owner in before if owner.address}
+    previous = {ip_of(owner.address) for owner in before if owner.address not in ("", NO_ADDRESS)}
     if is_ec2(session.provider):
         session.provider.release_addresses(previous - session.spec.addresses, session.report)
 
@@ -101,7 +101,13 @@ def _obstacle(service: Service | Database, nodes: Sequence[Node], views: Mapping
     away = _with_verdict(views, "away")
     if len(away) == len(views):
         neighbours = listed([f"{node.address} ({node.name})" for node in nodes])
-        return f"is in no network of the nodes. Choose an unused address beside {neighbours}"
+        instead = (
+            f"set it to {NO_ADDRESS}" if isinstance(service, Database) else f"use {named('domains')} instead"
+        )
+        return (
+            f"is in no network of the nodes. Choose an unused address beside {neighbours}; if they share no"
+            f" network, as rented hosts, {instead}"
+        )
 
     reasons = list(_with_verdict(views, "no").values())
     if len(away) + len(reasons) == len(views):

@@ -120,7 +120,8 @@ def gather(session: Session) -> Facts:
     spec = session.spec
     routes = routes_of(spec.services)
     nodes = session.answers(session.running(), state.STATE)
-    if not (routes or spec.proxy_ip or any(node.installed for node in nodes.values())):
+    has_remains = spec.proxy_ip or any(node.installed for node in nodes.values())
+    if not (bundle.is_needed(spec, routes) or has_remains):
         return Facts()
     closed = session.provider.closed_web_ports() if routes and is_ec2(session.provider) else ()
     return Facts(
@@ -141,7 +142,7 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
     if facts.published != facts.bundle:
         steps.append(Step(master, "get the proxy's routes and certificates"))
     for name, node in facts.nodes.items():
-        if action := _node_action(node, facts.bundle if routes else ""):
+        if action := _node_action(node, facts.bundle if bundle.is_needed(spec, routes) else ""):
             steps.append(Step(name, action))
 
     wanted = address.wanted(spec, routes)

@@ -12,6 +12,7 @@ from ...console import streams
 from ...core.ec2.lifetime import left
 from ...core.ec2.prices import Price, total
 from ...core.errors import ClusterError
+from ...core.pacemaker.addresses import bracketed
 from ...core.printable import plural
 from ...core.spec.capabilities import capabilities, node_type
 from ...core.spec.cluster import CLUSTER_OPTIONS
@@ -134,6 +135,10 @@ def brought_up(found: "Status") -> None:
         line(f"{service.id}: {service.address}")
         if service.preview:
             line(f"  on this host, without DNS: {service.preview}")
+        elif entrances := [node.public_address or node.address for node in found.nodes]:
+            name = service.address.split("/")[2]
+            line(f"  let DNS lead {name} to {', '.join(entrances)}")
+            line(f"  until then: curl -k --resolve {name}:443:{bracketed(entrances[0])} {service.address}")
 
 
 def status_parts(found: "Status") -> "list[RenderableType]":
@@ -166,6 +171,13 @@ def status_parts(found: "Status") -> "list[RenderableType]":
         else:
             hours, minutes = divmod(max(int(rest.total_seconds()) // 60, 0), 60)
             parts.append(f"expires at {found.ends}, in {hours} h {minutes} min")
+    if found.updates:
+        packages = sorted({package for waiting in found.updates.values() for package in waiting})
+        some = ", ".join(packages[:3]) + (", …" if len(packages) > 3 else "")
+        parts.append(
+            f"security updates wait on {', '.join(found.updates)} ({some}). To install them: fab cluster.roll"
+            f" {found.name} --upgrade"
+        )
     parts += [f"held: {hold}" for hold in found.holds]
     parts += [f"created by other tools: {each}" for each in found.foreign]
     parts += [f"failed: {failure}" for failure in found.failures]

@@ -61,6 +61,12 @@ def test_a_community_may_be_in_the_definition_as_in_those_of_earlier_releases() 
     assert list(fence_problems(fence)) == []
 
 
+def test_an_api_token_is_refused_in_a_definition_but_a_saved_one_still_opens() -> None:
+    with pytest.raises(UsageError, match="api-token is a secret"):
+        read("f", "hosts:\n - host: a\n   fence: {agent: fence_cloud, api-token: x}\n", Host(host="any"))
+    assert list(fence_problems(fence_of({"agent": "fence_cloud", "api-token": "x"}))) == []
+
+
 def test_problems_of_a_device_have_their_lines() -> None:
     text = (
         "hosts:\n - host: a\n   fence:\n     agent: fence_ipmilan\n     password: x\n     action: off\n - b\n"

@@ -40,12 +40,15 @@ def test_a_good_host_has_no_problem() -> None:
     [
         (
             {"release": "11", "system": "Debian GNU/Linux 11 (bullseye)"},
-            "it runs Debian GNU/Linux 11 (bullseye): a host must run Debian 12 or 13, or Ubuntu 22.04 or "
-            "24.04",
+            "it runs Debian GNU/Linux 11 (bullseye): a host must run Debian 12 or 13",
+        ),
+        (
+            {"os": "ubuntu", "release": "24.04", "system": "Ubuntu 24.04 LTS"},
+            "it runs Ubuntu 24.04 LTS: a host must run Debian 12 or 13",
         ),
         (
             {"os": "", "system": ""},
-            "it runs an unknown system: a host must run Debian 12 or 13, or Ubuntu 22.04 or 24.04",
+            "it runs an unknown system: a host must run Debian 12 or 13",
         ),
         (
             {"systemd": False},

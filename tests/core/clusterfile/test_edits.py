@@ -70,6 +70,7 @@ OPTIONS: dict[str, tuple[Any, str]] = {
     "link": ("own", "applied"),
     "outbound": (True, "applied"),
     "metrics": (True, "applied"),
+    "metrics-clients": (["203.0.113.7/32"], "applied"),
     "proxy-address": ("none", "applied"),
     "acme": ("letsencrypt", "applied"),
     "acme-root": ("ROOT", "applied"),

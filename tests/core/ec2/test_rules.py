@@ -64,7 +64,7 @@ def test_a_group_of_ours_has_what_a_cluster_needs_and_no_more() -> None:
         Rule("tcp", 5403, 5403, GROUP),
         Rule("tcp", 5432, 5439, GROUP),
         Rule("tcp", 12379, 12380, GROUP),
-        Rule("tcp", 12443, 12443, GROUP),
+        Rule("tcp", 12443, 12444, GROUP),
         Rule("tcp", 25432, 25439, GROUP),
         Rule("tcp", 22, 22, "203.0.113.7/32"),
         Rule("tcp", 6667, 6667, "0.0.0.0/0"),

@@ -28,6 +28,7 @@ def test_the_address_shares_the_node_of_the_primary_and_leaves_after_the_demotio
     together = cib.find(".//rsc_colocation[@rsc='address.198.18.0.100']")
     assert together is not None
     assert (together.get("with-rsc"), together.get("with-rsc-role")) == ("db.copies", "Promoted")
+    assert together.get("score") == "INFINITY"
     orders = [(o.get("first-action"), o.get("then-action")) for o in cib.iter("rsc_order")]
     assert orders == [("demote", "stop")]
 

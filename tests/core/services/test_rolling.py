@@ -102,7 +102,7 @@ def test_the_services_that_start_after_a_restarted_one_are_marked_too() -> None:
     [
         (service(command="./serve"), "a relative path needs source"),
         (service(command="./serve >log", source="/app", cwd="src"), ""),
-        (service(migrate="./migrate"), "runs in a release: add source"),
+        (service(migrate="./migrate"), ""),
         (service(source="https://example.edu/app.tar"), "must end in #sha256="),
         (service(source="https://joe:pw@example.edu/app.tar"), "must not contain a user or a password"),
         (service(secrets=["KEY=value"]), "expects only the name"),

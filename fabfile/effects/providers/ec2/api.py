@@ -135,6 +135,10 @@ class Api:
             raise known
         return known
 
+    def forget(self) -> None:
+        """Drop what is cached, after a change of the account."""
+        self._known.clear()
+
     def known_regions(self) -> list[str]:
         """The names of all regions that this boto3 knows; makes no call."""
         session = _session()

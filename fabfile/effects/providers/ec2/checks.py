@@ -10,8 +10,10 @@ from contextlib import suppress
 from dataclasses import replace
 from functools import partial
 
+from ....core.ec2.account import own_name
 from ....core.ec2.launch import LaunchTarget, Offer, disk_size, is_spot, markets, offers, request, spreads
-from ....core.ec2.rules import admits_ssh, member_gaps
+from ....core.ec2.rules import admits_ssh, closed_web_ports, member_gaps
+from ....core.ec2.tags import GROUP_TAG, GROUP_TAG_VALUE
 from ....core.errors import ClusterError, Preflight, Problem, UsageError, as_problems, named
 from ....core.spec.cluster import ClusterSpec
 from ....core.spec.ec2 import Ec2Options, machine_type
@@ -83,6 +85,37 @@ def profile_problems(api: Api, spec: ClusterSpec, timeouts: Timeouts) -> list[Pr
         return _found_by(_permission(api, spec, "node", [0], spot=False, timeouts=timeouts))
 
     return [] if tried(_without_profile(spec)) else tried(spec)
+
+
+def needs_own_group(api: Api, spec: ClusterSpec, opened: Sequence[str]) -> bool:
+    """Whether a cluster that names no security group would be refused with the one that it would get."""
+    if spec.ec2.group:
+        return False
+    group = security_groups.group(api, spec)
+    is_closed = bool(opened and closed_web_ports(group.id, group.rules))
+    return is_closed or any(_group(api, spec))
+
+
+def group_permission(api: Api, spec: ClusterSpec) -> list[Problem]:
+    """The problem of a caller who may not create a security group."""
+    trial = partial(
+        api.ec2.create_security_group,
+        GroupName=own_name(spec),
+        Description="trial",
+        VpcId=catalog.network(api, spec)[0].vpc,
+        TagSpecifications=[
+            {"ResourceType": "security-group", "Tags": [{"Key": GROUP_TAG, "Value": GROUP_TAG_VALUE}]}
+        ],
+        DryRun=True,
+    )
+    refusal = _refusal(trial)
+    if refusal is None or refusal.kind != "forbidden":
+        return []
+    text = (
+        f"the AWS credentials from {api.credentials_source} may not call ec2:CreateSecurityGroup. Add the"
+        f" policy that 'fab ec2.policy' prints, or name a {named('group')}"
+    )
+    return [Problem("", "group", text)]
 
 
 def problems_of(error: ClusterError) -> list[Problem]:

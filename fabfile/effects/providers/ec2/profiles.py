@@ -50,6 +50,15 @@ def ensure(api: Api, name: str, policy: str) -> None:
         _call(api, "add_role_to_instance_profile", InstanceProfileName=name, RoleName=name)
 
 
+def has_policy(api: Api, name: str, policy: str) -> bool:
+    """Whether the profile of that name is complete, with that policy.  Raises ClusterError like ensure()."""
+    profile, _ = _existing(api, name)
+    if not (profile and profile["Roles"]):
+        return False
+    present = _call(api, "get_role_policy", _GONE, RoleName=name, PolicyName=_POLICY)
+    return bool(present.get("PolicyDocument") == json.loads(policy))
+
+
 def repeated(call: Callable[[], T], profile: str, timeouts: Timeouts) -> T:
     """Make a call to EC2 that names an instance profile, again while EC2 does not know that yet."""
 

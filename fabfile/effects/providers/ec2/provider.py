@@ -7,6 +7,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from ....core.ec2.account import own_name
 from ....core.ec2.instances import (
     as_node,
     census,
@@ -346,7 +347,7 @@ class Ec2Provider:
         region = f" --region={options.region}" if options.region else ""
         ssh = (
             "does the security group allow port 22 from this address? To allow it: fab ec2.security-create"
-            f" {options.group or 'default'}{region}"
+            f" {options.group or (own_name(self.spec) if self._store.state().account else 'default')}{region}"
         )
         if node.ssh_host == node.address and options.address != "private":
             ssh += (
@@ -431,7 +432,9 @@ class Ec2Provider:
 
     def require_web_ports(self) -> None:
         """Raise UsageError if open_web_ports() would have to change a group that this tool did not create."""
-        security_groups.require_web_ports(self.api, self.spec)
+        # A new cluster that names none gets its own.
+        if self.spec.ec2.group or self._store.state().used:
+            security_groups.require_web_ports(self.api, self.spec)
 
     def open_web_ports(self) -> None:
         """Let the security group admit clients of the proxy."""

@@ -12,6 +12,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
 from ....core.ec2 import rules
+from ....core.ec2.account import own_name
 from ....core.ec2.rules import Rule, difference, permission, rules_of, wanted_rules
 from ....core.ec2.tags import GROUP_TAG, GROUP_TAG_VALUE, tags_of
 from ....core.errors import ClusterError, NotFound, Preflight, Problem, UsageError, named
@@ -59,7 +60,7 @@ class GroupChanges:
 
 
 def group(api: Api, spec: ClusterSpec) -> Group:
-    """The security group of the machines, in the subnets' VPC: the one named, else the VPC's default one."""
+    """The security group of the machines, in the subnets' VPC: the one named, its own, or the default one."""
     name, chosen = spec.ec2.group or "default", bool(spec.ec2.group)
 
     def not_found(vpc: str = "") -> str:
@@ -73,7 +74,11 @@ def group(api: Api, spec: ClusterSpec) -> Group:
         return [Problem("", "group", not_found())] if chosen and not find_groups(api, name) else []
 
     def ask() -> Group:
-        found = find_groups(api, name, "" if chosen else vpc)
+        if chosen:
+            found = find_groups(api, name)
+        else:
+            groups = {group.name: group for group in find_groups(api, vpc=vpc)}
+            found = [groups[key] for key in (own_name(spec), name) if key in groups]
         if not found:
             raise lacking("group", not_found(vpc))
         if there := next((group for group in found if group.vpc == vpc), None):

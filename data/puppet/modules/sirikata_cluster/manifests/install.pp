@@ -88,13 +88,17 @@ class sirikata_cluster::install {
     install_options => ['--no-install-recommends', '-o', 'DPkg::Lock::Timeout=300'],
   }
 
-  # needrestart, in Ubuntu's images, restarts everything that uses an upgraded library, on all nodes at the same hour.
+  file { '/etc/apt/apt.conf.d/52sirikata-cluster':
+    content => file('sirikata_cluster/unattended-upgrades.conf'),
+  }
+
+  # needrestart, in some images, restarts everything that uses an upgraded library, on all nodes at the same hour.
   exec { 'sirikata_cluster: keep needrestart off the cluster':
     command => 'printf \'%s\\n\' \'# Managed by Puppet (sirikata_cluster)\' \
-      \'$nrconf{override_rc}{qr(^(corosync(-qdevice)?|pacemaker|sirikata-service-.*)\\.service)} = 0;\' \
+      \'$nrconf{override_rc}{qr(^(corosync(-qdevice)?|pacemaker|sirikata-.*)\\.service)} = 0;\' \
       >/etc/needrestart/conf.d/sirikata-cluster.conf',
     onlyif  => 'test -d /etc/needrestart/conf.d',
-    creates => '/etc/needrestart/conf.d/sirikata-cluster.conf',
+    unless  => 'grep -qsF "|sirikata-.*" /etc/needrestart/conf.d/sirikata-cluster.conf',
   }
 
   Exec['sirikata_cluster: reload systemd']

@@ -1,0 +1,67 @@
+"""What a cluster needs of an AWS account beside its instances, and the names of what it creates there."""
+
+from collections.abc import Iterable
+from dataclasses import replace
+
+from ..errors import Problem, named
+from ..spec.cluster import ClusterSpec
+from ..spec.database import Database
+from ..spec.proxy import NONE
+
+# pgBackRest's region for a place without one.
+_DEFAULT_REGION = "us-east-1"
+
+
+def own_name(spec: ClusterSpec) -> str:
+    """The name of the cluster's own security group, and of its own instance profile."""
+    return f"sirikata-{spec.id}"
+
+
+def needs_profile(spec: ClusterSpec) -> bool:
+    """Whether its nodes call AWS: to move an address, or for backups."""
+    has_address = any(service.address for service in spec.services) or spec.proxy_address not in ("", NONE)
+    return has_address or any(database.ip for database in spec.databases) or bool(buckets(spec.databases))
+
+
+def with_profile(spec: ClusterSpec, final: ClusterSpec) -> ClusterSpec:
+    """The specification with its own instance profile, if it names none and will need one."""
+    if spec.provider != "ec2" or spec.ec2.instance_profile or not needs_profile(final):
+        return spec
+    return replace(spec, ec2=replace(spec.ec2, instance_profile=own_name(spec)))
+
+
+def buckets(databases: Iterable[Database]) -> list[str]:
+    """The places of backups in Amazon's S3, each as BUCKET or BUCKET/FOLDER."""
+    places = set()
+    for database in databases:
+        place, _, query = database.backup.partition("?")
+        if place.startswith("s3://") and "endpoint=" not in query:
+            places.add(place.removeprefix("s3://"))
+    return sorted(places)
+
+
+def bucket_statements(places: Iterable[str], partition: str) -> list[dict[str, object]]:
+    """The statements of IAM with which pgBackRest can use those places (its user guide, "S3 policy")."""
+    statements: list[dict[str, object]] = []
+    for place in places:
+        bucket = f"arn:{partition}:s3:::{place.partition('/')[0]}"
+        objects = f"arn:{partition}:s3:::{place}/*"
+        actions = ["s3:DeleteObject", "s3:GetObject", "s3:PutObject"]
+        statements.append({"Effect": "Allow", "Action": "s3:ListBucket", "Resource": bucket})
+        statements.append({"Effect": "Allow", "Action": actions, "Resource": objects})
+    return statements
+
+
+def backup_problems(spec: ClusterSpec, database: Database) -> list[Problem]:
+    """Why the nodes could not use a new place for backups."""
+    known = spec.database(database.id)
+    is_new = database.backup != (known.backup if known else "")
+    if spec.provider != "ec2" or not (is_new and database.backup.startswith("s3://")):
+        return []
+    if not buckets([database]):
+        text = "nodes on EC2 log in with their role, which only AWS knows: use a bucket of AWS"
+    elif "region=" not in database.backup and spec.ec2.region != _DEFAULT_REGION:
+        text = f"name the region of the bucket, as in {database.backup}?region={spec.ec2.region}"
+    else:
+        return []
+    return [Problem(database.id, "to", f"{named('to')}: {text}")]

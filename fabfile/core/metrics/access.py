@@ -1,0 +1,31 @@
+"""Who can read the metrics.  Exporters ask for no password, so strangers must not reach them."""
+
+from collections.abc import Sequence
+from ipaddress import ip_address, ip_network
+
+from ..spec.cluster import Specification
+from ..spec.node import Node
+
+LOOPBACK = "127.0.0.1"
+# RFC 1918, RFC 6598 and RFC 4193.
+_PRIVATE = ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7")
+
+
+def listening_address(spec: Specification, node: Node) -> str:
+    """The address at which a node's exporters listen.  Local networks and those of EC2 are closed anyway."""
+    if spec.provider != "adhoc" or spec.metrics_clients:
+        return node.address
+    is_private = any(ip_address(node.address) in ip_network(network) for network in _PRIVATE)
+    return node.address if is_private else LOOPBACK
+
+
+def clients(spec: Specification, nodes: Sequence[Node]) -> list[str]:
+    """The only networks and addresses that may connect; empty if any may."""
+    if not spec.metrics_clients:
+        return []
+    return [*spec.metrics_clients, *(node.address for node in nodes if node.address)]
+
+
+def closed(spec: Specification, nodes: Sequence[Node]) -> list[str]:
+    """The names of the nodes whose metrics no other machine can read."""
+    return [node.name for node in nodes if listening_address(spec, node) == LOOPBACK]

@@ -1,0 +1,185 @@
+"""The phase of the AWS account: a cluster from a file gets the security group and the profile that it lacks.
+
+Its own ones have its id in their names, by which `cluster.destroy` finds them.
+"""
+
+import json
+from collections.abc import Sequence
+from dataclasses import dataclass, replace
+
+from ..core.ec2 import account
+from ..core.ec2.prices import total
+from ..core.ec2.rules import wanted_rules
+from ..core.errors import Preflight
+from ..core.preview import Step, of_kind
+from ..core.spec.cluster import ClusterSpec
+from ..core.spec.database import Database
+from ..core.spec.node import MASTER_INDEX, Role
+from ..core.spec.routes import HTTP, HTTPS
+from ..effects import changes
+from ..effects.providers import is_ec2, on_ec2
+from ..effects.providers.ec2 import checks, profiles, security_groups
+from ..effects.providers.ec2.api import partition
+from ..effects.providers.ec2.catalog import network
+from . import ec2
+from .phase import Phase
+from .session import Session
+
+
+@dataclass(frozen=True, kw_only=True)
+class CreateGroup(Step):
+    ssh_from: str
+    opened: tuple[str, ...]
+
+
+@dataclass(frozen=True)
+class PutProfile(Step):
+    """Create the instance profile of the subject's name, or give its role the present policy."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Facts:
+    """What the account lacks.
+
+    ssh_from  this host's network, if the cluster needs a security group of its own
+    profile   the name of an instance profile of ours that is missing, or lacks a bucket
+    price     that of the machines, if they are all to be launched
+    """
+
+    ssh_from: str = ""
+    profile: str = ""
+    price: str = ""
+
+
+def phase(databases: Sequence[Database], *, has_domains: bool) -> Phase[Facts]:
+    """The phase for a cluster that is to have those databases."""
+    opened = (f"{HTTP}/tcp", f"{HTTPS}/tcp") if has_domains else ()
+
+    def gather(session: Session) -> Facts:
+        if not is_ec2(session.provider):
+            return Facts()
+        needs_group = session.unused and checks.needs_own_group(session.provider.api, session.spec, opened)
+        facts = Facts(
+            ssh_from=security_groups.own_network() if needs_group else "",
+            profile=_outdated_profile(session, databases),
+        )
+        if session.unused and (facts.ssh_from or facts.profile):
+            _require_possible(session, facts)
+            return replace(facts, price=_price(session))
+        return facts
+
+    def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
+        steps: list[Step] = []
+        if facts.price:
+            steps.append(Step(spec.name, f"spend {facts.price} USD per hour on its machines"))
+        if facts.profile:
+            uses = (
+                "fence nodes",
+                "move addresses",
+                *(f"use s3://{place}" for place in account.buckets(databases)),
+            )
+            steps.append(PutProfile(facts.profile, "let the nodes have this instance profile", uses))
+        if facts.ssh_from:
+            rules = tuple(f"allow {rule}" for rule in wanted_rules("its members", [facts.ssh_from], opened))
+            name = account.own_name(spec)
+            steps.append(
+                CreateGroup(name, "create this security group", rules, ssh_from=facts.ssh_from, opened=opened)
+            )
+        return steps
+
+    def apply(session: Session, steps: Sequence[Step]) -> None:
+        provider = on_ec2(session.provider)
+        for step in steps:
+            session.report.note(f"{step.subject}: {step.action}")
+        session.store.update_state(account=True)
+        # The profile first: IAM has no trial calls, and its permissions are the likeliest to be missing.
+        for step in of_kind(steps, PutProfile):
+            profiles.ensure(provider.api, step.subject, _policy(session, databases))
+        for group in of_kind(steps, CreateGroup):
+            vpc = network(provider.api, session.spec)[0].vpc
+            security_groups.ensure(
+                provider.api, group.subject, vpc=vpc, ssh_from=[group.ssh_from], opened=group.opened
+            )
+        provider.api.forget()
+
+    def rehearse(session: Session, steps: Sequence[Step]) -> None:
+        if session.unused:  # the launches cannot be tried yet
+            machines: list[tuple[Role, int]] = [("master", MASTER_INDEX)] if session.spec.own_master else []
+            machines += [("node", index) for index in session.spec.indexes]
+            changes.begin(*session.provider.launching(machines))
+
+    return Phase(gather=gather, plan=plan, apply=apply, rehearse=rehearse)
+
+
+def _outdated_profile(session: Session, databases: Sequence[Database]) -> str:
+    """IAM is asked only when something may have changed, since most operators may not use it."""
+    spec = session.spec
+    name = spec.ec2.instance_profile
+    is_own = name == account.own_name(spec)
+    has_new_bucket = not set(account.buckets(spec.databases)).issuperset(account.buckets(databases))
+    is_due = is_own and not session.store.state().account
+    if not (is_due or (is_own and session.unused) or (has_new_bucket and name in _names_of_ours(spec))):
+        return ""
+    has_policy = profiles.has_policy(on_ec2(session.provider).api, name, _policy(session, databases))
+    return "" if has_policy else name
+
+
+def _names_of_ours(spec: ClusterSpec) -> tuple[str, str]:
+    return account.own_name(spec), f"{spec.name}-nodes"
+
+
+def allow_backups(session: Session, database: Database) -> None:
+    """Let a profile of this tool use the place of a database's backups, before that is saved."""
+    databases = [*session.spec.databases, database]
+    if is_ec2(session.provider) and not changes.active() and (name := _outdated_profile(session, databases)):
+        profiles.ensure(session.provider.api, name, _policy(session, databases))
+
+
+def _policy(session: Session, databases: Sequence[Database]) -> str:
+    """The policy of the nodes, with the buckets of the saved databases and of those."""
+    spec = session.spec
+    policy = json.loads(ec2.node_policy(spec.name))
+    places = set(account.buckets(databases)).difference(account.buckets(spec.databases))
+    policy["Statement"] += account.bucket_statements(sorted(places), partition(spec.ec2.region))
+    return json.dumps(policy)
+
+
+def _require_possible(session: Session, facts: Facts) -> None:
+    """Raise Preflight with every obstacle to the launch that the new group and profile would not remove."""
+    spec = session.spec
+    if facts.profile:
+        session = session.reopen(replace(spec, ec2=replace(spec.ec2, instance_profile="")))
+    provider = on_ec2(session.provider)
+    problems = [
+        problem for problem in provider.preflight() if not (facts.ssh_from and problem.field == "group")
+    ]
+    if facts.ssh_from and not problems:
+        problems += checks.group_permission(provider.api, spec)
+    if problems:
+        raise Preflight(problems)
+
+
+def _price(session: Session) -> str:
+    launches = on_ec2(session.provider).planned_launches()
+    prices = [launch.price for launch in launches for _ in range(launch.count) if launch.price]
+    price = total(prices)
+    return str(price) if prices and price.total is not None else ""
+
+
+def removal_steps(session: Session) -> list[Step]:
+    """The steps of remove()."""
+    if not session.store.state().account:
+        return []
+    return [Step(account.own_name(session.spec), "delete this security group and this instance profile")]
+
+
+def remove(session: Session) -> None:
+    """Delete the cluster's own security group and instance profile."""
+    if not removal_steps(session):
+        return
+    api = on_ec2(session.provider).api
+    name = account.own_name(session.spec)
+    if security_groups.find_groups(api, name):
+        security_groups.delete(api, name, vpc="", timeout=ec2.WAIT_TIMEOUT, report=session.report)
+    if session.spec.ec2.instance_profile == name:
+        profiles.delete(api, name)

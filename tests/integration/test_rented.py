@@ -1,0 +1,182 @@
+"""The README's file on hosts as people rent them: no fence device, no shared network, public addresses."""
+
+import os
+import re
+import socket
+import ssl
+import threading
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from http.client import HTTPException
+from itertools import pairwise
+
+import psycopg
+import pytest
+
+from tests.campaign.faults import KINDS, Victim
+from tests.pages import DOCS
+
+from .checkout import Checkout, checkout
+from .lab import BUSY, eventually
+from .rig import Rig, rig
+from .web import Site, own_authority
+
+pytestmark = pytest.mark.usefixtures("real_machines")
+
+HOSTS = ("one", "two", "three")
+FAULTS = {kind.name: kind for kind in KINDS}
+
+
+def documented_ports() -> list[tuple[str, int]]:
+    """The protocol and the number of each port in the page's table for a firewall."""
+    ports = []
+    page = (DOCS / "production.md").read_text()
+    for protocol, numbers in re.findall(r"^\| (TCP|UDP) ([0-9, ]+) \|", page, re.MULTILINE):
+        ports += [(protocol.lower(), int(number)) for number in numbers.split(",")]
+    return ports
+
+
+@dataclass
+class Rented:
+    rig: Rig
+    owner: Checkout
+
+    def site(self, host: str) -> Site:
+        return Site("guestbook.example.org", self.rig.hosts[host].address, own_authority(self.owner.cluster))
+
+    def primary(self) -> str:
+        """The host whose server takes writes."""
+        [host] = [host for host in HOSTS if self.query(host, "select pg_is_in_recovery()") == ["f"]]
+        return host
+
+    def query(self, host: str, sql: str) -> list[str]:
+        return self.rig[host].sudo(f'cd /; runuser -u postgres -- psql -At db -c "{sql}"').out.split()
+
+    def await_whole(self) -> None:
+        def is_whole() -> bool:
+            streaming = "select count(*) from pg_stat_replication where sync_state in ('quorum', 'sync')"
+            counts = [self.query(host, streaming) for host in HOSTS]
+            return ["2"] in counts
+
+        eventually(is_whole, within=120, what="two standbys follow the primary")
+        eventually(self.is_well, within=120, what="the status has no problem")
+
+    def is_well(self) -> bool:
+        return self.owner.cluster.fab("cluster.status", "--check").exit == 0
+
+
+@pytest.fixture(scope="module")
+def rented(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Rented]:
+    folder = tmp_path_factory.mktemp("rented")
+    wanted = [{"name": host, "rented": True} for host in HOSTS]
+    with rig(f"rented-{os.getpid()}", folder / "person", *wanted) as hosts:
+        hosts.route(*(f"{protocol} dport {port}" for protocol, port in documented_ports()))
+        hosts.know(*HOSTS)
+        owner = checkout(
+            hosts.owner(folder / "home"), folder, "hosts: [debian@one, debian@two, debian@three]\n"
+        )
+        owner.edit("size: 3\n", "metrics: true\n")
+        print(owner.up().out)
+        yield Rented(hosts, owner)
+
+
+@contextmanager
+def writing(site: Site) -> Iterator[dict[str, float]]:
+    """Sign the guestbook five times a second.  Yields the time of each entry that was acknowledged."""
+    acknowledged: dict[str, float] = {}
+    ended = threading.Event()
+
+    def write() -> None:
+        while not ended.wait(0.2):
+            entry = os.urandom(8).hex()
+            try:
+                status, _ = site.request("/", entry.encode())
+            except (OSError, HTTPException):
+                continue
+            if status == 201:
+                acknowledged[entry] = time.monotonic()
+
+    writer = threading.Thread(target=write)
+    writer.start()
+    try:
+        yield acknowledged
+    finally:
+        ended.set()
+        writer.join()
+
+
+def await_writes(acknowledged: dict[str, float]) -> None:
+    before = len(acknowledged)
+    eventually(lambda: len(acknowledged) > before + 3, within=60, what="the guestbook takes entries")
+
+
+def test_every_host_serves_the_application_and_the_plan_is_empty(rented: Rented) -> None:
+    assert rented.site("one").request("/", b"first")[0] == 201
+    assert [rented.site(host).json()["entries"][0] for host in HOSTS] == ["first"] * 3
+    assert rented.owner.steps() == []
+
+
+def test_status_says_what_is_weaker(rented: Rented) -> None:
+    assert "may run twice while a host is cut off" in rented.owner.cluster.ok("cluster.status").out
+    assert "up to 40 s" in rented.owner.cluster.ok("postgresql.status", "db").out
+
+
+def test_the_table_has_every_port_that_a_host_opens(rented: Rented) -> None:
+    for host in HOSTS:
+        sockets = [line.split() for line in rented.rig[host].said("ss -Hltun").splitlines()]
+        endpoints = [(words[0], *words[4].rsplit(":", 1)) for words in sockets]
+        opened = {(kind, int(port)) for kind, ip, port in endpoints if not ip.startswith(("127.", "[::1]"))}
+        assert opened <= set(documented_ports())
+        assert not opened & {("tcp", port) for port in (9100, 9101, 9187, 9664)}
+
+
+@pytest.mark.parametrize("port", [12379, 12380, 12443, 12444, 25432])
+def test_a_stranger_needs_a_certificate(rented: Rented, port: int) -> None:
+    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+    context.check_hostname = False
+    context.verify_mode = ssl.CERT_NONE
+    plain = socket.create_connection((rented.rig.hosts["two"].address, port), timeout=10)
+    with context.wrap_socket(plain) as connection, pytest.raises(ssl.SSLError, match=r"(?i)certificate"):
+        connection.recv(1)
+
+
+def test_the_database_asks_no_stranger_for_a_password(rented: Rented) -> None:
+    address = rented.rig.hosts[rented.primary()].address
+    with pytest.raises(psycopg.OperationalError, match=r"no pg_hba\.conf entry"):
+        psycopg.connect(host=address, user="db", password="guess", dbname="db")
+
+
+def test_unattended_upgrades_leave_the_packages_of_the_cluster_alone(rented: Rented) -> None:
+    assert rented.rig["two"].said("systemctl is-active apt-daily-upgrade.timer") == "active"
+    report = rented.rig["two"].said("unattended-upgrade --dry-run --verbose 2>&1")
+    [left_alone] = [line for line in report.splitlines() if line.startswith("Initial blacklist")]
+    assert {"corosync", "pacemaker", "patroni", "etcd"} <= set(left_alone.split())
+
+
+@pytest.mark.parametrize("fault", ["power cut", "cable pulled", "machine frozen"])
+@pytest.mark.parametrize("role", ["primary", "standby"])
+def test_no_acknowledged_entry_is_lost(rented: Rented, fault: str, role: str) -> None:
+    rented.await_whole()
+    primary = rented.primary()
+    standby, witness = [host for host in HOSTS if host != primary]
+    lost = primary if role == "primary" else standby
+    victim = Victim(rented.rig.hosts[lost].cluster, lost, ())
+
+    with writing(rented.site(witness)) as acknowledged:
+        await_writes(acknowledged)
+        assert FAULTS[fault].make(victim)
+        try:
+            await_writes(acknowledged)
+        finally:
+            FAULTS[fault].lift(victim)
+        rented.await_whole()
+        await_writes(acknowledged)
+
+    silence = max(later - earlier for earlier, later in pairwise(acknowledged.values()))
+    print(f"{fault}, {role}: {silence:.1f} s without a write")
+    assert set(acknowledged) <= set(rented.query(rented.primary(), "select text from entries"))
+    assert silence < 40 * BUSY
+    assert rented.site(lost).request("/", b"back")[0] == 201
+    assert rented.rig[lost].said("getent hosts node0 node1 node2 | wc -l") == "3"
