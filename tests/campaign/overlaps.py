@@ -21,6 +21,7 @@ class Round:
     primary: Server
     standbys: list[Server]
     chance: random.Random
+    is_fenced: bool = True
     began: float = field(default_factory=time.time)
     story: list[str] = field(default_factory=list)
 
@@ -160,6 +161,9 @@ def rewind(round: Round) -> Iterator[bool]:
         standby.filter(f"ip saddr {round.primary.address} tcp sport 5432 drop")
     _write_unacknowledged(round.primary)
     round.strike("power cut", round.primary)
+    if not round.is_fenced:  # nothing else would switch it on
+        happens(lambda: any(server.is_primary() for server in round.standbys), within=40)
+        round.primary.victim.switch_on()
     with _hold(round.primary, "pg_rewind") as caught:
         yield caught
 

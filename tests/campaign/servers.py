@@ -100,6 +100,6 @@ class Server:
 def servers_of(db: Running) -> list[Server]:
     servers = []
     for node in db.cluster.status()["nodes"]:
-        conninfo = make_conninfo(db.url, host=node["address"], sslmode="prefer")
+        conninfo = make_conninfo(db.url, host=node["address"], sslmode="prefer", target_session_attrs="any")
         servers.append(Server(db.cluster.machine(node["name"]), node["address"], conninfo))
     return servers

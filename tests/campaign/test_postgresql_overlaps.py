@@ -2,7 +2,8 @@
 
 Sixty rounds pair each recovery with each fault.  `CAMPAIGN_ROUNDS` (60) and `CAMPAIGN_SEED` (a new one each
 time, printed) choose them; `CAMPAIGN_FIRST` (1) skips the rounds before it.  Six more cases switch all
-nodes off, and on again in each order.
+nodes off, and on again in each order.  With `CAMPAIGN_FENCING=off`, the database has neither fencing nor an
+address, as on rented hosts.
 """
 
 import os
@@ -13,6 +14,7 @@ from itertools import permutations
 from pathlib import Path
 
 import pytest
+from psycopg.conninfo import make_conninfo
 
 from ..integration.database import Running, added, url_in
 from ..integration.lab import BUSY, Cluster, Home, eventually, machine
@@ -25,6 +27,7 @@ from .servers import Server, servers_of
 FIRST = int(os.environ.get("CAMPAIGN_FIRST", "1"))
 ROUNDS = int(os.environ.get("CAMPAIGN_ROUNDS", "60"))
 SEED = int(os.environ.get("CAMPAIGN_SEED", str(time.time_ns() % 1_000_000)))
+FENCING = os.environ.get("CAMPAIGN_FENCING") != "off"
 # Seconds until the operator repairs power and network: before, and after, a leader's lease expires.
 HOLDS = (4, 8, 25)
 # In which the former primary, its successor and the other standby return after a blackout.
@@ -64,7 +67,7 @@ def play(db: Running, servers: list[Server], number: int, acknowledged: set[int]
     [primary] = [server for server in servers if server.name == leader]
     standbys = [server for server in servers if server != primary]
     chance.shuffle(standbys)
-    round = Round(db, primary, standbys, chance)
+    round = Round(db, primary, standbys, chance, is_fenced=FENCING)
 
     with Writer(db.url) as writer:
         writer.await_more(after=time.time(), within=10)
@@ -105,8 +108,18 @@ def play_all(db: Running, numbers: range) -> None:
 
 @pytest.fixture(scope="module")
 def db(cluster: Cluster) -> Iterator[Running]:
-    with added(cluster) as database:
-        yield database
+    if FENCING:
+        with added(cluster) as database:
+            yield database
+        return
+    cluster.ok("fencing.off")
+    hosts = [node["address"] for node in cluster.status()["nodes"]]
+    this_host = hosts[0].rpartition(".")[0] + ".1/32"
+    with added(cluster, "--address=none", f"--client={this_host}") as database:
+        # In random order, since a client would wait for a first host that is off.
+        any_primary = {"target_session_attrs": "read-write", "load_balance_hosts": "random"}
+        url = make_conninfo(database.url, host=",".join(hosts), port=5432, **any_primary)
+        yield Running(cluster, url)
 
 
 def test_every_node_has_every_acknowledged_row(db: Running, capsys: pytest.CaptureFixture[str]) -> None:
@@ -114,6 +127,7 @@ def test_every_node_has_every_acknowledged_row(db: Running, capsys: pytest.Captu
         play_all(db, range(FIRST, ROUNDS + 1))
 
 
+@pytest.mark.skipif(not FENCING, reason="the database has no address")
 @pytest.mark.parametrize("order", ORDERS, ids="-".join)
 def test_after_a_blackout_only_the_primary_gets_the_address(db: Running, order: tuple[str, ...]) -> None:
     servers = servers_of(db)

@@ -94,9 +94,9 @@ class Rig:
         router = f"{self.gate.rpartition('.')[0]}.254/24"
         forwarding = ["ip_forward=1", "conf.all.send_redirects=0", "conf.ports.send_redirects=0"]
         sources = ", ".join(own.address for own in hosts)
-        # This host passes the firewall, so that it can play a stranger to hosts that have none.
+        # This host serves their packages.  It passes the firewall, to play a stranger to hosts without one.
         rules = [f"ip saddr {self.gate} accept", f"ip saddr != {{ {sources} }} drop"]
-        rules.append("ct state established,related accept")
+        rules += [f"ip daddr {self.gate} accept", "ct state established,related accept"]
         rules += [f"{match} accept" for match in allowed]
         chain = "\n".join(["type filter hook forward priority 0; policy drop", *rules])
         firewall = f"table ip provider {{\nchain forward {{\n{chain}\n}}\n}}\n"
