@@ -6,7 +6,7 @@ if ! command -v puppetserver >/dev/null; then
   install_packages puppetserver >&2 || failed=yes
   systemctl --quiet unmask --runtime puppetserver.service
   if [ -n "${failed-}" ]; then
-    apt-cache show puppetserver >/dev/null 2>&1 || fail 'Puppet Server is packaged from Debian 12 and Ubuntu 24.04 on'
+    apt-cache show puppetserver >/dev/null 2>&1 || fail 'apt knows no package puppetserver: Debian 12 and 13 have it'
     exit 1
   fi
 fi

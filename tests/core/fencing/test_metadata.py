@@ -56,6 +56,12 @@ def test_a_device_of_several_hosts_has_to_be_given_the_name_of_this_one() -> Non
     assert found == ("fence/plug", "fence_virsh needs 'plug', the device's name for the host")
 
 
+def test_an_agent_that_cannot_say_whether_a_host_is_off_is_refused() -> None:
+    printed = '<resource-agent><parameters/><actions><action name="off"/></actions></resource-agent>'
+    [problem] = metadata_problems(device("fence_ovh"), printed)
+    assert "cannot say whether a host is off" in problem.text
+
+
 def test_an_agent_that_cuts_a_host_off_its_disk_is_refused() -> None:
     ((field, text),) = problems(device("fence_scsi", "node1"), "bookworm")
     assert field == "fence/agent" and "does not cut the power of a host" in text

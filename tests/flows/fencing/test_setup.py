@@ -22,7 +22,8 @@ from ..scripted import Scripted
 NAMES = ["node0", "node1", "node2"]
 DEVICE = Device(id="fencing", agent="fence_test", targets={name: name for name in NAMES}, timeout=5)
 WORKS = "1\t0\t\n2\t0\t\n"
-META_DATA = '<resource-agent><parameters/><actions><action name="off"/></actions></resource-agent>'
+ACTIONS = '<action name="off"/><action name="status"/>'
+META_DATA = f"<resource-agent><parameters/><actions>{ACTIONS}</actions></resource-agent>"
 WAITS = '<parameters><parameter name="disable_timeout"/></parameters>'
 # The words of the scripts, in the order in which a cluster is first fenced.
 WORDS = {
