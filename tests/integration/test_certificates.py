@@ -1,6 +1,7 @@
 """Certificates of the proxy: the user's own, and those of an ACME directory."""
 
 import json
+import os
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
@@ -124,7 +125,8 @@ def test_a_certificate_survives_new_machines_without_another_order(shop: Mirrore
         assert operator.colleague("bob").steps() == []
 
         # Like one that the master has renewed since the last command.
-        [saved] = (shop.home.path / "clusters" / cluster.name / "secrets").glob(f"acme-*-{DOMAIN}.pem")
+        secrets = shop.home.path / "clusters" / cluster.name / "secrets"
+        saved = max(secrets.glob(f"acme-*-{DOMAIN}.pem"), key=os.path.getmtime)
         saved.unlink()
         assert machine("remove", cluster.id, "puppet").exit == 0
         operator.up()

@@ -152,7 +152,11 @@ def test_a_daemon_that_never_becomes_ready_fails_with_the_reason(trixie: Cluster
     shown = trixie.fab("service.status", "never")
     assert shown.exit == 1
     assert "I wait for the moon" in shown.out
-    assert "it failed 3 times there" in shown.out
+    eventually(
+        lambda: "it failed 3 times there" in trixie.fab("service.status", "never").out,
+        within=30,
+        what="Pacemaker gives up",
+    )
 
 
 HANGS = ["/usr/bin/false", "/bin/sh -c 'test -e /run/may-be-ready || exec sleep 100001'"]

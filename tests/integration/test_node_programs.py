@@ -78,7 +78,7 @@ def test_a_release_with_a_new_module_arrives_without_an_interruption(
     cluster: Cluster, tmp_path: Path
 ) -> None:
     for name in ("data", "fabfile", "templates"):
-        shutil.copytree(ROOT / name, tmp_path / name)
+        shutil.copytree(ROOT / name, tmp_path / name, symlinks=True)
     # A mixture of both releases would fail to import one of the two names.
     package = tmp_path / FOLDER.relative_to(ROOT) / "sirikata_node"
     (package / "commands.py").rename(package / "renamed.py")

@@ -116,6 +116,7 @@ SEEN = {
     "flows/status": {
         "cluster.nodes.boot": "test_a_puppet_master_without_nodes_gets_them_or_goes",
         "cluster.nodes.terminate": "test_a_puppet_master_without_nodes_gets_them_or_goes",
+        "service.logs": "test_a_run_outlasts_a_deployment_and_a_move_and_a_time_limit_ends_one",
         "up": "test_what_the_status_misses_is_launched",
     },
     "flows/watch": {"up": "test_a_cluster_without_machines_is_booted_instead_of_watched"},
