@@ -146,7 +146,7 @@ class Home:
     def start(self, *arguments: str) -> "subprocess.Popen[str]":
         """Start `fab` and leave it running; its progress can be read from its stderr, and Ctrl-C reaches it
         wherever this runs."""
-        words = ["env", "--default-signal=INT", str(FAB), *arguments]
+        words = ["env", "--default-signal=INT", "SIRIKATA_CLUSTER_VERBOSE=1", str(FAB), *arguments]
         return Command.start(words, cwd=self.folder, env=self.env)
 
 

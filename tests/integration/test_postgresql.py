@@ -159,7 +159,7 @@ def test_it_has_what_was_asked_for(db: Running) -> None:
     assert "postgresql://more:" in again
     assert "postgresql://db:" not in again
     assert Writer(db.url).query("select datname from pg_database where datname = 'more'") == ["more"]
-    assert db.cluster.ok("up").err.strip().endswith("is up: no changes")
+    assert "is up: no changes" in db.cluster.ok("up").err
 
 
 def test_its_passwords_are_in_private_files_only(db: Running) -> None:

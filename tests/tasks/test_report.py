@@ -1,15 +1,42 @@
 """Progress lines: what a log without a terminal shows."""
 
 import io
+import re
 
 import pytest
 from rich.console import Console
 
-from fabfile.tasks.show.progress import LiveReport, PlainReport
+from fabfile.tasks.show.progress import LiveReport, PlainReport, reporter
 
 
-def test_steps_and_nodes_are_lines_on_stderr(capsys: pytest.CaptureFixture[str]) -> None:
-    report = PlainReport()
+def test_a_log_has_one_line_for_each_finished_step(capsys: pytest.CaptureFixture[str]) -> None:
+    report = reporter()
+    with report.step("boot"):
+        report.node("node0", "starting")
+    assert re.fullmatch(r"boot: done in \d+\.\d s\n", capsys.readouterr().err)
+
+
+def test_a_failure_shows_the_activities_of_its_own_step_once(capsys: pytest.CaptureFixture[str]) -> None:
+    report = reporter()
+    with report.step("boot"):
+        report.node("node0", "starting")
+    capsys.readouterr()
+
+    def form() -> None:
+        with report.step("form"), report.step("wait"):
+            report.node("node0", "joining")
+            raise ValueError("no")
+
+    with pytest.raises(ValueError, match="no"):
+        form()
+    assert capsys.readouterr().err == "  node0: joining\n"
+
+
+def test_on_request_steps_and_nodes_are_lines_on_stderr(
+    capsys: pytest.CaptureFixture[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("SIRIKATA_CLUSTER_VERBOSE", "1")
+    report = reporter()
     with report.step("boot"):
         report.node("node0", "starting")
         report.node("node0", "starting")

@@ -56,7 +56,7 @@ def synchronize(
         def show(lines: str, is_error: bool) -> None:
             for line in lines.splitlines():
                 if is_error and line.strip():
-                    session.report.node(node.name, line)
+                    session.report.note(f"  {node.name}: {line}")
 
         if node == shown:
             return session.remote.watch(node, manifest.sync_script(), show, timeout=_SILENCE)
@@ -168,7 +168,7 @@ def migrate(
                 "\n".join([f"the migration of {service.id} {result.ending} on {node.name}", *lines])
             )
         for line in output.splitlines():
-            session.report.node(node.name, line)
+            session.report.note(f"  {node.name}: {line}")
 
 
 def deployment_name(release: Release) -> str:

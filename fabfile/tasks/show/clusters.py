@@ -126,7 +126,7 @@ def status(found: "Status", *, as_json: bool = False, verdict: bool = False) -> 
 
 
 def brought_up(found: "Status") -> None:
-    """The status after `up`, and at the end the URL of each service with a domain."""
+    """The status after `up`, the URL of each service with a domain, and the next command."""
     status(found)
     named = [service for service in found.services if service.address.startswith("https://")]
     if named:
@@ -139,6 +139,10 @@ def brought_up(found: "Status") -> None:
             name = service.address.split("/")[2]
             line(f"  let DNS lead {name} to {', '.join(entrances)}")
             line(f"  until then: curl -k --resolve {name}:443:{bracketed(entrances[0])} {service.address}")
+    if found.services:
+        streams.err(f"To watch it: fab cluster.dashboard {found.name}")
+    else:
+        streams.err(f"To run a service: fab service.add {found.name} ID COMMAND")
 
 
 def status_parts(found: "Status") -> "list[RenderableType]":

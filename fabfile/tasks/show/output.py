@@ -13,6 +13,9 @@ from ...core.printable import printable, printable_line
 if TYPE_CHECKING:
     from rich.console import Console, RenderableType
 
+# Columns whose cells people copy.
+_NEVER_FOLDED = ("address", "public address")
+
 
 def line(sentence: str) -> None:
     """Print a sentence."""
@@ -63,7 +66,8 @@ def table(
     some = {column: cells for column, cells in (more or {}).items() if any(cells)}
     drawn = Table(box=box.SIMPLE_HEAD, pad_edge=False, show_edge=False, header_style="bold")
     for column in (*columns, *some):
-        drawn.add_column(column, no_wrap=not sys.stdout.isatty())
+        is_whole = column in _NEVER_FOLDED or not sys.stdout.isatty()
+        drawn.add_column(column, no_wrap=is_whole, overflow="fold")
     for number, row in enumerate(rows):
         cells = (*row, *(column[number] for column in some.values()))
         drawn.add_row(*(Text(printable_line(streams.named(str(cell)))) for cell in cells))

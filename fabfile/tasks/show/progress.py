@@ -1,8 +1,10 @@
 """Progress on stderr: a live display on a terminal, plain lines elsewhere."""
 
+import os
 import sys
 import threading
 import time
+from collections import deque
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import TYPE_CHECKING
@@ -15,27 +17,73 @@ if TYPE_CHECKING:
     from rich.console import Console
     from rich.progress import TaskID
 
+VERBOSE = "SIRIKATA_CLUSTER_VERBOSE"
+# Seconds after which a step is announced, so that a log shows what a long command waits for.
+_LONG_STEP = 60.0
+_KEPT_LINES = 30
+
 
 class PlainReport:
-    """One line per event, but never the same line twice in a row for one node."""
+    """A line for each finished step.  The last activities of the nodes follow only if a step fails.
 
-    def __init__(self) -> None:
+    `verbose`: also a line when a step begins, and each activity at once.
+    """
+
+    def __init__(self, *, verbose: bool = False) -> None:
+        self._verbose = verbose
         self._last: dict[str, str] = {}
-        self._lock = threading.Lock()
+        self._held: deque[str] = deque(maxlen=_KEPT_LINES)
+        self._open_steps = 0
+        self._lock = threading.RLock()
 
     @contextmanager
     def step(self, title: str) -> Iterator[None]:
         started = time.monotonic()
-        self.note(f"{title} ...")
-        yield
+        with self._holding_activities(), self._announcing(title):
+            yield
         self.note(f"{title}: done in {time.monotonic() - started:.1f} s")
 
+    @contextmanager
+    def _holding_activities(self) -> Iterator[None]:
+        with self._lock:
+            if not self._open_steps:
+                self._held.clear()
+            self._open_steps += 1
+        try:
+            yield
+        except (Exception, KeyboardInterrupt):
+            with self._lock:
+                while self._held:
+                    self.note(self._held.popleft())
+            raise
+        finally:
+            with self._lock:
+                self._open_steps -= 1
+
+    @contextmanager
+    def _announcing(self, title: str) -> Iterator[None]:
+        if self._verbose:
+            self.note(f"{title} ...")
+            yield
+            return
+        timer = threading.Timer(_LONG_STEP, self.note, [f"{title} ..."])
+        timer.daemon = True
+        timer.start()
+        try:
+            yield
+        finally:
+            timer.cancel()
+
     def node(self, name: str, text: str) -> None:
+        line = f"  {name}: {bounded(text, PROGRESS)}"
         with self._lock:
             if self._last.get(name) == text:
                 return
             self._last[name] = text
-        self.note(f"  {name}: {bounded(text, PROGRESS)}")
+            if self._verbose:
+                self.note(line)
+            else:
+                self._held.append(line)
 
     def note(self, text: str) -> None:
         with self._lock:
@@ -107,7 +155,9 @@ def _fit(text: str) -> str:
 
 
 def reporter() -> Report:
-    """The report for stderr: live on a terminal, else plain."""
+    """The report for stderr: live on a terminal, else plain.  The variable VERBOSE asks for every line."""
+    if os.environ.get(VERBOSE, "") not in ("", "0"):
+        return PlainReport(verbose=True)
     if not sys.stderr.isatty():
         return PlainReport()
     from rich.console import Console  # `fab --list` does not need a table library
