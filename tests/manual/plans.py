@@ -15,7 +15,7 @@ from tests.paths import ROOT
 class Plan:
     """How the examples of a page run.  Keys of `before` and `skipped` are a heading or a part of an example.
 
-    needs    `demo`: the README's cluster; `ec2`: the laboratory; `hosts`: stock machines db1 to db4
+    needs    `demo`: the cluster of `fab up demo`; `ec2`: the laboratory; `hosts`: stock machines db1 to db4
     values   words that a reader replaces, each with the value here
     before   a command that brings about what the text before the first such example describes
     skipped  the reason why such examples do not run
@@ -91,10 +91,13 @@ OPERATIONS_PAGES = (
     Plan("cli", undo="true"),
     Plan("cluster-file", undo="true"),
     Plan("teams", values={"cluster.adopt demo": f"cluster.adopt demo --id={_DEMO_ID}"}, undo="true"),
-    Plan("dashboard", values={"fab cluster.dashboard demo": _UNTIL_CTRL_C}, undo="true"),
-    Plan("metrics", before={"promtool": _INSTALL_PROMETHEUS}, undo="true"),
+    Plan(
+        "monitoring",
+        values={"fab cluster.dashboard demo": _UNTIL_CTRL_C},
+        before={"promtool": _INSTALL_PROMETHEUS},
+        undo="true",
+    ),
     Plan("alerts", undo="true"),
-    Plan("incident", undo=_REMOVE_SERVICES),
     Plan("corosync", skipped={"witness.example.edu": "it names a foreign host"}),
 )
 SERVICES_PAGES = (
@@ -131,7 +134,6 @@ SERVICES_PAGES = (
 )
 DATABASES_PAGES = (
     Plan("postgresql-settings", undo=f"{_REMOVE_SERVICES} && {_REMOVE_DATABASE}"),
-    Plan("postgresql-import", undo=_REMOVE_DATABASE),
     Plan("postgresql", undo="true"),
     Plan("backups"),
 )
@@ -140,7 +142,10 @@ HOSTS_PAGES = (
         "upgrades",
         needs="nothing",
         before={"Restart and update nodes": "fab up demo --suite=bookworm"},
-        skipped={"git pull": "it would change the clone under test"},
+        skipped={
+            "git pull": "it would change the clone under test",
+            "Convert SQL_ASCII to UTF8": "tests/integration/test_database_settings.py types it",
+        },
     ),
     Plan(
         "own-hosts",
