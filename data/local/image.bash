@@ -174,12 +174,14 @@ image_build() {
 }
 
 # image_expired SUITE KEEP: prints the images and layers of older recipes that no machine uses.  What was requested within the
-# last hour is kept: another checkout may be about to boot its first machine from it.
+# last hour is kept: another checkout may be about to boot its first machine from it.  Layers with packages are kept
+# for a week.
 image_expired() {
-  local suite=$1 keep=$2 used
+  local suite=$1 keep=$2 used layer
+  layer=$(layer_path "$keep")
   used=$(cat "$STATE"/clusters/*/*/{image,layer} 2>/dev/null || true)
   find "$CACHE" -mindepth 1 -maxdepth 1 -type d \( -name "$suite-*" -o -name "layer-$suite-*" \) -mmin +60 \
-    ! -path "$keep" ! -path "$(layer_path "$keep")" 2>/dev/null | grep -vxF "$used" | sort || true
+    ! -path "$keep" ! -path "$layer" ! \( -path "$layer+*" -mtime -7 \) 2>/dev/null | grep -vxF "$used" | sort || true
 }
 
 # image_spare SUITE: has releases that know no layers spare those that machines use and whose names begin with the suite's:

@@ -35,16 +35,17 @@ machine_write() {
   chroot "$1" sh -c 'cat >"$0~" && chmod "$1" "$0~" && mv -T "$0~" "$0"' "$2" "$3"
 }
 
-# machine_layer IMAGE: prints the layer above that image for a new machine; nothing for an image of a test's own.
+# machine_layer IMAGE [LAYER]: prints the layer above that image for a new machine; nothing for an image of a test's own.
 machine_layer() {
   local layer
   if [[ -n ${SIRIKATA_LOCAL_LAYER+given} ]]; then printf '%s' "$SIRIKATA_LOCAL_LAYER"; return; fi
   if [[ -n ${SIRIKATA_LOCAL_IMAGE-} ]]; then return; fi
   layer=$(layer_path "$1")
+  if [[ ${2-} == "$layer+"* && -d $2 ]]; then layer=$2; fi
   if [[ -d $layer ]]; then printf '%s\n' "$layer"; fi
 }
 
-# machine_create CLUSTER MACHINE ADDRESS SUITE: creates its disk, with the user-data from stdin.
+# machine_create CLUSTER MACHINE ADDRESS SUITE [LAYER]: creates its disk, with the user-data from stdin.
 machine_create() {
   local cluster=$1 machine=$2 address=$3 dir seed image
   dir=$(machine_dir "$cluster" "$machine")
@@ -57,7 +58,7 @@ machine_create() {
   image=$(image_path "$4")
   [[ -d $image ]] || die "no image of $4 yet: run 'machine image $4' first"
   printf '%s\n' "$image" >"$dir/image"
-  machine_layer "$image" >"$dir/layer"
+  machine_layer "$image" "${5-}" >"$dir/layer"
   exec 7>&-
   (umask 077 && cat >"$seed/user-data")
   printf 'instance-id: %s-%s-%s\nlocal-hostname: %s\n' "$cluster" "$machine" "$(od -An -N4 -tx4 /dev/urandom | tr -d ' ')" "$machine" >"$seed/meta-data"
@@ -195,7 +196,7 @@ verb_boot() {
     [[ $known == "$address" ]] || die "machine $machine has address $known, not $address: remove it first"
   else
     machine_release "$cluster" "$machine"
-    machine_create "$cluster" "$machine" "$address" "$4"
+    machine_create "$cluster" "$machine" "$address" "$4" "${5-}"
   fi
   machine_bring_up "$cluster" "$machine"
 }

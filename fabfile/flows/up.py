@@ -3,12 +3,14 @@
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import Any
 
 from ..core.clusterfile.wanted import Wanted
 from ..core.consent import Consent
 from ..core.errors import ClusterError, UsageError
 from ..core.preview import Preview, Step, summary
+from ..core.printable import plural
 from ..core.releases import manifest
 from ..core.spec.cluster import ClusterSpec
 from ..effects import changes
@@ -48,6 +50,7 @@ class Run:
     timeout  seconds for machines to respond; the default depends on the provider
     added    receives each new database with its passwords
     steps    those that it has taken so far
+    edits    those of them that change the specification
     """
 
     session: Session
@@ -56,6 +59,7 @@ class Run:
     timeout: float | None = None
     added: Added = lambda view, passwords: None
     steps: list[Step] = field(default_factory=list)
+    edits: list[Step] = field(default_factory=list)
 
 
 def phases(run: Run) -> list[Phase[Any]]:
@@ -71,9 +75,11 @@ def phases(run: Run) -> list[Phase[Any]]:
         release.PHASE,
         databases.PHASE,
     ]
+    beginnings: list[Phase[Any]] = []
     additions: list[Phase[Any]] = []
     removals: list[Phase[Any]] = []
     if wanted.software is not None:
+        beginnings.append(software.before_puppet(wanted.software))
         additions.append(software.additions(wanted.software))
     if wanted.databases is not None:
         additions.append(wanted_databases.additions(wanted.databases, run.added))
@@ -88,9 +94,10 @@ def phases(run: Run) -> list[Phase[Any]]:
     return [
         *([leaving] if keeps_services else []),
         *_account(wanted),
-        machines.phase(run.timeout),
+        machines.phase(run.timeout, partial(_expected, wanted)),
         operators.PHASE,
         access.PHASE,
+        *beginnings,
         membership.phase(_while_puppet_starts(run, early)),
         names.PHASE,
         puppet.PHASE,
@@ -106,6 +113,17 @@ def phases(run: Run) -> list[Phase[Any]]:
         *([] if keeps_services else [leaving]),
         metrics.PHASE,
     ]
+
+
+def _expected(wanted: Wanted, session: Session) -> ClusterSpec:
+    """The specification whose packages new nodes need: for a blank cluster, that of its file."""
+    spec = session.spec
+    if wanted.software is None or wanted.databases is None or wanted.services is None:
+        return spec
+    if not software.is_blank(session):
+        return spec
+    services = tuple(wanted.services.services)
+    return replace(spec, software=wanted.software, databases=tuple(wanted.databases), services=services)
 
 
 def _account(wanted: Wanted) -> list[Phase[Any]]:
@@ -146,12 +164,13 @@ def bring_up(run: Run) -> Run:
         changes.begin()
     run.consent.require([step for steps in foreseen.values() for step in steps])
 
+    is_new = not run.session.store.state().certified
     with _announcing(run):
         _apply(run, first, run.session)
         _converge(run, ordered)
     for phase in ordered:
         phase.warn(run.session)
-    _report(run)
+    _report(run, is_new=is_new)
     return run
 
 
@@ -208,7 +227,10 @@ def _apply(run: Run, phase: Phase[Any], session: Session, batch: Phases = ()) ->
     if not steps:
         return
     run.consent.require(steps)
-    run.steps += [step.shown() for step in steps]
+    shown = [step.shown() for step in steps]
+    run.steps += shown
+    if phase.forecast:
+        run.edits += shown
     with _as_problems_of_input(run, phase):
         phase.apply(session, steps)
     run.session = session.reload()
@@ -240,14 +262,18 @@ def _batched(session: Session, ordered: Phases) -> Session:
     return replace(session, batch=[phase.questions for phase in ordered])
 
 
-def _report(run: Run) -> None:
-    name = run.session.spec.name
+def _report(run: Run, *, is_new: bool) -> None:
+    """The setup of new machines is always the same, so only the timeline lists it."""
+    spec = run.session.spec
     report = run.session.report
     if not run.steps:
-        report.note(f"{name} is up: no changes")
+        report.note(f"{spec.name} is up: no changes")
         return
-    report.note(f"{name} is up, after these steps:")
-    for line in summary(run.steps):
+    if is_new:
+        report.note(f"{spec.name} is up, on {plural(spec.size, 'new node')}")
+    else:
+        report.note(f"{spec.name} is up, after these steps:")
+    for line in summary(run.edits if is_new else run.steps):
         report.note(f"  {line}")
 
 

@@ -2,6 +2,11 @@
 # Prints why the $packages cannot be installed, a line each.  apt-get(8)
 known() { apt-cache show --no-all-versions "$1" 2>/dev/null | grep -qxF "Package: $1"; }
 all_known() { for name in $packages; do known "$name" || return; done; }
+is_installed() { [ "$(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
+
+packages=$(for name in $packages; do is_installed "$name" || printf '%s ' "$name"; done)
+packages=${packages% }
+[ -n "$packages" ] || exit 0
 
 if ! all_known; then
   said=$(apt-get -q -o APT::Update::Error-Mode=any update 2>&1) || fail "$(printf '%s\n' "$said" | grep '^E:' | head -n 2)"

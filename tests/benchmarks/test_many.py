@@ -9,9 +9,9 @@ import pytest
 from .. import lanes
 from ..integration.lab import Cluster, Home, eventually, machine
 from ..measured import Row
+from .processor import idle
 
 COUNT = 100
-IDLE = 20  # seconds for which what idle resources cost is counted
 PRIMITIVE = (
     '<primitive id="peer-{name}{n}" {agent}><operations>'
     '<op id="peer-{name}{n}-monitor" name="monitor" interval="10s" timeout="100s"/></operations></primitive>'
@@ -28,34 +28,19 @@ done
 systemctl daemon-reload"""
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture
 def many(home: Home) -> Iterator[Cluster]:
+    """A new cluster for each peer: the history of earlier resources slows Pacemaker down."""
     lanes.alone()
     home.ok("up", "many", timeout=900)
     yield Cluster(home, "many")
-    home.ok("down", "many")
+    home.ok("down", "many", "cluster.destroy", "many")
 
 
 def timed(what: Callable[[], object]) -> float:
     started = time.monotonic()
     what()
     return time.monotonic() - started
-
-
-def processor_time(cluster: Cluster) -> float:
-    """Seconds of processor time that the three nodes have taken so far."""
-    used = 0
-    for index in range(3):
-        shown = cluster.machine(index).said("cat /sys/fs/cgroup/cpu.stat")
-        used += int(next(line.split()[1] for line in shown.splitlines() if line.startswith("usage_usec")))
-    return used / 1e6
-
-
-def idle(cluster: Cluster) -> float:
-    """Seconds of processor time a second."""
-    before = processor_time(cluster)
-    time.sleep(IDLE)
-    return (processor_time(cluster) - before) / IDLE
 
 
 def started(cluster: Cluster, word: str) -> int:

@@ -86,6 +86,8 @@ class FakeProvider:
     def access(self) -> NetworkAccess:
         return NetworkAccess(archive=True, outbound="off")
 
+    def preinstall(self, script: str, report: Any) -> None: ...
+
     def prepare_fencing(self, key: str) -> None: ...
 
     def reboot(self, node: Node, while_off: Callable[[], None]) -> None:

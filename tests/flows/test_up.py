@@ -50,6 +50,7 @@ def phases(monkeypatch: pytest.MonkeyPatch) -> list[Phase[Any]]:
 def test_phases_are_applied_in_order_and_a_second_run_changes_nothing(phases: list[Phase[Any]]) -> None:
     phases += [adding(["db"]), adding([]), adding(["web"])]
     session = opened(spec())
+    session.store.update_state(certified=("node0",))
     bring_up(session)
     bring_up(session)
     assert session.report.notes == [
@@ -57,6 +58,13 @@ def test_phases_are_applied_in_order_and_a_second_run_changes_nothing(phases: li
         "  db, web: add",
         "demo is up: no changes",
     ]
+
+
+def test_the_summary_of_a_new_cluster_has_only_the_edits_of_its_user(phases: list[Phase[Any]]) -> None:
+    phases += [adding(["node0"]), replace(adding(["web"]), forecast=lambda session: [Step("web", "add")])]
+    session = opened(spec())
+    bring_up(session)
+    assert session.report.notes == ["demo is up, on 3 new nodes", "  web: add"]
 
 
 def test_a_phase_that_a_later_one_has_disturbed_is_applied_again(phases: list[Phase[Any]]) -> None:

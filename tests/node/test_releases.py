@@ -98,3 +98,11 @@ def test_the_reason_of_a_failure_has_no_secrets(root: Path, monkeypatch: pytest.
     )
     monkeypatch.setenv("OCF_RESKEY_secrets_version", "1")
     assert Service("web").masked("bad line one | line two, password hunter2") == "bad ... | ..., password ..."
+
+
+def test_packages_that_a_database_or_the_proxy_runs_from_are_in_use(monkeypatch: pytest.MonkeyPatch) -> None:
+    dropped = {"jq", "haproxy", "locales", "postgresql-client-17", "postgresql-17-postgis-3"}
+    monkeypatch.setattr("os.path.isdir", lambda folder: folder.endswith("/etcd"))
+    assert packages.in_use(dropped) == {"locales", "postgresql-client-17"}
+    monkeypatch.setattr("os.path.isdir", lambda folder: folder.endswith("/proxy"))
+    assert packages.in_use(dropped) == {"haproxy"}

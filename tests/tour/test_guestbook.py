@@ -44,7 +44,8 @@ def alice(
     operator.edit("services:\n", "alerts: {hook: {webhook: HOOK_URL}}\nservices:\n")
     secrets = {"API_KEY": SECRET, "HOOK_URL": f"http://localhost:{receiver.port}{HOOK}"}
     try:
-        Checkout(Home(operator.home.path, secrets), operator.folder).up()
+        done = Checkout(Home(operator.home.path, secrets), operator.folder).up()
+        assert done.err.count("run the Puppet agents: done") == 1, done
         yield operator
     finally:
         if (operator.home.path / "clusters" / NAME / "spec.json").exists():

@@ -2,8 +2,8 @@
 
 packages check|apply WANTED NEEDED
 
-Both are lists with commas.  NEEDED are packages that the cluster itself uses.  `check` exits with 0 if
-`apply` has nothing to do.
+Both are lists with commas.  NEEDED are packages that the cluster itself uses, apart from those of databases
+and the proxy.  `check` exits with 0 if `apply` has nothing to do.
 """
 
 import os
@@ -21,6 +21,13 @@ BEFORE = "/etc/sirikata-cluster/packages.before"
 INSTALL = "/usr/local/lib/sirikata-cluster/install-packages"
 NO_MAIN_CLUSTER = "/etc/postgresql-common/createcluster.d/sirikata-cluster.conf"
 APT = ("apt-get", "-q", "-y", "-o", "DPkg::Lock::Timeout=600", "-o", "APT::Get::AutomaticRemove=false")
+# Packages that the cluster uses on a node that has this folder.
+_USED_WITH = {
+    "/etc/sirikata-cluster/etcd": (
+        r"postgresql-(common|(client-)?\d+)|patroni|python3-etcd|etcd-server|pgbackrest|locales|procps"
+    ),
+    "/etc/sirikata-cluster/proxy": "haproxy",
+}
 _UNIT = re.compile(r"^(?:/usr)?/lib/systemd/system/([^/@\n]+\.(?:service|socket))$", re.MULTILINE)
 
 
@@ -37,7 +44,7 @@ def main(arguments: list[str]) -> int:
     os.environ |= {"DEBIAN_FRONTEND": "noninteractive", "LC_ALL": "C.UTF-8"}
     try:
         _install(missing, present)
-        _remove((dropped & present) - needed)
+        _remove((dropped & present) - needed - in_use(dropped))
     except OSError as error:
         print(error, file=sys.stderr)
         return 1
@@ -48,6 +55,12 @@ def main(arguments: list[str]) -> int:
 def installed() -> set[str]:
     rows = run("dpkg-query", "--show", "--showformat=${Package} ${db:Status-Status}\n").out.splitlines()
     return {row.split()[0] for row in rows if row.endswith(" installed")}
+
+
+def in_use(packages: set[str]) -> set[str]:
+    """Those of the packages that a database or the proxy runs from."""
+    patterns = [pattern for folder, pattern in _USED_WITH.items() if os.path.isdir(folder)]
+    return {name for name in packages if any(re.fullmatch(pattern, name) for pattern in patterns)}
 
 
 def _install(packages: set[str], present: set[str]) -> None:

@@ -1,6 +1,7 @@
 """The status of the cluster, as this host asks a node for it.  crm_mon.py reads the answer."""
 
 from collections.abc import Sequence
+from functools import lru_cache
 
 from ..errors import ClusterError
 from ..result import Result
@@ -39,6 +40,7 @@ def status_of(done: Result) -> ClusterStatus:
     return parse_status(done.out)
 
 
+@lru_cache(maxsize=64)  # each phase of a command reads the same answers
 def parse_status(xml: str) -> ClusterStatus:
     """The output of crm_mon.  Raises ClusterError with its message if there is no status."""
     try:

@@ -78,17 +78,5 @@ def digest(spec: ClusterSpec) -> str:
 
 
 def needed_packages(spec: ClusterSpec) -> list[str]:
-    """The packages of databases and types, which the user may name, too."""
-    names = {TYPES[kind].unit.removesuffix(".service") for kind in spec.types if kind in TYPES}
-    for database in spec.databases:
-        names |= {f"postgresql-{database.version}", f"postgresql-client-{database.version}"}
-        names |= {
-            "postgresql-common",
-            "patroni",
-            "python3-etcd",
-            "etcd-server",
-            "pgbackrest",
-            "locales",
-            "procps",
-        }
-    return sorted(names)
+    """The packages of types, which the user may name, too.  Nodes know those of databases and the proxy."""
+    return sorted({TYPES[kind].unit.removesuffix(".service") for kind in spec.types if kind in TYPES})

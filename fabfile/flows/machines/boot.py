@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Sequence
 
+from ...core import preinstall
 from ...core.cloud_init import Login, user_data
 from ...core.ec2.lifetime import lifetime_files
 from ...core.errors import Preflight, UsageError
@@ -10,9 +11,9 @@ from ...core.puppet.master import server_setup
 from ...core.puppet.runs import agent_setup
 from ...core.spec.absence import absent, absent_master, described
 from ...core.spec.cluster import ClusterSpec
-from ...core.spec.node import MASTER_INDEX, Node, Role
+from ...core.spec.node import MASTER_INDEX, Node, Role, members
 from ...effects import changes
-from ...effects.providers import provider_for, room_problems
+from ...effects.providers import is_local, provider_for, room_problems
 from ...effects.providers.base import ROLES, UserData
 from ...effects.store.store import Store
 from ..fencing import stopped
@@ -66,9 +67,12 @@ def require_access(session: Session, existing: Sequence[Node]) -> None:
     contact.learn_host_keys(session, existing)
 
 
-def launch(session: Session, roles: Collection[Role] = ROLES) -> tuple[list[Node], list[str]]:
+def launch(
+    session: Session, roles: Collection[Role] = ROLES, expected: ClusterSpec | None = None
+) -> tuple[list[Node], list[str]]:
     """Launch or start every machine of those roles, without waiting until it responds.
 
+    `expected`: the specification that the cluster is about to get, if it differs from the saved one.
     Returns all living machines, and the changes.  Raises Preflight with everything that is missing before
     anything is started, NodeFailures with each machine that died at once.
     """
@@ -92,6 +96,8 @@ def launch(session: Session, roles: Collection[Role] = ROLES) -> tuple[list[Node
     before = {node.id for node in existing if node.running}
     # The replacements of machines that disappeared have other keys.
     credentials.keep_machines(session, {node.id for node in existing})
+    if "node" in roles and len(members(existing)) < spec.size:
+        _preinstall(session, expected or spec)
     with session.report.step("boot the machines"):
         with session.changing_machines():
             machines = list(session.provider.boot(make_user_data, session.report, roles))
@@ -100,6 +106,11 @@ def launch(session: Session, roles: Collection[Role] = ROLES) -> tuple[list[Node
     verb = "joined" if spec.provider == "adhoc" else "booted"
     started = [node for node in machines if node.id not in before and node.role in roles]
     return machines, [f"{verb} {node.name}" for node in started]
+
+
+def _preinstall(session: Session, spec: ClusterSpec) -> None:
+    if is_local(session.provider) and (script := preinstall.installation(spec)):
+        session.provider.preinstall(script, session.report)
 
 
 def _report_lost(session: Session, machines: Sequence[Node]) -> None:
@@ -114,9 +125,10 @@ def boot(
     *,
     timeout: float | None = None,
     roles: Collection[Role] = ROLES,
+    expected: ClusterSpec | None = None,
 ) -> tuple[list[Node], list[str]]:
     """Like launch(), then set up SSH keys, within `timeout` seconds; returns machines of those roles."""
-    launched, changed = launch(session, roles)
+    launched, changed = launch(session, roles, expected)
     wanted = {node.id for node in launched if node.role in roles}
     limit = session.provider.boot_timeout if timeout is None else timeout
     if session.spec.provider == "adhoc":

@@ -1,8 +1,7 @@
 """The phase of machines: each of them exists, runs and accepts SSH."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
-from functools import partial
 from typing import Any
 
 from ...core.errors import ClusterError
@@ -64,11 +63,6 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
     return steps
 
 
-def apply(session: Session, steps: Sequence[Step], timeout: float | None = None) -> list[str]:
-    _, changed = boot.boot(session, timeout=timeout)
-    return changed
-
-
 def rehearse(session: Session, steps: Sequence[Step]) -> None:
     if gather(session).offline:
         boot.check(session)
@@ -76,7 +70,13 @@ def rehearse(session: Session, steps: Sequence[Step]) -> None:
         boot.launch(session)  # makes its checks, and ends the dry run
 
 
-def phase(timeout: float | None = None) -> Phase[Facts]:
-    """`timeout`: seconds for the machines to respond; the default depends on the provider."""
-    boot_in_time = partial(apply, timeout=timeout)
-    return Phase(questions=questions, gather=gather, plan=plan, apply=boot_in_time, rehearse=rehearse)
+def phase(timeout: float | None, expected: Callable[[Session], ClusterSpec]) -> Phase[Facts]:
+    """`timeout`: seconds for the machines to respond; the default depends on the provider.
+
+    `expected`: the specification whose packages new nodes are going to need.
+    """
+
+    def apply(session: Session, steps: Sequence[Step]) -> None:
+        boot.boot(session, timeout=timeout, expected=expected(session))
+
+    return Phase(questions=questions, gather=gather, plan=plan, apply=apply, rehearse=rehearse)

@@ -1,8 +1,9 @@
 """The cluster's Puppet master: its setup, and the files that it serves."""
 
 import os
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from functools import cache
 from pathlib import Path
 
 from ...core.errors import ClusterError, UsageError
@@ -202,7 +203,8 @@ def _not_booted(session: Session) -> ClusterError:
     )
 
 
-def data() -> dict[str, bytes]:
+@cache
+def data() -> Mapping[str, bytes]:
     """The files that a master serves, by their path below data/puppet."""
     files: dict[str, Path] = {}
     # The nodes' package is a link.

@@ -6,10 +6,45 @@ from dataclasses import replace
 from ...core.clusterfile.plan import software_steps
 from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
-from ...core.spec.software import Software
+from ...core.spec.software import Need, Software
 from ..phase import Phase, edit
 from ..session import Session
 from . import change, needs
+
+
+def is_blank(session: Session) -> bool:
+    """Whether Puppet has yet to run on the machines, and nothing depends on their software."""
+    spec = session.spec
+    return not (session.store.state().certified or spec.services or spec.databases)
+
+
+def before_puppet(wanted: Software) -> Phase[bool]:
+    """Give a blank cluster its packages and users, so that its first Puppet run is the only one.
+
+    If that run fails, the cluster is still blank, and takes those of a corrected file.  Files and classes
+    wait for `additions`, which compiles them first.
+    """
+    basics = Software(needs=tuple(need for need in wanted.needs if need.kind != "class"))
+
+    def plan(spec: ClusterSpec, blank: bool) -> list[Step]:
+        has_others = spec.software.files or spec.software.code or _classes(spec.software)
+        return software_steps(spec.name, spec.software, basics) if blank and not has_others else []
+
+    def apply(session: Session, steps: Sequence[Step]) -> None:
+        needs.require_installable(session, [need for need in basics.needs if need.kind == "package"])
+        session.save_spec(replace(session.spec, software=basics))
+
+    return Phase(
+        gather=is_blank,
+        plan=plan,
+        apply=apply,
+        forecast=lambda session: plan(session.spec, is_blank(session)),
+        predict=lambda spec, steps: replace(spec, software=basics),
+    )
+
+
+def _classes(software: Software) -> list[Need]:
+    return [need for need in software.needs if need.kind == "class"]
 
 
 def additions(wanted: Software) -> Phase[None]:

@@ -60,6 +60,7 @@ class LocalProvider(Provider):
     def __init__(self, spec: ClusterSpec, key: Path) -> None:
         self.spec, self._key = spec, key
         self._network = ""  # as the last list of machines shows it: 198.18.2
+        self._layer = ""  # with the packages of new nodes
 
     def preflight(self, roles: Collection[Role] = ROLES) -> list[str]:
         found = problems(self.spec.suite, outbound=self.spec.outbound)
@@ -73,6 +74,15 @@ class LocalProvider(Provider):
 
     def build_image(self, report: Report) -> None:
         image(self.spec.suite, report)
+
+    def preinstall(self, script: str, report: Report) -> None:
+        """Give the nodes of the next boot what a script installs.  If that fails, each installs it later."""
+        self.build_image(report)
+        try:
+            with report.step("install the packages once for all nodes"):
+                self._layer = _machine("packages", self.spec.suite, stdin=script.encode()).out.strip()
+        except ClusterError as error:
+            report.note(f"each node installs its packages by itself, since {error}")
 
     def boot(self, user_data: UserData, report: Report, roles: Collection[Role] = ROLES) -> Sequence[Node]:
         self.build_image(report)
@@ -91,7 +101,9 @@ class LocalProvider(Provider):
 
         def start(node: Node) -> None:
             report.node(node.name, "starting")
-            arguments = (self.spec.id, node.name, node.address, self.spec.suite)
+            arguments = [self.spec.id, node.name, node.address, self.spec.suite]
+            if self._layer and node.role == "node":
+                arguments.append(self._layer)
             _machine("boot", *arguments, stdin=texts[node.role], node=node.name)
 
         # More starts at once than this only make each slower: 16 machines on 2 cores are up in 7 s.

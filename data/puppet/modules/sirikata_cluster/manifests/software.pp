@@ -5,7 +5,7 @@ class sirikata_cluster::software {
   $wanted = $sirikata_cluster::software[$trusted['hostname']].lest || { {} }
 
   # Backups in a shared folder belong to the id of this user, which the users of other packages would take.
-  if $sirikata_cluster::software_digest and $sirikata_cluster::provider != 'adhoc' {
+  if $sirikata_cluster::provider == 'local' or ($sirikata_cluster::software_digest and $sirikata_cluster::provider != 'adhoc') {
     exec { 'sirikata_cluster: make the user postgres':
       command => 'adduser --system --group --home /var/lib/postgresql --no-create-home --shell /bin/bash postgres',
       unless  => 'getent passwd postgres',
