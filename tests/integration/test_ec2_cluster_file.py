@@ -58,6 +58,7 @@ def test_the_same_file_works_on_ec2(laboratory: test_ec2.Cloud, tmp_path: Path) 
     bob.cluster.ok("operators.remove", "eve")
     assert eve.cluster.fab("cluster.nodes.run", "true").exit == 1
 
-    bob.cluster.ok("cluster.nodes.replace", "2", timeout=3000)
+    bob.cluster.ok("cluster.nodes.replace", "2", "--disk=40", timeout=3000)
+    assert [volume["Size"] for volume in laboratory.ec2.describe_volumes()["Volumes"]].count(40) == 1
     assert "no changes" in alice.cluster.ok("up").err
     bob.cluster.ok("down", "--delete-data")

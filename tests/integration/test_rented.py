@@ -155,6 +155,38 @@ def test_unattended_upgrades_leave_the_packages_of_the_cluster_alone(rented: Ren
     assert {"corosync", "pacemaker", "patroni", "etcd"} <= set(left_alone.split())
 
 
+def test_status_says_when_a_security_update_waits(rented: Rented) -> None:
+    suite = "/srv/mirror/dists/test-security"
+    release = r"Suite: test-security\nComponents: main\n"
+    package = r"Package: base-files\nVersion: 99\nArchitecture: all\nFilename: base-files.deb\nSize: 1\n"
+    source = "/etc/apt/sources.list.d/test.list"
+    host = rented.rig["three"]
+    host.said(
+        f"mkdir -p {suite}/main/binary-all && printf '{release}' >{suite}/Release"
+        f" && printf '{package}' >{suite}/main/binary-all/Packages"
+        f" && echo 'deb [trusted=yes arch=all] file:/srv/mirror test-security main' >{source}"
+        " && apt-get -qq update 2>&1"
+    )
+    try:
+        assert "base-files" in rented.owner.cluster.status()["updates"]["node2"]
+        assert "security updates wait on" in rented.owner.cluster.ok("cluster.status").out
+    finally:
+        host.said(f"rm {source} && apt-get -qq update")
+
+
+def test_clients_of_the_metrics_are_refused_where_systemd_would_ignore_them(rented: Rented) -> None:
+    restricted = "metrics: true\nmetrics-clients: [192.0.2.7/32]\n"
+    rented.owner.edit("metrics: true\n", restricted)
+    try:
+        done = rented.owner.fab("up")
+        assert (done.exit, "systemd cannot filter addresses" in done.err) == (2, True), done
+        with pytest.raises(ConnectionRefusedError):
+            socket.create_connection((rented.rig.hosts["two"].address, 9100), timeout=10)
+    finally:
+        rented.owner.edit(restricted, "metrics: true\n")
+        rented.owner.up()
+
+
 @pytest.mark.parametrize("fault", ["power cut", "cable pulled", "machine frozen"])
 @pytest.mark.parametrize("role", ["primary", "standby"])
 def test_no_acknowledged_entry_is_lost(rented: Rented, fault: str, role: str) -> None:

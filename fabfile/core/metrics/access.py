@@ -3,8 +3,10 @@
 from collections.abc import Sequence
 from ipaddress import ip_address, ip_network
 
+from ..look import Question
 from ..spec.cluster import Specification
 from ..spec.node import Node
+from ..templates import script
 
 LOOPBACK = "127.0.0.1"
 # RFC 1918, RFC 6598 and RFC 4193.
@@ -24,6 +26,11 @@ def clients(spec: Specification, nodes: Sequence[Node]) -> list[str]:
     if not spec.metrics_clients:
         return []
     return [*spec.metrics_clients, *(node.address for node in nodes if node.address)]
+
+
+def can_restrict() -> Question[bool]:
+    """Whether a node can keep others than the clients from its exporters."""
+    return Question(script("metrics/can-restrict.sh"), lambda result: result.out.strip() == "yes")
 
 
 def closed(spec: Specification, nodes: Sequence[Node]) -> list[str]:

@@ -101,14 +101,30 @@ def require_room(spec: ClusterSpec, facts: Facts) -> None:
         raise UsageError(problems)
 
 
+def _require_enforced_clients(session: Session) -> None:
+    """Raise UsageError if the exporters of a node would be open to more than their clients."""
+    if not (session.spec.metrics and session.spec.metrics_clients):
+        return
+    nodes = session.running()
+    answers = session.answers(nodes, access.can_restrict())
+    if unable := [node.name for node in nodes if not answers.get(node.name)]:
+        text = (
+            f"systemd cannot filter addresses on {listed(unable)}, as in most containers, so everyone could read"
+            " the metrics. Remove metrics-clients, and reach the exporters by a private network or through SSH"
+        )
+        raise UsageError(Problem("", "metrics_clients", text))
+
+
 def rehearse(session: Session, steps: Sequence[Step]) -> None:
     require_room(session.spec, gather(session))
+    _require_enforced_clients(session)
 
 
 def apply(session: Session, steps: Sequence[Step]) -> None:
     spec = session.spec
     facts = gather(session)
     require_room(spec, facts)
+    _require_enforced_clients(session)
     running = {node.name: node for node in session.running()}
 
     for database in spec.databases:
