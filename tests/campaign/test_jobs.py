@@ -5,6 +5,7 @@ import json
 import os
 import time
 from collections import Counter
+from collections.abc import Callable
 from pathlib import Path
 
 from ..integration.lab import Cluster, Home, eventually, machine
@@ -45,9 +46,14 @@ def test_each_minute_has_one_run(real_machines: None, tmp_path: Path) -> None:
         wait_for_second(54)
         cluster.ok("service.deploy", "tick", str(source))
 
-    def cut_power(second: int) -> None:
+    def wait_for_run() -> None:
+        """Not for a time: a node that is lost between its claim and the start of the command runs nothing."""
+        before = len(receiver.at("/began"))
+        eventually(lambda: len(receiver.at("/began")) > before, within=70, what="a run begins")
+
+    def cut_power(wait: Callable[[], None]) -> None:
         node = holder()
-        wait_for_second(second)
+        wait()
         assert machine("off", cluster.id, node).exit == 0
         eventually(
             lambda: node not in cluster.online((int(node[-1]) + 1) % 3), within=30, what="it is missed"
@@ -55,9 +61,9 @@ def test_each_minute_has_one_run(real_machines: None, tmp_path: Path) -> None:
         cluster.ok("up")
 
     faults = [
-        lambda: cut_power(58),  # the time passes during the failover
+        lambda: cut_power(lambda: wait_for_second(58)),  # the time passes during the failover
         deploy,
-        lambda: cut_power(2),  # during the run
+        lambda: cut_power(wait_for_run),
         lambda: cluster.ok("cluster.roll", "--restart"),
     ]
     try:

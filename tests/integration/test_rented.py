@@ -54,6 +54,11 @@ class Rented:
     def query(self, host: str, sql: str) -> list[str]:
         return self.rig[host].sudo(f'cd /; runuser -u postgres -- psql -At db -c "{sql}"').out.split()
 
+    def elections(self) -> str:
+        """What the servers have logged in the last minutes."""
+        journal = "journalctl -q --since=-4min -o short-precise -u 'sirikata-patroni*' | grep -v ']:   '"
+        return "\n".join(sorted(line for host in HOSTS for line in self.rig[host].said(journal).splitlines()))
+
     def await_whole(self) -> None:
         def is_whole() -> bool:
             streaming = "select count(*) from pg_stat_replication where sync_state in ('quorum', 'sync')"
@@ -208,7 +213,9 @@ def test_no_acknowledged_entry_is_lost(rented: Rented, fault: str, role: str) ->
 
     silence = max(later - earlier for earlier, later in pairwise(acknowledged.values()))
     print(f"{fault}, {role}: {silence:.1f} s without a write")
-    assert set(acknowledged) <= set(rented.query(rented.primary(), "select text from entries"))
+    stored = set(rented.query(rented.primary(), "select text from entries"))
+    missing = [number for number, entry in enumerate(acknowledged) if entry not in stored]
+    assert not missing, f"of {len(acknowledged)} entries, {lost} lost {missing}:\n{rented.elections()}"
     assert silence < 40 * BUSY
     assert rented.site(lost).request("/", b"back")[0] == 201
     assert rented.rig[lost].said("getent hosts node0 node1 node2 | wc -l") == "3"

@@ -180,6 +180,9 @@ def config(database: Database, *, paused: bool) -> dict[str, Any]:
         "synchronous_node_count": SYNCHRONOUS,
         # A synchronous standby has all that was acknowledged, however much else the primary has written.
         "maximum_lag_on_failover": 2**62,
+        # A former primary streams its old timeline until it is rewound, and Patroni may then take it for a
+        # synchronous standby.  Its position is ahead, so it would win the next election.
+        "check_timeline": True,
         "max_timelines_history": 100,
         "ignore_slots": [{"type": "logical"}],
         "postgresql": {
