@@ -219,3 +219,18 @@ def test_no_acknowledged_entry_is_lost(rented: Rented, fault: str, role: str) ->
     assert silence < 40 * BUSY
     assert rented.site(lost).request("/", b"back")[0] == 201
     assert rented.rig[lost].said("getent hosts node0 node1 node2 | wc -l") == "3"
+
+
+def test_a_frozen_coordinator_returns_without_erasing_the_primary(rented: Rented) -> None:
+    rented.await_whole()
+    coordinator = HOSTS[int(rented.owner.cluster.status()["coordinator"].removeprefix("node"))]
+    other = rented.rig[next(host for host in HOSTS if host != coordinator)]
+    victim = Victim(rented.rig.hosts[coordinator].cluster, coordinator, ())
+
+    assert FAULTS["machine frozen"].make(victim)
+    try:
+        eventually(lambda: "OFFLINE" in other.sudo("crm_mon -1").out, within=60, what="it is missed")
+    finally:
+        FAULTS["machine frozen"].lift(victim)
+    rented.await_whole()
+    eventually(lambda: "MIXED" not in other.said("crm_mon -1"), within=30, what="the CIB has all attributes")

@@ -19,6 +19,7 @@ from .. import corosync
 from ..fencing.wake import wake_daemons
 from ..sirikata import objects
 from . import rules, settings, status
+from .attributes import Attributes
 from .courier import Courier
 from .disk import Disk
 from .group import Disconnected, Group, Membership
@@ -42,6 +43,7 @@ class Monitor:
     """The loop."""
 
     def __init__(self, disk: Disk) -> None:
+        self._attributes = Attributes()
         self._disk = disk
         self._replica = Replica(disk)
         self._spool = Spool(os.path.dirname(settings.PATH))
@@ -146,6 +148,8 @@ class Monitor:
         self._looked = time.monotonic()
         self._look_took = self._looked - started
         self._update_report(group, ready=found is not None)
+        if found:
+            self._attributes.restore(found, self._looked)
         return found
 
     def _lead(self, group: Group) -> None:

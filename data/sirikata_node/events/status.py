@@ -89,6 +89,7 @@ class Status:
     failures: tuple[Failure, ...] = ()
     fencings: tuple[Fencing, ...] = ()
     unclean: tuple[str, ...] = ()  # the nodes that are lost, and not fenced yet
+    mixed: bool = False  # whether the CIB has no version of a node, or another one than of the others
 
 
 def read() -> Status | None:
@@ -150,6 +151,7 @@ def parse(xml: str) -> Status | None:
         quorate=cluster.quorate,
         fencing=cluster.fencing,
         unclean=tuple(cluster.unclean),
+        mixed=cluster.mixed,
         failures=tuple(map(_failure, failures)),
         fencings=tuple(_fencing(event) for event in cluster.fence_events if event.action != "on"),
     )

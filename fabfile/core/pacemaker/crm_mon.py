@@ -186,6 +186,7 @@ class ClusterStatus:
     halted        all resources are stopped by an option
     fence_events  the latest first
     guests        the remote nodes and bundles of other tools that are online, by name
+    mixed         the online nodes do not all have the same version in the CIB, or some have none
     """
 
     quorate: bool
@@ -201,6 +202,7 @@ class ClusterStatus:
     halted: bool = False
     unready: tuple[Unready, ...] = ()
     guests: tuple[str, ...] = ()
+    mixed: bool = False
 
     @property
     def devices(self) -> tuple[ResourceState, ...]:
@@ -332,6 +334,7 @@ def parse(xml: str) -> ClusterStatus:
         failures.append(failure)
     return ClusterStatus(
         quorate=_yes(dc, "with_quorum"),
+        mixed=_yes(dc, "mixed_version"),
         coordinator=dc.get("name") if _yes(dc, "present") else None,
         fencing=_yes(options, "stonith-enabled"),
         maintenance=_yes(options, "maintenance-mode"),
