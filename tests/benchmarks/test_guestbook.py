@@ -1,4 +1,4 @@
-"""The README's application, by turns with this checkout and an earlier commit, which BENCHMARK_COMMIT names."""
+"""The README's application, by turns with this checkout and the commit that BENCHMARK_COMMIT names."""
 
 import os
 import shutil

@@ -1,6 +1,6 @@
 """Restores the attributes that Pacemaker loses when a frozen coordinator returns without having been fenced.
 
-Its CIB replaces that of the others, and lacks their transient attributes: promotion scores, readiness, and their
+Its CIB replaces that of the others, and lacks their transient attributes: promotion scores, readiness, and
 versions.  pacemaker-attrd still has the values, but writes one only when it changes.
 """
 

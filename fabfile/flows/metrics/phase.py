@@ -109,8 +109,8 @@ def _require_enforced_clients(session: Session) -> None:
     answers = session.answers(nodes, access.can_restrict())
     if unable := [node.name for node in nodes if not answers.get(node.name)]:
         text = (
-            f"systemd cannot filter addresses on {listed(unable)}, as in most containers, so everyone could read"
-            " the metrics. Remove metrics-clients, and reach the exporters by a private network or through SSH"
+            f"systemd cannot filter addresses on {listed(unable)}, as in most containers, so everyone could"
+            " read the metrics. Remove metrics-clients, and reach the exporters by a private network or SSH"
         )
         raise UsageError(Problem("", "metrics_clients", text))
 
