@@ -25,6 +25,18 @@ for _ in range(200):
         raise SystemExit(0)
 raise SystemExit("etcd takes everything")
 """
+# Leaves etcd as it is after the node in the argument has become the primary, and has lost its lease.
+DEPOSE = b"""
+import base64, http.client, json, ssl, sys
+context = ssl.create_default_context(cafile="/etc/sirikata-cluster/etcd/ca.crt")
+context.load_cert_chain("/etc/sirikata-cluster/etcd/node.pem")
+connection = http.client.HTTPSConnection("localhost:12379", context=context)
+encode = lambda text: base64.b64encode(text.encode()).decode()
+sync = {"key": encode("/sirikata/db/sync"), "value": encode(json.dumps({"leader": sys.argv[1]}))}
+changes = [{"request_put": sync}, {"request_delete_range": {"key": encode("/sirikata/db/leader")}}]
+connection.request("POST", "/v3/kv/txn", json.dumps({"success": changes}))
+assert connection.getresponse().status == 200
+"""
 ETCD_QUOTA = "/run/systemd/system/sirikata-etcd.service.d/quota.conf"
 
 
@@ -59,6 +71,15 @@ def undone(server: Server, script: str, undo: str) -> Iterator[None]:
         yield
     finally:
         server.machine.said(undo)
+
+
+def test_a_primary_that_has_missed_its_successor_takes_no_free_leader_key(db: Running) -> None:
+    primary, successor, _ = roles(db)
+    assert successor.machine.sudo(f"python3 - {successor.name}", DEPOSE).exit == 0
+
+    eventually(lambda: db.status()["primary"] == successor.name, within=30, what="the successor leads")
+    assert "not taking the leader key" in primary.machine.said("journalctl -q -u sirikata-patroni@db")
+    db.cluster.ok("up")
 
 
 def test_up_repairs_an_etcd_that_has_run_out_of_space(db: Running) -> None:

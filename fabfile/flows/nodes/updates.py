@@ -76,4 +76,6 @@ def waiting(session: Session, nodes: Sequence[Node]) -> dict[str, list[str]]:
     if session.spec.provider == "local":
         return {}
     question = Question(script("machines/security-updates.sh"), lambda result: result.out.split())
-    return {name: packages for name, packages in session.answers(nodes, question).items() if packages}
+    # A node whose lists have changed answers seconds after the others.
+    answers = session.patient().answers(nodes, question)
+    return {name: packages for name, packages in answers.items() if packages}
