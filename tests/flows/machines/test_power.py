@@ -83,7 +83,7 @@ def test_a_node_leaves_the_cluster_before_it_is_terminated() -> None:
     session: Any = opened(spec(services=(service(stop_timeout=100),)), nodes())
     session.store.update_state(keyed={"id1": "198.18.0.11"})
     assert terminate.terminate_node(session, 1).state == "terminated"
-    ((name, script),) = [each for each in session.remote.scripts if "systemctl stop pacemaker" in each[1]]
+    ((name, script),) = [each for each in session.remote.scripts if "irreversibly pacemaker" in each[1]]
     assert name == "node1"
     assert "seconds=1" in script
     assert session.provider.done == ["terminate node1"]
