@@ -347,7 +347,7 @@ def test_a_host_becomes_a_cluster_and_is_then_as_it_was(own: Rig, home: Home) ->
         home.ok("alerts.test", "alone")
         assert own["db3"].said("cat /run/alert; rm /run/alert") == "this is a test, sent by node0"
         home.ok("metrics.on", "alone")
-        assert f"{own.hosts['db3'].address}:9664" in own["db3"].said("ss -Hltn")
+        assert "127.0.0.1:9664" in own["db3"].said("ss -Hltn"), "its address is not a private one"
     finally:
         end = home.fab("cluster.nodes.terminate", "alone", timeout=1500)
     assert end.exit == 0, end
