@@ -123,6 +123,7 @@ _VARYING = {
     r"\b(web|demo)-[0-9a-f]{4}\b": r"\1-#",
     r"\d{4}-\d\d-\d\dT\d\d:\d\dZ, in \d+ h \d+ min": "TIME",
     r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d": "TIME",
+    r"due at \d{4}-\d\d-\d\d": "due at DAY",
     r"\S+@\S+ ran ": "USER ran ",
     r"corosync\.conf \d+": "corosync.conf #",
     r"(postgresql://\w+):[\w-]+@": r"\1:PASSWORD@",
