@@ -124,6 +124,7 @@ _VARYING = {
     r"\d{4}-\d\d-\d\dT\d\d:\d\dZ, in \d+ h \d+ min": "TIME",
     r"\d{4}-\d\d-\d\d \d\d:\d\d:\d\d": "TIME",
     r"due at \d{4}-\d\d-\d\d": "due at DAY",
+    r"\d+ bytes \d+ ms": "# bytes # ms",
     r"\S+@\S+ ran ": "USER ran ",
     r"corosync\.conf \d+": "corosync.conf #",
     r"(postgresql://\w+):[\w-]+@": r"\1:PASSWORD@",
