@@ -106,7 +106,7 @@ def _require_enforced_clients(session: Session) -> None:
     if not (session.spec.metrics and session.spec.metrics_clients):
         return
     nodes = session.running()
-    answers = session.answers(nodes, access.can_restrict())
+    answers = session.patient().answers(nodes, access.can_restrict())
     if unable := [node.name for node in nodes if not answers.get(node.name)]:
         text = (
             f"systemd cannot filter addresses on {listed(unable)}, as in most containers, so everyone could"
