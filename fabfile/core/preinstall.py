@@ -1,5 +1,8 @@
 """The packages that local nodes have before they boot: data/local/packages.bash."""
 
+import shlex
+
+from .look import Question
 from .postgresql import patroni
 from .spec.cluster import ClusterSpec
 from .spec.database import NO_ADDRESS, VERSIONS
@@ -13,7 +16,7 @@ def installation(spec: ClusterSpec) -> str:
     """
     version = VERSIONS[spec.suite]
     databases = [database for database in spec.databases if database.version in (0, version)]
-    packages = sorted(need.name for need in spec.software.needs if need.kind == "package" and not need.type)
+    packages = _users_packages(spec)
     has_domains = any(service.domains for service in spec.services)
     is_proxied = has_domains or any(database.address == NO_ADDRESS for database in spec.databases)
     if not (databases or packages or is_proxied):
@@ -30,3 +33,14 @@ def installation(spec: ClusterSpec) -> str:
         proxied="yes" if is_proxied else "",
         packages=",".join(packages),
     )
+
+
+def has_database_packages(spec: ClusterSpec) -> Question[bool]:
+    """Whether a node has the packages of a database, and those of the user, which may be extensions."""
+    packages = [f"postgresql-{VERSIONS[spec.suite]}", "patroni", "etcd-server", *_users_packages(spec)]
+    query = shlex.join(["dpkg-query", "--show", "--showformat=${db:Status-Status} ", *packages])
+    return Question(query, lambda done: done.ok and set(done.out.split()) == {"installed"}, checked=False)
+
+
+def _users_packages(spec: ClusterSpec) -> list[str]:
+    return sorted(need.name for need in spec.software.needs if need.kind == "package" and not need.type)

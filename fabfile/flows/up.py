@@ -98,7 +98,7 @@ def phases(run: Run) -> list[Phase[Any]]:
         operators.PHASE,
         access.PHASE,
         *beginnings,
-        membership.phase(_while_puppet_starts(run, early)),
+        membership.phase(_while_puppet_starts(run, early, foundations)),
         names.PHASE,
         puppet.PHASE,
         votes.PHASE,
@@ -134,13 +134,19 @@ def _account(wanted: Wanted) -> list[Phase[Any]]:
     return [account.phase(wanted.databases, has_domains=has_domains)]
 
 
-def _while_puppet_starts(run: Run, early: Phases) -> Callable[[Session], None]:
-    """What new local nodes do while their Puppet server starts: those phases, unless they need Puppet."""
+def _while_puppet_starts(run: Run, early: Phases, foundations: Phases) -> Callable[[Session], None]:
+    """The phases that new local nodes take beside their first Puppet run: those that need nothing from it."""
 
     def apply_early(session: Session) -> None:
-        if not _needs_puppet(session.spec):
-            for phase in early:
-                _apply(run, phase, session.reload())
+        wanted = run.wanted
+        if wanted.databases and wanted_databases.can_precede_puppet(session, wanted):
+            chosen = [*foundations, wanted_databases.additions(wanted.databases, run.added)]
+        elif _needs_puppet(session.spec):
+            chosen = []
+        else:
+            chosen = list(early)
+        for phase in chosen:
+            _apply(run, phase, session.reload())
 
     return apply_early
 

@@ -19,19 +19,26 @@ done <"$stage/folders"
 # Once the folder of environments exists, the server wants this one in it, and cannot create it.
 mkdir -p "$environments/production"
 
+# describe ROOT: for each of the files below it, a line with its checksum and one with its mode and owners.
+describe() {
+  cd "$1" || exit
+  cut -c2- "$stage/files" | xargs -d '\n' sh -c 'sha256sum -z -- "$@" | tr "\0" "\n"; stat -c "%a:%U:%G  %n" -- "$@"' sh 2>/dev/null || :
+}
+(describe /) >"$stage/installed"
+(describe "$stage/root") | grep -Fxvf "$stage/installed" | sed 's|^[^ ]*  |/|' >"$stage/differing"
+
 # Each file is renamed into place: it is always whole, and a request finds the old one or the new one.
-while read -r path; do
-  new=$stage/root$path
-  if cmp -s "$new" "$path" && [ "$(stat -c '%a%U%G' "$new")" = "$(stat -c '%a%U%G' "$path")" ]; then continue; fi
-  if grep -Fqx -- "$path" "$stage/restart"; then mkdir -p "${pending%/*}"; : >"$pending"; fi
-  mkdir -p "${path%/*}"
-  mv -f "$new" "$path"
+if grep -Fxqf "$stage/differing" "$stage/restart"; then mkdir -p "${pending%/*}"; : >"$pending"; fi
+grep -Fxf "$stage/differing" "$stage/files" | while read -r path; do
+  [ -d "${path%/*}" ] || mkdir -p "${path%/*}"
+  mv -f "$stage/root$path" "$path"
   printf 'changed %s\n' "$path"
-done <"$stage/files"
+done
 
 # Files of an older version of the module.
-find "$module" -type f | while read -r path; do
-  if ! grep -Fqx -- "$path" "$stage/files"; then rm -f "$path"; printf 'changed %s\n' "$path"; fi
+find "$module" -type f | grep -Fxvf "$stage/files" | while read -r path; do
+  rm -f "$path"
+  printf 'changed %s\n' "$path"
 done
 
 # Refused requests of this cluster stay there, and keep a valid one of the same name out.

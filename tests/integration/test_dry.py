@@ -55,7 +55,8 @@ def test_no_task_changes_a_cluster_that_runs(
     monkeypatch.chdir(ROOT)
     uid = trixie.id.removeprefix(f"{trixie.name}-")
     dry.prepare(tmp_path)
-    trixie.await_online()  # a member that joins changes the configuration
+    # An earlier test may have rebooted a node.  A member that joins changes the configuration.
+    trixie.ok("up")
     before, files = machines(trixie), [dry.files(trixie.home.path), dry.files(tmp_path)]
     said = {}
     for task in dry.ROWS:

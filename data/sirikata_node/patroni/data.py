@@ -17,6 +17,7 @@ from .server import Server
 
 _LOCATIONS = "select path from pg_tablespace, pg_tablespace_location(oid) path where path like '/%'"
 _RETRY = 5  # seconds; Patroni would try again at once, and each attempt costs the primary a checkpoint
+_POLL = 0.2  # seconds
 
 
 def main(arguments: list[str]) -> int:
@@ -67,7 +68,7 @@ def rewind(data: Path, command: Sequence[str]) -> int:
 
 def _clone(server: Server, connection: str) -> None:
     # pg_basebackup refuses a folder that is not empty, and what is in it may be another server's.
-    locations = server.query(connection, _LOCATIONS)
+    locations = _tablespaces_of_primary(server, connection)
     _mark(server.data, [path for path in locations if not any(Path(path).glob("*"))])
     options = ["--checkpoint=fast", "--no-password"]
     # A standby whose disk is busy with the backup may be silent for longer than a streaming one.
@@ -75,6 +76,18 @@ def _clone(server: Server, connection: str) -> None:
     command = [server.program("pg_basebackup"), f"--pgdata={server.data}", f"--dbname={connection}", *options]
     subprocess.run(command, env=environment, check=True)
     _unmark(server.data)
+
+
+def _tablespaces_of_primary(server: Server, connection: str) -> list[str]:
+    """Wait until the leader has been promoted, which would abort a base backup.  Raises Unavailable."""
+    deadline = time.monotonic() + _RETRY
+    while True:
+        try:
+            return server.query(f"{connection} target_session_attrs=primary", _LOCATIONS)
+        except Unavailable:
+            if time.monotonic() > deadline:
+                raise
+            time.sleep(_POLL)
 
 
 def _marker(data: Path) -> Path:

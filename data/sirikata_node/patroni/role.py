@@ -67,6 +67,9 @@ def _tell_proxy(server: Server, *, primary: bool) -> None:
 
 
 def _is_primary(server: Server, *, was_primary: bool) -> bool:
+    # A promotion removes this file.
+    if not was_primary and (server.data / "standby.signal").exists():
+        return False
     try:
         status, text = server.ask("GET", "/primary")
         return by_patroni(status, json.loads(text).get("role", ""), was_primary=was_primary)

@@ -13,6 +13,7 @@ removed.json                   what was destroyed: traces.py
 import hashlib
 import json
 import shutil
+import threading
 from collections.abc import Callable, Collection, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
@@ -29,6 +30,8 @@ from .home import home, names
 _KIND = "cluster"
 _LISTING = ".objects"
 _CHUNK = 1 << 20  # bytes
+# Phases that run side by side change different fields.
+_state_lock = threading.Lock()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -138,8 +141,9 @@ class Store:
         return files.read_document(self._state, ClusterState) if self._state.exists() else ClusterState()
 
     def update_state(self, **changes: Unpack[StateChanges]) -> ClusterState:
-        state = replace(self.state(), **changes)
-        files.write_document(self._state, state)
+        with _state_lock:
+            state = replace(self.state(), **changes)
+            files.write_document(self._state, state)
         return state
 
     def text(self, name: str) -> str | None:

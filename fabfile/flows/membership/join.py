@@ -1,8 +1,8 @@
 """Make running machines members.  A node needs Puppet before it joins, and fencing as soon as it has."""
 
 from collections.abc import Callable, Sequence
+from concurrent.futures import Future
 
-from ...core.errors import ClusterError
 from ...core.spec.node import Node
 from ...effects.ssh.fan_out import at_once
 from ..corosync import distribute, form, key, link, timing
@@ -18,7 +18,7 @@ from . import add
 def make_members(session: Session, meanwhile: Callable[[Session], None]) -> list[str]:
     """Provision all nodes, and form, repair or enlarge their cluster.  Returns the changes.
 
-    `meanwhile`: what new local nodes do while their Puppet server starts.
+    `meanwhile`: what new local nodes do while their Puppet server starts and their agents run.
     """
     nodes = session.members()
     changed = key.resume(session)
@@ -68,22 +68,26 @@ def _form_while_puppet_starts(
     session: Session, nodes: Sequence[Node], meanwhile: Callable[[Session], None]
 ) -> list[str]:
     """Form a cluster of nodes whose image has Puppet's files: Java takes as long to start as all of this."""
-    failures: list[ClusterError] = []
+    is_formed: Future[bool] = Future()
+
+    def provision_members() -> list[str]:
+        changed = provision.configure(session)
+        # An agent must not meet daemons that are being started.
+        if is_formed.result():
+            changed += provision.apply(session, session.living())
+        return changed
 
     def form_and_run_phases() -> list[str]:
-        changed = form.form(session, nodes)
-        changed += fencing.reconcile_fencing(session)
         try:
-            meanwhile(session)
-        except ClusterError as error:
-            failures.append(error)  # a broken service must not leave the nodes without Puppet
+            changed = form.form(session, nodes)
+            changed += fencing.reconcile_fencing(session)
+        except BaseException:
+            is_formed.set_result(False)
+            raise
+        is_formed.set_result(True)
+        meanwhile(session)
         return changed
 
     provision.place(session, nodes)
-    jobs = [lambda: provision.configure(session), form_and_run_phases]
-    configured, formed = at_once(jobs, lambda job: job())
-
-    applied = provision.apply(session, session.living())
-    if failures:
-        raise failures[0]
-    return configured + applied + formed
+    provisioned, formed = at_once([provision_members, form_and_run_phases], lambda job: job())
+    return provisioned + formed

@@ -4,20 +4,23 @@ from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
 
+from ...core import preinstall
 from ...core.clusterfile import plan as edits
 from ...core.clusterfile.edits import completed, unset
 from ...core.clusterfile.plan import BackUp, PutDatabase, RestartDatabase
+from ...core.clusterfile.wanted import Wanted
 from ...core.look import Question
 from ...core.postgresql import status
 from ...core.postgresql.status import DatabaseView, Sight
 from ...core.preview import Step, of_kind
 from ...core.spec.cluster import ClusterSpec
-from ...core.spec.database import Database
+from ...core.spec.database import NO_ADDRESS, Database
 from ...core.spec.node import Node
 from ...core.spec.service import database_of
 from ..facts import pacemaker, postgresql
 from ..phase import Phase, edit
 from ..session import Session
+from ..software import phase as software
 from . import add, backups, recovery, remove, restart, views
 from . import phase as repairs
 
@@ -124,6 +127,23 @@ def additions(entries: Sequence[Database], added: Added) -> Phase[Facts]:
         forecast=lambda session: plan(entries, session.spec, _gather_early(session)),
         predict=predict,
     )
+
+
+def can_precede_puppet(session: Session, wanted: Wanted) -> bool:
+    """Whether the first databases of a cluster need nothing from its first Puppet run.
+
+    A database may need any of the user's software.  Without an address it needs the proxy, whose files a node
+    gets only with its certificate.
+    """
+    spec = session.spec
+    entries = [completed(spec, entry) for entry in wanted.databases or ()]
+    if not software.is_blank(session) or spec.types or wanted.software != spec.software:
+        return False
+    if any(entry.address == NO_ADDRESS for entry in entries):
+        return False
+
+    answers = session.ask(session.running(), preinstall.has_database_packages(spec))
+    return all(answer is True for answer in answers.values())
 
 
 def removals(entries: Sequence[Database]) -> Phase[None]:
