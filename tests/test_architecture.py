@@ -140,6 +140,8 @@ DOORS = {
         | {"effects/waiting.py", "tasks/show/progress.py", "tasks/show/lines.py"}
         # The dashboard's queries and its server run beside each other.
         | {"effects/feed.py", "effects/web.py"}
+        # Phases that run side by side update the state.
+        | {"effects/store/store.py"}
         # What a thread raises.
         | {"console/hooks.py"},
     ),

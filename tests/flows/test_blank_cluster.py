@@ -6,13 +6,17 @@ from dataclasses import replace
 import pytest
 
 from fabfile.core import preinstall
+from fabfile.core.clusterfile.wanted import Wanted
+from fabfile.core.result import Result
 from fabfile.core.spec.database import Database
 from fabfile.core.spec.service import Service
 from fabfile.core.spec.software import Need, Software
+from fabfile.flows.postgresql.edits import can_precede_puppet
 from fabfile.flows.software.phase import before_puppet
-from tests.builders import spec
+from tests.builders import node, spec
 
 from .fakes import opened
+from .scripted import scripted
 
 WANTED = Software(needs=(Need("package", "jq"), Need("user", "app"), Need("class", "mine")))
 WEB = Service("web", "/bin/true")
@@ -55,3 +59,25 @@ def test_clusters_with_the_same_packages_share_a_layer() -> None:
 def test_only_a_database_without_an_address_brings_the_proxy(address: str, proxied: str) -> None:
     cluster = spec(databases=(Database(id="db", address=address),))
     assert f"proxied={proxied}\n" in preinstall.installation(cluster)
+
+
+PACKAGES = Software(needs=(Need("package", "jq"),))
+DATABASE = Database(id="db", address="auto")
+INSTALLED = Result(0, "installed " * 4, "")
+
+
+@pytest.mark.parametrize(
+    ("software", "database", "packages", "is_early"),
+    [
+        (PACKAGES, DATABASE, INSTALLED, True),
+        (PACKAGES, DATABASE, Result(1, "installed " * 3, "no packages found matching jq"), False),
+        (PACKAGES, DATABASE, Result(0, "installed " * 3 + "not-installed", ""), False),
+        (PACKAGES, replace(DATABASE, address="none"), INSTALLED, False),
+        (replace(PACKAGES, code="puppet"), DATABASE, INSTALLED, False),
+    ],
+)
+def test_a_database_precedes_puppet_only_if_it_needs_nothing_from_it(
+    software: Software, database: Database, packages: Result, is_early: bool
+) -> None:
+    session, _ = scripted(spec(software=PACKAGES), [node(0)], {"dpkg-query": packages})
+    assert can_precede_puppet(session, Wanted(software=software, databases=[database])) == is_early

@@ -62,10 +62,24 @@ def test_on_a_terminal_steps_and_nodes_are_redrawn_and_a_done_step_stays() -> No
     with report.step("boot [the machines]"):
         report.node("node0", "starting\nmore")
         with report.step("wait"):
-            report.node("node0", "up")
-        report.warn("careful")
+            report.warn("careful")
+        report.node("node0", "up")
     report.note("done")
     said = drawn.getvalue()
     for words in ("boot [the machines]", "node0  up", "✓", "warning: careful", "done"):
         assert words in said
     assert said.rstrip().endswith("done")
+
+
+def test_a_step_erases_no_line_that_was_printed_before_it() -> None:
+    cursor_up = "\x1b[1A"
+    drawn = io.StringIO()
+    report = LiveReport(Console(file=drawn, force_terminal=True, width=80))
+    with report.step("boot"):
+        for index in range(3):
+            report.node(f"node{index}", "starting")
+    report.note("the password")
+    with report.step("wait"):
+        pass
+    before_the_step = drawn.getvalue().partition("the password")[2].partition("wait")[0]
+    assert cursor_up not in before_the_step

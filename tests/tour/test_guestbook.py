@@ -66,6 +66,12 @@ def append(path: Path, text: str) -> None:
     path.write_text(path.read_text() + text)
 
 
+def test_no_standby_needs_a_second_attempt_to_clone_the_primary(alice: Checkout) -> None:
+    for index in range(3):
+        log = alice.cluster.machine(index).said("journalctl --unit=sirikata-patroni@db --no-pager")
+        assert "cannot be cloned" not in log
+
+
 def test_a_second_home_has_an_empty_plan(alice: Checkout) -> None:
     assert alice.colleague("bob").steps() == []
 

@@ -2,8 +2,9 @@
 
 import threading
 import time
-from collections.abc import Callable, Hashable, Sequence
+from collections.abc import Callable, Hashable, Iterator, Sequence
 from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
+from contextlib import contextmanager
 from contextvars import copy_context
 from typing import Any, TypeVar
 
@@ -123,6 +124,28 @@ def until_one_succeeds(nodes: Sequence[Node], function: Callable[[Node], object]
         if any(finished.exception() is None for finished in done):
             return True
     return False
+
+
+class Milestone:
+    """A point in one function of at_once(), for which another one waits."""
+
+    def __init__(self) -> None:
+        self._ended = threading.Event()
+        self._is_reached = False
+
+    @contextmanager
+    def reaching(self) -> Iterator[None]:
+        """The work up to the milestone."""
+        try:
+            yield
+            self._is_reached = True
+        finally:
+            self._ended.set()
+
+    def wait(self) -> bool:
+        """Wait for the end of that work.  Returns whether it has succeeded."""
+        self._ended.wait()
+        return self._is_reached
 
 
 def at_once(items: Sequence[S], function: Callable[[S], T], *, max_workers: int = 32) -> list[T]:

@@ -1,10 +1,9 @@
 """Make running machines members.  A node needs Puppet before it joins, and fencing as soon as it has."""
 
 from collections.abc import Callable, Sequence
-from concurrent.futures import Future
 
 from ...core.spec.node import Node
-from ...effects.ssh.fan_out import at_once
+from ...effects.ssh.fan_out import Milestone, at_once
 from ..corosync import distribute, form, key, link, timing
 from ..facts import corosync
 from ..fencing import setup as fencing
@@ -68,23 +67,19 @@ def _form_while_puppet_starts(
     session: Session, nodes: Sequence[Node], meanwhile: Callable[[Session], None]
 ) -> list[str]:
     """Form a cluster of nodes whose image has Puppet's files: Java takes as long to start as all of this."""
-    is_formed: Future[bool] = Future()
+    formation = Milestone()
 
     def provision_members() -> list[str]:
         changed = provision.configure(session)
         # An agent must not meet daemons that are being started.
-        if is_formed.result():
+        if formation.wait():
             changed += provision.apply(session, session.living())
         return changed
 
     def form_and_run_phases() -> list[str]:
-        try:
+        with formation.reaching():
             changed = form.form(session, nodes)
             changed += fencing.reconcile_fencing(session)
-        except BaseException:
-            is_formed.set_result(False)
-            raise
-        is_formed.set_result(True)
         meanwhile(session)
         return changed
 

@@ -15,7 +15,7 @@ from ...core.report import Report
 
 if TYPE_CHECKING:
     from rich.console import Console
-    from rich.progress import TaskID
+    from rich.progress import Progress, TaskID
 
 VERBOSE = "SIRIKATA_CLUSTER_VERBOSE"
 # Seconds after which a step is announced, so that a log shows what a long command waits for.
@@ -97,45 +97,56 @@ class LiveReport:
     """The current steps and the activity of each node, redrawn in place; finished steps leave a line."""
 
     def __init__(self, console: "Console") -> None:
+        self._console = console
+        self._is_unicode = console.encoding.startswith("utf")
+        self._done = "✓" if self._is_unicode else "done:"
+        self._shown = self._new_display()
+        self._lock = threading.Lock()
+        self._steps: list[TaskID] = []
+        self._nodes: dict[str, TaskID] = {}
+
+    def _new_display(self) -> "Progress":
         from rich.progress import Progress, SpinnerColumn, TextColumn, TimeElapsedColumn
 
-        unicode = console.encoding.startswith("utf")
-        self._done = "✓" if unicode else "done:"
-        spinner = SpinnerColumn("dots" if unicode else "line")
+        spinner = SpinnerColumn("dots" if self._is_unicode else "line")
         columns = (spinner, TextColumn("{task.description}", markup=False), TimeElapsedColumn())
-        self._shown = Progress(*columns, console=console, transient=True)
-        self._lock = threading.Lock()
-        self._steps, self._nodes = list["TaskID"](), dict[str, "TaskID"]()
+        # Results that are printed beside a step appear above it, unless they go to a file.
+        return Progress(*columns, console=self._console, transient=True, redirect_stdout=sys.stdout.isatty())
 
     @contextmanager
     def step(self, title: str) -> Iterator[None]:
         from rich.text import Text
 
         title = _fit(title)
-        started, step = time.monotonic(), self._shown.add_task(title, total=None)
+        started = time.monotonic()
         with self._lock:  # several threads may run steps at once
+            step = self._shown.add_task(title, total=None)
             self._steps.append(step)
             self._shown.start()
         try:
             yield
             taken = f"{time.monotonic() - started:.1f} s"
-            self._shown.console.print(Text.assemble((self._done, "green"), f" {title} ", (taken, "dim")))
+            self._console.print(Text.assemble((self._done, "green"), f" {title} ", (taken, "dim")))
         finally:
             with self._lock:
                 self._steps.remove(step)
                 self._shown.remove_task(step)
-                if not self._steps:
+                if self._steps:
+                    # The activities may be those of this step, and another step may go on for long.
+                    for activity in self._nodes.values():
+                        self._shown.remove_task(activity)
+                else:
                     self._shown.stop()
-                    for node in self._nodes.values():
-                        self._shown.remove_task(node)
-                    self._nodes.clear()
+                    # A display that is started again erases as many lines as it had, whatever they say now.
+                    self._shown = self._new_display()
+                self._nodes.clear()
 
     def node(self, name: str, text: str) -> None:
         said = f"  {name}  {_fit(text)}"
         with self._lock:
             if name not in self._nodes:
                 self._nodes[name] = self._shown.add_task(said, total=None)
-        self._shown.update(self._nodes[name], description=said)
+            self._shown.update(self._nodes[name], description=said)
 
     def note(self, text: str) -> None:
         self._say(text)
@@ -146,7 +157,7 @@ class LiveReport:
     def _say(self, text: str, style: str = "") -> None:
         from rich.text import Text
 
-        self._shown.console.print(Text(printable(bounded(streams.named(text), PROBLEM)), style=style))
+        self._console.print(Text(printable(bounded(streams.named(text), PROBLEM)), style=style))
 
 
 def _fit(text: str) -> str:
@@ -162,4 +173,5 @@ def reporter() -> Report:
         return PlainReport()
     from rich.console import Console  # `fab --list` does not need a table library
 
-    return LiveReport(Console(stderr=True))
+    # The terminal wraps long lines, so that commands and URLs can be copied.
+    return LiveReport(Console(stderr=True, soft_wrap=True))
