@@ -71,7 +71,7 @@ def adopt(
         place = "on this host" if described.provider == "local" else "on those hosts"
         raise NotFound(
             f"no machine {place} has the specification of {cluster_id or known_id or repr(store.name)}. If an"
-            f" earlier version has created it, first run in its home: fab up {store.name}"
+            f" earlier version has created it, first run on that computer: fab up {store.name}"
         )
     found_id = spec_of(record).id
     other_ids = [given for given in (known_id, cluster_id) if given and given != found_id]

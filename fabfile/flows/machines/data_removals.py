@@ -82,7 +82,7 @@ def leave_note(session: Session, cluster_id: str, waiting: Sequence[Removal]) ->
         session.provider.leave_note(cluster_id, stored.to_text(waiting) if waiting else "")
     except ClusterError as error:
         # An older IAM policy must not keep `down` from ending machines that cost money.
-        text = f"the note that tells other homes of saved data was not updated ({error})"
+        text = f"the note that tells other operators of saved data was not updated ({error})"
         if waiting:
             name = session.spec.name
             text += f". They may start the services without their data, so run here next: fab up {name}"

@@ -32,11 +32,11 @@ def obstacle(session: Session, folder: Folder, removal: Removal | None) -> str:
     """Why this home could not give a new machine the data of a folder; empty if it could, or need not."""
     if removal and not removal.archive:
         return ""
-    go_there = f"run in that home: fab up {session.spec.name}"
+    go_there = f"let that operator run: fab up {session.spec.name}"
     if removal is None or folder in data_removals.seen_in_use(session):
         return (
-            f"{node_name(folder.index)} has no machine, and no archive of them is known here. If another home"
-            f" has removed the machine, {go_there}"
+            f"{node_name(folder.index)} has no machine, and no archive of them is known here. If another"
+            f" operator has removed the machine, {go_there}"
         )
     path = stored.archive_path(session.store, removal)
     if not path.exists():
@@ -125,8 +125,8 @@ def supersede_namesakes(session: Session, *, delete_data: bool) -> None:
         for removal in removals:
             text = (
                 f"the cluster {cluster_id} is down, and the data of {removal.service} are saved in"
-                f" {removal.archive}. Run in that home: fab up {session.spec.name}. If they are lost, create"
-                " a new cluster without them: fab up --file=FILE --delete-data"
+                f" {removal.archive}. With that state directory, run: fab up {session.spec.name}. If they are"
+                " lost, create a new cluster without them: fab up --file=FILE --delete-data"
             )
             problems.append(Problem("", "delete_data", text))
     if problems:

@@ -42,7 +42,7 @@ def check(session: Session, machines: Sequence[Node]) -> list[Step]:
         try:
             if not _awaits_archive(session, node, removals.get(folder)):
                 _warn_of_omissions(session, node, service_id, folder)
-                steps.append(Step(service_id, f"stop it, and save {folder} in this home"))
+                steps.append(Step(service_id, f"stop it, and save {folder} on this computer"))
         except ClusterError as error:
             obstacle = f"they cannot be read ({error}). Correct that first"
             problems.append(_refusal(session, service_id, folder, obstacle))

@@ -173,7 +173,7 @@ def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
         )
     for database_id in facts.lost:
         lines.append(
-            f"the machines of {spec.name} have no data of the database {database_id}. To create it anew,"
+            f"the machines of {spec.name} have no data of the database {database_id}. To create it again,"
             f" empty: fab postgresql.add {spec.name} {database_id}; to forget it: fab postgresql.remove"
             f" {spec.name} {database_id} --delete-data"
         )

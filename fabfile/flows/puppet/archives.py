@@ -108,7 +108,7 @@ def retrieve(session: Session) -> None:
                     _download(session, sha256, held[sha256])
     except ClusterError as error:
         names = list(dict.fromkeys(subjects[sha256] for sha256 in lacking))
-        session.report.warn(f"this home lacks the files of {listed(names)}: {error}")
+        session.report.warn(f"this computer lacks the files of {listed(names)}: {error}")
 
 
 def _download(session: Session, sha256: str, size: int) -> None:

@@ -52,8 +52,8 @@ def on_this_host(name: str, cluster_id: str = "") -> Record | None:
     if record := lock.newest(lock.parse(output) for output in outputs):
         return record
     raise ClusterError(
-        f"the cluster {ids[0]} is on this host, but no running machine of it has its specification. In the"
-        f" home that created it: fab up {name}; or, to remove it: fab local.purge {ids[0]}"
+        f"the cluster {ids[0]} is on this host, but no running machine of it has its specification. With"
+        f" the state directory that created it: fab up {name}; or, to remove it: fab local.purge {ids[0]}"
     )
 
 
@@ -70,7 +70,7 @@ def install(session: Session, record: Record) -> Session:
 def replace_home(session: Session, replica: Replica, record: Record) -> None:
     """Install a record.  Files that no machine has ever received may be the only copy, so they are kept."""
     if folder := replica.keep_unshared():
-        session.report.warn(f"the cluster's files replace those of this home, which are now in {folder}")
+        session.report.warn(f"the cluster's files replace those on this computer, which are now in {folder}")
     replica.install(record, session.spec)
 
 

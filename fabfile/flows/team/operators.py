@@ -57,7 +57,7 @@ def remove(session: Session, name: str) -> None:
     elif session.store.secret("ssh_key") is None:
         wanted = replace(spec, revoked=(*spec.revoked, _creator_key(session)))
     else:
-        raise UsageError(f"this home logs in with the key of the {CREATOR}. Revoke it from another home")
+        raise UsageError(f"you log in with the key of the {CREATOR}. Let another operator revoke it")
     _change(session, wanted, Step(name, "revoke its key"))
 
 
