@@ -3,6 +3,7 @@
 import hashlib
 import io
 import json
+import re
 import tarfile
 import threading
 from collections.abc import Iterator
@@ -45,7 +46,7 @@ def test_a_deployment_switches_one_copy_at_a_time_only_once_and_can_be_rolled_ba
     (web.folder / ".env").write_text("KEY=1")
     with traffic(web.url) as clients:
         done = succeeded(web.deploy())
-    assert done.err.count("migrate web on") == 2, "one step, with its beginning and its end"
+    assert len(re.findall(r"migrate web on node\d: done", done.err)) == 1
     assert clients.releases == {former, web.current()}
     assert len(clients.failed) < len(clients.answered) / 10
     web.await_current_everywhere()
