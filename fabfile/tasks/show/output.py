@@ -15,6 +15,7 @@ if TYPE_CHECKING:
 
 # Columns whose cells people copy.
 _NEVER_FOLDED = ("address", "public address")
+_UNLIMITED = 10_000_000  # columns
 
 
 def line(sentence: str) -> None:
@@ -74,6 +75,13 @@ def table(
     return drawn
 
 
+def fits(part: "RenderableType") -> bool:
+    """Whether a table is narrow enough for stdout without folding a cell."""
+    drawn = console()
+    unlimited = drawn.options.update_width(_UNLIMITED)
+    return drawn.measure(part, options=unlimited).maximum <= drawn.width
+
+
 def present(*parts: "RenderableType") -> None:
     """Print tables and lines: as wide as the terminal, elsewhere as wide as needed."""
     drawn = console()
@@ -97,4 +105,4 @@ def console() -> "Console":
     if sys.stdout.isatty():
         return Console(highlight=False)
     # No cell is folded.  Both are given, since rich otherwise looks for a size, for example in COLUMNS.
-    return Console(highlight=False, width=10_000_000, height=25)
+    return Console(highlight=False, width=_UNLIMITED, height=25)

@@ -8,8 +8,9 @@ from invoke.exceptions import Exit
 from rich.filesize import decimal
 
 from ...console import streams
+from ...core.printable import printable_line
 from ...core.services.logs import merged
-from .output import document, line, results, table
+from .output import document, fits, line, results, shown, table
 
 if TYPE_CHECKING:
     from rich.console import RenderableType
@@ -20,10 +21,18 @@ if TYPE_CHECKING:
 
 
 def listed(found: "Sequence[ServiceView]") -> "RenderableType":
-    """A table of services."""
-    rows = [(s.id, s.condition, s.node or "-") for s in found]
-    more = {"address": [s.address for s in found], "command": [s.command for s in found]}
-    return table(("service", "state", "node"), rows, more)
+    """A table of services.  If it is wider than the terminal, their commands stand below it."""
+    from rich.console import Group
+
+    columns = ("service", "state", "node")
+    rows = [(view.id, view.condition, view.node or "-") for view in found]
+    addresses = {"address": [view.address for view in found]}
+    whole = table(columns, rows, addresses | {"command": [view.command for view in found]})
+    if fits(whole):
+        return whole
+
+    commands = [printable_line(f"{view.id}: {view.command}") for view in found if view.command]
+    return Group(table(columns, rows, addresses), *shown(["", *commands]))
 
 
 def service(found: "ServiceView", *, as_json: bool = False, verdict: bool = False) -> None:

@@ -1,0 +1,42 @@
+"""The table of services on a terminal."""
+
+import io
+import re
+import sys
+
+import pytest
+
+from fabfile.core.pacemaker.views import ServiceView
+from fabfile.tasks.show import output, services
+
+WEB = ServiceView(
+    id="web",
+    state="running",
+    node="node0 node1 node2",
+    address="https://guestbook.example.org",
+    command="/usr/bin/gunicorn --bind 127.0.0.1:8000 app:app",
+)
+
+
+class Terminal(io.StringIO):
+    def isatty(self) -> bool:
+        return True
+
+
+def rows_at(columns: int) -> list[list[str]]:
+    """The cells of the lines below the heading."""
+    terminal = Terminal()
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setenv("COLUMNS", str(columns))
+        patch.setenv("TERM", "xterm")
+        patch.setattr(sys, "stdout", terminal)
+        output.present(services.listed([WEB]))
+    return [re.split(r" {2,}", line.strip()) for line in terminal.getvalue().splitlines()[2:]]
+
+
+def test_a_wide_terminal_has_the_command_in_the_row_of_its_service() -> None:
+    assert rows_at(120) == [["web", "running", WEB.node, WEB.address, WEB.command]]
+
+
+def test_at_80_columns_neither_the_address_nor_the_command_is_folded() -> None:
+    assert rows_at(80) == [["web", "running", WEB.node, WEB.address], [""], [f"web: {WEB.command}"]]
