@@ -2,6 +2,7 @@
 
 import os
 import secrets
+from functools import cache
 
 from cryptography.exceptions import UnsupportedAlgorithm
 from cryptography.hazmat.primitives.asymmetric import ec, ed25519
@@ -84,6 +85,7 @@ def bootstrap_host_key() -> tuple[bytes, bytes]:
     return _pair(ec.generate_private_key(ec.SECP256R1()))
 
 
+@cache  # a command checks the key before each query of the nodes
 def public_line(private: bytes) -> bytes:
     """The public line of a private key in OpenSSH's format.  Raises ValueError if it has none."""
     try:
