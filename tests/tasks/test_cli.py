@@ -240,6 +240,13 @@ def test_an_existing_cluster_is_not_brought_up_as_another(fab: Fab) -> None:
     assert json.loads(fab("cluster.show", "demo", "--json").stdout)["spec"]["size"] == 3
 
 
+def test_a_cluster_is_shown_with_the_id_that_a_colleague_needs_to_adopt_it(fab: Fab) -> None:
+    fab("local.create", "demo", "3")
+    uid = json.loads(fab("cluster.show", "demo", "--json").stdout)["spec"]["uid"]
+    rows = [row.split() for row in fab("cluster.show", "demo").stdout.splitlines()]
+    assert ["id", f"demo-{uid}"] in rows
+
+
 def test_a_pipeline_stops_at_the_first_failure(fab: Fab) -> None:
     done = fab("local.create", "demo", "3", "cluster.show", "nope", "local.create", "other", "3")
     assert done.returncode == 2

@@ -45,7 +45,7 @@ def described(found: "Inventory", *, as_json: bool = False) -> None:
     if as_json:
         document({"spec": spec, "machines": None if machines is None else _machines(found)})
         return
-    facts = _options(spec)
+    facts = [("id", spec.id), *_options(spec)]
     facts.append(("services", ", ".join(service.id for service in spec.services) or "none"))
     if typed := [f"{node_name(index)} {kind}" for index, kind in enumerate(spec.types) if kind != DEFAULT]:
         facts.append(("types", ", ".join(typed)))
