@@ -68,6 +68,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     "jobs": ("test_jobs.py",),
     "cluster-file": ("test_cluster_file.py",),
     "postgresql-troubles": ("test_postgresql_troubles.py",),
+    "postgresql-returns": ("test_returning_primary.py",),
     "postgresql-membership": ("test_postgresql_membership.py",),
     "restore": (
         "test_restore_after_down.py",

@@ -246,6 +246,13 @@ def test_a_patroni_that_ignores_the_replaced_method_does_not_start(db: Running) 
     db.await_whole()
 
 
+def test_a_version_of_patroni_that_was_not_tested_is_named(db: Running) -> None:
+    standby = roles(db)[1]
+    source = "/usr/lib/python3/dist-packages/patroni/version.py"
+    with undone(standby, f"sed -i.kept s/4.0.7/4.0.99/ {source}", f"mv {source}.kept {source}"):
+        assert f"Patroni 4.0.99 on {standby.name} was not tested" in db.status()["warnings"][0]
+
+
 def test_the_address_returns_when_pacemaker_forgets_the_promotion_score(db: Running) -> None:
     primary = roles(db)[0]
     score = f"crm_attribute --promotion=db --node={primary.name} --lifetime=reboot"

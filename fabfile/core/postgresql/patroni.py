@@ -3,12 +3,14 @@
 "Dynamic Configuration Settings" and "Replication modes" in Patroni's manual.
 """
 
+import hashlib
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
 from ..look import Question
+from ..report import listed
 from ..result import Result
 from ..spec.database import LOCALE, Database
 from ..spec.node import Node
@@ -22,6 +24,8 @@ ALERT = "/usr/local/lib/sirikata-cluster/patroni-alert"
 SYNCHRONOUS = 2
 # Stands for the last primary where it is not known, so that Patroni elects none.
 NOBODY = "nobody"
+# The versions in Debian 12 and 13, whose code was read and tested with data/programs/patroni/launcher.py.
+TESTED = ("3.0.2", "4.0.7")
 
 # Patroni passes these on PostgreSQL's command line, and takes them only from etcd.
 _SHARED = (
@@ -30,6 +34,7 @@ _SHARED = (
 )  # fmt: skip
 # As many as a cluster can have nodes, and base backups that run meanwhile.
 _SENDERS = "72"
+_LAUNCHER = "patroni/launcher.py"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -60,6 +65,8 @@ class Server:
     listening    all TCP ports in use on the node
     files        checksums, by path
     disk, free   the size of the file system of its data and the free space there, in MiB; 0 if unknown
+    patroni      the version of Patroni that is installed
+    outdated     whether its Patroni runs, and was started by another launcher than today's
     """
 
     installed: bool = False
@@ -74,6 +81,8 @@ class Server:
     files: Mapping[str, str] = field(default_factory=dict)
     disk: int = 0
     free: int = 0
+    patroni: str = ""
+    outdated: bool = False
 
     @property
     def wal_limit(self) -> int:
@@ -142,6 +151,7 @@ def files(
         held=held,
     )
     assignments = "".join(f"{name}={value}\n" for name, value in known.items())
+    unit = render("patroni/patroni.service.j2", **values, launcher=_launcher_checksum())
     return {
         f"/etc/sirikata-cluster/postgresql/{database.id}": (assignments, 0o644),
         f"{folder}/patroni/patroni.yml": (configuration, 0o600),
@@ -151,13 +161,29 @@ def files(
         f"{folder}/ca.crt": (secrets.authority, 0o644),
         f"{folder}/node.pem": (secrets.node, 0o600),
         f"{folder}/server.pem": (secrets.server, 0o600),
-        f"{units}/sirikata-patroni@.service": (render("patroni/patroni.service.j2", **values), 0o644),
+        f"{units}/sirikata-patroni@.service": (unit, 0o644),
         f"{units}/sirikata-patroni-monitor@.service": (text("patroni/monitor.service"), 0o644),
         "/usr/lib/ocf/resource.d/sirikata/patroni": (program("patroni/agent"), 0o755),
         "/usr/local/lib/sirikata-cluster/patroni/pg_rewind": (program("patroni/pg_rewind"), 0o755),
-        "/usr/local/lib/sirikata-cluster/patroni/patroni": (program("patroni/patroni"), 0o755),
+        "/usr/local/lib/sirikata-cluster/patroni/patroni": (program(_LAUNCHER), 0o755),
         ALERT: (program("patroni/alert"), 0o755),
     }
+
+
+def _launcher_checksum() -> str:
+    return hashlib.sha256(program(_LAUNCHER).encode()).hexdigest()
+
+
+def version_warnings(servers: Mapping[str, Server]) -> list[str]:
+    """A sentence for each installed version of Patroni that was not tested.  `servers` are by node."""
+    sentences = []
+    for version in sorted({server.patroni for server in servers.values()} - {"", *TESTED}):
+        nodes = [name for name, server in servers.items() if server.patroni == version]
+        sentences.append(
+            f"Patroni {version} on {listed(nodes)} was not tested, and may lose acknowledged writes when a"
+            f" former primary returns. Install Patroni {' or '.join(TESTED)}, or upgrade sirikata-cluster"
+        )
+    return sentences
 
 
 def config(database: Database, *, paused: bool) -> dict[str, Any]:
@@ -215,6 +241,7 @@ def question(database: Database) -> Question[Server]:
         version=database.version,
         programs=programs,
         locales=locales(database),
+        launcher=_launcher_checksum(),
     )
     return Question(look, _server)
 
@@ -234,4 +261,6 @@ def _server(done: Result) -> Server:
         files=answers.checksums(values["file"]),
         disk=int("".join(values["disk"]) or 0),
         free=int("".join(values["free"]) or 0),
+        patroni="".join(values["patroni"]),
+        outdated=bool(values["outdated"]),
     )

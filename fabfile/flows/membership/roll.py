@@ -58,6 +58,7 @@ def roll(session: Session, work: Work, *, on: int | None = None, hear: Hear | No
     for node in nodes:
         _roll_node(session, node, work, hear, f"fab cluster.roll {session.spec.name} {work.option}{alone}")
     member.run(session, session.running(), mark_script([node.name for node in chosen.nodes], ""))
+    databases.warn_of_versions(session)
     return [node.name for node in nodes]
 
 

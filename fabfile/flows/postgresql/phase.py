@@ -6,15 +6,16 @@ from typing import Any
 
 from ...core.look import Question
 from ...core.postgresql import answers, etcd, extensions, resources, status
-from ...core.postgresql.patroni import question
+from ...core.postgresql.patroni import Server, question, version_warnings
 from ...core.preview import Step
+from ...core.report import listed
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.database import Database
 from ...core.spec.node import Node
 from ..facts import pacemaker, patroni, postgresql
 from ..phase import Phase
 from ..session import Session
-from . import copies, placement, recovery, servers
+from . import copies, placement, recovery, relaunch, servers
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -31,6 +32,8 @@ class DatabaseFacts:
     scored       the nodes with a permanent promotion score
     sticky       whether its address cannot leave a node that was never promoted
     extensions   the extensions that it uses and that are not installed, by node
+    servers      what each node has of it
+    restartable  whether its servers can restart, one at a time, while it takes writes
     """
 
     started: bool = True
@@ -43,6 +46,13 @@ class DatabaseFacts:
     scored: Sequence[str] = ()
     sticky: bool = False
     extensions: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    servers: Mapping[str, Server] = field(default_factory=dict)
+    restartable: bool = True
+
+    @property
+    def unpatched(self) -> list[str]:
+        """The nodes whose Patroni runs without today's repairs."""
+        return [name for name, server in self.servers.items() if server.outdated]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -122,6 +132,8 @@ def _gather_database(session: Session, database: Database) -> DatabaseFacts:
         scored=[node.name for node in placement.permanently_scored(session, database)],
         sticky=resources.address_can_stick(cib, database),
         extensions=session.answers(session.running(), extensions.question(database)),
+        servers=patroni.servers(session, database),
+        restartable=relaunch.is_possible(session, database),
     )
 
 
@@ -146,6 +158,9 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
             steps.append(Step(database_id, "wait for a primary"))
         elif database.read_only:
             steps.append(Step(database_id, "wait for a standby that confirms its writes"))
+        if database.unpatched and database.restartable:
+            action = f"restart Patroni on {listed(database.unpatched)}, one at a time, to load its repairs"
+            steps.append(Step(database_id, action, effect="restart"))
     return steps
 
 
@@ -166,6 +181,13 @@ def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
     lines = []
     for database_id, database in facts.databases.items():
         lines += extensions.warnings(spec.name, database_id, database.extensions)
+        lines += version_warnings(database.servers)
+        if database.unpatched:
+            lines.append(
+                f"Patroni on {listed(database.unpatched)} runs without its latest repairs, so {database_id}"
+                " can lose acknowledged writes. To load them, end any maintenance, and once all servers are"
+                f" current: fab up {spec.name}"
+            )
     for database_id in facts.unconverted:
         lines.append(
             f"{database_id} is not converted to Patroni, and can lose acknowledged writes if two faults"
@@ -188,8 +210,11 @@ def apply(session: Session, steps: Sequence[Step]) -> list[str]:
         changed += copies.start(session, database)
         placement.drop_permanent_scores(session, database)
         placement.unstick_address(session, database)
+    restarting = {step.subject for step in steps if step.effect == "restart"}
     for database in databases:
         copies.wait(session, database)
+        if database.id in restarting:
+            relaunch.restart_outdated(session, database)
     return changed
 
 

@@ -6,6 +6,7 @@ from datetime import UTC, datetime
 from ...core.errors import ClusterError, NotFound, UsageError
 from ...core.postgresql import etcd, extensions, timelines
 from ...core.postgresql.backup_status import with_backups
+from ...core.postgresql.patroni import version_warnings
 from ...core.postgresql.repository import Repository
 from ...core.postgresql.status import DatabaseView
 from ...core.spec.database import Database
@@ -85,6 +86,7 @@ def _with_election(session: Session, database: Database) -> DatabaseView:
     warnings = [f"{problem}. To repair it: fab up {name}" for problem in problems]
     missing = session.patient().answers(patroni.responsive(session), extensions.question(database))
     warnings += extensions.warnings(name, database.id, missing)
+    warnings += version_warnings(patroni.servers(session, database))
     return replace(view, warnings=(*view.warnings, *warnings))
 
 

@@ -1,6 +1,7 @@
 """Copies of databases on nodes: no command deletes the last ones of what was acknowledged."""
 
 from ...core.postgresql import etcd, resources
+from ...core.postgresql.patroni import version_warnings
 from ...core.spec.database import LEAST_NODES, Database, majority
 from ...core.spec.node import Node
 from ..facts import pacemaker, patroni, postgresql
@@ -65,3 +66,10 @@ def wait(session: Session) -> None:
             for database in session.spec.databases:
                 primaries.require_writable(session, database)
             session.report.warn(f"not all copies are current: fab cluster.status {session.spec.name}")
+
+
+def warn_of_versions(session: Session) -> None:
+    """Report each installed version of Patroni that was not tested.  All databases share the package."""
+    for database in session.spec.databases[:1]:
+        for text in version_warnings(patroni.servers(session, database)):
+            session.report.warn(text)

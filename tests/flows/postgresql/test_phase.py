@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 
 from fabfile.core.postgresql.etcd import State
+from fabfile.core.postgresql.patroni import Server
 from fabfile.core.preview import Step
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.flows.postgresql.phase import DatabaseFacts, Facts, plan, warnings
@@ -56,3 +57,20 @@ def test_an_extension_that_nodes_lack_is_a_warning() -> None:
     database = DatabaseFacts(extensions={"node0": [], "node1": ["postgis"], "node2": ["postgis"]})
     [warning] = warnings(SPEC, Facts(databases={"db": database}, members=MEMBERS))
     assert "postgis, which is not installed on node1, node2" in warning
+
+
+def test_a_patroni_of_an_earlier_launcher_is_restarted_or_named() -> None:
+    database = DatabaseFacts(servers={"node0": Server(), "node1": Server(outdated=True)})
+    [step] = plan(SPEC, Facts(databases={"db": database}, members=MEMBERS))
+    assert (step.action.partition(",")[0], step.effect) == ("restart Patroni on node1", "restart")
+
+    incomplete = Facts(databases={"db": replace(database, restartable=False)}, members=MEMBERS)
+    assert plan(SPEC, incomplete) == []
+    [warning] = warnings(SPEC, incomplete)
+    assert "Patroni on node1 runs without its latest repairs" in warning
+
+
+def test_a_version_of_patroni_that_was_not_tested_is_a_warning() -> None:
+    servers = {"node0": Server(patroni="4.0.7"), "node1": Server(patroni="4.1.5"), "node2": Server()}
+    [warning] = warnings(SPEC, Facts(databases={"db": DatabaseFacts(servers=servers)}, members=MEMBERS))
+    assert warning.startswith("Patroni 4.1.5 on node1 was not tested")

@@ -1,0 +1,145 @@
+"""Without fencing, a former primary returns and takes itself for the leader.  It must not lead again."""
+
+import base64
+import json
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+import pytest
+
+from ..campaign.servers import Server
+from .lab import Home, eventually
+from .unfenced import FAULTS, Unfenced, post, unfenced
+
+LEADER_KEY = json.dumps({"key": base64.b64encode(b"/sirikata/db/leader").decode()})
+RANGE = "12379/v3/kv/range"
+DELETE = "12379/v3/kv/deleterange"
+FROZEN = FAULTS["machine frozen"]
+
+
+@pytest.fixture(scope="module", params=["bookworm", "trixie"])
+def db(
+    request: pytest.FixtureRequest, home: Home, tmp_path_factory: pytest.TempPathFactory
+) -> Iterator[Unfenced]:
+    with unfenced(home, request.param, tmp_path_factory.mktemp("unfenced")) as database:
+        yield database
+
+
+def leader(asked: Server) -> str:
+    """The node that the leader key names; empty if the key is free."""
+    pairs = json.loads(post(asked, RANGE, LEADER_KEY) or "{}").get("kvs", ())
+    return "".join(base64.b64decode(pair["value"]).decode() for pair in pairs)
+
+
+@contextmanager
+def stopped(program: str, *servers: Server) -> Iterator[None]:
+    for server in servers:
+        assert server.signal("STOP", program)
+    try:
+        yield
+    finally:
+        for server in servers:
+            server.signal("CONT", program)
+
+
+def thaw_with_outdated_keys(former: Server, witness: Server) -> None:
+    """Thaw a primary, and wait for its decision.  Its own etcd wakes last, so Patroni's cache is outdated."""
+
+    def has_decided() -> bool:
+        return not former.runs_as_primary() or leader(witness) == former.name
+
+    with stopped("etcd", former):
+        FROZEN.lift(former.victim)
+        eventually(has_decided, within=20, what=f"{former.name} steps down, or takes the leader key")
+
+
+def test_a_primary_that_returns_does_not_overwrite_the_key_of_its_successor(db: Unfenced) -> None:
+    former = db.await_whole()
+    assert FROZEN.make(former.victim)
+    successor = db.await_successor(former)
+
+    thaw_with_outdated_keys(former, successor)
+
+    primary = db.await_whole()
+    db.require_all_rows()
+    assert primary != former
+
+
+def test_a_primary_that_returns_does_not_create_a_free_leader_key(db: Unfenced) -> None:
+    former = db.await_whole()
+    assert FROZEN.make(former.victim)
+    successor = db.await_successor(former)
+
+    with stopped("patroni", *db.others(former)):
+        assert "deleted" in post(successor, DELETE, LEADER_KEY)
+        thaw_with_outdated_keys(former, successor)
+
+    primary = db.await_whole()
+    db.require_all_rows()
+    assert primary != former
+
+
+def test_a_primary_that_returns_during_maintenance_takes_no_leader_key(db: Unfenced) -> None:
+    former = db.await_whole()
+    assert FROZEN.make(former.victim)
+    successor = db.await_successor(former)
+    db.cluster.ok("cluster.maintenance")
+    successor.machine.said("kill -INT $(head -n 1 /var/lib/postgresql/*/db/postmaster.pid)")
+    eventually(lambda: leader(successor) == "", within=10, what="the leader key is free")
+
+    # Patroni wakes last, and so learns of the pause at once.
+    with stopped("patroni", former):
+        FROZEN.lift(former.victim)
+        eventually(
+            lambda: "header" in post(former, RANGE, LEADER_KEY), within=20, what="its etcd has caught up"
+        )
+    refusal = "journalctl -q -u sirikata-patroni@db --since=-20s --grep='not taking the leader key'"
+    eventually(
+        lambda: leader(successor) or former.machine.sudo(refusal).out or not former.runs_as_primary(),
+        within=20,
+        what=f"{former.name} decides about the leader key",
+    )
+    holder = leader(successor)
+    db.cluster.await_online()
+    db.cluster.ok("cluster.maintenance", "--off")
+
+    db.require_all_rows()
+    assert holder == ""
+
+
+def test_a_successor_does_not_follow_the_leader_that_an_outdated_etcd_names(db: Unfenced) -> None:
+    former = db.await_whole()
+    assert FROZEN.make(former.victim)
+    successor = db.await_successor(former)
+    began = successor.machine.said("date +@%s")
+    journal = f"journalctl -q -u sirikata-patroni@db --since={began} --output=cat"
+
+    def has_decided() -> bool:
+        log = successor.machine.said(journal)
+        return "running pg_rewind" in log or log.count("INFO: DCS is not accessible") >= 2
+
+    with stopped("patroni", former):
+        for server in db.others(former):
+            server.machine.said("systemctl stop sirikata-etcd")
+        FROZEN.lift(former.victim)
+        eventually(has_decided, within=60, what="the successor has only the outdated member to ask")
+        for server in db.others(former):
+            server.machine.said("systemctl start --no-block sirikata-etcd")
+
+    db.require_all_rows()
+    assert f"running pg_rewind from {former.name}" not in successor.machine.said(journal)
+
+
+def test_a_standby_lets_only_the_last_primary_lead_without_etcd(db: Unfenced) -> None:
+    primary = db.await_whole()
+    standby, other = db.others(primary)
+
+    def answer_to(asking: Server) -> str:
+        urls = {
+            "conn_url": f"postgres://{asking.name}:5432/postgres",
+            "api_url": f"https://{asking.name}:25432",
+        }
+        return post(standby, "25432/failsafe", json.dumps({"name": asking.name, **urls}))
+
+    assert answer_to(other) == f"{primary.name} has been the primary since"
+    assert answer_to(primary) == "Accepted"

@@ -1,0 +1,118 @@
+"""A database without fencing, and a service on every node that writes to it and counts its rows."""
+
+import os
+import shlex
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+
+from ..campaign.faults import KINDS
+from ..campaign.servers import Server
+from .lab import Cluster, Home, eventually
+
+FAULTS = {kind.name: kind for kind in KINDS if kind.name in ("machine frozen", "cable pulled", "power cut")}
+_ACKNOWLEDGED = "/srv/acknowledged"
+_FILE = """\
+name: {name}
+suite: {suite}
+fencing: false
+packages: [python3-psycopg2]
+services:
+  db: {{postgresql: {{address: none}}}}
+  ledger:
+    source: {source}
+    command: /usr/bin/python3 write.py {acknowledged}
+    database: db
+    copies: all
+"""
+
+
+@dataclass
+class Unfenced:
+    cluster: Cluster
+
+    @property
+    def servers(self) -> list[Server]:
+        return [Server(self.cluster.machine(index), "", "") for index in range(3)]
+
+    def others(self, server: Server) -> list[Server]:
+        return [other for other in self.servers if other != server]
+
+    def await_whole(self) -> Server:
+        """Wait until both standbys are synchronous and every node writes.  Returns the primary."""
+        synchronous = "select count(*) from pg_stat_replication where sync_state = 'sync'"
+
+        def primaries() -> list[Server]:
+            return [server for server in self.servers if server.runs_as_primary()]
+
+        def is_whole() -> bool:
+            return [sql(server, synchronous) for server in primaries()] == [["2"]]
+
+        eventually(is_whole, within=60, what="two synchronous standbys follow the only primary")
+        for server in self.servers:
+            await_writes(server, count=1)
+        [primary] = primaries()
+        return primary
+
+    def await_successor(self, former: Server) -> Server:
+        """Wait until another primary has acknowledged ten rows.  Returns it."""
+
+        def successors() -> list[Server]:
+            return [server for server in self.others(former) if server.runs_as_primary()]
+
+        eventually(successors, within=40, what="a standby is promoted")
+        [successor] = successors()
+        await_writes(successor, count=10)
+        return successor
+
+    def require_all_rows(self) -> int:
+        """Assert that every server has every acknowledged row.  Returns their number."""
+        primary = self.await_whole()
+        rows = {entry for server in self.servers for entry in acknowledged(server)}
+
+        def missing(server: Server) -> int:
+            return len(rows - set(sql(server, "select entry from ledger")))
+
+        def are_replayed() -> bool:
+            return not any(missing(standby) for standby in self.others(primary))
+
+        lost = missing(primary)
+        assert not lost, f"the primary on {primary.name} lacks {lost} of {len(rows)} acknowledged rows"
+        eventually(are_replayed, within=5, what="the standbys have all rows")
+        return len(rows)
+
+
+def sql(server: Server, query: str) -> list[str]:
+    """The rows of an answer; none if the server does not answer."""
+    return server.machine.sudo(
+        f"cd /; runuser -u postgres -- psql -At db -c {shlex.quote(query)}"
+    ).out.split()
+
+
+def acknowledged(server: Server) -> list[str]:
+    """The rows that the service on a node has written."""
+    return server.machine.sudo(f"cat {_ACKNOWLEDGED}").out.split()
+
+
+def await_writes(server: Server, *, count: int) -> None:
+    wanted = len(acknowledged(server)) + count
+    eventually(lambda: len(acknowledged(server)) >= wanted, within=40, what=f"{server.name} writes rows")
+
+
+def post(server: Server, path: str, body: str) -> str:
+    """The response of a node's etcd or Patroni at PORT/PATH; empty if it gives none."""
+    certificates = "--cacert ca.crt --cert node.pem"
+    request = f"curl -s --max-time 5 {certificates} --data @- https://localhost:{path}"
+    return server.machine.sudo(f"cd /etc/sirikata-cluster/etcd && {request}", body.encode()).out
+
+
+@contextmanager
+def unfenced(home: Home, suite: str, folder: Path) -> Iterator[Unfenced]:
+    name = f"unfenced-{suite}-{os.getpid()}"
+    source = Path(__file__).with_name("ledger")
+    file = folder / "cluster.yaml"
+    file.write_text(_FILE.format(name=name, suite=suite, source=source, acknowledged=_ACKNOWLEDGED))
+    home.ok("up", f"--file={file}", timeout=1800)
+    yield Unfenced(Cluster(home, name))
+    home.ok("down", name, "--delete-data")
