@@ -12,7 +12,7 @@ select json_build_object(
     from pg_db_role_setting
       left join pg_roles on pg_roles.oid = setrole
       left join pg_database on pg_database.oid = setdatabase
-    where exists (select from unnest(setconfig) line where line ~* '^synchronous_commit=(off|local|false|no|0)$')),
+    where exists (select from unnest(setconfig) line where line ~* '^synchronous_commit=(off|local|remote_write|false|no|0)$')),
   'invalid', (
     select coalesce(json_agg(concat(sourcefile, ':', sourceline, ': ', error)), '[]') from pg_file_settings file
     where error is not null and sourcefile is not null

@@ -29,8 +29,10 @@ _ON = ("on", "true", "yes", "1")
 DURABLE = {
     "fsync": _ON,
     "full_page_writes": _ON,
-    "synchronous_commit": (*_ON, "remote_apply", "remote_write"),
+    "synchronous_commit": (*_ON, "remote_apply"),
 }
+# Standbys confirm before they have synced.  It only warns, since databases with it must still start.
+_REMOTE_WRITE = ("synchronous_commit", "remote_write")
 # Replication needs one of these values.
 _RESTRICTED = {
     "hot_standby": _ON,
@@ -132,10 +134,21 @@ def problems(database: Database) -> Iterator[Problem]:
             yield setting.problem(database.id, reason)
 
 
+def warnings(database: Database) -> list[str]:
+    """A sentence for each setting that is applied, although it weakens the guarantees."""
+    name, weak = _REMOTE_WRITE
+    if parameters(database).get(name, "").lower() != weak:
+        return []
+    return [
+        f"{database.id} can lose acknowledged writes if several nodes lose power: with {name}={weak}, a"
+        " standby confirms them before they are on its disk. Remove that setting"
+    ]
+
+
 def _refusal(database: Database, setting: Setting) -> str:
     name = setting.name
     value = setting.value.lower()
-    if name in DURABLE and value not in DURABLE[name]:
+    if name in DURABLE and value not in DURABLE[name] and (name, value) != _REMOTE_WRITE:
         remedy = "Set it for single transactions or roles" if name == "synchronous_commit" else "Leave it on"
         return f"can lose acknowledged writes. {remedy}"
     if name in _RESTRICTED and value not in _RESTRICTED[name]:

@@ -113,6 +113,8 @@ def _checked(session: Session, known: Database | None, wanted: Database, unset: 
     for name in unset:
         if options.removable(known or wanted).isdisjoint((name, name.lower())):
             session.report.warn(f"{database.id} has no setting, file or client {name!r} to unset")
+    for text in settings.warnings(database):
+        session.report.warn(text)
     return database
 
 

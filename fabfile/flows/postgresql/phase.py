@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ...core.look import Question
-from ...core.postgresql import answers, etcd, extensions, resources, status
+from ...core.postgresql import answers, etcd, extensions, resources, settings, status
 from ...core.postgresql.patroni import Server, question, version_warnings
 from ...core.preview import Step
 from ...core.report import listed
@@ -178,7 +178,7 @@ def _plan_etcd(spec: ClusterSpec, facts: Facts) -> list[Step]:
 
 
 def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
-    lines = []
+    lines = [line for database in spec.databases for line in settings.warnings(database)]
     for database_id, database in facts.databases.items():
         lines += extensions.warnings(spec.name, database_id, database.extensions)
         lines += version_warnings(database.servers)

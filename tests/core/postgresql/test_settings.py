@@ -38,6 +38,15 @@ def test_later_files_override_earlier_ones_and_options_override_files() -> None:
     assert (values["work_mem"], values["jit"]) == ("2MB", "off")
 
 
+def test_a_commit_that_no_standby_has_synced_is_allowed_with_a_warning() -> None:
+    database = with_file("synchronous_commit = Remote_Write")
+    assert list(settings.problems(database)) == []
+    assert settings.parameters(database)["synchronous_commit"] == "Remote_Write"
+    [warning] = settings.warnings(database)
+    assert "can lose acknowledged writes" in warning
+    assert settings.warnings(with_file("synchronous_commit = remote_apply")) == []
+
+
 def test_includes_are_kept_apart() -> None:
     database = with_file("include '/etc/a.conf'\njit = off\ninclude '/etc/b.conf'")
     assert settings.includes(database) == "include '/etc/a.conf'\ninclude '/etc/b.conf'\n"

@@ -66,6 +66,7 @@ def test_the_risk_is_what_another_loss_costs(changes: dict[str, Any], state: str
             "synchronous_commit is local on node0 (a.conf)",
         ),
         ({"node2": replace(STANDBY, server={"settings": {"fsync": ["off", ""]}})}, "fsync is off on node2"),
+        ({"settings": {"synchronous_commit": ["remote_write", ""]}}, "synchronous_commit is remote_write"),
         ({"asynchronous": ["role shop"]}, "role shop commits asynchronously"),
     ],
 )
