@@ -257,6 +257,14 @@ verb_databases() {
   done | sort -u
 }
 
+# By Pacemaker's configuration on the disks, since the specification may be lost.
+verb_data() {
+  local file
+  for file in "$STATE/clusters/$1"/*/upper/var/lib/pacemaker/cib/cib.xml; do
+    if [[ -f $file ]]; then sed -En '/<nvpair .*name="data"/s|.* value="(/[^"]*)".*|\1|p' "$file"; fi
+  done | sort -u
+}
+
 # Folders of this host that all machines of a cluster have at the same path, as hosts have those of a file server.  `shared`
 # in the cluster's directory lists them, one on each line.
 shared_file() { printf '%s/clusters/%s/shared' "$STATE" "$1"; }

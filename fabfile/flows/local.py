@@ -46,19 +46,26 @@ def clusters() -> list[tuple[str, str, str]]:
 def purge(cluster_id: str, *, delete_data: bool = False) -> None:
     """Remove everything that a cluster has on this host by its id, also when its specification is lost.
 
-    Raises NotFound, and UsageError without `delete_data` if the machines have databases, running or not.
+    Raises NotFound, and UsageError without `delete_data` if the machines have databases or services' data.
     """
     known = [row[0] for row in clusters()]
     if cluster_id not in known:
         raise NotFound(f"no cluster {cluster_id!r} on this host (known: {', '.join(known) or 'none'})")
-    if not delete_data and (found := [row[0] for row in local.rows("databases", cluster_id)]):
-        text = (
-            f"this would delete all copies of the database {listed(found)}. To delete them, add"
-            f" {named('delete_data')}"
-        )
-        raise UsageError(Problem(cluster_id, "delete_data", text))
+    if not delete_data:
+        _require_no_data(cluster_id)
     machines = [
         Step(f"{cluster_id}/{row[0]}", "remove this machine") for row in local.rows("list", cluster_id)
     ]
     changes.begin(*machines, Step(cluster_id, "remove its network on this host"))
     local.rows("purge", cluster_id)
+
+
+def _require_no_data(cluster_id: str) -> None:
+    losses = []
+    if databases := [row[0] for row in local.rows("databases", cluster_id)]:
+        losses.append(f"all copies of the database {listed(databases)}")
+    if folders := [row[0] for row in local.rows("data", cluster_id)]:
+        losses.append(f"the data of services in {listed(folders)}")
+    if losses:
+        text = f"this would delete {' and '.join(losses)}. To delete them, add {named('delete_data')}"
+        raise UsageError(Problem(cluster_id, "delete_data", text))

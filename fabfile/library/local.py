@@ -25,6 +25,6 @@ def machines() -> list[tuple[str, str, str]]:
 def purge(cluster_id: str, *, delete_data: bool = False) -> None:
     """Remove every machine of a cluster by its id, even if its specification is lost.
 
-    `delete_data`: even if the machines have databases.  Raises NotFound.
+    `delete_data`: even if the machines have databases, or the data of services.  Raises NotFound.
     """
     flows.local.purge(cluster_id, delete_data=delete_data)

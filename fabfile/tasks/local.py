@@ -36,7 +36,10 @@ def list_machines(c: Any) -> None:
 
 @task(
     changes=True,
-    help={"id": "the cluster's id, as local.list shows it", "delete_data": "delete its databases, too"},
+    help={
+        "id": "the cluster's id, as local.list shows it",
+        "delete_data": "delete its databases and the data of its services, too",
+    },
 )
 def purge(c: Any, id: str, delete_data: bool = False) -> None:
     """Remove a cluster's machines from this host."""

@@ -50,9 +50,16 @@ def test_a_cluster_is_purged_by_its_id_as_it_is_listed(host: Host) -> None:
     assert host.removed == ["demo-3f2a"]
 
 
-def test_databases_are_purged_only_on_request(host: Host) -> None:
-    host.printed["databases"] = "shop\n"
-    with pytest.raises(UsageError, match="all copies of the database shop"):
+@pytest.mark.parametrize(
+    ("verb", "row", "loss"),
+    [
+        ("databases", "shop", "all copies of the database shop"),
+        ("data", "/srv/files", "services in /srv/files"),
+    ],
+)
+def test_data_is_purged_only_on_request(host: Host, verb: str, row: str, loss: str) -> None:
+    host.printed[verb] = f"{row}\n"
+    with pytest.raises(UsageError, match=loss):
         local.purge("demo-3f2a")
     assert host.removed == []
     local.purge("demo-3f2a", delete_data=True)

@@ -44,7 +44,7 @@ _INSTEAD = (
     " up NAME --provider=ec2, or fab adhoc.create NAME --host=HOST"
 )
 # The script's verbs that change nothing.
-_LOOKS = ("access", "changes", "check", "clusters", "databases", "exec", "list", "notes")
+_LOOKS = ("access", "changes", "check", "clusters", "data", "databases", "exec", "list", "notes")
 # With 24 members on 2 processors a cluster forms, and stays when those are busy; with 32 it did not form.
 _NODES_A_PROCESSOR = 12
 # Bytes of a node while Puppet runs on it, and of a Puppet master beside the host's own.
