@@ -18,7 +18,7 @@ _ID = {"id": "the database's id"}
     help={
         "id": "lower-case letters and digits",
         **flags.helps(),
-        "unset": "remove a setting, a file of --conf or a client network, by its name; may be repeated",
+        "unset": "remove a setting, a file of --conf, a client or an extension, by its name; may be repeated",
     },
     iterable=[*flags.REPEATABLE, "unset"],
 )

@@ -65,6 +65,21 @@ def test_harmful_settings_are_refused_with_their_lines_and_not_saved(db: Running
     assert spec.read_text() == before
 
 
+def test_a_declared_extension_is_created_in_the_database_or_refused(db: Running) -> None:
+    refused = db.cluster.fab("postgresql.add", "db", "--extension=postgis", "--extension=hstore")
+    assert (refused.exit, "postgis is not installed on node0" in refused.err) == (2, True), refused
+    assert db.cluster.spec()["databases"][0]["extensions"] == []
+
+    created = "select extname from pg_extension where extname <> 'plpgsql'"
+    db.cluster.ok("postgresql.add", "db", "--extension=pg_stat_statements")
+    assert Writer(db.url).query(created, patience=10) == ["pg_stat_statements"]
+
+    sql(db.cluster.machine(db.primary), "drop extension pg_stat_statements", "db")
+    assert "create its extensions" in db.cluster.ok("up").err
+    db.cluster.ok("postgresql.add", "db", "--unset=pg_stat_statements")
+    assert Writer(db.url).query(created, patience=10) == ["pg_stat_statements"]
+
+
 def test_settings_are_applied_lowered_and_removed(db: Running, tmp_path: Path) -> None:
     (tmp_path / "t.conf").write_text("wal_keep_size = 5GB\n")
     settings = [

@@ -135,7 +135,13 @@ def database_steps(
         action = "create it again, empty: no machine has its data"
         steps.append(PutDatabase(wanted.id, action, details, consent="yes", database=wanted, is_lost=True))
     elif differences := tuple(database_options.differences(known, wanted)):
-        same_server = replace(known, databases=wanted.databases, roles=wanted.roles, clients=wanted.clients)
+        same_server = replace(
+            known,
+            databases=wanted.databases,
+            roles=wanted.roles,
+            clients=wanted.clients,
+            extensions=wanted.extensions,
+        )
         if database_options.differences(same_server, wanted):
             action = "change its options, and restart its servers if they need it"
             steps.append(PutDatabase(wanted.id, action, differences, "restart", database=wanted))

@@ -1,13 +1,49 @@
-"""The extensions that a database uses, and whose packages some nodes lack."""
+"""The extensions of a database: those that it declares, and those whose packages some nodes lack."""
 
 import json
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
 
 from ..look import Question
 from ..report import listed
 from ..result import Result
 from ..spec.database import Database
+from . import answers
 from .status import script_about
+
+
+@dataclass(frozen=True)
+class Declared:
+    """What a node says of the extensions in a database's option.
+
+    unavailable  those whose package it lacks
+    absent       those that are not created in all databases
+    """
+
+    unavailable: Sequence[str] = ()
+    absent: Sequence[str] = ()
+
+
+def declared_question(database: Database) -> Question[Declared]:
+    files = ("postgresql/server.sh", "postgresql/extensions.sh")
+    look = script_about(database, *files, extensions=database.extensions, databases=database.databases)
+    return Question(look, _declared)
+
+
+def _declared(done: Result) -> Declared:
+    values = answers.parse(done.out)
+    return Declared(values["unavailable"], sorted(set(values["absent"])))
+
+
+def statements(database: Database) -> str:
+    """The SQL for psql that creates the declared extensions in each database."""
+    lines = []
+    for name in database.databases:
+        lines.append(f'\\connect "{name}"\n')
+        lines += [
+            f'create extension if not exists "{extension}" cascade;\n' for extension in database.extensions
+        ]
+    return "".join(lines)
 
 
 def question(database: Database) -> Question[list[str]]:

@@ -8,9 +8,9 @@ from ..spec.database import DATABASE_OPTIONS, LOCALE, PORT, Database
 
 
 def removable(database: Database) -> set[str]:
-    """The names by which its options can be unset: settings in lower case, files, networks, and `port`."""
+    """The names by which its options can be unset: settings, files, networks, extensions, and `port`."""
     database = _normalized(database)
-    return {*dict(database.settings), *dict(database.files), *database.clients, "port"}
+    return {*dict(database.settings), *dict(database.files), *database.clients, *database.extensions, "port"}
 
 
 def merged(known: Database, given: Database, unset: Collection[str] = ()) -> Database:
@@ -37,6 +37,7 @@ def _without(database: Database, unset: Collection[str]) -> Database:
         database,
         port=PORT if "port" in unset else database.port,
         clients=tuple(client for client in database.clients if client not in unset),
+        extensions=tuple(name for name in database.extensions if name not in unset),
         settings=tuple((name, value) for name, value in database.settings if name not in unset_settings),
         files=tuple((name, text) for name, text in database.files if name not in unset),
     )

@@ -106,6 +106,14 @@ class Database:
         pattern=r"(C|[a-z]{2,3}_[A-Z]{2})\.UTF-8",
         expected="a locale with UTF-8, such as en_US.UTF-8",
     )
+    extensions: tuple[str, ...] = option(
+        (),
+        "an extension that the superuser creates in each database, before migrations: pg_stat_statements",
+        flag="extension",
+        in_place=True,
+        pattern=r"[a-z0-9_][a-z0-9_-]{0,62}",
+        expected="the name of an extension, such as pg_trgm",
+    )
 
     @property
     def ip(self) -> str:

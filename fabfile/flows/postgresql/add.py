@@ -28,7 +28,7 @@ from ..metrics.switch import follow_databases
 from ..pacemaker import quorum, settling
 from ..services import addresses, routing
 from ..session import Session
-from . import conversion, copies, recovery, servers, trial
+from . import conversion, copies, declared_extensions, recovery, servers, trial
 
 _VERSION = Question(
     "sed -n 's/^VERSION_CODENAME=//p' /etc/os-release", lambda done: VERSIONS.get(done.out.strip(), 0)
@@ -79,6 +79,7 @@ def add(
     if known and view.primary:
         primary = next(node for node in nodes if node.name == view.primary)
         facts.run(session, database, primary, "sql.sh", stdin=copies.statements(session, database))
+    declared_extensions.create(session, database)
     if not database.ip:
         routing.PHASE.run(session)
     follow_databases(session)
@@ -112,7 +113,7 @@ def _checked(session: Session, known: Database | None, wanted: Database, unset: 
     # Only a warning, so that an interrupted command can be repeated.
     for name in unset:
         if options.removable(known or wanted).isdisjoint((name, name.lower())):
-            session.report.warn(f"{database.id} has no setting, file or client {name!r} to unset")
+            session.report.warn(f"{database.id} has no setting, file, client or extension {name!r} to unset")
     for text in settings.warnings(database):
         session.report.warn(text)
     return database
@@ -155,6 +156,7 @@ def _prepare(session: Session, known: Database | None, database: Database, nodes
         servers.require_open_ports(session, database)
         if known != database:
             trial.require_valid(session, database)
+            declared_extensions.require_available(session, database)
 
 
 @contextmanager

@@ -15,7 +15,7 @@ from ...core.spec.node import Node
 from ..facts import pacemaker, patroni, postgresql
 from ..phase import Phase
 from ..session import Session
-from . import copies, placement, recovery, relaunch, servers
+from . import copies, declared_extensions, placement, recovery, relaunch, servers
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -32,6 +32,7 @@ class DatabaseFacts:
     scored       the nodes with a permanent promotion score
     sticky       whether its address cannot leave a node that was never promoted
     extensions   the extensions that it uses and that are not installed, by node
+    uncreated    the extensions that it declares and lacks
     servers      what each node has of it
     restartable  whether its servers can restart, one at a time, while it takes writes
     """
@@ -46,6 +47,7 @@ class DatabaseFacts:
     scored: Sequence[str] = ()
     sticky: bool = False
     extensions: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    uncreated: Sequence[str] = ()
     servers: Mapping[str, Server] = field(default_factory=dict)
     restartable: bool = True
 
@@ -79,6 +81,8 @@ def questions(session: Session, node: Node) -> list[Question[Any]]:
     asked: list[Question[Any]] = [pacemaker.CIB, etcd.question()]
     for database in session.spec.databases:
         asked += [question(database), status.question(database, node), extensions.question(database)]
+        if database.extensions:
+            asked.append(extensions.declared_question(database))
     return asked
 
 
@@ -132,6 +136,7 @@ def _gather_database(session: Session, database: Database) -> DatabaseFacts:
         scored=[node.name for node in placement.permanently_scored(session, database)],
         sticky=resources.address_can_stick(cib, database),
         extensions=session.answers(session.running(), extensions.question(database)),
+        uncreated=declared_extensions.absent(session, database),
         servers=patroni.servers(session, database),
         restartable=relaunch.is_possible(session, database),
     )
@@ -158,6 +163,8 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
             steps.append(Step(database_id, "wait for a primary"))
         elif database.read_only:
             steps.append(Step(database_id, "wait for a standby that confirms its writes"))
+        if database.uncreated:
+            steps.append(Step(database_id, "create its extensions", tuple(database.uncreated)))
         if database.unpatched and database.restartable:
             action = f"restart Patroni on {listed(database.unpatched)}, one at a time, to load its repairs"
             steps.append(Step(database_id, action, effect="restart"))
@@ -213,6 +220,7 @@ def apply(session: Session, steps: Sequence[Step]) -> list[str]:
     restarting = {step.subject for step in steps if step.effect == "restart"}
     for database in databases:
         copies.wait(session, database)
+        declared_extensions.create(session, database)
         if database.id in restarting:
             relaunch.restart_outdated(session, database)
     return changed

@@ -231,6 +231,7 @@ def test_an_option_of_a_service(key: str) -> None:
 DATABASE: dict[str, tuple[Any, str, str]] = {
     "databases": (["db", "shop"], "applied", "refused"),
     "roles": (["reader"], "applied", "refused"),
+    "extensions": (["pg_trgm"], "applied", "applied"),
     "clients": (["10.0.0.0/8"], "applied", "applied"),
     "settings": ({"work_mem": "8MB"}, "applied", "applied"),
     "address": ("10.0.0.8", "refused", "refused"),

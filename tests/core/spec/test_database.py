@@ -16,6 +16,7 @@ DB = Database(id="db", address="198.18.0.100", databases=("db",))
         ({"port": 80}, "from 1024 to 65535"),
         ({"databases": ("template1",)}, "which PostgreSQL does not use itself"),
         ({"roles": ('a"; drop',)}, "which PostgreSQL does not use itself"),
+        ({"extensions": ('a"; drop',)}, "must be the name of an extension"),
         ({"clients": ("10.0.0.0/40",)}, "must be a network"),
         ({"settings": (("work_mem", "1\n2"),)}, "on one line"),
         ({"locale": "de_DE"}, "a locale with UTF-8"),

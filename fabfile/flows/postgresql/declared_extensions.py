@@ -1,0 +1,48 @@
+"""Create the extensions that a database declares.  Most need the superuser, which a migration is not."""
+
+from collections.abc import Sequence
+
+from ...core.errors import Problem, UsageError, named
+from ...core.postgresql import extensions
+from ...core.report import listed
+from ...core.spec.database import Database
+from ..facts import patroni, postgresql
+from ..session import Session
+from . import views
+
+
+def require_available(session: Session, database: Database) -> None:
+    """Raise UsageError with each extension whose package a node lacks.  It needs PostgreSQL's packages."""
+    answers = _look(session, database)
+    problems = []
+    for name in database.extensions:
+        if nodes := [node for node, answer in answers.items() if name in answer.unavailable]:
+            text = (
+                f"{named('extension')} {name} is not installed on {listed(nodes)}. Check the name, or add its"
+                f" package, which starts with postgresql-{database.version}-, to the cluster's packages"
+            )
+            problems.append(Problem(database.id, "extension", text))
+    if problems:
+        raise UsageError(problems)
+
+
+def absent(session: Session, database: Database) -> Sequence[str]:
+    """Those that remain to be created; none while the database takes no writes."""
+    view = postgresql.view(session, database)
+    answer = _look(session, database).get(view.primary)
+    return answer.absent if answer and view.state == "running" else ()
+
+
+def create(session: Session, database: Database) -> None:
+    """Create those that are absent.  Raises ClusterError."""
+    if not absent(session, database):
+        return
+    statements = extensions.statements(database).encode()
+    with session.report.step(f"create the extensions of {database.id}"):
+        postgresql.run(session, database, views.primary(session, database), "sql.sh", stdin=statements)
+
+
+def _look(session: Session, database: Database) -> dict[str, extensions.Declared]:
+    if not database.extensions:
+        return {}
+    return session.patient().answers(patroni.responsive(session), extensions.declared_question(database))
