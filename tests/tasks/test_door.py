@@ -9,7 +9,8 @@ import socket
 import subprocess
 import sys
 import threading
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from pathlib import Path
 from typing import Any
 
@@ -400,24 +401,54 @@ JSON = st.recursive(
 )
 
 
-@settings(max_examples=25)
-@given(data=st.data(), file=st.sampled_from(["spec.json", "state.json"]))
-def test_a_damaged_file_of_ours_is_named(fab: Fab, home: Path, data: st.DataObject, file: str) -> None:
+# The files of a cluster, each with a task that reads it.
+READERS = {"spec.json": "cluster.show", "state.json": "cluster.status"}
+
+
+@contextmanager
+def replaced(fab: Fab, path: Path) -> Iterator[bytes]:
+    """Yields the content of a file of the cluster `demo`, and restores it in the end."""
     if not Store("demo").exists:
         fab("local.create", "demo", "2")
         Store("demo").update_state(attempts=1)
-    path = home / "clusters/demo" / file
     whole = path.read_bytes()
-    document = json.loads(whole)
-    document[data.draw(st.sampled_from(sorted(document)))] = data.draw(JSON)
-    damage = st.binary(max_size=40) | st.just(json.dumps(document).encode()) | st.just(whole[:-9] + b"\xff")
-    path.write_bytes(data.draw(damage))
     try:
-        for task in ("cluster.show", "service.list", "corosync.render"):
-            done = fab(task, "demo")
-            assert done.returncode in (0, 1, 2, 3) and "unexpectedly" not in done.stderr, done
+        yield whole
     finally:
         path.write_bytes(whole)
+
+
+@pytest.mark.parametrize(("file", "task"), READERS.items())
+@pytest.mark.parametrize("damage", ["empty", "cut off", "no object", "a wrong type"])
+def test_a_damaged_file_of_ours_is_named(fab: Fab, home: Path, file: str, task: str, damage: str) -> None:
+    path = home / "clusters/demo" / file
+    with replaced(fab, path) as whole:
+        number = "size" if file == "spec.json" else "attempts"
+        contents = {
+            "empty": b"",
+            "cut off": whole[:-9] + b"\xff",
+            "no object": b"[]",
+            "a wrong type": json.dumps(json.loads(whole) | {number: "two"}).encode(),
+        }
+        path.write_bytes(contents[damage])
+        runs = [fab(task, "demo"), fab("--dry", "cluster.nodes.boot", "demo")]
+    for done in runs:
+        assert done.returncode == 1, done
+        assert str(path) in done.stderr, done
+
+
+@settings(max_examples=25)
+@given(data=st.data(), file=st.sampled_from(list(READERS)))
+def test_no_value_in_a_file_of_ours_crashes_a_task(
+    fab: Fab, home: Path, data: st.DataObject, file: str
+) -> None:
+    path = home / "clusters/demo" / file
+    with replaced(fab, path) as whole:
+        document = json.loads(whole)
+        document[data.draw(st.sampled_from(sorted(document)))] = data.draw(JSON)
+        path.write_text(json.dumps(document))
+        for task in ("service.list", *READERS.values()):
+            assert "unexpectedly" not in fab(task, "demo").stderr
 
 
 FABFILE = """

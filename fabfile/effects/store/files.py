@@ -50,6 +50,7 @@ def replace(path: Path, content: bytes | Callable[[IO[bytes]], object]) -> Path:
 
 def read_document(path: Path, kind: type[T], content: bytes | None = None) -> T:
     """The dataclass in a document, whose `content` may be given.  Raises StoreError, with the next step."""
+    path = path.resolve()  # a dry run reads through links, which the user cannot edit
     try:
         document = json.loads((path.read_bytes() if content is None else content).decode())
         if not isinstance(document, dict):

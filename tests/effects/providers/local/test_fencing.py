@@ -74,9 +74,8 @@ def test_a_removed_machine_counts_as_off(rig: Rig) -> None:
         ({"cluster": "other-1234"}, f"is that of {CLUSTER}, not of other-1234"),
         ({"port": "node7"}, "no node node7"),
         ({"port": "puppet"}, "no node puppet"),
-        ({"port": "../node1"}, "not the name of a machine"),
     ],
-    ids=["secret", "cluster", "name", "master", "path"],
+    ids=["secret", "cluster", "name", "master"],
 )
 def test_what_is_not_the_clusters_own_is_refused_and_logged(
     rig: Rig, options: dict[str, str], why: str
@@ -85,7 +84,14 @@ def test_what_is_not_the_clusters_own_is_refused_and_logged(
     assert refused.exit == 1
     assert why in refused.err
     assert rig.calls() == []
-    assert why in rig.log() or not rig.log()
+    assert why in rig.log()
+
+
+def test_the_agent_itself_refuses_a_path_as_the_name_of_a_machine(rig: Rig) -> None:
+    refused = rig.agent("off", port="../node1")
+    assert refused.exit == 1
+    assert "not the name of a machine" in refused.err
+    assert (rig.calls(), rig.log()) == ([], "")
 
 
 def test_the_request_of_one_machine_in_the_name_of_another_is_refused(rig: Rig) -> None:
