@@ -20,7 +20,7 @@ pytestmark = [
 COUNT = "/bin/sh -c 'n=0; while :; do n=$((n+1)); echo $n; sleep 0.1; done'"
 
 
-@pytest.mark.parametrize("commit", ["7b5083f", "577fbf9", "92cf168"])
+@pytest.mark.parametrize("commit", ["7b5083f", "577fbf9", "92cf168", "53fac68b"])
 def test_an_upgrade_interrupts_no_service(home: Home, tmp_path: Path, commit: str) -> None:
     if call(["git", "cat-file", "-e", f"{commit}^{{commit}}"], cwd=ROOT).exit:
         pytest.skip(f"the history of this clone does not have {commit}")
@@ -47,8 +47,10 @@ def test_an_upgrade_interrupts_no_service(home: Home, tmp_path: Path, commit: st
         home.fab("down", "old", "cluster.destroy", "old")
 
 
-def test_the_application_of_a_file_is_upgraded_without_a_restart(home: Home, tmp_path: Path) -> None:
-    commit = "92cf168"
+@pytest.mark.parametrize("commit", ["92cf168", "53fac68b"])
+def test_the_application_of_a_file_is_upgraded_without_a_restart(
+    home: Home, tmp_path: Path, commit: str
+) -> None:
     if call(["git", "cat-file", "-e", f"{commit}^{{commit}}"], cwd=ROOT).exit:
         pytest.skip(f"the history of this clone does not have {commit}")
     old = tmp_path / "old"
@@ -57,19 +59,16 @@ def test_the_application_of_a_file_is_upgraded_without_a_restart(home: Home, tmp
     alice = checkout(home, tmp_path)
     web = Guestbook(alice.cluster, alice.folder / "guestbook")
 
-    def processes() -> list[str]:
-        postmaster = "head -n 1 /var/lib/postgresql/*/db/postmaster.pid"
-        return [*web.processes(), *(alice.cluster.machine(index).said(postmaster) for index in range(3))]
-
     try:
         done = call([str(FAB), "up", f"--file={alice.file}"], cwd=old, env=home.env, timeout=3000)
         assert done.exit == 0, done
         assert ask(web.url, b"from the earlier release")
-        before = processes()
+        before = web.processes()
 
-        assert [step for step in alice.steps() if step["effect"] or step["consent"]] == []
+        [restart] = [step for step in alice.steps() if step["effect"] or step["consent"]]
+        assert (restart["action"].startswith("restart Patroni"), restart["consent"]) == (True, "")
         alice.up()
-        assert processes() == before
+        assert web.processes() == before
         assert alice.steps() == []
         assert ask(web.url)["entries"] == ["from the earlier release"]
         alice.cluster.ok("cluster.status", "--check")

@@ -83,7 +83,7 @@ def test_a_primary_that_returns_during_maintenance_takes_no_leader_key(db: Unfen
     former = db.await_whole()
     assert FROZEN.make(former.victim)
     successor = db.await_successor(former)
-    db.cluster.ok("cluster.maintenance")
+    db.cluster.ok("cluster.maintenance", "on")
     successor.machine.said("kill -INT $(head -n 1 /var/lib/postgresql/*/db/postmaster.pid)")
     eventually(lambda: leader(successor) == "", within=10, what="the leader key is free")
 
@@ -101,7 +101,7 @@ def test_a_primary_that_returns_during_maintenance_takes_no_leader_key(db: Unfen
     )
     holder = leader(successor)
     db.cluster.await_online()
-    db.cluster.ok("cluster.maintenance", "--off")
+    db.cluster.ok("cluster.maintenance", "off")
 
     db.require_all_rows()
     assert holder == ""
