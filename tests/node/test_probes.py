@@ -2,8 +2,10 @@
 
 import subprocess
 import sys
+import threading
 from collections.abc import Callable, Iterator
-from contextlib import ExitStack
+from contextlib import ExitStack, contextmanager
+from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 
@@ -112,3 +114,36 @@ def test_an_http_probe_sends_its_host_and_names_it_if_that_is_refused(
             f"400 Bad Request (for Host: {header.format(server.port)}; the option probe-host sets another)"
         )
         assert probe.attempt(5).endswith(refusal)
+
+
+@contextmanager
+def forcing_https(status: int) -> Iterator[int]:
+    """The port of an application that redirects to HTTPS, and gives that status to the proxy's requests."""
+
+    class Application(BaseHTTPRequestHandler):
+        def do_GET(self) -> None:
+            forwarded = [self.headers[f"X-Forwarded-{name}"] for name in ("Proto", "Port", "Host", "For")]
+            is_https = forwarded == ["https", "443", "shop.example.org", "127.0.0.1"]
+            self.send_response(status if is_https else 301)
+            self.end_headers()
+
+    with HTTPServer(("127.0.0.1", 0), Application) as server:
+        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+        try:
+            yield server.server_port
+        finally:
+            server.shutdown()
+
+
+@pytest.mark.parametrize(
+    ("has_domain", "status", "failure"),
+    [(True, 500, "500 Internal Server Error"), (True, 200, ""), (True, 404, ""), (False, 500, "")],
+)
+def test_the_probe_of_a_service_with_a_domain_gets_past_a_redirection_to_https(
+    monkeypatch: pytest.MonkeyPatch, has_domain: bool, status: int, failure: str
+) -> None:
+    with forcing_https(status) as port:
+        monkeypatch.setenv("OCF_RESKEY_ready", f"http://127.0.0.1:{port}/")
+        monkeypatch.setenv("OCF_RESKEY_probe_host", "shop.example.org")
+        monkeypatch.setenv("OCF_RESKEY_port", str(port) if has_domain else "")
+        assert Probe(Service("web"), "ready").attempt(5).partition("HTTP/1.0 ")[2] == failure

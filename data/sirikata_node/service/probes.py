@@ -22,14 +22,15 @@ _ON_THIS_NODE = (
 )
 # Statuses by which applications refuse a name that they do not serve.
 _UNKNOWN_HOST = r" HTTP/[0-9.]+ (400|421)\b"
-# Connects to a host and a port.  Given a path, a header Host and the first digits of good statuses, it asks
-# for that path.  bash can do so by itself, and timeout(1) ends it even while it looks up a name.  The request
+_REFUSED = r" HTTP/[0-9.]+ 4[0-9][0-9]\b"
+# Connects to a host and a port.  Given a path, lines of headers and the first digits of good statuses, it
+# asks for it.  bash can do so by itself, and timeout(1) ends it even while it looks up a name.  The request
 # is sent by another process, at once: a server that responds before it has read all of it would end this one.
 # The rest of the response is read, so that the server does not log a broken connection.
 _CONNECT = r"""
 exec 3<>"/dev/tcp/$1/$2" || exit
 [ "$3" ] || exit 0
-printf -v request "%s\r\n" "GET $3 HTTP/1.0" "Host: $4" "User-Agent: sirikata-cluster" "Connection: close"
+printf -v request "%s\r\n" "GET $3 HTTP/1.0" "$4" "User-Agent: sirikata-cluster" "Connection: close"
 cat <<<"$request"$'\r' >&3
 IFS= read -r line <&3
 timeout 1 head -c 100000 <&3 >/dev/null
@@ -109,12 +110,20 @@ class Probe:
         return sockets.obstacle(int(self._endpoint[1]), state, has_address=bool(parameter("address")))
 
     def _connect(self, target: tuple[str, str, str], timeout: float) -> str:
-        host, port, path = target
+        host, port, _ = target
         authority = f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
         header = self._service.probe_host or authority
-        command = ["bash", "-c", _CONNECT, "probe", host, port, path, header, self._statuses]
-        result = _run_limited(command, timeout)
+        is_proxied = bool(self._service.port) and self._is_on_this_node
+
+        def request(*headers: str) -> Result:
+            lines = "\r\n".join([f"Host: {header}", *headers])
+            return _run_limited(["bash", "-c", _CONNECT, "probe", *target, lines, self._statuses], timeout)
+
+        result = request(*_forwarded_headers(header)) if is_proxied else request()
         if result.ok:
+            return ""
+        # An application may keep the path from the proxy's clients, or know it only as a redirection.
+        if is_proxied and re.search(_REFUSED, result.err) and request().ok:
             return ""
         if result.code == TIMED_OUT:
             return f"{self.words[0]}: no response within {timeout:.2f} s"
@@ -144,6 +153,16 @@ class Probe:
         if result.code == NOT_FOUND and (problem := interpreters.problem(self.words[0])):
             return problem
         return f"exit status {result.code} {result.err}".rstrip(": ")
+
+
+def _forwarded_headers(host: str) -> list[str]:
+    """Those of templates/proxy/haproxy.cfg.j2.  Without them, an application that forces HTTPS redirects."""
+    return [
+        "X-Forwarded-For: 127.0.0.1",
+        "X-Forwarded-Proto: https",
+        "X-Forwarded-Port: 443",
+        f"X-Forwarded-Host: {host}",
+    ]
 
 
 def _run_limited(
