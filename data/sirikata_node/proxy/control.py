@@ -8,10 +8,30 @@ import os
 import socket
 from collections.abc import Iterator
 from contextlib import contextmanager
+from typing import NamedTuple
 
 from . import layout
 
 TIMEOUT = 3  # seconds
+
+
+class Server(NamedTuple):
+    """A server of a backend in one worker.  `check`: the result of its last check; empty if it has none."""
+
+    backend: str
+    name: str
+    sessions: int
+    is_down: bool
+    check: str
+
+    @property
+    def node(self) -> str:
+        return self.name.partition(".")[0]
+
+    @property
+    def path(self) -> str:
+        """Its name in commands."""
+        return f"{self.backend}/{self.name}"
 
 
 @contextmanager
@@ -51,6 +71,36 @@ def requests_in_progress(backend: str) -> int:
             if line.startswith(f"{backend},"):
                 count += int(line.split(",")[4])
     return count
+
+
+def servers(worker: str) -> list[Server]:
+    """The servers of a worker; none if it does not respond."""
+    header, *lines = (send(f"@!{worker} show stat -1 4 -1") or "").split("\n")
+    columns = header.removeprefix("# ").split(",")
+    # Only later columns have quoted commas.
+    rows = [dict(zip(columns, line.split(","), strict=False)) for line in lines]
+    return [
+        Server(
+            backend=row["pxname"],
+            name=row["svname"],
+            sessions=int(row["scur"]),
+            is_down=row["status"].startswith("DOWN"),
+            check=row["check_status"].removeprefix("* "),  # the mark of a check in progress
+        )
+        for row in rows
+        if "check_code" in row
+    ]
+
+
+def close_sessions(worker: str, server: Server) -> None:
+    """End the requests and the connections that a worker has with a server."""
+    response = send(f"@!{worker} shutdown sessions server {server.path}") or ""
+    if not response.strip():
+        return
+    # A former worker refuses all commands about servers: "Proxy is disabled".
+    for line in (send(f"@!{worker} show sess") or "").splitlines():
+        if f" be={server.backend} srv={server.name} " in line:
+            send(f"@!{worker} shutdown session {line.partition(':')[0]}")
 
 
 def responds() -> bool:

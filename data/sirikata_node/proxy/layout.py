@@ -1,6 +1,7 @@
 """Where the proxy has its files.  templates/proxy/ and the units have the same paths."""
 
 UNIT = "sirikata-proxy.service"
+WATCH_UNIT = "sirikata-proxy-watch.service"
 SYNC_UNIT = "sirikata-proxy-sync.service"
 SYNC_TIMER = "sirikata-proxy-sync.timer"
 

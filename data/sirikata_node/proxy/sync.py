@@ -73,7 +73,8 @@ def _synchronize(settings: dict[str, str]) -> None:
         _check(contents)
         _place(contents)
         _load()
-    elif present and present["bundle"] == loaded.checksum(text):
+    _start_watching(restart=not is_loaded)
+    if is_loaded and present and present["bundle"] == loaded.checksum(text):
         return
 
     record = Loaded(
@@ -166,6 +167,13 @@ def _load() -> None:
             time.sleep(_POLL_INTERVAL)
 
 
+def _start_watching(*, restart: bool) -> None:
+    """Also without a reload: a node that was off may have got its configuration before this program."""
+    if restart or not run("systemctl", "is-active", "--quiet", layout.WATCH_UNIT).ok:
+        _must("systemctl", "enable", "--quiet", "--no-reload", layout.WATCH_UNIT)
+        _must("systemctl", "restart", layout.WATCH_UNIT)
+
+
 def _last_alert() -> str:
     command = ["journalctl", "--quiet", "--output=cat", "--lines=30", f"_SYSTEMD_UNIT={layout.UNIT}"]
     alerts = [line for line in run(*command).out.splitlines() if "[ALERT]" in line]
@@ -175,7 +183,7 @@ def _last_alert() -> str:
 def _remove() -> None:
     """The package stays, like those of other features that were switched off."""
     if os.path.exists(layout.FOLDER):
-        _must("systemctl", "disable", "--quiet", "--now", layout.UNIT, layout.SYNC_TIMER)
+        _must("systemctl", "disable", "--quiet", "--now", layout.UNIT, layout.SYNC_TIMER, layout.WATCH_UNIT)
         shutil.rmtree(layout.FOLDER)
 
 

@@ -8,17 +8,19 @@ from . import provision
 # Puppet installs these files and the latest programs in one run.
 _UNIT = "/etc/systemd/system/sirikata-job@.service"
 _AGENT = "/usr/lib/ocf/resource.d/sirikata/address"
-INSTALLED = Question(
-    f"test -x {LAUNCH} && test -e {_UNIT} && test -x {_AGENT}", lambda done: done.ok, checked=False
-)
+_HAS_PROGRAMS = f"test -x {LAUNCH} && test -e {_UNIT} && test -x {_AGENT}"
+INSTALLED = Question(_HAS_PROGRAMS, lambda done: done.ok, checked=False)
+# The proxy's configuration relies on this unit, the latest of them.
+_WATCH_UNIT = "/etc/systemd/system/sirikata-proxy-watch.service"
+_COMPLETE = Question(f"{_HAS_PROGRAMS} && test -e {_WATCH_UNIT}", lambda done: done.ok, checked=False)
 
 
 def install_programs(session: Session) -> list[str]:
-    """Run Puppet if a running node lacks the package.  Returns the changes.
+    """Run Puppet if a running node lacks a part of the package.  Returns the changes.
 
     A dead node does not prevent that: it gets the package from its next Puppet run.
     """
-    installed = session.answers(session.running(), INSTALLED)
+    installed = session.answers(session.running(), _COMPLETE)
     if all(installed.values()):
         return []
     silent = [node.name for node in session.members() if node.name not in installed]

@@ -1,0 +1,79 @@
+"""Closes the connections to lost nodes and to former primaries, in all workers of HAProxy.
+
+HAProxy's own `on-marked-down shutdown-sessions` cannot: a former worker runs no checks, and the checks that
+keep new requests from a dead node are so quick that a busy node fails them, too.
+"""
+
+import time
+from collections import Counter
+from collections.abc import Iterable, Sequence
+
+from . import control
+from .control import Server
+
+INTERVAL = 0.5  # seconds between two looks
+# Looks in a row without an answer, after which a node is lost.  They are counted, not timed, so a pause of
+# this node does not count against another one.  The kernel of a busy node still accepts connections.
+LOOKS_UNREACHABLE = 4
+LOOKS_SILENT = 30
+
+# Values of `check_status`: HAProxy's management guide, "CSV format".
+_PASSED = "L7OK"
+_DECLINED = "L7STS"
+_ANSWERED = (_PASSED, _DECLINED, "L7OKC")  # the last one is the 404 of an earlier version's configuration
+_UNREACHABLE = "L4TOUT"
+_DATABASES = "database-servers:"
+
+
+class Silence:
+    """For how many looks in a row each node has failed all of its checks."""
+
+    def __init__(self) -> None:
+        self._silent: Counter[str] = Counter()
+        self._unreachable: Counter[str] = Counter()
+
+    def lost_nodes(self, servers: Iterable[Server]) -> set[str]:
+        """Count a look at the servers of the current worker.  Returns the nodes that are lost by now."""
+        results: dict[str, set[str]] = {}
+        for server in servers:
+            if server.check:
+                results.setdefault(server.node, set()).add(server.check)
+
+        silent = [node for node, checks in results.items() if checks.isdisjoint(_ANSWERED)]
+        unreachable = [node for node in silent if _UNREACHABLE in results[node]]
+        self._silent = Counter({node: self._silent[node] + 1 for node in silent})
+        self._unreachable = Counter({node: self._unreachable[node] + 1 for node in unreachable})
+        return {
+            node
+            for node in silent
+            if self._silent[node] >= LOOKS_SILENT or self._unreachable[node] >= LOOKS_UNREACHABLE
+        }
+
+
+def non_primaries(servers: Sequence[Server]) -> set[str]:
+    """The paths of the database servers that say that they are no primary, or that have a successor."""
+    down = [server for server in servers if server.backend.startswith(_DATABASES) and server.is_down]
+    with_primary = {server.backend for server in servers if server.check == _PASSED}
+    return {server.path for server in down if server.check == _DECLINED or server.backend in with_primary}
+
+
+def look(silence: Silence) -> None:
+    """Close the connections that the checks of the current worker condemn."""
+    with control.locked():
+        servers = {worker: control.servers(worker) for worker in control.workers()}
+        current = next(iter(servers.values()), [])
+        lost = silence.lost_nodes(current)
+        deposed = non_primaries(current)
+
+        for worker, own_servers in servers.items():
+            for server in own_servers:
+                if server.sessions and (server.node in lost or server.path in deposed):
+                    control.close_sessions(worker, server)
+                    print(f"closed {server.sessions} connections to {server.path}", flush=True)
+
+
+def main(_arguments: list[str]) -> int:
+    silence = Silence()
+    while True:
+        look(silence)
+        time.sleep(INTERVAL)

@@ -1,0 +1,81 @@
+"""A copy of a web application, which shows what reaches it."""
+
+import json
+import threading
+from collections.abc import Iterator
+from contextlib import contextmanager
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+
+class Copy(ThreadingHTTPServer):
+    """A request for /held sets `reached`, and waits for `release`.  /events sends an event for each step."""
+
+    def __init__(self, node: str) -> None:
+        super().__init__(("127.0.0.1", 0), _Handler)
+        self.node = node
+        self.port = str(self.server_port)
+        self.reached = threading.Event()
+        self.release = threading.Event()
+        self.step = threading.Semaphore(0)
+
+    def handle_error(self, *_: object) -> None:
+        """The proxy resets connections that it no longer needs."""
+
+
+class _Handler(BaseHTTPRequestHandler):
+    protocol_version = "HTTP/1.1"
+    disable_nagle_algorithm = True
+    server: Copy
+
+    def log_message(self, *_: object) -> None:
+        pass
+
+    def do_GET(self) -> None:
+        if self.path == "/events":
+            self._stream_events()
+            return
+        if self.path == "/held":
+            self.server.reached.set()
+            self.server.release.wait(60)
+        self._respond(200)
+
+    def do_POST(self) -> None:
+        if self.path == "/too-large":  # as servers do, it closes the connection without reading the body
+            self.close_connection = True
+            self._respond(413)
+            return
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self._respond(200)
+
+    def _respond(self, status: int) -> None:
+        headers = {name.lower(): value for name, value in self.headers.items()}
+        body = json.dumps({"node": self.server.node, "headers": headers}).encode()
+        self.send_response(status)
+        if self.path == "/login":
+            for number in range(8):
+                self.send_header("Set-Cookie", f"part{number}={'~' * 4090}")
+        if self.close_connection:
+            self.send_header("Connection", "close")
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def _stream_events(self) -> None:
+        self.send_response(200)
+        self.send_header("Transfer-Encoding", "chunked")
+        self.end_headers()
+        for _ in range(5):
+            self.server.step.acquire(timeout=20)
+            self.wfile.write(b"8\r\ndata: x\n\r\n")
+        self.wfile.write(b"0\r\n\r\n")
+
+
+@contextmanager
+def copy(node: str) -> Iterator[Copy]:
+    with Copy(node) as server:
+        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+        try:
+            yield server
+        finally:
+            server.release.set()
+            server.shutdown()
