@@ -4,6 +4,7 @@
 #   cluster id   the cluster's name and its id
 db=/etc/corosync/qnetd/nssdb
 own=$db/cluster-$cluster
+create_lock /run/sirikata-cluster-qnetd.lock
 exec 9>/run/sirikata-cluster-qnetd.lock
 flock 9
 work=$(mktemp -d)

@@ -3,13 +3,13 @@
 After a reload, former workers go on serving the connections that they have.  So commands go to all workers.
 """
 
-import fcntl
 import os
 import socket
 from collections.abc import Iterator
 from contextlib import contextmanager
 from typing import NamedTuple
 
+from .. import locks
 from . import layout
 
 TIMEOUT = 3  # seconds
@@ -38,8 +38,7 @@ class Server(NamedTuple):
 def locked() -> Iterator[None]:
     """Keep a reload, which reads the map of copies, apart from changes of that map."""
     os.makedirs(layout.RUNTIME, exist_ok=True)
-    with open(f"{layout.RUNTIME}/lock", "ab") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
+    with locks.held(f"{layout.RUNTIME}/lock"):
         yield
 
 

@@ -15,14 +15,13 @@ which Pacemaker itself does not read:
 Man pages: cibadmin(8), crm_attribute(8), hosts(5).
 """
 
-import fcntl
 import os
 import re
 import time
 from typing import NamedTuple
 from xml.etree import ElementTree
 
-from .. import files
+from .. import files, locks
 from ..commands import run
 
 SET = "sirikata.places"  # with a dot, which no id of a service can have
@@ -112,8 +111,7 @@ def update_files() -> None:
     places = read()
     os.makedirs(FOLDER, exist_ok=True)
     # One at a time: a service that starts does the same.
-    with open(f"{FOLDER}/.lock", "w") as lock:
-        fcntl.flock(lock, fcntl.LOCK_EX)
+    with locks.held(f"{FOLDER}/.lock"):
         for name, servers in places.server_maps().items():
             files.replace(f"{FOLDER}/{name}", _map_text(servers, external=False).encode())
             files.replace(f"{FOLDER}/{name}.external", _map_text(servers, external=True).encode())

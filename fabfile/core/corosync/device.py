@@ -100,7 +100,8 @@ def device_problems(spec: ClusterSpec, host: str, nodes: Collection[Node]) -> li
 
 def serve_script(spec: ClusterSpec) -> Script:
     """Sets up corosync-qnetd, and prints the members' certificates.  Fails if it has another such cluster."""
-    return script(*_INSTALL, "sh/enable.sh", "corosync/qnetd-serve.sh", cluster=spec.name, id=spec.id)
+    files = (*_INSTALL, "sh/enable.sh", "sh/create-lock.sh", "corosync/qnetd-serve.sh")
+    return script(*files, cluster=spec.name, id=spec.id)
 
 
 def forget_script(spec: ClusterSpec) -> Script:

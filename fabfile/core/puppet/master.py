@@ -27,7 +27,7 @@ SOFTWARE = "software.json"
 _PYTHON = f"modules/{MODULE}/files/python"
 # The beginning of scripts on a master: a lock; Puppet's server in the PATH; `find_home`, which needs
 # `cluster` and `id`.
-LOCKED = ("puppet/environment.sh", "puppet/master-lock.sh")
+LOCKED = ("puppet/environment.sh", "sh/create-lock.sh", "puppet/master-lock.sh")
 INSTALL = ("puppet/install.sh.j2", "puppet/master-install.sh")
 FOUND = (*LOCKED, "puppet/master-find.sh")
 START_TIMEOUT = 300  # seconds for the server to respond; a start takes 14 to 27 s of CPU
