@@ -146,6 +146,23 @@ def test_a_copy_that_fails_its_probe_gets_no_requests(shop: Mirrored, sites: lis
     eventually(lambda: answering(sites[0]) == NODES, within=10, what="node1 gets requests again")
 
 
+def test_copies_that_all_fail_their_probes_keep_serving(shop: Mirrored, sites: list[Site]) -> None:
+    cluster = shop.cluster
+    with load(sites, slow=False) as result:
+        cluster.ok("cluster.nodes.run", "sudo touch /run/unready")
+        try:
+            eventually(
+                lambda: "requests all the same" in cluster.ok("cluster.timeline").out,
+                within=90,
+                what="an alert",
+            )
+            assert answering(sites[0]) == NODES
+        finally:
+            cluster.ok("cluster.nodes.run", "sudo rm /run/unready")
+        eventually(lambda: cluster.status()["problems"] == [], within=60, what="all copies are ready")
+    assert result.failures == []
+
+
 def test_a_good_deployment_a_broken_one_and_a_rollback_drop_no_request(
     shop: Mirrored, sites: list[Site]
 ) -> None:

@@ -32,6 +32,8 @@ def _announce(review: Review, name: str, resource: Resource) -> None:
     elif review.persists(f"unready {name}", _GRACE):
         reason = resource.unready[resource.nodes[0]]
         text = f"{name} runs on {listed(resource.nodes)}, but is not ready ({reason})"
+        if name in review.status.routed:
+            text += "; the proxy sends it requests all the same"
         review.announce("unready", name, "critical", text)
 
 

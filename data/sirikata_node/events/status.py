@@ -6,6 +6,7 @@ from dataclasses import dataclass, field, replace
 from xml.etree import ElementTree
 
 from ..commands import one_line, run
+from ..proxy import loaded
 from . import crm_mon
 
 _TIMEOUT = 5  # seconds
@@ -90,6 +91,7 @@ class Status:
     fencings: tuple[Fencing, ...] = ()
     unclean: tuple[str, ...] = ()  # the nodes that are lost, and not fenced yet
     mixed: bool = False  # whether the CIB has no version of a node, or another one than of the others
+    routed: frozenset[str] = frozenset()  # the services behind the proxy
 
 
 def read() -> Status | None:
@@ -97,6 +99,9 @@ def read() -> Status | None:
     environment = {"PATH": os.environ.get("PATH", os.defpath), "TZ": "UTC0", "LC_ALL": "C"}
     result = run("crm_mon", "--output-as=xml", timeout=_TIMEOUT, env=environment)
     status = parse(result.out) if result.ok else None
+    proxy = loaded.read()
+    if status and proxy:
+        status = replace(status, routed=frozenset(proxy["hosts"]))
     if status is None or not _waits_for_a_node(status):
         return status
     constraints = run("cibadmin", "--query", "--scope=constraints", timeout=_TIMEOUT, env=environment)

@@ -1,7 +1,8 @@
 """The map that tells the proxy which services run on this node.  It is kept in a file and in each worker.
 
-ID         the port of a copy, from its start until it has ended
-ID.ready   present while the proxies of all nodes are to choose that copy
+ID           the port of a copy, from its start until it has ended
+ID.ready     present while the proxies of all nodes are to choose that copy
+ID.unready   present while they are to choose it only if no copy is ready
 
 proxy.copies load      after HAProxy has started: gives it what has changed meanwhile
 proxy.copies end ID    after a copy has ended by itself
@@ -19,31 +20,46 @@ _POLL_INTERVAL = 0.1
 
 def serve(service: str, port: str) -> None:
     """Let a copy get requests."""
-    _update({service: port, _ready_key(service): "1"})
+    _update({service: port, _ready_key(service): "1", _unready_key(service): ""})
+
+
+def hold_back(service: str, port: str) -> None:
+    """Let a copy get requests only while no copy is ready."""
+    _update({service: port, _unready_key(service): "1", _ready_key(service): ""})
 
 
 def withdraw(service: str) -> bool:
     """Let a copy get no further requests.  Returns whether it was getting some."""
-    return _update({_ready_key(service): ""})
+    return _update({_ready_key(service): "", _unready_key(service): ""})
 
 
 def drain(service: str, seconds: float) -> None:
-    """Withdraw a copy, and wait at most that long until it has answered its requests."""
+    """Withdraw a copy, wait at most that long until it has answered its requests, and forget it."""
     deadline = time.monotonic() + seconds
-    if not withdraw(service):
-        return
-    time.sleep(min(NOTICE_TIME, seconds))
+    if withdraw(service):
+        time.sleep(min(NOTICE_TIME, seconds))
+    _await_answers(service, deadline)
+    end(service)
+    # A former worker, which runs no checks, may have sent one more.
+    _await_answers(service, deadline)
+
+
+def _await_answers(service: str, deadline: float) -> None:
     while time.monotonic() < deadline and control.requests_in_progress(f"copy:{service}"):
         time.sleep(_POLL_INTERVAL)
 
 
 def end(service: str) -> None:
     """Forget a copy.  The proxies send the requests that still arrive for it to another one."""
-    _update({_ready_key(service): "", service: ""})
+    _update({_ready_key(service): "", _unready_key(service): "", service: ""})
 
 
 def _ready_key(service: str) -> str:
     return f"{service}.ready"
+
+
+def _unready_key(service: str) -> str:
+    return f"{service}.unready"
 
 
 def _read() -> dict[str, str]:

@@ -52,15 +52,21 @@ def check(service: Service, state: State, deadline: Deadline) -> None:
     if seconds < 1:
         return
 
+    objection = ""
     try:
         probe = Probe(service, "ready")
-        failure = probe.lasting_failure(seconds) or probe.false_success(state)
+        failure = probe.lasting_failure(seconds)
+        if not failure:
+            objection = probe.false_success(state)
     except (ocf.Failed, OSError) as error:
         failure = str(error)
 
     with suppress(OSError):
-        if failure:
+        if objection:  # another program would get the requests
             routing.withdraw(service)
+            _publish_failure(service, service.masked(objection))
+        elif failure:
+            routing.hold_back(service)
             _publish_failure(service, service.masked(failure))
         else:
             routing.serve(service)

@@ -34,6 +34,14 @@ def serve(service: Service) -> None:
         copies.serve(service.name, service.port)
 
 
+def hold_back(service: Service) -> None:
+    """Let the service get requests only while it is ready on no node."""
+    if service.port:
+        from ..proxy import copies
+
+        copies.hold_back(service.name, service.port)
+
+
 def withdraw(service: Service) -> None:
     """Let the service get no further requests."""
     if service.port:
@@ -52,4 +60,3 @@ def drain(service: Service, at_most: float) -> None:
     stated = parameter("drain_timeout")
     seconds = int(stated) if stated.isdecimal() else 0
     copies.drain(service.name, min(seconds or default, at_most))
-    copies.end(service.name)

@@ -34,6 +34,14 @@ def test_copies_that_all_fail_their_probes_in_turn_are_one_critical_incident(sce
     assert scene.state.outbox[0].severity == "critical"
 
 
+def test_the_alert_says_that_the_proxy_uses_copies_that_are_not_ready(scene: Scene) -> None:
+    scene.change(routed=frozenset({"app"}))
+    fail_probes(scene, *NODES)
+    scene.wait(40)
+    [message] = scene.messages
+    assert message.endswith("is not ready (HTTP 500); the proxy sends it requests all the same")
+
+
 def test_one_copy_is_a_warning_which_does_not_hide_the_failure_of_all(scene: Scene) -> None:
     fail_probes(scene, "node1")
     scene.wait(40)
