@@ -40,11 +40,16 @@ class _Handler(BaseHTTPRequestHandler):
         self._respond(200)
 
     def do_POST(self) -> None:
-        if self.path == "/too-large":  # as servers do, it closes the connection without reading the body
+        if self.path == "/too-large":
             self.close_connection = True
             self._respond(413)
+            self.rfile.read()  # RFC 9112, 9.6: a reset could erase the response
             return
-        self.rfile.read(int(self.headers["Content-Length"]))
+        if "Content-Length" in self.headers:
+            self.rfile.read(int(self.headers["Content-Length"]))
+        else:
+            while self.rfile.readline() not in (b"\r\n", b""):  # the line after the last chunk
+                pass
         self._respond(200)
 
     def _respond(self, status: int) -> None:
@@ -62,6 +67,7 @@ class _Handler(BaseHTTPRequestHandler):
 
     def _stream_events(self) -> None:
         self.send_response(200)
+        self.send_header("Node", self.server.node)
         self.send_header("Transfer-Encoding", "chunked")
         self.end_headers()
         for _ in range(5):
