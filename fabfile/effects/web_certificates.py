@@ -3,6 +3,8 @@
 import base64
 import hashlib
 import json
+import ssl
+from contextlib import suppress
 from dataclasses import dataclass, field
 from datetime import datetime
 
@@ -12,9 +14,13 @@ from cryptography.hazmat.primitives import serialization
 from cryptography.hazmat.primitives.asymmetric import rsa
 from cryptography.hazmat.primitives.asymmetric.types import PrivateKeyTypes
 
+from .store.files import temporary_file
+
 _PEM = serialization.Encoding.PEM
 _EXPONENT = 65537
 _ACCOUNT_BITS = 2048
+# Those of templates/proxy/haproxy.cfg.j2, at the security level of Debian's OpenSSL.
+_CIPHERS = "ECDHE+AESGCM:ECDHE+CHACHA20:@SECLEVEL=2"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -56,6 +62,29 @@ def read(pem: bytes) -> Certificate:
         start=own.not_valid_before_utc,
         end=own.not_valid_after_utc,
     )
+
+
+def tls_failure(certificate: Certificate) -> str:
+    """Why this host's OpenSSL cannot serve it with the proxy's ciphers; empty if it can."""
+    server = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+    server.set_ciphers(_CIPHERS)
+    try:
+        with temporary_file(certificate.pem) as path:
+            server.load_cert_chain(path)
+        _answer_a_client(server)
+    except ssl.SSLError as error:
+        return (error.reason or str(error)).lower().replace("_", " ")
+    return ""
+
+
+def _answer_a_client(server: ssl.SSLContext) -> None:
+    """Begin a handshake in memory.  Some keys load, but sign nothing that a client accepts."""
+    hello = ssl.MemoryBIO()
+    with suppress(ssl.SSLWantReadError):
+        client = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+        client.wrap_bio(ssl.MemoryBIO(), hello, server_hostname="proxy.invalid").do_handshake()
+    with suppress(ssl.SSLWantReadError):
+        server.wrap_bio(hello, ssl.MemoryBIO(), server_side=True).do_handshake()
 
 
 def read_chain(pem: bytes) -> list[x509.Certificate]:

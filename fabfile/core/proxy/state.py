@@ -50,6 +50,11 @@ def taken_ports(ports: Sequence[int]) -> Question[Mapping[int, str]]:
     return Question(script("proxy/ports.sh", ports=ports), read)
 
 
+def trial_script() -> Script:
+    """Print why a node's HAProxy does not load the certificate on standard input.  It changes nothing."""
+    return script("sh/folder.sh", "proxy/try-certificate.sh")
+
+
 def sync_script() -> Script:
     """Give a node the proxy of the master's bundle, with its package."""
     return script("sh/heartbeat.sh", "puppet/applied.sh", "proxy/sync.sh", catalog="")

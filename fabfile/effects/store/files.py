@@ -3,7 +3,8 @@
 import json
 import os
 import tempfile
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager
 from dataclasses import asdict
 from pathlib import Path
 from typing import IO, TYPE_CHECKING, TypeVar
@@ -46,6 +47,15 @@ def replace(path: Path, content: bytes | Callable[[IO[bytes]], object]) -> Path:
             Path(temporary).unlink(missing_ok=True)
             raise
     return path
+
+
+@contextmanager
+def temporary_file(content: bytes) -> Iterator[str]:
+    """The path of a file of mode 0600, for a library that reads a secret only from a file."""
+    with tempfile.NamedTemporaryFile() as file:
+        file.write(content)
+        file.flush()
+        yield file.name
 
 
 def read_document(path: Path, kind: type[T], content: bytes | None = None) -> T:

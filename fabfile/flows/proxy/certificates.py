@@ -4,6 +4,7 @@ from collections.abc import Callable, Mapping, Sequence
 from datetime import UTC, datetime
 
 from ...core.errors import ClusterError, Problem, named
+from ...core.proxy import state
 from ...core.proxy.bundle import PEER_NAME, Credentials
 from ...core.spec.cluster import ClusterSpec
 from ...effects import certificates, keys, web_certificates
@@ -17,6 +18,7 @@ _AUTHORITY = "proxy-authority.pem"
 _PUBLIC_AUTHORITY = "proxy-authority.crt"
 _ACCOUNT = "proxy-account.pem"
 _OWN = "proxy-name-"
+_USABLE = "Get one whose whole chain has keys of RSA 2048, P-256 or stronger, and signatures with SHA-2"
 
 
 def credentials(session: Session, names: Sequence[str]) -> Credentials:
@@ -98,16 +100,31 @@ def secret_fields(spec: ClusterSpec) -> dict[str, str]:
     return fields
 
 
-def value_problem(field: str, value: str) -> str:
+def value_problem(session: Session, field: str, value: str) -> str:
     """Why a secret of that option cannot get a value, as a predicate of the secret; empty if it can."""
     try:
         if field == "acme_root":
             web_certificates.read_chain(value.encode())
             return ""
-        end = web_certificates.read(value.encode()).end
+        certificate = web_certificates.read(value.encode())
     except ValueError as error:
         return str(error)
-    return f"has a certificate that expired on {end:%Y-%m-%d}" if end < datetime.now(UTC) else ""
+    if certificate.end < datetime.now(UTC):
+        return f"has a certificate that expired on {certificate.end:%Y-%m-%d}"
+
+    # This host comes first, since a new cluster has no HAProxy yet.
+    reason = web_certificates.tls_failure(certificate) or _refusal_of_haproxy(session, certificate)
+    return f"has a certificate that the proxy cannot use ({reason}). {_USABLE}" if reason else ""
+
+
+def _refusal_of_haproxy(session: Session, certificate: Certificate) -> str:
+    """Why the HAProxy of a node does not load it; empty if it does, or if no node that responds has one."""
+    nodes = [] if session.unused else [node for node in session.members() if node.running]
+    states = session.answers(nodes, state.STATE)
+    for node in nodes:
+        if node.name in states and states[node.name].installed:
+            return session.remote.sudo(node, state.trial_script(), stdin=certificate.pem).out.strip()
+    return ""
 
 
 def offered(session: Session, target: ClusterSpec) -> tuple[dict[str, str], list[Problem]]:
@@ -122,7 +139,7 @@ def offered(session: Session, target: ClusterSpec) -> tuple[dict[str, str], list
         if not value:
             text = f"names {name}, which is unknown. Export that variable, or: {command}"
             problems.append(Problem("", field, f"{named(field)} {text}"))
-        elif not is_in_use and (problem := value_problem(field, value)):
+        elif not is_in_use and (problem := value_problem(session, field, value)):
             problems.append(Problem("", field, f"{named(field)}: the secret {name} {problem}"))
         elif value != stored:
             values[name] = value

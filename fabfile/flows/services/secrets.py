@@ -51,7 +51,7 @@ def set_secret(session: Session, name: str, value: str = "", file: str = "") -> 
     value = _checked_value(name, value, file)
     log.conceal([value])
     proxy_field = certificates.secret_fields(session.spec).get(name)
-    if proxy_field and (problem := certificates.value_problem(proxy_field, value)):
+    if proxy_field and (problem := certificates.value_problem(session, proxy_field, value)):
         raise UsageError(f"the new value of {name} {problem}")
     steps = receivers.check_secret(session, name, value)
     if secrets.value(session, name) != value:
