@@ -126,6 +126,35 @@ def test_a_path_leads_to_another_service_which_runs_on_one_node(shop: Mirrored, 
     assert web.failures == []
 
 
+def test_a_file_adds_sticky_sessions_a_wildcard_a_redirection_and_a_trusted_proxy(
+    shop: Mirrored, sites: list[Site]
+) -> None:
+    original = shop.file.read_text()
+    this_host = sites[0].address.rpartition(".")[0] + ".1"
+    keys = '"*.example.net"]\n    redirect-from: www.example.org\n    sticky: true'
+    shop.edit("www.example.org]", keys)
+    shop.edit("services:", f"trusted-proxies: [{this_host}]\nservices:")
+    try:
+        with load(sites, slow=False) as result:
+            shop.up()
+        assert result.failures == []
+        assert shop.steps() == []
+
+        assert {site.json(Cookie="sirikata-web=node1")["node"] for site in sites * 2} == {"node1"}
+        assert replace(sites[0], name="alice.example.net").json()["service"] == "web"
+        assert replace(sites[0], name="www.example.org").request()[0] == 308
+        headers = sites[0].json(**{"X-Forwarded-For": "192.0.2.7"})["headers"]
+        assert ["x-forwarded-for", "192.0.2.7"] in headers
+
+        exported = shop.cluster.ok("cluster.export").out
+        for word in ("*.example.net", "redirect-from", "sticky: true", "trusted-proxies"):
+            assert word in exported
+    finally:
+        shop.file.write_text(original)
+        shop.up()
+    assert answering(replace(sites[0], name="www.example.org")) == NODES
+
+
 def test_a_request_that_has_reached_a_copy_is_never_repeated(shop: Mirrored, sites: list[Site]) -> None:
     assert sites[0].request("/busy", b"")[0] == 503
     with pytest.raises((OSError, AssertionError)):

@@ -88,6 +88,8 @@ def test_a_file_has_every_option() -> None:
         failover=False,
         address="10.0.3.50/24",
         domains=["a.org", "b.org/api"],
+        redirect_from=["www.a.org"],
+        sticky=True,
         port=8000,
         drain_timeout=1,
         data="/a/b",

@@ -65,6 +65,13 @@ def test_a_plan_accepts_the_usual_keys(
     assert done.returncode == 0, done.stderr
 
 
+def test_a_wildcard_that_acme_would_have_to_certify_is_refused(fab: Fab, file: Path) -> None:
+    text = file.read_text().replace("certificates: [SHOP]", "acme: letsencrypt")
+    file.write_text(text.replace("a.org", '"*.a.org"'))
+    done = fab("plan", f"--file={file}")
+    assert (done.returncode, "ACME cannot certify *.a.org" in done.stderr) == (2, True), done.stderr
+
+
 @pytest.mark.skipif(not shutil.which("/usr/sbin/haproxy"), reason="needs the package haproxy")
 @pytest.mark.parametrize(("options", "is_refused"), [({}, False), ({"key": "rsa:1024"}, True)])
 def test_a_node_says_why_its_haproxy_does_not_load_it(

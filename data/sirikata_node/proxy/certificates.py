@@ -24,6 +24,22 @@ def newer(present: bytes, offered: bytes) -> bytes:
     return offered if offered_lifetime and offered_lifetime >= lifetime(present) else present
 
 
+def listing(served: dict[str, str]) -> str:
+    """HAProxy's `crt-list` for the file of each name.
+
+    A wildcard excludes the other names: HAProxy would prefer its ECDSA key to their RSA keys.
+    """
+    lines = []
+    for name, file in served.items():
+        excluded = [f"!{other}" for other in served if other != name and name == _wildcard_of(other)]
+        lines.append(" ".join([file, name, *excluded]) + "\n")
+    return "".join(lines)
+
+
+def _wildcard_of(name: str) -> str:
+    return f"*.{name.partition('.')[2]}"
+
+
 def expiry(name: str, start: float, end: float, now: float) -> str:
     """The sentence about a certificate near its end; empty for another one.
 

@@ -63,7 +63,7 @@ def _synchronize(settings: dict[str, str]) -> None:
     served = {}
     for name, candidates in bundle["certificates"].items():
         served[name] = next(file for file in candidates if file in contents)
-    contents["certificates.list"] = "".join(f"{file} {name}\n" for name, file in served.items()).encode()
+    contents["certificates.list"] = certificates.listing(served).encode()
 
     checksums = {name: loaded.checksum(content) for name, content in contents.items()}
     present = loaded.read()

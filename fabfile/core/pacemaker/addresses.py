@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from ..spec.placeholders import used
-from ..spec.routes import routes_of
+from ..spec.routes import is_wildcard, routes_of
 from ..spec.service import Service, ip_of
 from ..spec.service_checks import AUTO
 from ..spec.service_options import OPTIONS
@@ -99,7 +99,8 @@ def endpoint(service: Service) -> tuple[str, str]:
 def reached(service: Service) -> str:
     """Where clients find a service, as far as its probes tell: http://198.18.1.100:8080; empty: nowhere."""
     if routes := routes_of([service]):
-        return f"https://{routes[0]}"
+        first_name = min(routes, key=lambda route: is_wildcard(route.name))
+        return f"https://{first_name}"
     if not service.address:
         return ""
     scheme, port = endpoint(service)

@@ -8,13 +8,15 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
+from ..errors import Problem, named
 from ..metrics import access
 from ..pacemaker.addresses import bracketed
 from ..spec import routes as ports
 from ..spec.cluster import ClusterSpec
 from ..spec.node import Node
 from ..spec.previews import preview_ports
-from ..spec.routes import Route, names_of
+from ..spec.proxy import trusted
+from ..spec.routes import Route, is_wildcard, names_of
 from ..templates import render as render_template
 from . import acme
 
@@ -24,6 +26,8 @@ EMPTY: Final = b"{}"
 HEALTH_PATH: Final = "/.well-known/sirikata-cluster/health"
 # The name in the certificate by which the proxies know each other.
 PEER_NAME: Final = "proxy.invalid"
+# The number of trusted proxies that a request may pass in a row.
+_TRUSTED_HOPS: Final = 3
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -48,13 +52,14 @@ def render(spec: ClusterSpec, routes: Sequence[Route], nodes: Sequence[Node], ke
     files = {"authority.crt": keys.authority.decode(), "peer.pem": keys.peer.decode()}
     candidates = {}
     for name in names_of(routes):
-        own = f"name-{name}.pem"
+        own = f"name-{file_stem(name)}.pem"
         files[own] = keys.served[name].decode()
         candidates[name] = [acme.file_name(spec, name), own] if name in keys.ordered else [own]
 
     hosts: dict[str, str] = {}
-    for route in routes:
-        hosts.setdefault(route.service, route.name)
+    for route in sorted(routes, key=lambda route: is_wildcard(route.name)):
+        if not route.redirect:
+            hosts.setdefault(route.service, _example_of(route.name))
     document = {
         "configurations": {
             node.name: configuration(spec, routes, nodes, node, keys.thumbprint) for node in nodes
@@ -65,6 +70,28 @@ def render(spec: ClusterSpec, routes: Sequence[Route], nodes: Sequence[Node], ke
         "routes": described(routes),
     }
     return json.dumps(document, sort_keys=True).encode()
+
+
+def wildcard_problems(spec: ClusterSpec, routes: Sequence[Route]) -> list[Problem]:
+    """The wildcards for which the cluster would have to order a certificate: that needs access to DNS."""
+    if not spec.acme or spec.certificates:
+        return []
+    remedy = f"Name your own certificate in {named('certificates')}, or list each name"
+    return [
+        Problem(route.service, "domains", f"{named('domains')}: ACME cannot certify {route.name}. {remedy}")
+        for route in routes
+        if is_wildcard(route.name)
+    ]
+
+
+def file_stem(name: str) -> str:
+    """A name as part of a file's.  No name of DNS has an underscore."""
+    return name.replace("*", "_")
+
+
+def _example_of(name: str) -> str:
+    """The name itself, or one that a wildcard matches."""
+    return name.replace("*", "any")
 
 
 def described(routes: Sequence[Route]) -> list[str]:
@@ -81,10 +108,12 @@ def configuration(
         node=node.name,
         peers={peer.name: f"{bracketed(peer.address)}:{ports.PEERS}" for peer in nodes},
         peer_name=PEER_NAME,
-        # The first one that matches wins.
-        routes=sorted(routes, key=lambda route: (route.name, -len(route.prefix), route.prefix)),
+        routes=sorted(routes, key=_precedence),
         names=names_of(routes),
         services=sorted({route.service for route in routes}),
+        sticky={route.service for route in routes if route.sticky},
+        trusted=trusted(spec.trusted_proxies),
+        trusted_hops=_TRUSTED_HOPS,
         ports={
             "http": ports.HTTP,
             "https": ports.HTTPS,
@@ -93,12 +122,17 @@ def configuration(
         },
         databases=spec.proxied_databases,
         database_peers={peer.name: f"{bracketed(peer.address)}:{ports.DATABASE_PEERS}" for peer in nodes},
-        previews=preview_ports(spec, routes),
+        previews=[(_example_of(name), port) for name, port in preview_ports(spec, routes).items()],
         health_path=HEALTH_PATH,
         thumbprint=thumbprint,
         metrics=f"{bracketed(access.listening_address(spec, node))}:{ports.METRICS}" if spec.metrics else "",
         metrics_clients=access.clients(spec, nodes),
     )
+
+
+def _precedence(route: Route) -> tuple[bool, str, int, str]:
+    """The first route that matches wins: a name before a wildcard, then the longest path."""
+    return is_wildcard(route.name), route.name, -len(route.prefix), route.prefix
 
 
 def listening_ports(spec: ClusterSpec, routes: Sequence[Route]) -> list[int]:

@@ -16,7 +16,8 @@ GOOD: tuple[Status, ...] = ("superseded", "rolled back")
 SETTINGS = tuple(
     name
     for name, field in FIELDS.items()
-    if (field.option.parameter or field.option.meta) and name not in ("address", "data", "domains")
+    if (field.option.parameter or field.option.meta)
+    and name not in ("address", "data", "domains", "redirect_from", "sticky")
 )
 
 

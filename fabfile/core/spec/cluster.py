@@ -189,6 +189,15 @@ class Specification:
         valid=proxy.is_proxy_address,
         expected="an IP address, auto or none",
     )
+    trusted_proxies: tuple[str, ...] = option(
+        (),
+        "the networks of a CDN or a balancer that names each client in X-Forwarded-For, or, as"
+        " proxy-protocol:NETWORK, by the PROXY protocol",
+        tasks=(),
+        in_place=True,
+        valid=proxy.is_trusted_proxy,
+        expected=proxy.EXPECTED_TRUSTED,
+    )
     acme: str = option(
         "",
         "order the certificates of domains, and accept the authority's terms: 'letsencrypt',"

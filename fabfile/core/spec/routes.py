@@ -17,24 +17,43 @@ METRICS: Final = 9101
 
 @dataclass(frozen=True)
 class Route:
-    """The requests for a name, in lower case, whose path is `prefix` or below it; empty: any path."""
+    """The requests for a name, in lower case, whose path is `prefix` or below it; empty: any path.
+
+    name      may be a wildcard for one label: *.example.org
+    sticky    whether a cookie keeps each client with one copy
+    redirect  the name to which the proxy sends the clients itself; empty if the service gets the requests
+    """
 
     name: str
     prefix: str
     service: str
+    sticky: bool = False
+    redirect: str = ""
 
     def __str__(self) -> str:
         return self.name + self.prefix
 
 
 def routes_of(services: Iterable[Service]) -> list[Route]:
-    """The routes of those services, in the order of their domains."""
+    """The routes of those services, in the order of their domains, then their redirections."""
     routes = []
     for service in services:
         for domain in service.domains:
             name, slash, path = domain.partition("/")
-            routes.append(Route(name.lower(), (slash + path).rstrip("/"), service.id))
+            routes.append(Route(name.lower(), (slash + path).rstrip("/"), service.id, service.sticky))
+        if target := _main_name(service):
+            routes += [Route(name.lower(), "", service.id, redirect=target) for name in service.redirect_from]
     return routes
+
+
+def is_wildcard(name: str) -> bool:
+    return name.startswith("*.")
+
+
+def _main_name(service: Service) -> str:
+    """The first of its names that is no wildcard; empty if it has none."""
+    names = [domain.partition("/")[0].lower() for domain in service.domains]
+    return next((name for name in names if not is_wildcard(name)), "")
 
 
 def names_of(routes: Iterable[Route]) -> list[str]:
@@ -57,8 +76,12 @@ def problems(services: Sequence[Service]) -> list[Problem]:
     for route in routes_of(services):
         if str(route) in owners:
             owner = "it" if owners[str(route)] == route.service else owners[str(route)]
-            text = f"{owner} has {route} already. Choose another name, or a path such as {route}/api"
-            found.append(Problem(route.service, "domains", f"{named('domains')}: {text}"))
+            field = "redirect_from" if route.redirect else "domains"
+            remedy = "Keep one of them"
+            if not route.redirect:
+                remedy = f"Choose another name, or a path such as {route}/api"
+            text = f"{named(field)}: {owner} has {route} already. {remedy}"
+            found.append(Problem(route.service, field, text))
         owners.setdefault(str(route), route.service)
 
     everywhere: dict[int, str] = {}
@@ -75,8 +98,21 @@ def _incomplete(service: Service) -> list[Problem]:
             f"{named('domains')} needs {named('port')}, the port at which the service answers HTTP requests"
         )
         return [Problem(service.id, "domains", text)]
+    if service.domains:
+        return _redirection_problems(service)
     return [
         Problem(service.id, name, f"{named(name)} is for the proxy: add {named('domains')}, or leave it out")
-        for name in ("port", "drain_timeout")
-        if getattr(service, name) and not service.domains
+        for name in ("port", "drain_timeout", "sticky", "redirect_from")
+        if getattr(service, name)
     ]
+
+
+def _redirection_problems(service: Service) -> list[Problem]:
+    target = _main_name(service)
+    if service.redirect_from and not target:
+        text = f"needs a name to lead to: add one without * to {named('domains')}"
+    elif target in [name.lower() for name in service.redirect_from]:
+        text = f"would lead from {target} to itself: remove that name"
+    else:
+        return []
+    return [Problem(service.id, "redirect_from", f"{named('redirect_from')} {text}")]

@@ -160,12 +160,21 @@ class Service:
     )
     domains: Ids = _option(
         (),
-        "a name at which every node serves it by HTTPS, perhaps with a path: shop.example.org/api",
+        "a name at which every node serves it by HTTPS, perhaps with a path or a wildcard:"
+        " shop.example.org/api, *.example.org",
         metavar="NAME",
         word="domain",
         check=checks.domains,
         **_META,
     )
+    redirect_from: Ids = _option(
+        (),
+        "a name whose requests the proxy redirects to its first domain: www.example.org",
+        metavar="NAME",
+        check=checks.redirected_names,
+        **_META,
+    )
+    sticky: bool = _option(False, "keep each client of its domains with one copy, by a cookie", **_META)
     port: int = _option(
         0,
         "the port at which the proxy reaches it, by HTTP on 127.0.0.1",

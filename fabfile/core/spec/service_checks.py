@@ -125,7 +125,7 @@ def address(text: str) -> list[str]:
 
 
 def domains(texts: tuple[str, ...]) -> list[str]:
-    """Names of DNS, each perhaps with a path.  They become part of HAProxy's configuration."""
+    """Names of DNS, each perhaps with a path or a wildcard.  They become part of HAProxy's configuration."""
     problems = []
     for text in texts:
         name, slash, path = text.partition("/")
@@ -133,13 +133,24 @@ def domains(texts: tuple[str, ...]) -> list[str]:
             problems.append(f"must be a name without a scheme, such as shop.example.org, got {shown(text)}")
         elif not name.isascii():
             problems.append(f"must be written in ASCII, as DNS has it (xn--…), got {shown(text)}")
-        elif not _DOMAIN.fullmatch(name) or len(name) > _LONGEST_DOMAIN:
+        elif not _DOMAIN.fullmatch(name.removeprefix("*.")) or len(name) > _LONGEST_DOMAIN:
             problems.append(
-                f"must be a name such as shop.example.org, without a port or *, got {shown(text)}"
+                f"must be a name such as shop.example.org or *.example.org, without a port, got {shown(text)}"
             )
+        elif name.startswith("*.") and name.count(".") < 2:
+            problems.append(f"must have two labels after *, as in *.example.org, got {shown(text)}")
         elif not _PREFIX.fullmatch(slash + path):
             problems.append(f"must have a path of letters, digits and . _ ~ - /, got {shown(text)}")
     return problems
+
+
+def redirected_names(texts: tuple[str, ...]) -> list[str]:
+    """Whole names of DNS."""
+    return [
+        f"must be a name such as www.example.org, in ASCII and without a path, a port or *, got {shown(text)}"
+        for text in texts
+        if not _DOMAIN.fullmatch(text) or len(text) > _LONGEST_DOMAIN
+    ]
 
 
 def port(number: int) -> list[str]:

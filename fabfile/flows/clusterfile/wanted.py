@@ -15,10 +15,12 @@ from ...core.clusterfile.wanted import Wanted
 from ...core.corosync.device import device_problems
 from ...core.errors import Problem, UsageError, as_problems
 from ...core.preview import Step
+from ...core.proxy import bundle
 from ...core.releases import history
 from ...core.releases.plan import Goal, with_known_source
 from ...core.spec import software as software_checks
 from ...core.spec.cluster import ClusterSpec
+from ...core.spec.routes import routes_of
 from ...core.spec.software import KeptFile, Software
 from ...effects import keys
 from ...effects.providers import provider_for, room_problems
@@ -77,6 +79,7 @@ def read(session: Session, file: ClusterFile) -> Wanted:
     problems = data_restore.change_problems(session, file.spec.services)
     cluster_secrets, refusals = certificates.offered(session, edited.grown)
     problems += refusals
+    problems += bundle.wildcard_problems(edited.final, routes_of(file.spec.services))
     cluster_secrets |= _alert_secrets(session, edited, problems)
     software = existing.software
     with _collecting(problems):

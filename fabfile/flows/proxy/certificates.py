@@ -5,8 +5,9 @@ from datetime import UTC, datetime
 
 from ...core.errors import ClusterError, Problem, named
 from ...core.proxy import state
-from ...core.proxy.bundle import PEER_NAME, Credentials
+from ...core.proxy.bundle import PEER_NAME, Credentials, file_stem
 from ...core.spec.cluster import ClusterSpec
+from ...core.spec.routes import is_wildcard
 from ...effects import certificates, keys, web_certificates
 from ...effects.store import log
 from ...effects.web_certificates import Certificate
@@ -44,6 +45,11 @@ def to_order(session: Session, names: Sequence[str]) -> list[str]:
     """Those of the names whose certificates come from an ACME directory."""
     if not session.spec.acme:
         return []
+    return [name for name in uncovered(session, names) if not is_wildcard(name)]
+
+
+def uncovered(session: Session, names: Sequence[str]) -> list[str]:
+    """Those of the names that no certificate of the user is for."""
     brought = _brought(session)
     return [name for name in names if _best(brought, name) is None]
 
@@ -68,10 +74,11 @@ def _made_once(session: Session, name: str, make: Callable[[], bytes]) -> bytes:
 
 
 def _issued(session: Session, authority: bytes, name: str, *, client: bool) -> bytes:
-    content = session.store.secret(_OWN + name)
+    secret = _OWN + file_stem(name)
+    content = session.store.secret(secret)
     if content is None or not certificates.matches(content, authority, [name]):
         content = certificates.issue(authority, [name], client=client)
-        session.store.save_secret(_OWN + name, content)
+        session.store.save_secret(secret, content)
     return content
 
 

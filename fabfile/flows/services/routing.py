@@ -17,7 +17,7 @@ from ...core.puppet.master import published_checksum
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import MASTER_NAME, Node
 from ...core.spec.proxy import acme_directory
-from ...core.spec.routes import Route, names_of, routes_of
+from ...core.spec.routes import Route, is_wildcard, names_of, routes_of
 from ...core.spec.service import Service
 from ...core.spec.service_checks import AUTO
 from ...effects.providers import is_ec2
@@ -40,6 +40,11 @@ def require_ports(session: Session, routes: Sequence[Route]) -> None:
 
 def require_possible(session: Session, routes: Sequence[Route]) -> None:
     """Raise UsageError with what keeps the proxy from serving those routes."""
+    saved_names = names_of(routes_of(session.spec.services))
+    added = [route for route in routes if route.name not in saved_names]
+    if problems := bundle.wildcard_problems(session.spec, added):
+        raise UsageError(problems)
+
     require_ports(session, routes)
     wanted = address.wanted(session.spec, routes)
     nodes = [node for node in session.members() if node.running]
@@ -87,7 +92,10 @@ def warn_of_certificates(session: Session) -> None:
     for secret in certificates.unused(session, names):
         session.report.warn(f"the certificate in the secret {secret} is for no domain of a service")
     if spec.acme and names:
-        for sentence in acme.problems(acme.client(session).problems):
+        reasons = dict(acme.client(session).problems)
+        for name in filter(is_wildcard, certificates.uncovered(session, names)):
+            reasons[name] = "none of yours is for this wildcard, and ACME cannot certify one"
+        for sentence in acme.problems(reasons):
             session.report.warn(sentence)
 
 

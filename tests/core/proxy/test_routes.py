@@ -24,8 +24,11 @@ def refused(services: dict[str, Any], **keys: Any) -> str:
     [
         ("https://shop.example.org", "without a scheme"),
         ("bücher.example.org", "xn--"),
-        ("*.example.org", "without a port or *"),
-        ("shop.example.org:8443", "without a port or *"),
+        ("*.org", "two labels after *"),
+        ("*", "must be a name"),
+        ("*.*.example.org", "must be a name"),
+        ("shop*.example.org", "must be a name"),
+        ("shop.example.org:8443", "without a port"),
         ("10.0.0.1", "must be a name"),
         ("shop.example.org}", "must be a name"),
         ("shop.example.org#", "must be a name"),
@@ -45,6 +48,16 @@ def test_a_domain_that_is_no_name_with_a_path_is_refused(domain: str, advice: st
     [
         ({"web": {"command": "/bin/true", "domain": "a.org"}}, "domain needs port"),
         ({"web": {"command": "/bin/true", "port": 8000}}, "port is for the proxy: add domain"),
+        ({"web": {"command": "/bin/true", "sticky": True}}, "sticky is for the proxy: add domain"),
+        ({"web": {"command": "/bin/true", "redirect-from": "a.org"}}, "redirect-from is for the proxy"),
+        ({"web": WEB | {"sticky": "cookie"}}, "sticky must be"),
+        ({"web": WEB | {"redirect-from": "www.example.org/a"}}, "without a path, a port or *"),
+        ({"web": WEB | {"redirect-from": "SHOP.example.org"}}, "from shop.example.org to itself"),
+        ({"web": WEB | {"domain": "*.a.org", "redirect-from": "a.org"}}, "needs a name to lead to"),
+        (
+            {"a": WEB, "b": WEB | {"domain": "b.org", "redirect-from": "shop.example.org"}},
+            "redirect-from: a has shop.example.org already",
+        ),
         ({"web": WEB | {"port": 443}}, "must not be 443, which the proxy has"),
         ({"web": WEB | {"port": "1m"}}, "port must be an integer"),
         ({"web": WEB | {"command": "systemd:nginx"}}, "domain applies to command lines"),
@@ -65,6 +78,10 @@ def test_services_that_the_proxy_could_not_serve_are_refused(services: dict[str,
         ({"acme": "http://ca.example.org/dir"}, "acme must be letsencrypt"),
         ({"acme-root": "ROOT"}, "acme-root needs acme"),
         ({"certificates": ["./shop.pem"]}, "the name of a secret"),
+        ({"trusted-proxies": ["cloudflare"]}, "a network of your CDN or balancer"),
+        ({"trusted-proxies": ["proxy-protocol:10.0.0.1/24"]}, "a network of your CDN or balancer"),
+        ({"trusted-proxies": ["0.0.0.0/0"]}, "and not /0"),
+        ({"trusted-proxies": ["fe80::%a b/64"]}, "a network of your CDN or balancer"),
         ({"proxy-address": "127.0.0.1"}, "an IP address, auto or none"),
         ({"proxy-address": "auto", "hosts": ["a"]}, "only you know the unused ones"),
     ],
@@ -74,7 +91,8 @@ def test_a_wrong_option_of_the_proxy_is_refused(keys: dict[str, Any], sentence: 
 
 
 def test_a_service_with_domains_returns_from_pacemakers_configuration() -> None:
-    [web] = parsed({"name": "demo", "services": {"web": WEB | {"domain": "a.org, b.org/x"}}}).spec.services
+    entry = WEB | {"domain": "a.org, b.org/x, *.c.org", "redirect-from": "www.a.org", "sticky": True}
+    [web] = parsed({"name": "demo", "services": {"web": entry}}).spec.services
     xml = services_xml([web], nodes())
     assert parse_services(xml, nodes()) == {"web": web}
     assert 'name="stop" interval="0s" timeout="45s"' in xml

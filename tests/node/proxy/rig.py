@@ -26,6 +26,7 @@ from fabfile.core.spec import routes
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.node import Node
 from fabfile.effects import certificates
+from sirikata_node.proxy import certificates as served
 from sirikata_node.proxy import control, layout
 from tests.builders import nodes
 
@@ -112,10 +113,8 @@ class Proxy:
 
 
 @contextmanager
-def proxies(
-    folder: Path, spec: ClusterSpec, brought: dict[str, bytes] | None = None
-) -> Iterator[list[Proxy]]:
-    """The running proxies of two nodes.  `brought`: other certificates than the authority's, by name."""
+def proxies(folder: Path, spec: ClusterSpec) -> Iterator[list[Proxy]]:
+    """The running proxies of two nodes."""
     if not shutil.which(HAPROXY):
         pytest.skip("needs the package haproxy")
     members = nodes()[:2]
@@ -124,10 +123,10 @@ def proxies(
     keys = bundle.Credentials(
         authority=certificates.public(AUTHORITY),
         peer=certificates.issue(AUTHORITY, [bundle.PEER_NAME], client=True),
-        served=issued | (brought or {}),
+        served=issued,
     )
     document = loads(bundle.render(spec, wanted, members, keys))
-    listing = "".join(f"{files[0]} {name}\n" for name, files in document["certificates"].items())
+    listing = served.listing({name: files[0] for name, files in document["certificates"].items()})
 
     started = [Proxy(node.name, folder / node.name) for node in members]
     with ExitStack() as stack:

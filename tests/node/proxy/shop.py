@@ -65,5 +65,5 @@ def running_shop(folder: Path, cluster: dict[str, Any] | None = None, **options:
         for proxy, own in zip(shop.proxies, shop.copies, strict=True):
             with proxy.here():
                 copies.serve("web", own.port)
-        until(lambda: shop.proxies[0].passing("service:web") == NODES)
+        until(lambda: all(proxy.passing("service:web") == NODES for proxy in started))
         yield shop
