@@ -116,7 +116,7 @@ def test_a_successor_does_not_follow_the_leader_that_an_outdated_etcd_names(db: 
 
     def has_decided() -> bool:
         log = successor.machine.said(journal)
-        return "running pg_rewind" in log or log.count("INFO: DCS is not accessible") >= 2
+        return "running pg_rewind" in log or log.count("Error communicating with DCS") >= 3
 
     with stopped("patroni", former):
         for server in db.others(former):
