@@ -1,4 +1,4 @@
-"""The jobs of this node whose last run has failed."""
+"""The jobs of this node: those whose last run has failed, and those that their timer does not wake."""
 
 import os
 import time
@@ -26,10 +26,17 @@ class Jobs:
             last = record.read(name)
         except ocf.Failed:
             return self._failures.get(name, "")
-        if last.result == "running" and last.node != node:
-            # The job has moved here during that run.  Its program notices if the other node is lost.
+        if _needs_waking(last, node):
             run("systemctl", "start", "--no-block", f"sirikata-job@{name}.service", timeout=5)
         if last.result != "failed":
             return self._failures.get(name, "") if last.result == "running" else ""
         started = time.strftime("%Y-%m-%d %H:%M UTC", time.gmtime(last.started))
         return f"the run of {name} at {started} on {last.node} has failed: {last.reason}"
+
+
+def _needs_waking(last: record.Record, node: str) -> bool:
+    if last.result == "running":
+        # The job has moved here during that run.  Its program notices if the other node is lost.
+        return last.node != node
+    # When the clocks change, systemd passes over times of the schedule.
+    return 0 < last.next <= time.time()

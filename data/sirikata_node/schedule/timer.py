@@ -5,7 +5,6 @@ import json
 import os
 import re
 import time
-from calendar import timegm
 from dataclasses import replace
 
 from .. import files, ocf
@@ -13,7 +12,7 @@ from ..commands import run
 from ..service.parameters import Service, parameter
 from ..service.systemd import Deadline, Unit
 from ..service.validation import validate
-from . import record
+from . import record, times
 
 # Has the parameters of each job whose timer is on this node.
 FOLDER = "/run/sirikata-jobs"
@@ -38,12 +37,11 @@ def calendar_id() -> str:
 
 def next_time() -> int:
     """The first time of the schedule after now, in seconds since 1970.  Raises Failed."""
-    environment = {"PATH": os.defpath, "TZ": "UTC", "LC_ALL": "C"}
-    result = run("systemd-analyze", "calendar", "--", *_calendars(), env=environment)
-    times = re.findall(r"Next elapse: \w+ (\S+ \S+) UTC", result.out)
-    if not (result.ok and times):
-        raise ocf.Failed(f"schedule: systemd finds no next time: {result.reason}", ocf.ERR_INSTALLED)
-    return min(timegm(time.strptime(text, "%Y-%m-%d %H:%M:%S")) for text in times)
+    try:
+        calendars = [times.parse(event) for event in _calendars()]
+        return times.first_after(time.time(), calendars, interval=times.is_interval(parameter("schedule")))
+    except (KeyError, ValueError) as error:
+        raise ocf.Failed(f"schedule: it has no next time: {error.args[0]}", ocf.ERR_INSTALLED) from error
 
 
 def start(service: Service) -> None:
