@@ -49,3 +49,23 @@ def test_a_file_is_planned_from_nothing(
     done = fab("plan", f"--file={file}", "--check")
     assert (done.returncode, "brand-new: save the specification" in done.stdout) == (4, True), done.stderr
     assert not (tmp_path / "home/clusters/brand-new").exists()
+
+
+@pytest.mark.parametrize(
+    ("zone", "advice"),
+    [
+        ("Europe/Berln", "Did you mean 'Europe/Berlin'?"),
+        ("tokyo", "Did you mean 'Asia/Tokyo'?"),
+        ("Mars/Olympus", "timedatectl list-timezones"),
+    ],
+)
+def test_an_unknown_time_zone_is_refused_with_a_suggestion(
+    fab: Fab, tmp_path: Path, zone: str, advice: str
+) -> None:
+    job = {"command": "/bin/true", "schedule": "@daily"}
+    jobs = {"wrong": {**job, "timezone": zone}, "former": {**job, "timezone": "Europe/Kiev"}}
+    file = tmp_path / "cluster.yaml"
+    file.write_text(dump({"name": "brand-new", "services": jobs}))
+
+    done = fab("plan", f"--file={file}")
+    assert (done.returncode, advice in done.stderr, "Kiev" in done.stderr) == (2, True, False), done.stderr

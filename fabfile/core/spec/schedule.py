@@ -1,7 +1,8 @@
 """The schedule of a job: cron's syntax (crontab(5)), and systemd's for the same times (systemd.time(7))."""
 
+import difflib
 import re
-from collections.abc import Iterable
+from collections.abc import Collection, Iterable
 from datetime import UTC, datetime
 
 from cronsim import CronSim, CronSimError
@@ -23,6 +24,7 @@ _ANY_TIME = datetime(2000, 1, 1, tzinfo=UTC)
 _FORM = "five fields as in cron (minute, hour, day, month, weekday), such as '0 3 * * *', or @daily"
 # The last day of a month, and the n-th weekday: extensions that Debian's cron lacks.
 _EXTENSION = re.compile(r"#|(?<![A-Z])L", re.IGNORECASE)
+_SIMILARITY = 0.8
 
 
 def problems(text: str) -> list[str]:
@@ -42,6 +44,18 @@ def problems(text: str) -> list[str]:
     except CronSimError:
         return [f"never comes, since none of its months has that day, got {shown(text)}"]
     return []
+
+
+def zone_problems(zone: str, known: Collection[str]) -> list[str]:
+    """Why a name is none of the known time zones, as predicates."""
+    # Debian 12 has each zone in these two folders, too.
+    if zone.removeprefix("posix/").removeprefix("right/") in known:
+        return []
+    spellings = {name.rpartition("/")[2].lower(): name for name in sorted(known)}
+    spellings |= {name.lower(): name for name in known}
+    near = difflib.get_close_matches(zone.lower(), spellings, n=1, cutoff=_SIMILARITY)
+    advice = f"Did you mean {spellings[near[0]]!r}?" if near else "To list them: timedatectl list-timezones"
+    return [f"must be a time zone that this host's tzdata has, got {shown(zone)}. {advice}"]
 
 
 def calendars(text: str, timezone: str) -> list[str]:

@@ -9,11 +9,11 @@ from ...core.errors import Problem, UsageError, named
 from ...core.releases import history, index
 from ...core.releases.plan import Goal
 from ...core.releases.secrets import database_problems
-from ...core.spec import family, references
+from ...core.spec import family, references, schedule
 from ...core.spec.release import Content
 from ...core.spec.service import Service, ip_of
 from ...core.spec.service_checks import is_url
-from ...effects import keys
+from ...effects import keys, time_zones
 from ...effects.files.text import whole
 from ..releases import secrets, sources
 from ..session import Session
@@ -33,6 +33,7 @@ def read(
     released = []
     for service in services:
         problems += database_problems(service, session.spec.databases)
+        problems += _zone_problems(session, service)
         problems += _take_secrets(session, service, unsaved, renew=renew_secrets)
         service = replace(service, release="")
         if service.source and not service.extends:
@@ -66,6 +67,15 @@ def with_versions(session: Session, goal: Goal) -> Goal:
         peers = {other: addresses.get(other, "") for other in references.addressed(service.env_from)}
         services.append(secrets.with_version(session, replace(service, peers=peers), goal.secrets))
     return replace(goal, services=services)
+
+
+def _zone_problems(session: Session, service: Service) -> list[Problem]:
+    """A zone that a service has already is known to the nodes, whose list may be newer than this host's."""
+    if service.timezone in ("", *(saved.timezone for saved in session.spec.services)):
+        return []
+    known = time_zones.names()
+    predicates = schedule.zone_problems(service.timezone, known) if known else []
+    return [Problem(service.id, "timezone", f"{named('timezone')} {predicate}") for predicate in predicates]
 
 
 def _take_secrets(
