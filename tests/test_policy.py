@@ -16,6 +16,7 @@ SOURCES = ROOT / "fabfile"
 # boto3's names of services, and IAM's prefixes of their actions.
 PREFIXES = {
     "ec2": "ec2",
+    "iam": "iam",
     "pricing": "pricing",
     "service-quotas": "servicequotas",
     "ssm": "ssm",
@@ -55,7 +56,8 @@ def listed(value: str | list[str]) -> list[str]:
 
 
 def allowed() -> set[str]:
-    return {action for statement in statements() for action in listed(statement["Action"])}
+    printed = [*statements(), *json.loads(ec2.profile_policy())["Statement"]]
+    return {action for statement in printed for action in listed(statement["Action"])}
 
 
 def operations() -> dict[str, str]:
@@ -83,6 +85,18 @@ def test_what_the_sources_call_is_allowed_and_nothing_else() -> None:
     # Tags at launch are an action of their own.
     assert {"ec2:RunInstances", "ec2:CreateTags", "ec2:TerminateInstances", "ssm:GetParameter"} <= used
     assert allowed() - INDIRECT == used
+
+
+def test_what_the_nodes_call_is_allowed_by_their_policy_and_nothing_else() -> None:
+    known = set(Session().get_service_model("ec2").operation_names)
+    used = set()
+    for path in (ROOT / "data/sirikata_node").rglob("*.py"):
+        constants = [
+            node.value for node in ast.walk(ast.parse(path.read_text())) if isinstance(node, ast.Constant)
+        ]
+        used |= {f"ec2:{name}" for name in known.intersection(constants)}
+    printed = json.loads(ec2.limited_policy("web"))["Statement"]
+    assert {action for statement in printed for action in listed(statement["Action"])} == used
 
 
 @pytest.mark.parametrize("statement", statements(), ids=lambda statement: statement["Sid"])

@@ -16,6 +16,7 @@ from ..core.spec.cluster import ClusterSpec
 from ..core.spec.database import Database
 from ..core.spec.node import MASTER_INDEX, Role
 from ..core.spec.routes import HTTP, HTTPS
+from ..core.spec.service import Service
 from ..effects import changes
 from ..effects.providers import is_ec2, on_ec2
 from ..effects.providers.ec2 import checks, profiles, security_groups
@@ -24,6 +25,8 @@ from ..effects.providers.ec2.catalog import network
 from . import ec2
 from .phase import Phase
 from .session import Session
+
+_UNFENCED = "run without an instance profile, and so without fencing"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -37,33 +40,48 @@ class PutProfile(Step):
     """Create the instance profile of the subject's name, or give its role the present policy."""
 
 
+@dataclass(frozen=True)
+class DropProfile(Step):
+    """Go without the instance profile, which this operator may not create."""
+
+
 @dataclass(frozen=True, kw_only=True)
 class Facts:
     """What the account lacks.
 
     ssh_from  this host's network, if the cluster needs a security group of its own
     profile   the name of an instance profile of ours that is missing, or lacks a bucket
+    refusal   why the cluster goes without a profile that only fencing needs
     price     that of the machines, if they are all to be launched
     """
 
     ssh_from: str = ""
     profile: str = ""
+    refusal: str = ""
     price: str = ""
 
 
-def phase(databases: Sequence[Database], *, has_domains: bool) -> Phase[Facts]:
-    """The phase for a cluster that is to have those databases."""
+def phase(databases: Sequence[Database], services: Sequence[Service]) -> Phase[Facts]:
+    """The phase for a cluster that is to have those databases and services."""
+    has_domains = any(service.domains for service in services)
     opened = (f"{HTTP}/tcp", f"{HTTPS}/tcp") if has_domains else ()
+
+    def can_do_without_profile(session: Session) -> bool:
+        final = replace(session.spec, databases=tuple(databases), services=tuple(services))
+        return session.unused and not account.needs_profile(final)
 
     def gather(session: Session) -> Facts:
         if not is_ec2(session.provider):
             return Facts()
         needs_group = session.unused and checks.needs_own_group(session.provider.api, session.spec, opened)
-        facts = Facts(
-            ssh_from=security_groups.own_network() if needs_group else "",
-            profile=_outdated_profile(session, databases),
-        )
-        if session.unused and (facts.ssh_from or facts.profile):
+        facts = Facts(ssh_from=security_groups.own_network() if needs_group else "")
+        try:
+            facts = replace(facts, profile=_outdated_profile(session, databases))
+        except profiles.Forbidden as error:
+            if not can_do_without_profile(session):
+                raise
+            facts = replace(facts, refusal=str(error))
+        if session.unused and (facts.ssh_from or facts.profile or facts.refusal):
             _require_possible(session, facts)
             return replace(facts, price=_price(session))
         return facts
@@ -79,6 +97,8 @@ def phase(databases: Sequence[Database], *, has_domains: bool) -> Phase[Facts]:
                 *(f"use s3://{place}" for place in account.buckets(databases)),
             )
             steps.append(PutProfile(facts.profile, "let the nodes have this instance profile", uses))
+        if facts.refusal:
+            steps.append(DropProfile(spec.name, _UNFENCED, (facts.refusal,)))
         if facts.ssh_from:
             rules = tuple(f"allow {rule}" for rule in wanted_rules("its members", [facts.ssh_from], opened))
             name = account.own_name(spec)
@@ -94,7 +114,14 @@ def phase(databases: Sequence[Database], *, has_domains: bool) -> Phase[Facts]:
         session.store.update_state(account=True)
         # The profile first: IAM has no trial calls, and its permissions are the likeliest to be missing.
         for step in of_kind(steps, PutProfile):
-            profiles.ensure(provider.api, step.subject, _policy(session, databases))
+            try:
+                profiles.ensure(provider.api, step.subject, _policy(session, databases))
+            except profiles.Forbidden as error:
+                if not can_do_without_profile(session):
+                    raise
+                _drop_profile(session, str(error))
+        for dropped in of_kind(steps, DropProfile):
+            _drop_profile(session, dropped.details[0])
         for group in of_kind(steps, CreateGroup):
             vpc = network(provider.api, session.spec)[0].vpc
             security_groups.ensure(
@@ -109,6 +136,12 @@ def phase(databases: Sequence[Database], *, has_domains: bool) -> Phase[Facts]:
             changes.begin(*session.provider.launching(machines))
 
     return Phase(gather=gather, plan=plan, apply=apply, rehearse=rehearse)
+
+
+def _drop_profile(session: Session, refusal: str) -> None:
+    spec = session.spec
+    session.report.warn(f"{spec.name} has to {_UNFENCED}: {refusal}")
+    session.save_spec(replace(spec, ec2=replace(spec.ec2, instance_profile="")))
 
 
 def _outdated_profile(session: Session, databases: Sequence[Database]) -> str:
@@ -147,7 +180,7 @@ def _policy(session: Session, databases: Sequence[Database]) -> str:
 def _require_possible(session: Session, facts: Facts) -> None:
     """Raise Preflight with every obstacle to the launch that the new group and profile would not remove."""
     spec = session.spec
-    if facts.profile:
+    if facts.profile or facts.refusal:
         session = session.reopen(replace(spec, ec2=replace(spec.ec2, instance_profile="")))
     provider = on_ec2(session.provider)
     problems = [

@@ -117,6 +117,14 @@ def policy(*, imports: bool = False) -> str:
     return _policy("import-policy" if imports else "policy", "")
 
 
+def profile_policy() -> str:
+    """The IAM policy to create and delete instance profiles, as JSON.
+
+    Its holder can give a node any permission, so it amounts to that of an administrator.
+    """
+    return _policy("profile-policy", "")
+
+
 def _policy(name: str, region: str) -> str:
     """A policy with the resource names of the region's partition (`arn:aws-cn:`)."""
     text = (ROOT / "data" / "ec2" / f"{name}.json").read_text(encoding="utf-8")

@@ -130,8 +130,7 @@ def _account(wanted: Wanted) -> list[Phase[Any]]:
     """Only a file says all that a cluster will need."""
     if wanted.databases is None or wanted.services is None:
         return []
-    has_domains = any(service.domains for service in wanted.services.services)
-    return [account.phase(wanted.databases, has_domains=has_domains)]
+    return [account.phase(wanted.databases, wanted.services.services)]
 
 
 def _while_puppet_starts(run: Run, early: Phases, foundations: Phases) -> Callable[[Session], None]:

@@ -54,6 +54,11 @@ def policy(*, imports: bool = False) -> str:
     return flows.ec2.policy(imports=imports)
 
 
+def profile_policy() -> str:
+    """The additional IAM policy to create and delete instance profiles, as JSON."""
+    return flows.ec2.profile_policy()
+
+
 def node_policy(name: str) -> str:
     """The IAM policy of the instance profile of that cluster's nodes, as JSON."""
     return flows.ec2.node_policy(name)

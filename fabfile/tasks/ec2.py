@@ -6,6 +6,7 @@ from invoke.exceptions import Exit
 
 from .. import library
 from ..console import streams
+from ..core.errors import UsageError
 from . import cluster_named, options, show, task
 from .show.output import document, line, present, table, text
 from .show.progress import reporter
@@ -121,11 +122,19 @@ def profile_delete(c: Any, name: str, region: str = "") -> None:
     help={
         "nodes": "print the policy for the nodes of this cluster (their instance profile) instead",
         "imports": "print the additional policy for cluster.nodes.import instead",
+        "profiles": "print the additional policy to create and delete instance profiles instead",
     }
 )
-def policy(c: Any, nodes: str = "", imports: bool = False) -> None:
+def policy(c: Any, nodes: str = "", imports: bool = False, profiles: bool = False) -> None:
     """Print the IAM policy that this tool needs."""
-    text(library.ec2.node_policy(nodes) if nodes else library.ec2.policy(imports=imports))
+    if profiles and (nodes or imports):
+        raise UsageError("--profiles prints a policy of its own: leave out --nodes and --imports")
+    if profiles:
+        text(library.ec2.profile_policy())
+    elif nodes:
+        text(library.ec2.node_policy(nodes))
+    else:
+        text(library.ec2.policy(imports=imports))
 
 
 @task(help={"region": "an AWS region, or 'all' (default: the configured region and those of known clusters)"})

@@ -45,8 +45,11 @@ class Edits:
     final: ClusterSpec
 
 
-def edits(existing: ClusterSpec, file: ClusterFile) -> Edits:
-    """Raises UsageError with every edit that cannot be applied, each with its line and the way to do it."""
+def edits(existing: ClusterSpec, file: ClusterFile, *, is_new: bool = False) -> Edits:
+    """Raises UsageError with every edit that cannot be applied, each with its line and the way to do it.
+
+    `is_new`: the cluster has never had a machine.
+    """
     wanted = file.spec
     if wanted.provider != existing.provider:
         raise file.error([fixed_problem(CLUSTER_OPTIONS["provider"], existing, wanted.provider)])
@@ -71,8 +74,9 @@ def edits(existing: ClusterSpec, file: ClusterFile) -> Edits:
     problems += _final_problems(existing, final)
     if problems:
         raise file.error(problems)
-    spec = account.with_profile(spec, final)
-    final = account.with_profile(final, final)
+    # A cluster that has run without a profile keeps working for operators without rights in IAM.
+    spec = account.with_profile(spec, final, to_fence=is_new)
+    final = account.with_profile(final, final, to_fence=is_new)
     return Edits(grown=spec, leaving=leaving, databases=databases, final=final)
 
 

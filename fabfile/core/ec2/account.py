@@ -23,9 +23,13 @@ def needs_profile(spec: ClusterSpec) -> bool:
     return has_address or any(database.ip for database in spec.databases) or bool(buckets(spec.databases))
 
 
-def with_profile(spec: ClusterSpec, final: ClusterSpec) -> ClusterSpec:
-    """The specification with its own instance profile, if it names none and will need one."""
-    if spec.provider != "ec2" or spec.ec2.instance_profile or not needs_profile(final):
+def with_profile(spec: ClusterSpec, final: ClusterSpec, *, to_fence: bool) -> ClusterSpec:
+    """The specification with its own instance profile, if it names none and will need one.
+
+    `to_fence`: fencing is reason enough.
+    """
+    is_needed = needs_profile(final) or (to_fence and final.fencing)
+    if spec.provider != "ec2" or spec.ec2.instance_profile or not is_needed:
         return spec
     return replace(spec, ec2=replace(spec.ec2, instance_profile=own_name(spec)))
 

@@ -75,7 +75,7 @@ def checked(session: Session, file: ClusterFile, *, force: bool) -> Wanted:
 def read(session: Session, file: ClusterFile) -> Wanted:
     """What a file states.  Changes only archives of the home.  Raises UsageError with every problem."""
     existing = session.spec
-    edited = edits(existing, file)
+    edited = edits(existing, file, is_new=session.unused)
     problems = data_restore.change_problems(session, file.spec.services)
     cluster_secrets, refusals = certificates.offered(session, edited.grown)
     problems += refusals

@@ -35,6 +35,10 @@ _NOT_KNOWN_YET = "InvalidParameterValue"
 _THERE, _GONE = "EntityAlreadyExists", "NoSuchEntity"
 
 
+class Forbidden(ClusterError):
+    """The caller lacks a permission of IAM."""
+
+
 def ensure(api: Api, name: str, policy: str) -> None:
     """Make or complete the profile of that name, with the policy.  Raises ClusterError if it is not ours."""
     _ = api.region, api.credentials_source  # raise Preflight, in a dry run too
@@ -129,7 +133,8 @@ def _call(api: Api, operation: str, passing: str = "", **given: Any) -> Any:
             return {}
         if error.kind != "forbidden":
             raise
-        raise ClusterError(
+        raise Forbidden(
             f"the AWS credentials from {api.credentials_source} may not call iam:{error.operation}"
-            f" ({error.said}). Ask an IAM administrator to run this command: see docs/ec2-account.md"
+            f" ({error.said}). Ask an IAM administrator to run this command, or for the permissions"
+            " that 'ec2.policy --profiles' prints: see docs/ec2-account.md"
         ) from None
