@@ -33,8 +33,15 @@ class Pebble:
 
 
 @contextmanager
-def pebble(folder: Path, host: str, target: str, lifetime: int) -> Iterator[Pebble]:
-    """A directory at the address `host`, for which every name leads to `target`.  `lifetime`: in seconds."""
+def pebble(
+    folder: Path, host: str, target: str, lifetime: int, *, bad_nonces: int = 0, port_80: int = 80
+) -> Iterator[Pebble]:
+    """A directory at the address `host`, for which every name leads to `target`.
+
+    lifetime    in seconds
+    bad_nonces  the percentage of good nonces that it rejects
+    port_80     the port at which it looks for challenges
+    """
     # Another URL each time, since it is another authority.
     port = free_port(next(_PORTS))
     management, dns, dns_management = (free_port(wanted) for wanted in (15000, 8053, 8055))
@@ -45,7 +52,7 @@ def pebble(folder: Path, host: str, target: str, lifetime: int) -> Iterator[Pebb
         "managementListenAddress": f"{host}:{management}",
         "certificate": str(folder / "server.pem"),
         "privateKey": str(folder / "server.pem"),
-        "httpPort": 80,
+        "httpPort": port_80,
         "tlsPort": 443,
         "certificateValidityPeriod": lifetime,
     }
@@ -53,8 +60,8 @@ def pebble(folder: Path, host: str, target: str, lifetime: int) -> Iterator[Pebb
     resolver = ["pebble-challtestsrv", f"-dns01=127.0.0.1:{dns}", f"-management=127.0.0.1:{dns_management}"]
     resolver += [f"-defaultIPv4={target}", "-defaultIPv6=", "-http01=", "-https01=", "-tlsalpn01="]
     server = ["pebble", f"-config={folder}/pebble.json", f"-dnsserver=127.0.0.1:{dns}"]
-    # dehydrated repeats no request whose nonce was rejected at random; its next run would, much later.
-    environment = {"PATH": os.environ["PATH"], "PEBBLE_VA_NOSLEEP": "1", "PEBBLE_WFE_NONCEREJECT": "0"}
+    environment = {"PATH": os.environ["PATH"], "PEBBLE_VA_NOSLEEP": "1"}
+    environment["PEBBLE_WFE_NONCEREJECT"] = str(bad_nonces)
 
     log = folder / "pebble.log"
     with ExitStack() as stack:

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import replace
@@ -12,6 +13,7 @@ import pytest
 from fabfile.effects import certificates
 
 from . import programs
+from .acme_client import master
 from .lab import Home, eventually, machine
 from .mirrored import DOMAIN, Mirrored, mirrored
 from .pebble import Pebble, pebble
@@ -139,3 +141,37 @@ def test_a_certificate_survives_new_machines_without_another_order(shop: Mirrore
         assert serials(shop.sites(directory.authority)) == ordered
         assert directory.orders() == 1
         assert json.loads(cluster.ok("service.status", "web", "--json").out)["state"] == "running"
+
+
+def test_a_master_that_does_not_reach_its_own_name_orders_without_the_check(tmp_path: Path) -> None:
+    with master(tmp_path) as client:
+        assert "set 'acme-check: false'" in client.renew(check=True)
+        assert client.directory.orders() == 0
+        assert client.renew(check=False) == ""
+        assert client.certificate.exists()
+
+
+def test_a_rejected_nonce_costs_no_pause(tmp_path: Path) -> None:
+    with master(tmp_path, bad_nonces=5) as client:
+        # An order takes about eight nonces, so ten orders meet a rejection with a probability of 98 %.
+        for _ in range(10):
+            assert client.renew() == ""
+            client.certificate.unlink()
+
+
+def test_pauses_grow_until_the_name_gets_other_addresses(tmp_path: Path) -> None:
+    with master(tmp_path, answers=False) as client:
+        pauses = []
+        for _ in range(8):
+            pauses += re.findall(r"after (\d+) minutes", client.renew())
+            client.pass_minutes(int(pauses[-1]) - 2)
+            client.renew()
+            client.pass_minutes(3)
+        assert pauses == ["20", "40", "80", "160", "320", "640", "720", "720"]
+        assert client.directory.orders() == len(pauses)
+
+        client.renew()
+        client.pass_minutes(91)
+        problem = client.renew(addresses=("127.0.0.2", "::ffff:127.0.0.3"))
+        assert client.directory.orders() == len(pauses) + 2
+        assert "its AAAA record ::ffff:127.0.0.3 first" in problem

@@ -49,7 +49,7 @@ UNTAGGED: tuple[str, ...] = (
     "heartbeat",
 )
 UNTAGGED += ("proxy_address", "proxy_ip", "acme", "acme_root", "certificates", "metrics_clients", "databases")
-UNTAGGED += ("trusted_proxies",)
+UNTAGGED += ("trusted_proxies", "acme_check")
 
 
 def cluster_tags(spec: ClusterSpec, home: str = "") -> dict[str, str]:

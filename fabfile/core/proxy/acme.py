@@ -49,6 +49,7 @@ def files(spec: ClusterSpec, names: Sequence[str], account: bytes, thumbprint: s
         "prefix": _prefix(spec),
         "thumbprint": thumbprint,
         "names": " ".join(names),
+        "check": "yes" if spec.acme_check else "no",
     }
     lines = [f"{key}={shlex.quote(value)}\n" for key, value in settings.items()]
     return {

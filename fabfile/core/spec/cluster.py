@@ -217,6 +217,12 @@ class Specification:
         pattern=proxy.SECRET_NAME,
         expected="the name of a secret, such as ACME_ROOT",
     )
+    acme_check: bool = option(
+        True,
+        "order a certificate only if the Puppet master reaches the cluster by that name",
+        tasks=(),
+        in_place=True,
+    )
     certificates: tuple[str, ...] = option(
         (),
         "the secrets with certificates of your own, each with its chain and its key",
@@ -417,6 +423,8 @@ def _proxy_problems(spec: ClusterSpec) -> list[Problem]:
     problems = []
     if spec.acme_root and not spec.acme:
         problems.append(Problem("", "acme_root", f"{named('acme_root')} needs {named('acme')}"))
+    if not spec.acme_check and not spec.acme:
+        problems.append(Problem("", "acme_check", f"{named('acme_check')} needs {named('acme')}"))
     if spec.provider == "adhoc" and spec.proxy_address == AUTO:
         text = "must be an address on your own hosts: only you know the unused ones"
         problems.append(Problem("", "proxy_address", f"{named('proxy_address')} {text}"))

@@ -75,6 +75,7 @@ OPTIONS: dict[str, tuple[Any, str]] = {
     "proxy-address": ("none", "applied"),
     "acme": ("letsencrypt", "applied"),
     "acme-root": ("ROOT", "applied"),
+    "acme-check": (False, "applied"),
     "certificates": (["SHOP"], "applied"),
 }
 
@@ -85,7 +86,7 @@ def test_an_option(key: str) -> None:
     after = LOCAL | {key: value}
     if key.startswith("sirikata"):
         after |= {name: OPTIONS[name][0] for name in ("sirikata-url", "sirikata-sha256")}
-    if key == "acme-root":
+    if key.startswith("acme-"):
         after["acme"] = "letsencrypt"
     assert_edit(LOCAL, after, expected)
 

@@ -77,6 +77,7 @@ def test_services_that_the_proxy_could_not_serve_are_refused(services: dict[str,
     [
         ({"acme": "http://ca.example.org/dir"}, "acme must be letsencrypt"),
         ({"acme-root": "ROOT"}, "acme-root needs acme"),
+        ({"acme-check": False}, "acme-check needs acme"),
         ({"certificates": ["./shop.pem"]}, "the name of a secret"),
         ({"trusted-proxies": ["cloudflare"]}, "a network of your CDN or balancer"),
         ({"trusted-proxies": ["proxy-protocol:10.0.0.1/24"]}, "a network of your CDN or balancer"),
