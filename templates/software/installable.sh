@@ -9,7 +9,7 @@ packages=${packages% }
 [ -n "$packages" ] || exit 0
 
 if ! all_known; then
-  said=$(apt-get -q -o APT::Update::Error-Mode=any update 2>&1) || fail "$(printf '%s\n' "$said" | grep '^E:' | head -n 2)"
+  said=$(apt_update) || fail "$(printf '%s\n' "$said" | grep '^E:' | head -n 2)"
   : >/run/sirikata-cluster.apt-lists
 fi
 for name in $packages; do

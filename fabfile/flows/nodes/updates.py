@@ -63,7 +63,7 @@ def restarted_script() -> Script:
 
 def updates_script() -> Script:
     """Print the number of available updates, and `yes` or `no`: whether a restart is due."""
-    return script(_APT, "machines/updates.sh")
+    return script(_APT, "machines/apt-update.sh", "machines/updates.sh")
 
 
 def upgrade_script() -> Script:

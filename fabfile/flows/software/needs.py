@@ -83,7 +83,7 @@ def require_installable(session: Session, packages: Sequence[Need]) -> None:
             continue
         names = [need.name for need in packages if need.type == node_type]
         with session.report.step(f"look up {listed(names)}"):
-            check = script("software/installable.sh", packages=names)
+            check = script("machines/apt-update.sh", "software/installable.sh", packages=names)
             result = session.remote.sudo(nodes[0], check, timeout=_APT_TIMEOUT)
         if problems := [Problem("", "package", line) for line in result.out.splitlines()]:
             raise UsageError(problems)

@@ -1,0 +1,8 @@
+# shellcheck shell=sh
+# apt_update: fetch the package lists.  Fails within a minute if a mirror does not answer, unless the machine has a timeout
+# of its own.  apt-transport-http(1)
+apt_update() {
+  set -- -o Acquire::Retries=1 -o Acquire::http::Timeout=12
+  [ -z "$(apt-config shell timeout Acquire::http::Timeout)" ] || set --
+  apt-get -q -o APT::Update::Error-Mode=any "$@" update </dev/null 2>&1
+}
