@@ -17,7 +17,7 @@ from ..effects import changes
 from . import account, settings
 from .alerts import phase as alerts
 from .fencing import phase as fencing
-from .machines import access, data_restore, names
+from .machines import access, data_restore, firewall, names
 from .machines import phase as machines
 from .membership import phase as membership
 from .membership import release, shrink, votes
@@ -175,6 +175,7 @@ def bring_up(run: Run) -> Run:
         _converge(run, ordered)
     for phase in ordered:
         phase.warn(run.session)
+    firewall.warn(run.session)
     _report(run, is_new=is_new)
     return run
 

@@ -1,24 +1,21 @@
 """Who can read the metrics.  Exporters ask for no password, so strangers must not reach them."""
 
 from collections.abc import Sequence
-from ipaddress import ip_address, ip_network
 
 from ..look import Question
 from ..spec.cluster import Specification
+from ..spec.names import is_private
 from ..spec.node import Node
 from ..templates import script
 
 LOOPBACK = "127.0.0.1"
-# RFC 1918, RFC 6598 and RFC 4193.
-_PRIVATE = ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7")
 
 
 def listening_address(spec: Specification, node: Node) -> str:
     """The address at which a node's exporters listen.  Local networks and those of EC2 are closed anyway."""
     if spec.provider != "adhoc" or spec.metrics_clients:
         return node.address
-    is_private = any(ip_address(node.address) in ip_network(network) for network in _PRIVATE)
-    return node.address if is_private else LOOPBACK
+    return node.address if is_private(node.address) else LOOPBACK
 
 
 def clients(spec: Specification, nodes: Sequence[Node]) -> list[str]:

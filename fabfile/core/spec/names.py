@@ -12,6 +12,8 @@ from .. import limits
 
 # RFC 1123, with the underscore that an alias of ~/.ssh/config may have.
 HOST: Final = r"[A-Za-z0-9_]([A-Za-z0-9._-]{0,252}[A-Za-z0-9])?"
+# RFC 1918, RFC 6598 and RFC 4193.
+_PRIVATE = ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7")
 
 
 def is_host(text: str) -> bool:
@@ -44,6 +46,11 @@ def is_loopback(text: str) -> bool:
 def is_public(text: str) -> bool:
     """Whether the text is a public internet address."""
     return is_address(text) and ipaddress.ip_address(text).is_global
+
+
+def is_private(address: str) -> bool:
+    """Whether an address belongs to the ranges for private networks."""
+    return any(ipaddress.ip_address(address) in ipaddress.ip_network(network) for network in _PRIVATE)
 
 
 def is_new_user(text: str) -> bool:

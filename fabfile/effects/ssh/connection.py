@@ -99,6 +99,15 @@ class Connection(fabric.Connection):  # type: ignore[misc]
         program.socket.recv(1, socket.MSG_PEEK)  # the target speaks first
         return program.socket
 
+    def addresses(self) -> tuple[str, str] | None:
+        """Those of this host and of the server; None if a program leads there, or the connection is lost."""
+        if self._target.proxy:
+            return None
+        try:
+            return self.transport.sock.getsockname()[0], self.transport.sock.getpeername()[0]
+        except OSError:
+            return None
+
     def close(self) -> None:
         super().close()
         self.client.close()
