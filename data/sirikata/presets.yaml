@@ -168,10 +168,23 @@ presets:
         help: "the storage of objects; with sqlite, the object host stays on its node"
         choices: [sqlite, cassandra]
         default: sqlite
+      cassandra: &cassandra
+        help: "the HOST:PORT of Cassandra's Thrift interface (default: localhost:9160 on each node)"
+        like: '[A-Za-z0-9.-]+:[0-9]{1,5}'
       factory: { help: the factory of the first objects, default: csv }
       plugins: { help: "the plugins to load in place of the default ones" }
       cdn: *cdn
       extra: { help: "more options for the program, quoted as one word; they replace those of the same names" }
+    checks:
+      - when: "{{ cassandra != '' and 'cassandra' not in (storage, factory) }}"
+        say: "--cassandra={{ cassandra }} has no effect with --storage={{ storage }}: add --storage=cassandra, or leave it out"
+    warnings:
+      - when: "{{ storage == 'cassandra' and not cassandra and '--oh.storage.opts' not in extra }}"
+        say: >-
+          {{ id }} looks for Cassandra at localhost:9160 on whichever node it runs, and this tool installs none. To
+          name a server: --cassandra=HOST:PORT
+      - when: "{{ plugins != '' and 'oh-' ~ storage not in plugins ~ extra }}"
+        say: "{{ id }} needs the plugin oh-{{ storage }} for its storage: add it to --plugins"
     # It never retries a refused or lost connection, so only a restart brings its objects back.
     after_all: space
     pinned: "{{ storage == 'sqlite' }}"
@@ -188,6 +201,7 @@ world:
     servermap: { help: "the way servers are found: http lets spaces move, tabular pins them", choices: [http, tabular], default: http }
     cseg: { help: "the way the space is divided: uniform needs no server, client uses cseg", choices: [uniform, client], default: uniform }
     storage: { help: the storage of objects, choices: [sqlite, cassandra], default: sqlite }
+    cassandra: *cassandra
     public: { help: "whether redis may listen on a public address, though it has no password", choices: ["no", "yes"], default: "no" }
     layout: { help: "the grid of regions, for example <2,2,1>", like: '<[1-9][0-9]*(,[1-9][0-9]*){2}>' }
     # Objects outside of it cannot enter, so a resize keeps it.

@@ -60,6 +60,16 @@ def test_a_world_is_sound_as_a_whole(given: dict[str, str]) -> None:
     assert set_problems(services, range(3)) == []
 
 
+def test_an_object_host_gets_the_address_of_cassandra_or_a_warning() -> None:
+    named = world(storage="cassandra", cassandra="db.example.org:9160")["oh1"]
+    assert "--oh.storage.opts=--host=db.example.org --port=9160" in words(named)
+    assert named.warnings == ()
+    [warning] = world(storage="cassandra")["oh1"].warnings
+    assert "localhost:9160 on whichever node" in warning
+    with pytest.raises(UsageError, match="has no effect with --storage=sqlite"):
+        world(cassandra="db.example.org:9160")
+
+
 def test_a_world_starts_in_the_order_in_which_it_needs_itself() -> None:
     assert list(world(cseg="client", spaces="2")) == [
         "redis",
