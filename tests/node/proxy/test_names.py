@@ -29,7 +29,6 @@ def shop(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Shop]:
         ("alice.example.org.example.net", True, 404, None),
         ("alice.example-org", True, 404, None),
         ("alice.example.org", False, 308, "https://alice.example.org/cart?item=1"),
-        ("example.net/.example.org", False, 404, None),
         ("www.example.org", True, 308, f"https://{DOMAIN}/cart?item=1"),
         ("www.example.org", False, 308, "https://www.example.org/cart?item=1"),
     ],
@@ -41,6 +40,12 @@ def test_a_wildcard_takes_one_label_and_a_redirected_name_comes_before_it(
         connection.request("GET", "/cart?item=1", headers={"Host": name})
         response = connection.getresponse()
         assert (response.status, response.getheader("Location")) == (status, location)
+
+
+def test_a_wildcard_redirects_to_no_other_site(shop: Shop) -> None:
+    with closing(shop.proxies[0].connect(DOMAIN, tls=False)) as connection:
+        connection.request("GET", "/", headers={"Host": "example.net/.example.org"})
+        assert connection.getresponse().status in (400, 404)  # HAProxy 3.0 checks the header itself
 
 
 @pytest.mark.parametrize(("name", "certified"), [("alice.example.org", "*.example.org"), (DOMAIN, DOMAIN)])
