@@ -181,6 +181,16 @@ _REST = _with(
 )
 
 
+def test_the_keys_of_the_proxy_are_exported_and_in_the_schema() -> None:
+    web = {"command": "/bin/true", "domain": ["*.a.org", "a.org"], "port": 8000}
+    web |= {"redirect-from": ["www.a.org"], "sticky": True}
+    trusted = ["203.0.113.0/24", "proxy-protocol:10.0.0.0/24"]
+    spec = parsed({"name": "demo", "trusted-proxies": trusted, "services": {"web": web}}).spec
+    exported = write(spec)
+    assert parsed(exported).spec == spec
+    assert _schema_errors(exported) == []
+
+
 @given(_PROVIDER, _REST)
 def test_any_valid_file_exports_to_an_equal_one(provider: dict[str, Any], rest: dict[str, Any]) -> None:
     try:
