@@ -22,7 +22,7 @@ from . import running
 from .previews import ON_EC2, PRINTED
 
 # What the script of local machines is called with to look; every other verb changes something.
-LOOKS = {"access", "changes", "check", "clusters", "databases", "list", "notes"}
+LOOKS = {"access", "changes", "check", "clusters", "data", "databases", "list", "notes"}
 # The commands for nodes that change nothing, though they are not sent as questions.
 READS = (
     ":",
