@@ -44,7 +44,8 @@ def test_up_gets_to_the_launch_with_or_without_rights_in_iam(
         lab.exhaust(lab.environment["AWS_DEFAULT_REGION"] + zone)
     done = dry.fab("up", "web", f"--file={write(lab, tmp_path)}", "--yes")
 
-    launches = [call for call in lab.calls if call.outcome == "InsufficientInstanceCapacity"]
-    assert launches, done
+    launches = [call for call in lab.calls if call.action == "RunInstances"]
+    assert "InsufficientInstanceCapacity" in {call.outcome for call in launches}, done
     assert ("and so without fencing" in done.stderr) == bool(forbidden)
+    # The master, which has no profile, is launched first.  The launch of the nodes is tried before that.
     assert any("IamInstanceProfile" in str(call.parameters) for call in launches) != bool(forbidden)
