@@ -193,3 +193,17 @@ def test_a_failing_service_leaves_the_one_that_it_shares_a_node_with_alone(
         node.said("rm /run/broken")
     trixie.ok("service.cleanup", "side")
     assert trixie.runs_on("side") == ["node2"]
+
+
+def test_a_start_that_outlasts_the_failure_timeout_is_no_success(trixie: Cluster, add: Adder) -> None:
+    ready = "--ready=/bin/sh -c 'test ! -e /run/held || { echo held back >&2; false; }'"
+    assert add("held", SLEEP, ready, "--start-timeout=15", "--on=1", "--no-failover").exit == 0
+    node = trixie.machine(1)
+    # By default, it equals the start's timeout.
+    node.said("crm_resource --resource held --meta --set-parameter failure-timeout --parameter-value 5s")
+    node.said("touch /run/held")
+    try:
+        done = trixie.fab("service.restart", "held")
+    finally:
+        node.said("rm /run/held")
+    assert done.exit == 1 and "held back" in " ".join(done.err.split()), done

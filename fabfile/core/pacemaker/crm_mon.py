@@ -16,6 +16,7 @@ _INFINITY = 1000000
 ROLL = "sirikata-roll"
 # Followed by the id of a service: why its probe `ready` fails.  sirikata_node/service/readiness.py
 _UNREADY = "sirikata-unready-"
+_PENDING_CALL = -1  # the number of an operation that has not ended
 
 
 class NoStatus(Exception):
@@ -272,6 +273,7 @@ def parse(xml: str) -> ClusterStatus:
     if dc is None or options is None:
         missing = "current_dc" if dc is None else "cluster_options"
         raise NoStatus(f"Pacemaker's status has no {missing}: this is not crm_mon's XML")
+    _correct_long_starts(root)
     rolls = {
         node.get("name", ""): attribute.get("value", "")
         for node in root.iterfind("node_attributes/node")
@@ -361,6 +363,30 @@ def parse(xml: str) -> ClusterStatus:
         unready=_unready(root),
         guests=_guests(root),
     )
+
+
+def _unfinished_starts(root: ET.Element) -> set[tuple[str, str]]:
+    """Each resource with a node on which its start is under way, or is its last operation and has failed."""
+    starts = set()
+    for node in root.iterfind("node_history/node"):
+        for history in node.iterfind("resource_history"):
+            calls = {int(operation.get("call") or 0): operation for operation in history}
+            last = calls.get(_PENDING_CALL, calls.get(max(calls, default=0)))
+            if last is not None and last.get("task") == "start" and last.get("rc", "0") != "0":
+                starts.add((history.get("id", ""), node.get("name", "")))
+    return starts
+
+
+def _correct_long_starts(root: ET.Element) -> None:
+    """Give the role Starting back to resources that Pacemaker shows as started too early.
+
+    It takes a start that has lasted for `failure-timeout` for a failure that has expired, and ignores it.
+    """
+    starts = _unfinished_starts(root)
+    for resource in root.iterfind("resources//resource[@role='Started']"):
+        places = {(resource.get("id", ""), node.get("name", "")) for node in resource.iterfind("node")}
+        if not starts.isdisjoint(places) and not _yes(resource, "failed"):
+            resource.set("role", "Starting")
 
 
 def _container(top: ET.Element) -> str:

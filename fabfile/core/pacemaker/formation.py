@@ -148,6 +148,8 @@ _NOTICED = 20
 
 # The first output of until_script() if it may be called again.
 WAITING = "waiting"
+# The same if the services run or have stopped.
+REACHED = "reached"
 
 
 def configure_script(

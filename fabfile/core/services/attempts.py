@@ -22,6 +22,12 @@ def starts_in_progress(status: ClusterStatus) -> set[tuple[str, str]]:
     return {(resource.id, node) for resource in starting for node in resource.nodes}
 
 
+def is_starting(status: ClusterStatus, service_id: str) -> bool:
+    """Whether a start of a service is under way, and it runs nowhere yet."""
+    starting = {resource for resource, _ in starts_in_progress(status)}
+    return service_id in starting and not nodes_running(status, service_id)
+
+
 class Attempts:
     """The starts of services after a change.
 

@@ -7,9 +7,10 @@ from functools import partial
 
 from ...core.errors import ClusterError
 from ...core.pacemaker.edit import Edit
-from ...core.pacemaker.formation import TIMEOUT, WAITING, configure_script, until_script
+from ...core.pacemaker.formation import REACHED, TIMEOUT, WAITING, configure_script, until_script
 from ...core.pacemaker.status import ClusterStatus, parse_status
 from ...core.services import change as services
+from ...core.services.attempts import is_starting
 from ...effects import keys
 from ..facts import pacemaker
 from ..session import Session
@@ -85,6 +86,11 @@ def until(
             output = member.run(session, session.running(), script, silence=_SILENCE)
         outcome, _, xml = output.partition("\n")
         status = parse_status(xml)
-        if outcome != WAITING or time.monotonic() >= deadline or watch(status):
+        # The script takes a long start for a finished one; the status does not.
+        is_premature = outcome == REACHED and any(is_starting(status, name) for name in running)
+        is_waiting = outcome == WAITING or is_premature
+        if not is_waiting or time.monotonic() >= deadline or watch(status):
             return status
         output = ""
+        if is_premature:
+            member.run(session, session.running(), until_script(), silence=_SILENCE)

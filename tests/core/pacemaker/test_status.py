@@ -139,3 +139,8 @@ def test_attempts_come_with_their_outcome_the_latest_first() -> None:
 
 def test_a_cluster_that_fenced_nothing_has_no_history() -> None:
     assert events(ET.fromstring("<pacemaker-result/>")) == ()
+
+
+def test_a_start_that_has_outlasted_the_failure_timeout_is_still_a_start() -> None:
+    roles = {resource.id: resource.role for resource in status("3.0", "long-start").resources}
+    assert (roles["held"], roles["worker"], roles["site"]) == ("Starting", "Started", "Started")
