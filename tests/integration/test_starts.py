@@ -62,11 +62,9 @@ def test_a_first_release_that_is_never_ready_fails_after_one_timeout_with_the_wh
     assert len(trixie.runs_on("picky")) == 3
 
 
-def test_a_service_that_its_address_does_not_reach_is_not_called_running(add: Adder) -> None:
-    done = add(
-        "shy", f"{SERVER} 8602 --bind 127.0.0.1", "--ready=tcp:8602", "--address=auto", "--start-timeout=10"
-    )
-    assert done.exit == 1 and "it listens only on localhost:8602" in " ".join(done.err.split()), done
+def test_a_service_that_its_address_does_not_reach_starts_with_a_warning(add: Adder) -> None:
+    done = add("shy", f"{SERVER} 8602 --bind 127.0.0.1", "--ready=tcp:8602", "--address=auto")
+    assert done.exit == 0 and "it listens only on localhost:8602" in " ".join(done.err.split()), done
 
 
 def test_an_address_is_tried_from_another_node(add: Adder) -> None:
@@ -75,11 +73,17 @@ def test_an_address_is_tried_from_another_node(add: Adder) -> None:
     assert done.exit == 0 and "cannot connect to split at" in done.err, done
 
 
-def test_the_port_of_a_neighbour_does_not_make_a_service_ready(add: Adder) -> None:
+def test_a_probe_for_the_port_of_a_neighbour_gets_a_warning(trixie: Cluster, add: Adder) -> None:
     bound = ("--on=1", "--no-failover", "--ready=tcp:8605")
     assert add("first", f"{SERVER} 8605", *bound).exit == 0
-    done = add("second", SLEEP, *bound, "--start-timeout=3")
-    assert done.exit == 1 and "port 8605 belongs to the service first" in " ".join(done.err.split()), done
+    done = add("second", SLEEP, *bound)
+    warning = "second counts as ready on node1, but port 8605 belongs to the service first"
+    assert done.exit == 0 and warning in " ".join(done.err.split()), done
+    trixie.ok("service.restart", "second")
+    assert warning in " ".join(trixie.status()["problems"])
+
+    done = add("third", f"{SERVER} 8605", *bound)
+    assert done.exit == 1 and "Address already in use" in " ".join(done.err.split()), done
 
 
 def test_a_failed_deployment_shows_its_own_cause_and_a_rollback_reaches_browsers(

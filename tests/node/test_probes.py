@@ -46,29 +46,40 @@ def program() -> Iterator[Starter]:
         yield start
 
 
-def false_success(monkeypatch: pytest.MonkeyPatch, pid: int, ready: str, address: str = "") -> str:
-    """The objection to a probe of the service whose only process is `pid`."""
+def doubt(monkeypatch: pytest.MonkeyPatch, pid: int, ready: str, address: str = "") -> str:
+    """The doubt about a probe of the service whose only process is `pid`."""
     monkeypatch.setattr(processes, "pids", lambda state: {str(pid)})
     monkeypatch.setenv("OCF_RESKEY_ready", ready)
     monkeypatch.setenv("OCF_RESKEY_address", address)
-    return Probe(Service("web"), "ready").false_success(State({}))
+    return Probe(Service("web"), "ready").doubt(State({}))
 
 
 @pytest.mark.parametrize("probe", ["tcp:{}", "tcp:127.0.0.1:{}", "http://localhost:{}/health"])
-def test_the_port_of_an_older_program_does_not_count(
+def test_the_port_of_an_older_program_is_doubted(
     program: Starter, monkeypatch: pytest.MonkeyPatch, probe: str
 ) -> None:
     neighbour, port = program("tcp 127.0.0.1")
     service, _ = program()
-    objection = false_success(monkeypatch, service, probe.format(port))
+    objection = doubt(monkeypatch, service, probe.format(port))
     assert objection.startswith(f"port {port} belongs to python")
     assert f"(process {neighbour})" in objection
+
+
+@pytest.mark.parametrize("is_proxied", [False, True])
+def test_only_a_proxied_port_keeps_a_service_from_starting(
+    program: Starter, monkeypatch: pytest.MonkeyPatch, is_proxied: bool
+) -> None:
+    _, port = program("tcp 127.0.0.1")
+    service, _ = program()
+    monkeypatch.setenv("OCF_RESKEY_port", str(port) if is_proxied else "")
+    assert doubt(monkeypatch, service, f"tcp:{port}")
+    assert bool(Probe(Service("web"), "ready").false_success(State({}))) == is_proxied
 
 
 def test_a_probe_may_name_another_machine(program: Starter, monkeypatch: pytest.MonkeyPatch) -> None:
     _, port = program("tcp 127.0.0.1")
     service, _ = program()
-    assert false_success(monkeypatch, service, f"tcp:db.example.edu:{port}") == ""
+    assert doubt(monkeypatch, service, f"tcp:db.example.edu:{port}") == ""
 
 
 def test_a_younger_program_may_listen_for_the_service(
@@ -76,11 +87,11 @@ def test_a_younger_program_may_listen_for_the_service(
 ) -> None:
     service, _ = program()
     _, port = program("tcp 127.0.0.1")
-    assert false_success(monkeypatch, service, f"tcp:{port}") == ""
+    assert doubt(monkeypatch, service, f"tcp:{port}") == ""
 
 
 @pytest.mark.parametrize(
-    ("sockets", "address", "is_refused"),
+    ("sockets", "address", "is_doubted"),
     [
         (["tcp 127.0.0.1"], "10.0.3.50", True),
         (["tcp 127.0.0.1", "udp 127.0.0.2"], "10.0.3.50", True),
@@ -90,12 +101,12 @@ def test_a_younger_program_may_listen_for_the_service(
         (["tcp 127.0.0.1", "udp 0.0.0.0"], "10.0.3.50", False),
     ],
 )
-def test_a_service_with_an_address_must_listen_beyond_the_loopback(
-    program: Starter, monkeypatch: pytest.MonkeyPatch, sockets: list[str], address: str, is_refused: bool
+def test_a_service_with_an_address_is_doubted_if_it_listens_only_on_the_loopback(
+    program: Starter, monkeypatch: pytest.MonkeyPatch, sockets: list[str], address: str, is_doubted: bool
 ) -> None:
     service, port = program(*sockets)
-    objection = false_success(monkeypatch, service, f"tcp:{port}", address)
-    assert objection.partition(",")[0] == (f"it listens only on localhost:{port}" if is_refused else "")
+    objection = doubt(monkeypatch, service, f"tcp:{port}", address)
+    assert objection.partition(",")[0] == (f"it listens only on localhost:{port}" if is_doubted else "")
 
 
 @pytest.mark.parametrize(("option", "header"), [("", "127.0.0.1:{}"), ("www.example.edu", "www.example.edu")])

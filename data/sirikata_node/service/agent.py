@@ -6,7 +6,7 @@ from contextlib import suppress
 
 from .. import files, ocf
 from ..commands import run
-from . import interpreters, logs, processes, readiness, routing, startup
+from . import doubts, interpreters, logs, processes, readiness, routing, startup
 from .parameters import Service, megabytes, parameter
 from .probes import Probe
 from .state import State, verdict
@@ -37,6 +37,7 @@ def start(service: Service) -> None:
         files.replace(service.running_file, os.fsencode(f"{node} {service.name} {state.main_pid}\n"))
     readiness.announce(service)
     routing.serve(service)
+    doubts.review(service, state)
 
 
 def _reason(service: Service, error: startup.NotStarted) -> str:
@@ -84,6 +85,7 @@ def monitor(service: Service) -> None:
         raise
     readiness.announce(service)
     readiness.check(service, state, deadline)
+    doubts.review(service, state)
 
 
 def _check_running(service: Service, deadline: Deadline) -> State:
@@ -123,6 +125,7 @@ def stop(service: Service) -> None:
     unit = Unit(service.unit, deadline)
     files.remove(service.running_file)
     readiness.withdraw(service)
+    doubts.clear(service)
     with suppress(OSError):  # a failed stop would get the node fenced
         routing.drain(service, at_most=deadline.remaining() - 1)
     if not unit.stop(kill_after=deadline.remaining()):

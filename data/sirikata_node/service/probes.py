@@ -104,10 +104,22 @@ class Probe:
         return failure
 
     def false_success(self, state: State) -> str:
-        """Why its success does not show that the service is ready; empty if it does."""
-        if not (self._endpoint and self._is_on_this_node):
+        """Why the proxy would lead the service's requests to another program; empty if it would not."""
+        port = self._local_port
+        if not port or port != self._service.port:
             return ""
-        return sockets.obstacle(int(self._endpoint[1]), state, has_address=bool(parameter("address")))
+        return sockets.obstacle(int(port), state, has_address=False)
+
+    def doubt(self, state: State) -> str:
+        """Why its success does not show that clients reach the service; empty if it does."""
+        port = self._local_port
+        if not port:
+            return ""
+        return sockets.obstacle(int(port), state, has_address=bool(parameter("address")))
+
+    @property
+    def _local_port(self) -> str:
+        return self._endpoint[1] if self._endpoint and self._is_on_this_node else ""
 
     def _connect(self, target: tuple[str, str, str], timeout: float) -> str:
         host, port, _ = target
@@ -153,6 +165,11 @@ class Probe:
         if result.code == NOT_FOUND and (problem := interpreters.problem(self.words[0])):
             return problem
         return f"exit status {result.code} {result.err}".rstrip(": ")
+
+
+def start_probe(service: Service) -> Probe:
+    """The probe that a start waits for.  Raises Invalid."""
+    return Probe(service, "ready" if parameter("ready") else "health")
 
 
 def _forwarded_headers(host: str) -> list[str]:

@@ -37,7 +37,7 @@ class Listener:
 
 
 def obstacle(port: int, state: State, *, has_address: bool) -> str:
-    """Why a service is not ready, although a port of its node accepts connections; empty if it is."""
+    """Why a port of its node that accepts connections leads no client to a service; empty if it does."""
     listeners = _listeners("tcp", _TCP_LISTENING)
     on_port = {listener.link for listener in listeners if listener.port == port}
     own_pids = processes.pids(state)
@@ -47,7 +47,7 @@ def obstacle(port: int, state: State, *, has_address: bool) -> str:
     own_links = {link for pid in own_pids for link in _links(pid)}
     if on_port.isdisjoint(own_links):
         neighbour = _neighbour(on_port, state, own_pids)
-        return f"port {port} belongs to {neighbour}" if neighbour else ""
+        return f"port {port} belongs to {neighbour}. Give it a port of its own" if neighbour else ""
     if not has_address:
         return ""
 

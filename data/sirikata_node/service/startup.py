@@ -7,11 +7,13 @@ from .. import ocf
 from ..commands import one_line, run
 from . import environment, logs, processes
 from .parameters import Service, cpu_quota, parameter
-from .probes import Probe
+from .probes import Probe, start_probe
 from .state import State
 from .systemd import POLL_INTERVAL, Deadline, Unit
 
 SETTLE_TIME = 0.3  # for which a service without a probe must stay up
+# Seconds in which a service that cannot have the port of its probe is expected to end.
+DOUBT_TIME = 3
 
 
 class NotStarted(Exception):
@@ -139,7 +141,7 @@ def _request_start(request: list[str], unit: Unit, deadline: Deadline) -> None:
 
 def wait_until_ready(service: Service, unit: Unit, deadline: Deadline) -> State:
     """Wait until its PID file names its main process and its probes succeed.  Raises NotStarted."""
-    probes = [Probe(service, "ready" if parameter("ready") else "health")]
+    probes = [start_probe(service)]
     if service.port and not probes[0].requests(service.port):
         probes.append(Probe(service, "port"))
     probes = [probe for probe in probes if probe.words]
@@ -160,12 +162,23 @@ def wait_until_ready(service: Service, unit: Unit, deadline: Deadline) -> State:
             if remaining or not failure:
                 failure = _first_failure(probes, state, remaining)
             if not failure:
-                return state
+                return _outlast_doubt(start_probe(service), unit, state, deadline)
             obstacle = failure
 
         if not remaining:
             raise NotReady(f"did not become ready in {deadline.seconds:.0f} s: {obstacle}")
         time.sleep(POLL_INTERVAL)
+
+
+def _outlast_doubt(probe: Probe, unit: Unit, state: State, deadline: Deadline) -> State:
+    """Give a service whose probe proves nothing a moment to open its port, or end.  Raises NotStarted."""
+    end = time.monotonic() + min(DOUBT_TIME, deadline.remaining())
+    while time.monotonic() < end and probe.doubt(state):
+        time.sleep(POLL_INTERVAL)
+        state = unit.state()
+        if state.name != "active":
+            raise NotStarted(f"did not stay up: {state.ending}")
+    return state
 
 
 def _first_failure(probes: list[Probe], state: State, timeout: float) -> str:

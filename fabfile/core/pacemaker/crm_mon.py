@@ -16,6 +16,8 @@ _INFINITY = 1000000
 ROLL = "sirikata-roll"
 # Followed by the id of a service: why its probe `ready` fails.  sirikata_node/service/readiness.py
 _UNREADY = "sirikata-unready-"
+# Likewise: why the success of its probe proves nothing.  sirikata_node/service/doubts.py
+_DOUBT = "sirikata-doubt-"
 _PENDING_CALL = -1  # the number of an operation that has not ended
 
 
@@ -186,6 +188,7 @@ class ClusterStatus:
     maintenance   Pacemaker does not start, stop or move resources
     halted        all resources are stopped by an option
     fence_events  the latest first
+    doubts        why the probes of running services prove nothing, although they succeed
     guests        the remote nodes and bundles of other tools that are online, by name
     mixed         the online nodes do not all have the same version in the CIB, or some have none
     """
@@ -202,6 +205,7 @@ class ClusterStatus:
     fence_events: tuple[FenceEvent, ...] = ()
     halted: bool = False
     unready: tuple[Unready, ...] = ()
+    doubts: tuple[Unready, ...] = ()
     guests: tuple[str, ...] = ()
     mixed: bool = False
 
@@ -360,7 +364,8 @@ def parse(xml: str) -> ClusterStatus:
             for resource in node.iterfind("resource_history[@fail-count]")
         ),
         fence_events=events(root),
-        unready=_unready(root),
+        unready=_unready(root, _UNREADY),
+        doubts=_unready(root, _DOUBT),
         guests=_guests(root),
     )
 
@@ -403,14 +408,14 @@ def _guests(root: ET.Element) -> tuple[str, ...]:
     return tuple(names)
 
 
-def _unready(root: ET.Element) -> tuple[Unready, ...]:
+def _unready(root: ET.Element, prefix: str) -> tuple[Unready, ...]:
     failures = []
     for node in root.iterfind("node_attributes/node"):
         for attribute in node.iterfind("attribute"):
             name = attribute.get("name", "")
-            if name.startswith(_UNREADY):
+            if name.startswith(prefix):
                 failure = Unready(
-                    resource=name.removeprefix(_UNREADY),
+                    resource=name.removeprefix(prefix),
                     node=node.get("name", ""),
                     reason=attribute.get("value", ""),
                 )

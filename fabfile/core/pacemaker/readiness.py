@@ -52,7 +52,20 @@ def sentences(spec: ClusterSpec, service_id: str, status: ClusterStatus) -> list
     ]
 
 
+def doubts(status: ClusterStatus, service_ids: Collection[str]) -> list[str]:
+    """Why the probes of those services prove nothing; nodes with the same reason are combined."""
+    nodes: dict[tuple[str, str], list[str]] = {}
+    for doubt in status.doubts:
+        if doubt.resource in service_ids and doubt.resource in status.on(doubt.node):
+            nodes.setdefault((doubt.resource, doubt.reason), []).append(doubt.node)
+    return [
+        f"{service_id} counts as ready on {listed(sorted(names))}, but {reason}"
+        for (service_id, reason), names in nodes.items()
+    ]
+
+
 def problems(spec: ClusterSpec, status: ClusterStatus) -> list[str]:
-    """The failing probes of all services."""
+    """The failing and the doubtful probes of all services."""
     service_ids = sorted({failure.resource for failure in status.unready})
-    return [sentence for service_id in service_ids for sentence in sentences(spec, service_id, status)]
+    failing = [sentence for service_id in service_ids for sentence in sentences(spec, service_id, status)]
+    return failing + doubts(status, [service.id for service in spec.services])

@@ -9,7 +9,7 @@ from functools import partial
 from typing import Any
 
 from ...core.look import Question
-from ...core.pacemaker import edit, influence
+from ...core.pacemaker import edit, influence, readiness
 from ...core.pacemaker.constraints import follow_promotions
 from ...core.postgresql.resources import configured
 from ...core.preview import Step, of_kind
@@ -86,11 +86,23 @@ def gather_wanted(goal: Goal, session: Session) -> Facts:
 def forecast(goal: Goal, session: Session) -> list[Step]:
     """New addresses stay `auto`, since machines and databases get theirs first."""
     services = [with_known_address(session.spec, service) for service in goal.services]
-    facts = _facts(session, replace(goal, services=services), pacemaker.cib_if_formed(session))
+    cib = pacemaker.cib_if_formed(session)
+    facts = _facts(session, replace(goal, services=services), cib)
     steps = plan(session.spec, facts)
+    if cib:
+        _warn_of_probes(session, steps)
     if of_kind(steps, Reroute):
         routing.require_ports(session, planning.routes_meanwhile(session, steps))
     return steps
+
+
+def _warn_of_probes(session: Session, steps: Sequence[Step]) -> None:
+    """Warn of the services whose probes prove nothing, unless the steps change them."""
+    status = pacemaker.look(session, session.members()).found
+    changed = {step.subject for step in steps}
+    unchanged = [service.id for service in session.spec.services if service.id not in changed]
+    for sentence in readiness.doubts(status, unchanged) if status else ():
+        session.report.warn(sentence)
 
 
 def with_known_address(spec: ClusterSpec, service: Service) -> Service:

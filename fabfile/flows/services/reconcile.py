@@ -9,6 +9,7 @@ from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 
 from ...core.errors import ClusterError, NodeError, NodeFailures
+from ...core.pacemaker import readiness
 from ...core.pacemaker.status import RUNNING, ClusterStatus
 from ...core.preview import Step, of_kind
 from ...core.releases import history, manifest
@@ -103,6 +104,8 @@ def execute(session: Session, steps: Sequence[Step]) -> Result:
     if status is None or any(isinstance(step, Restore | Switch) for step in steps):
         status = quorum.require(session)
     saved = {step.subject for step in of_kind(steps, Save)}
+    for sentence in readiness.doubts(status, saved):
+        session.report.warn(sentence)
     proven = history.prove(session.spec, saved - set(_idle(status, saved)))
     if proven != session.spec:
         session = session.save_spec(proven)
