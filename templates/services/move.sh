@@ -1,5 +1,6 @@
 # shellcheck shell=sh
 # Moves the service $id to $node, with the services $leaders, within $seconds, and lets it stay there.
+# It waits for the resources $affected, which move or restart with it, and for no others.
 # The constraint that moves it is removed in the end, also when this is interrupted; should the machine die, it expires.
 require
 online=$(look nodes | sed -n 's/.*Online: \[ *\(.*[^ ]\) *\].*/\1/p')
@@ -8,6 +9,13 @@ release() {
   for moved in "$id" $leaders; do
     surely unbind "$moved" || fail "the constraint that moved $moved cannot be removed"
   done
+}
+# at_rest: whether no action is planned or under way for those resources.  crm_simulate(8)
+at_rest() {
+  plan=$(crm_simulate --live-check --run 2>/dev/null) || return 1
+  names=$(printf '%s\n' $affected | sed 's/[.]/[.]/g' | paste -sd '|')
+  ! printf '%s\n' "$plan" | sed '1,/^Transition Summary/d' | grep -Eq "^  \* [A-Za-z]+ +($names)[ :]" &&
+    ! look resources | grep -Eq "\* ($names)[[:space:]].*(Starting|Stopping|FAILED)"
 }
 trap release EXIT
 trap 'exit 1' HUP INT TERM PIPE
@@ -21,13 +29,12 @@ if [ "$(where)" != "$node" ]; then
     # That fails for one that has come along already.
     stay "$node" "$leader" >/dev/null || :
   done
-  while now=$(where); [ "$now" != "$node" ]; do
-    ! given_up || broken "$id does not run on $node, but on ${now:-no node}"
-    sleep 0.05
-  done
+  until [ "$(where)" = "$node" ] || at_rest || given_up; do sleep 0.05; done
+  now=$(where)
+  [ "$now" = "$node" ] || broken "$id does not run on $node, but on ${now:-no node}"
 fi
 release
 calm=0
-until given_up; do sleep 0.05; done
+until at_rest || given_up; do sleep 0.05; done
 now=$(where)
 [ "$now" = "$node" ] || broken "$id did not stay on $node: it runs on ${now:-no node}"

@@ -211,3 +211,14 @@ def test_a_start_that_outlasts_the_failure_timeout_is_no_success(trixie: Cluster
     finally:
         node.said("rm /run/held")
     assert done.exit == 1 and "held back" in " ".join(done.err.split()), done
+
+
+def test_a_move_does_not_wait_for_a_service_that_keeps_failing(trixie: Cluster, add: Adder) -> None:
+    assert add("mover", SLEEP, "--on=0").exit == 0
+    assert add("stuck", SLEEP, "--ready=/bin/false", "--start-timeout=5", "--on=2").exit == 1
+    # So that Pacemaker never gives it up.
+    trixie.machine(0).said("crm_resource --resource stuck --meta -p migration-threshold -v 1000")
+    trixie.machine(0).said("crm_resource --resource stuck --cleanup")
+    done = trixie.ok("service.move", "mover", "1")
+    assert trixie.runs_on("mover") == ["node1"]
+    assert done.seconds < 60

@@ -233,17 +233,30 @@ def restart_script(service_id: str, *, seconds: int = TIMEOUT) -> Script:
 
 
 def move_script(
-    service_id: str, node: str, *, leaders: Collection[str] = (), seconds: int = TIMEOUT
+    service_id: str,
+    node: str,
+    *,
+    leaders: Collection[str] = (),
+    affected: Collection[str] = (),
+    seconds: int = TIMEOUT,
 ) -> Script:
     """Move the service to that node, by name, and let it stay there.
 
     `leaders`: the services on its node that others follow; they do not follow it by themselves.
+    `affected`: the other resources that move or restart with it; only these are waited for.
     The constraint that moves it is removed in the end, even if this fails or is interrupted, or else expires.
     Fails if the node is not online, or the service does not start there; then it may run where it was before.
     """
     files = (*WATCH, _STAY, "services/move.sh", UNTIL)
     return script(
-        *files, id=service_id, leaders=leaders, node=node, running=service_id, stopped="", seconds=seconds
+        *files,
+        id=service_id,
+        leaders=leaders,
+        affected=sorted({service_id, *leaders, *affected}),
+        node=node,
+        running=service_id,
+        stopped="",
+        seconds=seconds,
     )
 
 

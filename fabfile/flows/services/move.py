@@ -5,18 +5,19 @@ from contextlib import suppress
 from functools import partial
 
 from ...core.errors import ClusterError, NodeError, UsageError
+from ...core.pacemaker.addresses import resource_id
 from ...core.pacemaker.constraints import copies_id
 from ...core.pacemaker.foreign import against
 from ...core.pacemaker.formation import cleanup_script, move_script, restart_script
-from ...core.pacemaker.status import ClusterStatus, parse_status
+from ...core.pacemaker.status import ClusterStatus
 from ...core.pacemaker.views import ServiceView
 from ...core.preview import Step
 from ...core.report import listed
 from ...core.services import change
-from ...core.services.attempts import nodes_running
+from ...core.services.attempts import Attempts, nodes_running
 from ...core.spec.capabilities import holders
 from ...core.spec.node import Node
-from ...core.spec.relations import groups, move_problems, needed_by
+from ...core.spec.relations import groups, in_start_order, move_problems, needed_by
 from ...core.spec.service import Service
 from ...core.templates import script
 from ...effects import changes
@@ -40,22 +41,32 @@ def move(session: Session, service_id: str, index: int) -> ServiceView:
     ):
         raise UsageError(problems)
     leaders = _leaders(session, service)
-    settling.require_free(session, quorum.require(session), [service.id, *leaders], to=node.name)
+    before = quorum.require(session)
+    settling.require_free(session, before, [service.id, *leaders], to=node.name)
     for moved_id in (service.id, *leaders):
         _require_unbanned(session, moved_id, node)
 
     seconds = settling.seconds_for(session.spec.services)
+    attempts = Attempts([service], before.failures)
     steps = [] if service.id in ids_on_node else [Step(service.id, f"move to {node.name}")]
     changes.begin(*steps)
     with session.report.step(f"move {service_id} to {node.name}"):
-        moving = move_script(service_id, node.name, leaders=leaders, seconds=seconds)
+        affected = _affected(session, service)
+        moving = move_script(service_id, node.name, leaders=leaders, affected=affected, seconds=seconds)
         try:
             output = member.run(session, session.running(), moving, seconds=seconds)
         except NodeError as error:
             if not error.said:  # the connection broke
                 raise
             raise ClusterError(_failure_on(session, service, node.name) or error.said) from error
-    return running.require_running(session, parse_status(output.partition("\n")[2]), service_id)
+        status = configuration.until(
+            session, running=[service_id], seconds=seconds, watch=attempts.are_hopeless, output=output
+        )
+    has_arrived = node.name in nodes_running(status, service_id)
+    failure = "" if has_arrived else _failure_on(session, service, node.name)
+    if failure:
+        raise ClusterError(failure)
+    return running.require_running(session, status, service_id)
 
 
 def _leaders(session: Session, service: Service) -> list[str]:
@@ -64,6 +75,17 @@ def _leaders(session: Session, service: Service) -> list[str]:
     group = groups(known).get(service.id, [])
     followed = {leader for member_id in group for leader in known[member_id].beside}
     return [member_id for member_id in group if member_id in followed and member_id != service.id]
+
+
+def _affected(session: Session, service: Service) -> set[str]:
+    """The resources that move with a service, and the running services that restart after those."""
+    known = {other.id: other for other in session.spec.services}
+    ids = set(groups(known).get(service.id, [service.id]))
+    started = {view.id for view in views.overview(session) if view.running}
+    for other in in_start_order(session.spec.services):
+        if other.id in started and not ids.isdisjoint(other.after):
+            ids.add(other.id)
+    return ids | {resource_id(other.address) for other in known.values() if other.id in ids and other.address}
 
 
 def _require_unbanned(session: Session, service_id: str, node: Node) -> None:
