@@ -222,3 +222,13 @@ def test_a_move_does_not_wait_for_a_service_that_keeps_failing(trixie: Cluster, 
     done = trixie.ok("service.move", "mover", "1")
     assert trixie.runs_on("mover") == ["node1"]
     assert done.seconds < 60
+
+
+def test_what_python_prints_reaches_the_log_unless_the_user_buffers_it(trixie: Cluster, add: Adder) -> None:
+    command = """/usr/bin/python3 -c 'import time; print("a first line"); time.sleep(1000)'"""
+    assert add("plain", command).exit == 0
+    assert add("buffered", command, "--env=PYTHONUNBUFFERED=").exit == 0
+    eventually(
+        lambda: "a first line\n" in trixie.ok("service.logs", "plain").out, within=10, what="it is logged"
+    )
+    assert "a first line\n" not in trixie.ok("service.logs", "buffered").out

@@ -44,6 +44,7 @@ def run_job(job: Job, properties: dict[str, str]) -> Result:
     properties = {
         "User": job.user,
         "WorkingDirectory": job.cwd,
+        "Environment": environment.DEFAULTS,
         "EnvironmentFile": variables_file,
         "StandardOutput": f"append:{output_file}",
         "StandardError": "inherit",

@@ -112,7 +112,7 @@ def _build(release: Release, folder: str) -> None:
     _give(folder, release["user"])
     cache = layout.build_cache(release["service"])
     variables = {"HOME": "/tmp", "XDG_CACHE_HOME": cache, "npm_config_cache": f"{cache}/npm"}
-    variables |= {"PYTHONUNBUFFERED": "1", "SIRIKATA_RELEASE": release["id"], **release.get("build_env", {})}
+    variables |= {"SIRIKATA_RELEASE": release["id"], **release.get("build_env", {})}
     name = f"build-{release['service']}"
     job = jobs.Job(name, release["build"], release["user"], folder, variables, is_shown=True)
     # systemd makes the cache, and gives it to the user.

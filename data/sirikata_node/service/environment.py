@@ -5,6 +5,10 @@ import re
 
 from .. import files
 
+# For Environment=, which the user's variables in EnvironmentFile= override.  Python keeps what it prints to a
+# pipe or a file in a buffer, which is lost when a signal ends it.
+DEFAULTS = "PYTHONUNBUFFERED=1"
+
 
 def write(path: str, variables: dict[str, str]) -> None:
     """Write a file for EnvironmentFile=.  Any user may read the properties of a unit, but not this file."""

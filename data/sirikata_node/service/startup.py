@@ -31,6 +31,7 @@ def execution_properties(service: Service) -> dict[str, str]:
         "User": service.user,
         "KillMode": "control-group",
         "TimeoutStopSec": parameter("stop_timeout"),
+        "Environment": environment.DEFAULTS,
         # By default, the journal drops all but about 10,000 lines in 30 s.  Older systemds take 0 for unset.
         "LogRateLimitBurst": "100000000",
     }
