@@ -2,6 +2,7 @@
 
 import json
 import time
+from codecs import BOM_UTF8
 from collections.abc import Callable, Iterator
 from email.utils import parsedate_to_datetime
 from pathlib import Path
@@ -109,10 +110,12 @@ def test_a_failed_deployment_shows_its_own_cause_and_a_rollback_reaches_browsers
     trixie.ok("service.rollback", "site")
     assert modified() > cached
 
-    serve.write_bytes(serve.read_bytes().replace(b"\n", b"\r\n"))
-    done = trixie.fab("service.deploy", "site", str(tmp_path))
-    assert done.exit == 1 and "serve has Windows line ends" in done.err, done
-    assert "first release" not in done.err
+    script = serve.read_bytes()
+    damaged = {"Windows line ends": script.replace(b"\n", b"\r\n"), "byte-order mark": BOM_UTF8 + script}
+    for cause, content in damaged.items():
+        serve.write_bytes(content)
+        done = trixie.fab("service.deploy", "site", str(tmp_path), "--migrate=true")
+        assert done.exit == 2 and cause in done.err and "migrate site" not in done.err, done
 
     serve.write_text("#!/bin/sh\necho an error of the last release\nexit 1\n")
     done = trixie.fab("service.deploy", "site", str(tmp_path))

@@ -15,6 +15,7 @@ CRLF = "serve has Windows line ends (CRLF). Convert them to LF"
         (b"#!/bin/sh\r\nexit 0\r\n", CRLF),
         (b"#!/usr/bin/env python3\r\n", CRLF),
         (b"#! /absent/ruby -w\n", "the interpreter of serve was not found: /absent/ruby"),
+        (b"\xef\xbb\xbf#!/bin/sh\n", "serve starts with a byte-order mark. Save it as UTF-8 without BOM"),
         (b"#!/bin/sh\necho '\r\n'", ""),
         (b"\x7fELF\r\n", ""),
         (b"#!\n", ""),

@@ -11,6 +11,8 @@ from ..templates import script
 
 _MISSING = {
     "program": "no program {}",
+    "bom": "a byte-order mark before the #! of {}: save it as UTF-8 without BOM",
+    "crlf": "Windows line ends (CRLF) in {}: convert them to LF",
     "agent": "no agent {}, which a package provides",
     "unit": "no unit {}",
     "user": "no user {}",
@@ -36,6 +38,11 @@ def needs(service: Service, filled: Mapping[str, str]) -> dict[str, str]:
         for field, command in commands.items()
         if field == "command" or command.startswith("/")
     }
+    program = fill(words.split(service.command)[0], filled)
+    programs[f"crlf {program}"] = "command"
+    # A shell starts these, and runs a file without a valid first line as a script of its own.
+    if not (service.schedule or service.log):
+        programs[f"bom {program}"] = "command"
     others = {"user": service.user, "cwd": fill(service.cwd, filled), "cpu": service.cpu}
     others["timezone"] = service.timezone if service.timezone != "UTC" else ""
     return (

@@ -71,8 +71,9 @@ def check_staged(session: Session, nodes: Sequence[Node], services: Sequence[Ser
             for need, field in _needs_in_release(session, service, node).items():
                 if not isinstance(missing, ClusterError) and need in missing:
                     text = lack(need.replace(f"{release_folder(service)}/", ""))
-                    remedy = "Check the path and the mode of the file, and that it is not ignored"
-                    problems.append(Problem(service.id, field, f"its release has {text}. {remedy}"))
+                    if need.startswith(("program ", "cwd ")):
+                        text += ". Check the path and the mode of the file, and that it is not ignored"
+                    problems.append(Problem(service.id, field, f"its release has {text}"))
     if problems:
         raise UsageError(problems)
 
