@@ -1,6 +1,7 @@
 """What commands say of services that start badly, and what the cluster does about them, on real machines."""
 
 import json
+import signal
 import time
 from codecs import BOM_UTF8
 from collections.abc import Callable, Iterator
@@ -125,6 +126,24 @@ def test_a_failed_deployment_shows_its_own_cause_and_a_rollback_reaches_browsers
     serve.write_bytes(b"#!/bin/sh\r\n")
     done = trixie.fab("service.deploy", "site", str(tmp_path), "--build=./serve")
     assert "the build of site exited with 127" in done.err and "Windows line ends" in done.err, done
+
+
+def test_ctrl_c_ends_a_migration_and_the_repeated_command_runs_it_again(
+    trixie: Cluster, add: Adder, tmp_path: Path
+) -> None:
+    (tmp_path / "version").write_text("1")
+    script = f"test -e /run/began || {{ touch /run/began; exec {SLEEP}; }}; echo second attempt"
+    arguments = ("slow", SLEEP, f"--source={tmp_path}", f"--migrate={script}")
+    node = trixie.machine(0)
+    with trixie.home.start("service.add", trixie.name, *arguments) as command:
+        eventually(lambda: node.sudo("test -e /run/began").exit == 0, within=60, what="the migration runs")
+        command.send_signal(signal.SIGINT)
+        assert "the migration of slow was stopped" in command.communicate()[1]
+    assert node.sudo("systemctl is-active sirikata-migrate-slow").exit != 0
+
+    done = add(*arguments)
+    node.said("rm /run/began")
+    assert done.exit == 0 and "second attempt" in done.err, done
 
 
 def test_the_journal_keeps_every_line_of_a_busy_service(trixie: Cluster, add: Adder) -> None:

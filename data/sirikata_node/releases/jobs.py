@@ -10,10 +10,11 @@ from typing import NamedTuple
 
 from .. import files
 from ..commands import NOT_FOUND, Result, run
-from ..service import environment, interpreters
+from ..service import environment, interpreters, once
 
 FOLDER = "/run/sirikata-cluster"
 TIMEOUT = 3600  # seconds
+STOP_TIMEOUT = 10  # seconds
 KEPT_LINES = 40
 KEPT_BYTES = 16_000
 
@@ -49,12 +50,14 @@ def run_job(job: Job, properties: dict[str, str]) -> Result:
         "StandardOutput": f"append:{output_file}",
         "StandardError": "inherit",
         "RuntimeMaxSec": str(TIMEOUT),
+        "TimeoutStopSec": str(STOP_TIMEOUT),
         **environment.restrictions(job.user, job.variables),
         **properties,
     }
     request = ["systemd-run", "--quiet", "--wait", "--collect", f"--unit={unit}"]
     request += [f"--property={name}={value}" for name, value in properties.items()]
-    request += ["--", "/bin/sh", "-ec", job.script.replace("$", "$$")]  # systemd expands variables
+    command = [*once.REPORTING, "/bin/sh", "-ec", job.script]
+    request += ["--", *(word.replace("$", "$$") for word in command)]  # systemd expands variables
     try:
         with _showing(output_file) if job.is_shown else nullcontext():
             result = run(*request)

@@ -1,11 +1,13 @@
 """Runs the migration of a deployment once, as the service would run.
 
-Standard input is JSON: the `service`, the `parameters` of its agent, the `script`, and the `deployment`.
+Standard input is JSON: the `service`, the `parameters` of its agent, the `script`, the `deployment`, and
+`defaults` for its variables.
 """
 
 import fcntl
 import json
 import os
+import select
 import sys
 
 from .. import files, ocf
@@ -26,14 +28,16 @@ def main(_arguments: list[str]) -> int:
         done = f"{jobs.FOLDER}/migrations/{service.name}/done"
         os.makedirs(os.path.dirname(done), exist_ok=True)
 
-    # An interrupted command leaves its migration running, and the repeated command waits here for it.
+    # A command that loses its connection leaves its migration running, and the repeated one waits here.
     lock = os.open(os.path.dirname(done), os.O_RDONLY)
     fcntl.flock(lock, fcntl.LOCK_EX)
     if files.read_bytes(done) == deployment:
         return 0
+    if _is_abandoned():
+        return 1
 
     try:
-        variables = service.variables()
+        variables = request.get("defaults", {}) | service.variables()
     except ocf.Failed as error:
         print(error)
         return 1
@@ -43,3 +47,10 @@ def main(_arguments: list[str]) -> int:
         files.replace(done, deployment)
     print(result.out)
     return result.code
+
+
+def _is_abandoned() -> bool:
+    """Whether the command has ended meanwhile, so that nobody would stop the migration."""
+    output = select.poll()
+    output.register(1, 0)  # errors and hang-ups are always reported
+    return bool(output.poll(0))

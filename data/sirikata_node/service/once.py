@@ -14,7 +14,7 @@ from . import environment, startup
 from .parameters import Service
 
 # systemd counts an end by these signals as a success.  A shell that stays reports them in its exit code.
-_REPORTING = ["/bin/sh", "-c", 'trap : HUP INT TERM PIPE; "$@"; exit $?', "sh"]
+REPORTING = ["/bin/sh", "-c", 'trap : HUP INT TERM PIPE; "$@"; exit $?', "sh"]
 _POLL_INTERVAL = 200  # milliseconds
 
 
@@ -57,7 +57,7 @@ def execute(service: Service, unit: str, command: list[str], *, attached: bool) 
     if attached:
         request.append("--pty" if os.isatty(0) and os.isatty(1) else "--pipe")
     request += [f"--property={name}={value}" for name, value in properties.items()]
-    request += ["--", *(word.replace("$", "$$") for word in (*_REPORTING, *command))]
+    request += ["--", *(word.replace("$", "$$") for word in (*REPORTING, *command))]
     try:
         with subprocess.Popen(request) as process:
             if attached:

@@ -100,6 +100,11 @@ def migrate_script() -> Script:
     return script("sh/heartbeat.sh", "releases/run.sh", program="releases.migrate")
 
 
+def stop_migration_command(service: Service) -> str:
+    """End the migration of a service, if one runs on this node: sirikata_node/releases/jobs.py."""
+    return f"systemctl stop sirikata-migrate-{service.id}"
+
+
 def parse_failures(out: str) -> dict[str, Failure]:
     """The failures of a node, by their subjects.  Raises ValueError if it has not reported any."""
     return {subject: Failure(**failure) for subject, failure in json.loads(out).items()}

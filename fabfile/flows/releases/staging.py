@@ -1,7 +1,8 @@
 """Staging: the Puppet master gets archives and the manifest, and every node fetches what that lists."""
 
 import json
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import contextmanager
 
 from ...core.errors import ClusterError, NodeError, NodeFailures, UsageError
 from ...core.pacemaker.cib import agent_parameters
@@ -19,6 +20,8 @@ from . import secrets
 
 # Seconds without a heartbeat after which a node counts as lost.
 _SILENCE = 30
+# Without this, PostgreSQL lets a statement wait for its lock, and block others, after its client has ended.
+_WATCHED_CLIENT = {"PGOPTIONS": "-c client_connection_check_interval=1000"}
 
 
 def render(
@@ -155,12 +158,14 @@ def migrate(
         "parameters": {**agent_parameters(service), "CRM_meta_on_node": node.name},
         "script": service.migrate,
         "deployment": deployment,
+        "defaults": _WATCHED_CLIENT if service.database else {},
     }
     with session.report.step(f"migrate {service.id} on {node.name}"):
         stdin = json.dumps(request).encode()
-        result = session.remote.sudo(
-            node, manifest.migrate_script(), stdin=stdin, check=False, timeout=_SILENCE
-        )
+        with _ending_with_command(session, node, service):
+            result = session.remote.sudo(
+                node, manifest.migrate_script(), stdin=stdin, check=False, timeout=_SILENCE
+            )
         output = secrets.masked(session, result.out.strip() or result.err.strip(), [service], unsaved)
         if not result.ok:
             lines = [f"  {line}" for line in output.splitlines()]
@@ -169,6 +174,28 @@ def migrate(
             )
         for line in output.splitlines():
             session.report.note(f"  {node.name}: {line}")
+
+
+@contextmanager
+def _ending_with_command(session: Session, node: Node, service: Service) -> Iterator[None]:
+    """Stop a migration at Ctrl-C, since it may hold locks or wait for them.  Say so if it may run on."""
+    stop = manifest.stop_migration_command(service)
+    remedy = f"To end it: fab cluster.nodes.run {session.spec.name} 'sudo {stop}' --on={node.index}"
+    warning = f"the migration of {service.id} may still run on {node.name}. {remedy}"
+    try:
+        yield
+    except NodeError:
+        session.report.warn(warning)
+        raise
+    except KeyboardInterrupt:
+        try:
+            session.remote.sudo(node, stop, check=False, timeout=_SILENCE)
+            warning = f"the migration of {service.id} was stopped on {node.name}; what it has committed stays"
+        except NodeError:
+            pass
+        finally:
+            session.report.warn(warning)
+        raise
 
 
 def deployment_name(release: Release) -> str:
