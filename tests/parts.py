@@ -64,6 +64,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     "starts": ("test_starts.py",),
     "deploy": ("test_deploy.py",),
     "proxy": ("test_proxy.py",),
+    "handovers": ("test_handover.py",),
     "certificates": ("test_certificates.py",),
     "jobs": ("test_jobs.py",),
     "cluster-file": ("test_cluster_file.py",),

@@ -1,7 +1,8 @@
 """A simulated cluster with a real home, on which services have processes, releases and secrets.
 
 A service fails to start if its variable MODE is `exits`, if one of its secrets is `wrong`, or if its node
-lacks its release or secrets.  With MODE `hangs`, its start blocks its node for a while, and then fails.
+lacks its release or secrets, or if another service has its port there.  With MODE `hangs`, its start blocks
+its node for a while, and then fails.
 """
 
 import hashlib
@@ -271,14 +272,16 @@ class Deployments(Cluster):
 
     def _wanted(self) -> dict[Place, dict[str, str]]:
         wanted = {}
-        for primitive in edit.primitives(ET.fromstring(self.cib), self.present.keys() - self.stopped):
+        root = ET.fromstring(self.cib)
+        for primitive in edit.primitives(root, self.present.keys() - self.stopped):
             service = self.present[primitive.attrib["id"]]
             sets = {}
             for attributes in primitive.iterfind("instance_attributes"):
                 pairs = {pair.attrib["name"]: pair.attrib["value"] for pair in attributes.iter("nvpair")}
                 sets[attributes.attrib["id"].partition(PREVIOUS)[2]] = pairs
             for name in _nodes_of(service):
-                wanted[service.id, name] = sets.get(name, sets[""])
+                if not _is_banned(root, service.id, name):
+                    wanted[service.id, name] = sets.get(name, sets[""])
         return wanted
 
     def _launch(self, place: Place, parameters: dict[str, str]) -> Process:
@@ -290,6 +293,9 @@ class Deployments(Cluster):
         secrets = self.staged.get(f"{place[0]}.{version}") if version else {}
         has_release = not release or f"{parameters.get('extends', place[0])}/{release}" in self.staged
         exits = "MODE=exits" in parameters.get("env", "")
+        neighbours = [other for (_, node), other in self.processes.items() if node == place[1]]
+        taken = {other.parameters.get("port") for other in neighbours if other.state == "running"}
+        exits = exits or parameters.get("port", "none") in taken
         if has_release and not exits and secrets is not None and "wrong" not in secrets.values():
             return Process(parameters, self.starts, "running")
         self.failures[place] = self.starts
@@ -323,6 +329,16 @@ class Deployments(Cluster):
                     details = {"task": "start", "exitreason": "it exited", "last-rc-change": str(number)}
                     ET.SubElement(failures, "failure", details, id=service.id, node=name)
         return ET.tostring(root, encoding="unicode")
+
+
+def _is_banned(cib: ET.Element, service_id: str, node: str) -> bool:
+    """Whether a rule about the names of nodes keeps the copies of a service off that one."""
+    for rule in cib.iterfind(f".//rsc_location[@rsc='{service_id}.copies']/rule"):
+        tests = rule.findall("expression[@attribute='#uname']")
+        results = [(test.get("value") == node) == (test.get("operation") == "eq") for test in tests]
+        if results and (any if rule.get("boolean-op") == "or" else all)(results):
+            return True
+    return False
 
 
 def _nodes_of(service: Service) -> tuple[str, ...]:

@@ -32,6 +32,8 @@ PROXY_GUARD = f"_proxy.{READY}"
 _USES = "uses"
 # Stops services before others start, for as long as their removal takes: services/change.py.
 BEFORE = "before"
+# Shares the nodes between a service on trial and the one that it replaces: services/trial.py.
+TRIAL = "trial"
 # Where a database runs: postgresql/resources.py.
 DATABASE = "postgresql"
 _KINDS = {
@@ -47,6 +49,7 @@ _KINDS = {
     READY,
     _USES,
     BEFORE,
+    TRIAL,
     DATABASE,
 }
 
@@ -190,6 +193,11 @@ def _kind(constraint: ET.Element) -> str:
 def guarded_service(constraint: ET.Element) -> str:
     """The service for whose readiness a constraint holds its address back; empty for other constraints."""
     return constraint.get("id", "").partition(".")[0] if _kind(constraint) == READY else ""
+
+
+def tried_service(constraint: ET.Element) -> str:
+    """The service on trial that a constraint belongs to; empty for other constraints."""
+    return constraint.get("id", "").partition(".")[0] if _kind(constraint) == TRIAL else ""
 
 
 def is_own(constraint: ET.Element) -> bool:

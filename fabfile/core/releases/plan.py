@@ -14,7 +14,7 @@ from ..spec.relations import in_start_order, needed_by
 from ..spec.release import Content, Release
 from ..spec.routes import routes_of
 from ..spec.service import Service, release_owner
-from . import history
+from . import handover, history, interim, ports
 from .steps import (
     Activate,
     Add,
@@ -29,6 +29,7 @@ from .steps import (
     Stage,
     Switch,
 )
+from .transition import Transition
 
 # A change of one of these fields makes a new release.  Secrets change without a deployment.
 _RELEASED = frozenset(history.SETTINGS) - {"source", "secrets_version", "peers"}
@@ -64,6 +65,7 @@ class Facts:
     present     the services, by id
     halted      the ids of those that a command has stopped
     unfinished  the ids of those whose switch was interrupted, so that their copies may differ
+    on_trial    the ids of those whose handover was interrupted, each with the id that it was to replace
     running     the ids of those that run
     lost        the ids of those whose current release lacks an archive in the home
     stale       the ids of those whose saved version of secrets is not that of the stored values
@@ -73,6 +75,7 @@ class Facts:
     present: Mapping[str, Service] = field(default_factory=dict)
     halted: Collection[str] = ()
     unfinished: Collection[str] = ()
+    on_trial: Mapping[str, str] = field(default_factory=dict)
     running: Collection[str] = ()
     lost: Collection[str] = ()
     stale: Collection[str] = ()
@@ -80,30 +83,60 @@ class Facts:
 
 
 def plan(spec: ClusterSpec, goal: Goal, facts: Facts) -> list[Step]:
-    """The steps to the goal.  Raises UsageError with the deployments that could not be undone."""
+    """The steps to the goal.  Raises UsageError with the changes that have no safe order."""
+    removals = _removal_steps(spec, goal, facts)
+    removed = {step.subject for step in removals}
+    goal = replace(goal, services=[service for service in goal.services if service.id not in removed])
     if problems := _irreversible(goal, facts):
         raise UsageError(problems)
+
+    saved = {service.id: service for service in spec.services}
+    kept = {service_id: service for service_id, service in saved.items() if service_id not in removed}
+    after = kept | {service.id: service for service in goal.services}
+    transition = Transition(spec=spec, before=saved, after=after, running=facts.running)
 
     deliveries: list[Step] = []
     changes: list[Step] = []
     for service in goal.services:
         deliveries += _delivery_steps(spec, goal, facts, service)
-        changes += _change_steps(spec, goal, facts, service)
+        changes += _change_steps(transition, goal, facts, service)
     # Those that are not running are in nobody's way, and a failure of theirs undoes nothing.
     changes.sort(key=lambda step: (isinstance(step, Switch), isinstance(step, Switch) and not step.may_undo))
+    changes = handover.with_handovers(transition, changes)
+    changes = ports.in_order(transition, changes)
+    changes = interim.with_valid_saves(transition, changes)
+    if problems := ports.problems(transition, changes):
+        raise UsageError(problems)
 
     steps = [*_secret_steps(goal, facts), *_abandoned(spec, goal, deliveries), *deliveries]
-    steps += _route_steps(spec, goal)
+    steps += _route_steps(transition, facts)
     steps += changes
-    steps += _dependent_restarts(spec, goal, facts, changes)
+    steps += _dependent_restarts(transition, changes)
     if goal.rollback:
         action = f"make release {goal.rollback.number} the current one"
         steps.append(Activate(goal.rollback.service.id, action, release=goal.rollback))
+    return steps + removals
+
+
+def _removal_steps(spec: ClusterSpec, goal: Goal, facts: Facts) -> list[Step]:
+    """The services that are no longer wanted, and those that an interrupted handover has left."""
+    steps: dict[str, Step] = {}
     for service in differences(spec, goal, facts).removed:
         action = f"stop and remove: {visible(service.command)}"
         is_configured = service.id in facts.present
-        steps.append(Remove(service.id, action, (), "delete", service=service, is_configured=is_configured))
-    return steps
+        step = Remove(service.id, action, (), "delete", service=service, is_configured=is_configured)
+        steps[service.id] = step
+
+    wanted = {service.id for service in goal.services}
+    for new_id, old_id in facts.on_trial.items():
+        is_saved = spec.service(new_id) is not None
+        if not is_saved and new_id not in wanted:
+            action = "stop and remove it, since its start was interrupted"
+            steps[new_id] = Remove(new_id, action, service=facts.present[new_id], is_configured=True)
+        elif is_saved and old_id and new_id in wanted and not goal.remove_others:
+            action = f"stop and remove it, since {new_id} has replaced it"
+            steps[old_id] = Remove(old_id, action, service=facts.present[old_id], is_configured=True)
+    return list(steps.values())
 
 
 def differences(spec: ClusterSpec, goal: Goal, facts: Facts) -> difference.Plan:
@@ -132,18 +165,20 @@ def _irreversible(goal: Goal, facts: Facts) -> list[Problem]:
     return problems
 
 
-def _route_steps(spec: ClusterSpec, goal: Goal) -> list[Step]:
+def _route_steps(transition: Transition, facts: Facts) -> list[Step]:
     """A step for each service whose domains change, and one for a proxy that comes or goes with them."""
-    before = {service.id: routes_of([service]) for service in spec.services}
-    after = {} if goal.remove_others else dict(before)
-    after |= {service.id: routes_of([service]) for service in goal.services}
+    spec = transition.spec
+    before = {service.id: routes_of([service]) for service in transition.before.values()}
+    after = {service.id: routes_of([service]) for service in transition.after.values()}
+    # The proxy may have switched to a service whose handover was interrupted.
+    before |= {service_id: routes_of([facts.present[service_id]]) for service_id in facts.on_trial}
 
     steps: list[Step] = []
     if any(after.values()) and not any(before.values()):
         steps.append(Step(spec.name, "run the proxy on every node, on ports 80 and 443"))
     for service_id in before | after:
         routes = after.get(service_id, [])
-        if routes != before.get(service_id, []):
+        if routes != before.get(service_id, []) or (routes and service_id in facts.on_trial):
             urls = ", ".join(f"https://{route}" for route in routes)
             steps.append(
                 Reroute(service_id, f"serve it by name: {urls}" if urls else "no longer serve it by name")
@@ -218,17 +253,19 @@ def _delivery_steps(spec: ClusterSpec, goal: Goal, facts: Facts, service: Servic
     return steps
 
 
-def _change_steps(spec: ClusterSpec, goal: Goal, facts: Facts, service: Service) -> list[Step]:
+def _change_steps(transition: Transition, goal: Goal, facts: Facts, service: Service) -> list[Step]:
     """The steps that bring a service into Pacemaker's configuration and into the specification."""
+    spec = transition.spec
     saved = spec.service(service.id)
-    present = facts.present.get(service.id)
+    present = None if service.id in facts.on_trial else facts.present.get(service.id)
     is_halted = service.id in facts.halted
 
     if present is None and goal.add_missing:
         is_late = _awaits_base(spec, goal, service)
         return [Add(service.id, "add", tuple(described(service)), service=service, is_late=is_late)]
     if present and saved and not is_halted and _needs_switch(saved, present, service, facts):
-        return [*_placement_steps(saved, present, service), _switch_step(spec, facts, saved, service)]
+        placement = _placement_steps(transition, saved, present, service)
+        return [*placement, _switch_step(spec, facts, saved, service)]
     if present and is_halted and not goal.start_stopped and differing(present, service):
         change = Changed(before=present, after=service)
         action = "change it, and leave it stopped"
@@ -256,7 +293,13 @@ def _awaits_base(spec: ClusterSpec, goal: Goal, service: Service) -> bool:
 def _plain_change(change: Changed, saved: Service) -> Change:
     step = change.step()
     return Change(
-        step.subject, step.action, step.details, step.effect, service=saved, configured=change.merged
+        step.subject,
+        step.action,
+        step.details,
+        step.effect,
+        service=saved,
+        configured=change.merged,
+        starts=change.restarts or change.halted,
     )
 
 
@@ -271,10 +314,10 @@ def _needs_switch(saved: Service, present: Service, wanted: Service, facts: Fact
     return wanted.id in facts.unfinished or _restarts(present, wanted) or _restarts(saved, wanted)
 
 
-def _placement_steps(saved: Service, present: Service, wanted: Service) -> list[Step]:
+def _placement_steps(transition: Transition, saved: Service, present: Service, wanted: Service) -> list[Step]:
     """A service gets its place and relations before its switch: they may name services that come or go."""
-    placed = history.with_settings(wanted, saved)
-    change = Changed(before=present, after=history.with_settings(wanted, present))
+    placed = interim.placed(saved, wanted, transition.after.values())
+    change = Changed(before=present, after=history.with_settings(placed, present))
     if differing(change.before, change.after):
         return [_plain_change(change, placed)]
     if differing(saved, placed):
@@ -313,16 +356,14 @@ def _has_worked(spec: ClusterSpec, facts: Facts, saved: Service) -> bool:
     return _restarts(saved, facts.present[saved.id])
 
 
-def _dependent_restarts(spec: ClusterSpec, goal: Goal, facts: Facts, changes: Sequence[Step]) -> list[Step]:
+def _dependent_restarts(transition: Transition, changes: Sequence[Step]) -> list[Step]:
     """Pacemaker also restarts the services that start after one that restarts."""
-    services = {} if goal.remove_others else {service.id: service for service in spec.services}
-    services |= {service.id: service for service in goal.services}
     restarted = {step.subject for step in changes if step.effect == "restart"}
 
     steps = []
-    for service in in_start_order(list(services.values())):
+    for service in in_start_order(list(transition.after.values())):
         causes = [other for other in service.after if other in restarted]
-        if causes and service.id in facts.running and service.id not in restarted:
+        if causes and service.id in transition.running and service.id not in restarted:
             restarted.add(service.id)
             steps.append(Step(service.id, f"restart, since it starts after {causes[0]}", effect="restart"))
     return steps

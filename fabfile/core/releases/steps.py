@@ -4,6 +4,7 @@ from dataclasses import dataclass, field
 
 from ..preview import Step
 from ..spec.release import Content, Release
+from ..spec.routes import Route
 from ..spec.service import Service
 
 
@@ -49,16 +50,25 @@ class Activate(Step):
 
 @dataclass(frozen=True, kw_only=True)
 class Save(Step):
-    """Save a service in the specification.  So do the steps that derive from this one."""
+    """Save a service in the specification.  So do the steps that derive from this one.
+
+    `on_trial`: the step comes before a handover, and is saved only if that has worked.
+    """
 
     service: Service
+    on_trial: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)
 class Add(Save):
-    """Add a service to Pacemaker's configuration.  `is_late`: only after its base has switched."""
+    """Add a service to Pacemaker's configuration.
+
+    is_late   only after the switches: that of its base, or of the service that has its port
+    replaces  the id of the leaving service whose copies make way for it, on some nodes first
+    """
 
     is_late: bool = False
+    replaces: str = ""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -66,10 +76,12 @@ class Change(Save):
     """Change a service in Pacemaker's configuration, without watching it.
 
     configured     the service as Pacemaker gets it, in the present spelling of unchanged values
+    starts         whether it gets a new process
     stays_stopped  whether a command has stopped it, and this one does not start it
     """
 
     configured: Service
+    starts: bool = False
     stays_stopped: bool = False
 
 
@@ -82,10 +94,12 @@ class Restore(Save):
 class Switch(Save):
     """Restart a service with another release or other settings, and watch that it stays up.
 
-    `may_undo`: its saved state has worked, so it returns there after a failure.
+    may_undo        its saved state has worked, so it returns there after a failure
+    is_saved_first  its saved state would be invalid beside the other changes, so it is saved with them
     """
 
     may_undo: bool
+    is_saved_first: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -99,3 +113,22 @@ class Remove(Step):
 @dataclass(frozen=True)
 class Reroute(Step):
     """Change the names and paths at which the proxy serves the subject."""
+
+
+@dataclass(frozen=True, kw_only=True)
+class Handover(Step):
+    """Lead requests to the subject, which another service has answered so far.
+
+    `interrupts`: the subject cannot be ready before the other one stops.
+    """
+
+    former: Route
+    route: Route
+    interrupts: bool = False
+
+
+def starts_process(step: Step) -> bool:
+    """Whether the subject of a step gets a new process."""
+    if isinstance(step, Change):
+        return step.starts
+    return isinstance(step, Add | Switch)

@@ -7,7 +7,7 @@ from copy import deepcopy
 from ..errors import Problem
 from ..pacemaker import edit, influence
 from ..pacemaker.addresses import IPADDR2, Agent, is_address
-from ..pacemaker.cib import ADVISED, AGENT, META, PREVIOUS, is_own, service_resource, services_xml
+from ..pacemaker.cib import ADVISED, AGENT, META, ON_TRIAL, PREVIOUS, is_own, service_resource, services_xml
 from ..pacemaker.constraints import (
     BEFORE,
     PROXY_GUARD,
@@ -15,6 +15,7 @@ from ..pacemaker.constraints import (
     follow_promotions,
     guarded_service,
     service_of,
+    tried_service,
 )
 from ..pacemaker.foreign import is_own_device
 from ..spec.node import Node
@@ -88,6 +89,7 @@ def put(cib: ET.Element, services: Sequence[Service], nodes: Sequence[Node], age
             del operation.attrib["description"]
         edit.set_meta(primitive, ROLE, None)
         edit.set_meta(primitive, PAUSED, None)
+        edit.set_meta(primitive, ON_TRIAL, None)
 
     # Constraints of an earlier resource of that name, from any tool, are removed with it.
     added = ids - present.keys()
@@ -160,14 +162,23 @@ def halt(cib: ET.Element, ids: Collection[str], before: Collection[str] = ()) ->
     """Stop services, and start the others only after that: both may use the same port."""
     orders = ET.Element("configuration")
     constraints = ET.SubElement(orders, "constraints")
+    # Pacemaker ignores an order that names a resource inside a clone.
+    clone_ids = [clone.attrib["id"] for clone in cib.iterfind(".//resources/clone")]
+    clones = {service_of(clone_id): clone_id for clone_id in clone_ids}
     for primitive in edit.primitives(cib, ids):
         edit.set_meta(primitive, ROLE, "Stopped")
         old = primitive.get("id", "")
         for new in before:
-            order = {"id": f"{old}.{BEFORE}.{new}", "first": old, "then": new, "kind": "Optional"}
-            actions = {"first-action": "stop", "then-action": "start", "symmetrical": "false"}
-            ET.SubElement(constraints, "rsc_order", order | actions)
+            order_id = f"{old}.{BEFORE}.{new}"
+            constraints.append(stop_before_start(order_id, clones.get(old, old), clones.get(new, new)))
     edit.put(cib, orders)
+
+
+def stop_before_start(order_id: str, first: str, then: str) -> ET.Element:
+    """The order of two resources in a change that stops the first one and starts the other."""
+    order = {"id": order_id, "first": first, "then": then, "kind": "Optional"}
+    actions = {"first-action": "stop", "then-action": "start", "symmetrical": "false"}
+    return ET.Element("rsc_order", order | actions)
 
 
 def pause(cib: ET.Element, service_id: str) -> None:
@@ -202,7 +213,7 @@ def drop(cib: ET.Element, ids: Collection[str]) -> None:
 def _names(constraint: ET.Element, ids: Collection[str]) -> bool:
     if constraint.tag == "rsc_location" and guarded_service(constraint) in ids:
         return True
-    if influence.follower(constraint) in ids:
+    if influence.follower(constraint) in ids or tried_service(constraint) in ids:
         return True
     return any(service_of(constraint.get(name, "")) in ids for name in _NAMING)
 

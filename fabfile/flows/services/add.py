@@ -4,10 +4,12 @@ from dataclasses import replace
 
 from ...core.errors import Problem, UsageError
 from ...core.pacemaker.views import ServiceView
+from ...core.services import trial
 from ...core.services.difference import differing
 from ...core.spec.relations import in_start_order, needed
 from ...core.spec.service import Service
 from ...effects import changes
+from ..facts import pacemaker
 from ..pacemaker import configuration, quorum, settling
 from ..session import Session
 from . import addresses, deploy, goals, hosts, planning, reconcile, running
@@ -18,7 +20,7 @@ def add(session: Session, service: Service) -> ServiceView:
     """Run a service on the cluster, wait until it runs, and save it.
 
     Raises UsageError with every problem before anything is changed; ClusterError if it does not run: then it
-    stays defined for inspection.
+    stays defined for inspection, unless it was to take requests over.
     """
     [service] = with_bases(session, [service])
     others = check(session, service)
@@ -28,7 +30,9 @@ def add(session: Session, service: Service) -> ServiceView:
     hosts.look(session, nodes, [service])
     settling.require_free(session, quorum.require(session), [service.id])
 
-    present = planning.present(session)
+    # The plan repeats a handover that was interrupted.
+    on_trial = trial.marked(pacemaker.cib(session, nodes))
+    present = planning.present(session).keys() - on_trial
     saved = session.spec.service(service.id)
     if service.id in present:
         if saved and saved.release and differing(saved, service) == ["release"]:
@@ -39,7 +43,7 @@ def add(session: Session, service: Service) -> ServiceView:
 
     # Pacemaker refuses a service whose relations name one that it lacks.
     services = in_start_order([*others, service])
-    missing = needed(service.id, services) - present.keys()
+    missing = needed(service.id, services) - present
     result = reconcile.run(
         session, replace(goal, services=[other for other in services if other.id in missing])
     )

@@ -5,6 +5,7 @@ from dataclasses import replace
 
 from ...core.preview import Step
 from ...core.releases import plan
+from ...core.releases.steps import Handover
 from ...core.services import file as service_file
 from ...core.services.change import foreign, halted
 from ...core.services.difference import Plan
@@ -25,8 +26,8 @@ def apply(
 ) -> Plan:
     """Run exactly these services on the cluster; with `keep_others`, keep those that are not listed.
 
-    `show` is called with the differences before anything is changed; with `compare` nothing is.  Everything
-    is one change of the cluster's configuration; deployments follow it.  May be interrupted and repeated.
+    `show` is called with the differences before anything is changed; with `compare` nothing is.  Handovers
+    come first, then one change of the configuration, then deployments.  May be interrupted and repeated.
     Raises UsageError with every problem before anything is changed, ClusterError if a service does not run.
     """
     wanted = with_bases(session, wanted)
@@ -55,9 +56,10 @@ def apply(
 
 
 def _with_other_steps(differences: Plan, steps: Sequence[Step]) -> Plan:
-    """The differences, with the steps whose subjects they do not name."""
+    """The differences, with the steps whose subjects they do not name, and the handovers."""
     named = {service.id for service in (*differences.touched, *differences.removed)}
-    return replace(differences, others=tuple(step.shown() for step in steps if step.subject not in named))
+    others = [step for step in steps if step.subject not in named or isinstance(step, Handover)]
+    return replace(differences, others=tuple(step.shown() for step in others))
 
 
 def export(session: Session) -> str:

@@ -1,10 +1,11 @@
 """Why a switch has failed, or why services do not run, for the error of a command."""
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
 
 from ...core.errors import ClusterError
 from ...core.pacemaker.reasons import cause
-from ...core.pacemaker.status import Failure
+from ...core.pacemaker.status import ClusterStatus, Failure
 from ...core.spec.service import Service
 from ..facts.failures import whole
 from ..session import Session
@@ -28,6 +29,23 @@ def explain(session: Session, service: Service, error: switch.DidNotStayUp) -> l
     reason = cause(failure.reason) if lines else failure.reason
     heading = [f"Its log on {error.node} ends with:"] if lines else []
     return [f"{service.id} failed on {error.node}: {reason}", *heading, *lines]
+
+
+@contextmanager
+def explaining(session: Session, service: Service) -> Iterator[None]:
+    """Give the error of a service that does not stay up its reason and its output."""
+    try:
+        yield
+    except switch.DidNotStayUp as error:
+        raise ClusterError("\n".join(explain(session, service, error))) from error
+
+
+def of_start(session: Session, service: Service, status: ClusterStatus) -> list[str]:
+    """Why a service does not run in that status.  It need not be saved."""
+    for failure in status.failures:
+        if failure.resource == service.id:
+            return explain(session, service, switch.DidNotStayUp(failure.node, failure.reason))
+    return views.explained(session, [service.id])
 
 
 def not_running(session: Session, ids: Sequence[str]) -> ClusterError:

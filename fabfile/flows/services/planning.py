@@ -4,12 +4,12 @@ from collections.abc import Sequence
 
 from ...core.errors import ClusterError, UsageError
 from ...core.preview import Step, of_kind
-from ...core.releases import history, plan
+from ...core.releases import handover, history, plan
 from ...core.releases.plan import Facts, Goal
 from ...core.releases.steps import Add, Change, Remove, Reroute, Restore, Save, Stage, Switch
-from ...core.services import change, rolling
+from ...core.services import change, rolling, trial
 from ...core.services.difference import differing
-from ...core.spec.routes import Route, during_change
+from ...core.spec.routes import Route
 from ...core.spec.service import Service, database_of
 from ...effects import changes
 from ..facts import pacemaker
@@ -52,6 +52,7 @@ def gather(session: Session, goal: Goal, cib: str) -> Facts:
         present=pacemaker.parsed(session, cib, session.members()),
         halted=change.halted(cib),
         unfinished=rolling.unfinished(cib),
+        on_trial=trial.marked(cib),
         running={view.id for view in views.overview(session) if view.running},
         lost=lost,
         stale=stale,
@@ -90,9 +91,8 @@ def require_possible(session: Session, planned: Sequence[Step]) -> None:
 
 
 def routes_meanwhile(session: Session, planned: Sequence[Step]) -> list[Route]:
-    """The routes while the steps are taken."""
-    wanted = {step.subject: step.service for step in of_kind(planned, Save)}
-    return during_change(session.spec.services, list(wanted.values()))
+    """The routes with which the steps begin."""
+    return handover.routes_meanwhile(session.spec.services, planned, are_passed=False)
 
 
 def require_suppliers(session: Session, services: Sequence[Service]) -> None:

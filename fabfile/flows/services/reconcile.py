@@ -12,7 +12,7 @@ from ...core.errors import ClusterError, NodeError, NodeFailures
 from ...core.pacemaker import readiness
 from ...core.pacemaker.status import RUNNING, ClusterStatus
 from ...core.preview import Step, of_kind
-from ...core.releases import history, manifest
+from ...core.releases import history, interim, manifest
 from ...core.releases.plan import Goal
 from ...core.releases.steps import (
     Activate,
@@ -38,7 +38,7 @@ from ..pacemaker import configuration, quorum, settling
 from ..puppet import programs
 from ..releases import secrets, staging
 from ..session import Session
-from . import addresses, failures, hosts, planning, routing, running, switch, views
+from . import addresses, failures, handover, hosts, planning, routing, running, switch, views
 
 
 @dataclass(frozen=True)
@@ -88,6 +88,7 @@ def execute(session: Session, steps: Sequence[Step]) -> Result:
             programs.install_programs(session)
         session = _stage(session, steps)
         session = _route(session, steps)
+        session = handover.execute(session, steps, _unsaved(steps))
         session, status = _configure(session, steps)
         _restore(session, steps)
         session = _switch(session, steps)
@@ -223,8 +224,8 @@ def _configure(session: Session, steps: Sequence[Step]) -> tuple[Session, Cluste
     changed = [step.configured for step in of_kind(steps, Change) if not step.stays_stopped]
     removals = of_kind(steps, Remove)
     leaving = [step.service for step in removals if step.is_configured]
-    # Removed services stay known until they are gone, without relations that would keep others from running.
-    unrelated = [replace(step.service, after=(), beside=(), apart_from=(), env_from=()) for step in removals]
+    staying = {service.id: service for service in (*session.spec.services, *services)}
+    unrelated = interim.leaving([step.service for step in removals], list(staying.values()))
 
     before = session
     _save_secrets(session, _secrets_for(services, steps))
@@ -249,17 +250,19 @@ def _is_saved_last(step: Save) -> bool:
     """Whether the service of a step keeps its saved state until the switches have succeeded."""
     if isinstance(step, Add):
         return step.is_late
-    return isinstance(step, Switch) or (isinstance(step, Change) and step.stays_stopped)
+    if isinstance(step, Switch):
+        return not (step.on_trial or step.is_saved_first)
+    return isinstance(step, Change) and step.stays_stopped
 
 
 def _secrets_for(services: Sequence[Service], steps: Sequence[Step]) -> list[SaveSecret]:
     """The secrets that those services need, except new values that a failed switch would take back."""
     needed = {name for service in services for name in service.secrets}
-    on_trial = {name for step in of_kind(steps, Switch) if step.may_undo for name in step.service.secrets}
+    unproven = {name for step in _switches(steps) if step.may_undo for name in step.service.secrets}
     return [
         step
         for step in of_kind(steps, SaveSecret)
-        if step.subject in needed and not (step.replaces and step.subject in on_trial)
+        if step.subject in needed and not (step.replaces and step.subject in unproven)
     ]
 
 
@@ -268,6 +271,11 @@ def _was_refused(session: Session, added: Sequence[Service], error: ClusterError
     if added:
         return running.refused(session, [service.id for service in added])
     return not isinstance(error, NodeError) or bool(error.said)
+
+
+def _switches(steps: Sequence[Step]) -> list[Switch]:
+    """The switches that no handover has taken."""
+    return [step for step in of_kind(steps, Switch) if not step.on_trial]
 
 
 def _restore(session: Session, steps: Sequence[Step]) -> None:
@@ -280,7 +288,7 @@ def _switch(session: Session, steps: Sequence[Step]) -> Session:
     """Switch the services that have worked, one at a time, then save them.  If one fails, all return."""
     begun: list[Service] = []
     try:
-        for step in of_kind(steps, Switch):
+        for step in _switches(steps):
             if step.may_undo:
                 begun.append(step.service)
                 switch.forward(session, step.service)
@@ -313,7 +321,7 @@ def _undo(session: Session, service_id: str) -> str:
 
 def _correct(session: Session, steps: Sequence[Step]) -> Session:
     """Save and switch the services that have no way back, such as those that have never worked."""
-    services = [step.service for step in of_kind(steps, Switch) if not step.may_undo]
+    services = [step.service for step in _switches(steps) if not step.may_undo]
     session = _save(session, steps, services)
     lines = []
     for service in services:

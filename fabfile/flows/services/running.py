@@ -7,6 +7,7 @@ from functools import partial
 
 from ...core.errors import ClusterError, NodeError, NodeFailures
 from ...core.pacemaker.addresses import resource_id
+from ...core.pacemaker.edit import Edit
 from ...core.pacemaker.formation import abort_script, forget_script
 from ...core.pacemaker.reasons import sentences
 from ...core.pacemaker.status import ClusterStatus
@@ -28,6 +29,8 @@ def put(
     gone: Sequence[Service] = (),
     *,
     keep_stopped: Collection[str] = (),
+    also: Edit = lambda cib: None,
+    displaced: Sequence[Service] = (),
 ) -> ClusterStatus:
     """Run services on the cluster, and remove those that are `gone`; returns the cluster's new status.
 
@@ -35,6 +38,7 @@ def put(
     cluster rejects the change, or if a service does not stop; then everything is restored.
     The wait for a service ends when all its copies run, or when a start has used up its `start-timeout`.
     `keep_stopped`: ids of services that only get their new configuration.
+    `also`: a further edit in the same change, by which copies of the `displaced` services stop first.
     """
     data_restore.restore(session, new)
     nodes = session.members()
@@ -48,7 +52,7 @@ def put(
     former = _status(session)
     attempts = Attempts(started, former.failures, starts_in_progress(former))
     # If a start fails, Pacemaker tries the next node.
-    seconds = settling.seconds_for([*list(new) * len(nodes), *gone])
+    seconds = settling.seconds_for([*list(new) * len(nodes), *gone, *displaced])
     advised = agents.advised_timeouts(session, [*new, *gone])
     seconds += sum(timeouts.get("start", 0) + timeouts.get("stop", 0) for timeouts in advised.values())
 
@@ -57,6 +61,7 @@ def put(
         change.raise_timeouts(cib, new, advised)
         change.resume(cib, before, keep_stopped)
         change.halt(cib, leaving, before=ids)
+        also(cib)
 
     watch = partial(_watch, session, attempts, ids, leaving)
     actions = []

@@ -57,9 +57,21 @@ def forward(session: Session, target: Service) -> None:
 
     def watch(nodes: Sequence[str], before: Activity) -> None:
         watched.update(nodes)
-        _await_start(session, target, nodes, before, watched, began)
+        if nodes:
+            place = f" on {nodes[0]}" if len(nodes) == 1 else ""
+            with session.report.step(f"restart {target.id}{place}"):
+                _await_start(session, target, nodes, before, watched, began)
 
     _roll(session, target, began, watch)
+
+
+def await_uptime(session: Session, service: Service, before: Activity) -> None:
+    """Wait until a service that was just started has stayed up.  Raises DidNotStayUp."""
+    now = look(session, service)
+    started = [node for node, _ in now.starts.items() - before.starts.items()]
+    if started:
+        with session.report.step(f"watch that {service.id} stays up"):
+            _await_start(session, service, started, before, started, now)
 
 
 def _pause(session: Session, service: Service) -> Activity:
@@ -160,8 +172,6 @@ def _await_start(
 
     Raises DidNotStayUp for each failure on a `watched` node since the switch `began`.
     """
-    if not nodes:
-        return
     first_seen: dict[tuple[str, str], float] = {}
 
     def has_stayed_up() -> bool:
@@ -184,11 +194,9 @@ def _await_start(
             first_seen.setdefault(start, time.monotonic())
         return any(time.monotonic() - first_seen[start] >= target.min_uptime for start in starts)
 
-    place = f" on {nodes[0]}" if len(nodes) == 1 else ""
     seconds = settling.seconds_for([target]) + target.min_uptime
-    with session.report.step(f"restart {target.id}{place}"):
-        if not wait_until(has_stayed_up, timeout=seconds, poll=_POLL, longest=0.3):
-            raise DidNotStayUp("", f"it did not start within {seconds} s")
+    if not wait_until(has_stayed_up, timeout=seconds, poll=_POLL, longest=0.3):
+        raise DidNotStayUp("", f"it did not start within {seconds} s")
 
 
 def look(session: Session, service: Service) -> Activity:
