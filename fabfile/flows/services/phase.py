@@ -16,7 +16,7 @@ from ...core.preview import Step, of_kind
 from ...core.releases import plan as planner
 from ...core.releases.plan import Goal
 from ...core.releases.steps import Add, Change, Reroute, Restore, Switch
-from ...core.services import change
+from ...core.services import advice, change
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ...core.spec.relations import in_start_order, needed, needed_by
@@ -89,6 +89,8 @@ def forecast(goal: Goal, session: Session) -> list[Step]:
     cib = pacemaker.cib_if_formed(session)
     facts = _facts(session, replace(goal, services=services), cib)
     steps = plan(session.spec, facts)
+    for sentence in advice.of_root(services):
+        session.report.warn(sentence)
     if cib:
         _warn_of_probes(session, steps)
     if of_kind(steps, Reroute):

@@ -29,6 +29,7 @@ from ...core.releases.steps import (
     Switch,
 )
 from ...core.report import listed
+from ...core.services import advice
 from ...core.services.attempts import Attempts
 from ...core.spec.routes import routes_of
 from ...core.spec.service import Service, ip_of
@@ -60,6 +61,10 @@ def run(session: Session, goal: Goal) -> Result:
 def begin(session: Session, steps: Sequence[Step]) -> None:
     """Raise the obstacles to the steps, and announce them.  A dry run ends here."""
     planning.require_possible(session, steps)
+    rerouted = {step.subject for step in of_kind(steps, Reroute)}
+    services = {step.subject: step.service for step in of_kind(steps, Save) if step.subject in rerouted}
+    for sentence in advice.of_root(services.values()):
+        session.report.warn(sentence)
     if changes.active():
         rehearse(session, steps)
     changes.begin(*steps)
