@@ -185,6 +185,20 @@ def test_the_objects_return_after_a_new_version_and_a_rollback(each_world: World
         each_world.await_objects(former=former)
 
 
+def test_a_world_that_starts_incomplete_is_reported_until_it_is_whole(world: World) -> None:
+    world.run("--region=<<-500,-500,-500>,<500,500,500>>")
+    try:
+        world.await_objects({"space1": 1, "space2": 1})
+        eventually(lambda: "objects world" in world.monitor_state()["incidents"], within=150, what="an alert")
+        check = world.cluster.fab("cluster.status", "--check")
+        assert (check.exit, "has started with 2 of its 4 objects" in check.out + check.err) == (1, True), (
+            check
+        )
+    finally:
+        world.run("--region=<<-1000,-500,-500>,<1000,500,500>>")
+    eventually(lambda: "objects world" not in world.monitor_state()["incidents"], within=60, what="resolved")
+
+
 def test_the_objects_return_after_the_world_has_grown_and_shrunk(each_world: World) -> None:
     each_world.run("--spaces=4")
     each_world.await_objects(QUARTERS)

@@ -52,6 +52,7 @@ class Monitor:
         self._report = Report("", ready=False, boot=disk.boot, crashed=disk.crashed, dangers=None)
         self._dangers: tuple[Danger, ...] | None = None
         self._objects: dict[str, int] = {}
+        self._scenes: dict[str, int] = {}
         self._looked = 0.0
         self._look_took = 0.0
 
@@ -92,7 +93,7 @@ class Monitor:
             self._lead(group)
         elif not self._report.ready and self._until_look() <= 0:
             self._look(group)
-        self._update_report(group, dangers=self._dangers, objects=self._objects)
+        self._update_report(group, dangers=self._dangers, objects=self._objects, scenes=self._scenes)
         if self._replica.backlog and not group.is_congested:
             group.send(events=self._replica.next_chunk())
         group.flush()
@@ -213,6 +214,7 @@ class Monitor:
             try:
                 wake_daemons()
                 self._objects = objects.counts()
+                self._scenes = objects.scenes()
                 self._dangers = tuple(probes.dangers(self._report.node))
             except Exception:
                 logging.exception("the checks of this node have failed")

@@ -46,6 +46,7 @@ class Report:
     boot     the id of its boot; `crashed`: the boot before did not end with a shutdown
     dangers  None until its first check has ended
     objects  of the Sirikata spaces and object hosts that it runs, by service
+    scenes   the objects that those hosts had to load at their starts
     """
 
     node: str
@@ -54,6 +55,7 @@ class Report:
     crashed: bool = False
     dangers: tuple[Danger, ...] | None = ()
     objects: dict[str, int] = field(default_factory=dict)
+    scenes: dict[str, int] = field(default_factory=dict)
 
 
 @dataclass

@@ -121,6 +121,7 @@ class State:
     closed      the ids of the last incidents without quorum that were resolved
     errors      why messages wait or were set aside, by the id of a receiver
     objects     of each Sirikata space and object host, when the world was last whole
+    loaded      when each object host was started, if the world has had all objects of the scenes since
     """
 
     version: tuple[int, int] = (0, 0)
@@ -135,6 +136,7 @@ class State:
     outbox: list[Message] = field(default_factory=list)
     errors: dict[str, str] = field(default_factory=dict)
     objects: dict[str, int] = field(default_factory=dict)
+    loaded: dict[str, float] = field(default_factory=dict)
 
     @property
     def rank(self) -> tuple[int, int, str]:

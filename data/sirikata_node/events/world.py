@@ -1,7 +1,7 @@
 """The rule about a Sirikata world that has lost objects, although all of its services run.
 
 Objects also come, move and go by themselves.  A failure differs from that: it takes all objects of a space or
-an object host, and they are nowhere else.
+an object host, and they are nowhere else.  Or the objects of a scene have never all been in the world.
 """
 
 from collections.abc import Mapping
@@ -12,6 +12,8 @@ from .review import Review, listed
 
 # Seconds: several counts of each node, and time for restarted object hosts to connect.
 _GRACE = 60
+# Seconds after the start of a host in which the counts may still be those of its last run.
+_STALE = 30
 
 
 def report(review: Review) -> None:
@@ -25,6 +27,7 @@ def report(review: Review) -> None:
     counts = _counts(review)
     if counts is None:
         return
+    shortfall = _shortfall(review, counts)
     # Objects of a host that reach no space at all are missing, too, even if they never were there.
     expected = _population(state.objects)
     if _names(counts, SPACE) and not _total(counts, SPACE):
@@ -43,8 +46,35 @@ def report(review: Review) -> None:
         review.announce("objects", "world", "critical", text)
         state.objects = state.objects or counts
         return
-    review.resolve("objects", "world", f"the world has its objects again ({population})")
     state.objects = counts
+    if not shortfall:
+        review.resolve("objects", "world", f"the world has its objects again ({population})")
+    elif review.persists("incomplete start", _GRACE):
+        review.announce("objects", "world", "warning" if population else "critical", shortfall)
+
+
+def _shortfall(review: Review, counts: Mapping[str, int]) -> str:
+    """What the world has lacked ever since a host has started; empty if it has had all of its objects."""
+    hosts = _names(counts, HOST)
+    starts = {host: review.state.places[host].since for host in hosts}
+    if starts.items() <= review.state.loaded.items() or not _names(counts, SPACE):
+        return ""
+
+    # The objects of other hosts may have ended since their start.
+    expected = 0
+    for host in hosts:
+        scenes = review.reports[review.status.resources[host].nodes[0]].scenes
+        is_new = review.state.loaded.get(host) != starts[host]
+        expected += scenes.get(host, 0) if is_new else counts[host]
+    population = _population(counts)
+    if population < expected:
+        return (
+            f"the world has started with {population} of its {expected} objects; the log of {listed(hosts)}"
+            " may say why, and an object outside of the region cannot enter"
+        )
+    if review.now - max(starts.values()) >= _STALE:
+        review.state.loaded = starts
+    return ""
 
 
 def _counts(review: Review) -> dict[str, int] | None:

@@ -14,6 +14,7 @@ from glob import glob
 from typing import Any
 
 from ..files import read_text
+from . import scene
 
 UNITS = "/sys/fs/cgroup/system.slice"
 TIMEOUT = 2  # seconds
@@ -22,23 +23,34 @@ TIMEOUT = 2  # seconds
 SPACE = re.compile("space[1-9][0-9]*")
 HOST = re.compile("oh[1-9][0-9]*")
 _COMMANDER = re.compile("\0--command.commander-options=--port=([0-9]+)\0")
+_SCENE = re.compile(f"(?:^|\0){scene.VARIABLE}=([0-9]+)\0")
 
 
 def counts() -> dict[str, int]:
     """The objects of each service; one that does not answer is left out."""
-    services = []
-    for folder in sorted(glob(f"{UNITS}/sirikata-service-*.service")):
-        service = os.path.basename(folder).removeprefix("sirikata-service-").removesuffix(".service")
-        if SPACE.fullmatch(service) or HOST.fullmatch(service):
-            services.append(service)
-
+    services = _services()
     with ThreadPoolExecutor() as pool:
         answers = dict(zip(services, pool.map(_count, services), strict=True))
     return {service: count for service, count in answers.items() if count is not None}
 
 
+def scenes() -> dict[str, int]:
+    """The objects that each host had to load at its start; one with an unknown scene is left out."""
+    sizes = {service: _number(service, "environ", _SCENE) for service in _services()}
+    return {service: size for service, size in sizes.items() if size is not None}
+
+
+def _services() -> list[str]:
+    services = []
+    for folder in sorted(glob(f"{UNITS}/sirikata-service-*.service")):
+        service = os.path.basename(folder).removeprefix("sirikata-service-").removesuffix(".service")
+        if SPACE.fullmatch(service) or HOST.fullmatch(service):
+            services.append(service)
+    return services
+
+
 def _count(service: str) -> int | None:
-    port = _commander_port(service)
+    port = _number(service, "cmdline", _COMMANDER)
     if port is None:
         return None
     try:
@@ -49,9 +61,10 @@ def _count(service: str) -> int | None:
         return None
 
 
-def _commander_port(service: str) -> int | None:
+def _number(service: str, file: str, pattern: re.Pattern[str]) -> int | None:
+    """The number that a pattern finds in that file of one of the service's processes (proc(5))."""
     for pid in read_text(f"{UNITS}/sirikata-service-{service}.service/cgroup.procs").split():
-        if match := _COMMANDER.search(read_text(f"/proc/{pid}/cmdline")):
+        if match := pattern.search(read_text(f"/proc/{pid}/{file}")):
             return int(match[1])
     return None
 

@@ -28,7 +28,7 @@ from functools import partial
 from typing import NoReturn
 
 from .. import files, sticky
-from . import places
+from . import places, scene
 
 RUNTIME = "/run/sirikata"
 RETRY_INTERVAL = 0.2  # seconds
@@ -156,6 +156,9 @@ def execute(options: argparse.Namespace, account: pwd.struct_passwd) -> NoReturn
     os.environ.update(HOME=home, USER=account.pw_name, LOGNAME=account.pw_name)
     os.environ.update(word.split("=", 1) for word in options.env)
     os.chdir(folder)
+    expected = scene.size(options.program, options.argument)
+    if expected is not None:
+        os.environ[scene.VARIABLE] = str(expected)
     os.execv(options.program, [options.program, *options.argument])
 
 

@@ -97,3 +97,38 @@ def test_a_space_that_does_not_run_neither_raises_nor_resolves_it(scene: Scene) 
     scene.run("space2", wanted=False)
     scene.wait(70)
     assert list(scene.state.incidents) == ["objects world"]
+
+
+def with_scene(scene: Scene, objects: int) -> None:
+    """oh1 starts, with that many objects to load."""
+    scene.run("oh1")
+    scene.wait(1)
+    scene.reports["node2"] = replace(scene.reports["node2"], scenes={"oh1": objects})
+    scene.run("oh1", "node2")
+
+
+@pytest.mark.parametrize("counts", [(1, 1, 2), (1, 1, 4)], ids=["they are refused", "they reach no space"])
+@pytest.mark.parametrize("was_whole", [False, True])
+def test_a_world_that_starts_incomplete_is_an_incident_until_it_is_whole(
+    scene: Scene, counts: tuple[int, ...], was_whole: bool
+) -> None:
+    if was_whole:
+        with_scene(scene, 4)
+        count(scene, 2, 2, 4)
+    with_scene(scene, 4)
+    scene.wait(15)  # with the counts of its last run
+    count(scene, *counts, seconds=600)
+    with_scene(scene, 4)
+    count(scene, 2, 2, 4)
+    assert [text.partition(";")[0] for text in scene.messages] == [
+        "firing: the world has started with 2 of its 4 objects",
+        "resolved: the world has its objects again (4)",
+    ]
+
+
+def test_objects_of_a_scene_may_end_once_all_have_been_there(scene: Scene) -> None:
+    with_scene(scene, 4)
+    count(scene, 1, 0, 4, seconds=40)
+    count(scene, 2, 2, 4)
+    count(scene, 1, 2, 3, seconds=600)
+    assert scene.messages == []
