@@ -185,6 +185,18 @@ def test_the_objects_return_after_a_new_version_and_a_rollback(each_world: World
         each_world.await_objects(former=former)
 
 
+def test_a_slow_recovery_is_no_critical_alert(world: World) -> None:
+    """Before pinto starts again, the host and then the spaces take 5 s to stop."""
+
+    def incident() -> Any:
+        return world.monitor_state()["incidents"].get("failure pinto")
+
+    eventually(lambda: not incident(), within=330, what="earlier failures are resolved")
+    world.kill("pinto")
+    eventually(incident, within=45, what="an alert")
+    assert incident()["severity"] == "warning", incident()
+
+
 def test_a_world_that_starts_incomplete_is_reported_until_it_is_whole(world: World) -> None:
     world.run("--region=<<-500,-500,-500>,<500,500,500>>")
     try:
@@ -317,8 +329,10 @@ def test_one_more_space_is_one_short_command_when_it_has_a_region(world: World) 
 
 def test_a_program_that_aborts_is_explained_by_its_last_words(world: World) -> None:
     """The options of its map replace ours, and are read when a daemon would have no standard error."""
+    began = time.time()
     done = world.cluster.fab("sirikata.oh", "--extra=--servermap-options=--colour=red")
     try:
+        eventually(lambda: "unknown option --colour" in str(world.alerts(began)), within=45, what="an alert")
         assert (done.exit, "unknown option --colour" in done.err) == (1, True), done
         assert "unknown option --colour" in world.cluster.ok("service.logs", "oh2").out
     finally:

@@ -9,6 +9,8 @@ from .status import Failure, Resource
 _RECENT = 10  # the age of a notice that belongs to a change in the status
 _STAYED_UP = 2  # before a message says that it runs again
 _LONGEST_WAIT = 8
+_LONGEST_RECOVERY = 30  # for which the message waits while Pacemaker restarts the service
+_BETWEEN_ACTIONS = 3  # of one recovery
 _QUIET = 60  # without failures before one failure is resolved
 _QUIET_AFTER_MANY = 5 * 60
 _MEMORY = 10 * 60  # failures with shorter pauses between them are one crash loop
@@ -20,6 +22,9 @@ _ECHO = 10
 _ECHO_OF_DATABASE = 60
 # A crash loop must not push everything else out of the timeline.
 _RECORDED_FAILURES = 10
+
+# Pacemaker keeps 128 bytes of a reason; the status has them without unprintable ones.
+_CUT_OFF = 120
 
 # The ways to learn of a crash: service-ended, the monitor operation, and a new primary.
 _WITNESSES = ("asyncmon", "monitor", "election")
@@ -60,7 +65,7 @@ def follow(review: Review) -> None:
                 failure.resource,
                 "warning",
                 failure.node,
-                detail=failure.reason,
+                detail=_reason(review, failure.resource),
             ),
         )
     for name, resource in resources.items():
@@ -180,20 +185,14 @@ def report(review: Review) -> None:
 
 def _report_failure(review: Review, name: str, resource: Resource) -> None:
     place = review.state.places[name]
-    subject = title(name, place.kind)
     if place.unreported:
-        member = review.state.members.get(place.failed_on)
-        has_stayed_up = place.running and review.now - max(place.since, place.failed_at) >= _STAYED_UP
-        if member is None or member.status == "lost":
-            place.unreported = 0  # the message about its node says it all
-        elif has_stayed_up or review.now - place.unreported >= _LONGEST_WAIT:
-            severity = "warning" if has_stayed_up else "critical"
-            down = [] if has_stayed_up else [name]
-            review.announce("failure", name, severity, _failure(review, name, has_stayed_up), down)
-            place.unreported = 0
+        _announce_failure(review, name)
         return
 
-    quiet = _QUIET if place.failures <= 1 else _QUIET_AFTER_MANY
+    subject = title(name, place.kind)
+    incident = review.state.incidents.get(f"failure {name}")
+    # A message that calls it down must not outlast the outage for long.
+    quiet = _QUIET if place.failures <= 1 or (incident and incident.down) else _QUIET_AFTER_MANY
     if not resource.wanted and not place.running:
         review.resolve("failure", name, f"{subject} was stopped")
     elif place.running and review.now - max(place.since, place.failed_at) >= quiet:
@@ -202,18 +201,67 @@ def _report_failure(review: Review, name: str, resource: Resource) -> None:
         review.resolve("failure", name, text)
 
 
-def _failure(review: Review, name: str, has_stayed_up: bool) -> str:
-    """For example: web failed on node1 (its process ended); it runs on node1 after 0.5 s"""
+def _announce_failure(review: Review, name: str) -> None:
+    """Announce a failure once its outcome is known, or has taken too long."""
+    place = review.state.places[name]
+    member = review.state.members.get(place.failed_on)
+    if member is None or member.status == "lost":
+        place.unreported = 0  # the message about its node says it all
+        return
+
+    waited = review.now - place.unreported
+    is_recovering = _is_recovering(review, name)
+    failure = _failure(review, name)
+    if place.running and review.now - max(place.since, place.failed_at) >= _STAYED_UP:
+        review.announce("failure", name, "warning", f"{failure}; {_recovery(review, name)}")
+    elif waited < (_LONGEST_RECOVERY if is_recovering else _LONGEST_WAIT):
+        return
+    elif is_recovering:
+        # If that fails, the rule about outages follows.
+        review.announce("failure", name, "warning", f"{failure}; it is being restarted")
+    else:
+        state = "keeps restarting" if place.running else "does not run"
+        review.announce("failure", name, "critical", f"{failure}; it {state}", [name])
+    place.unreported = 0
+
+
+def _is_recovering(review: Review, name: str) -> bool:
+    """Whether a first attempt to restart it is under way.  Its dependents have to stop before it starts."""
+    place = review.state.places[name]
+    has_tried = place.failed_by not in _WITNESSES or place.since > place.unreported
+    if place.failed_at > place.unreported and has_tried:
+        return False
+    resources = review.status.resources.values()
+    if place.running or any(resource.starting or resource.stopping for resource in resources):
+        return True
+    return not review.persists(f"no recovery {name}", _BETWEEN_ACTIONS)
+
+
+def _failure(review: Review, name: str) -> str:
+    """For example: web failed on node1 (its process ended)"""
     place = review.state.places[name]
     often = "" if place.failures <= 1 else f" {place.failures} times, last"
-    text = f"{title(name, place.kind)} failed{often} on {place.failed_on} ({place.reason})"
-    if not has_stayed_up:
-        return f"{text}; it {'keeps restarting' if place.running else 'does not run'}"
+    return f"{title(name, place.kind)} failed{often} on {place.failed_on} ({_reason(review, name)})"
+
+
+def _reason(review: Review, name: str) -> str:
+    """The reason of the last failure.  If Pacemaker has cut it off, the agent has left a notice of it."""
+    place = review.state.places[name]
+    prefix = f"reason {name} {place.failed_on} "
+    notices = [notice for notice in review.notices if notice.startswith(prefix)]
+    if not notices or len(place.reason.encode()) < _CUT_OFF:
+        return place.reason
+    return max(notices, key=review.notices.__getitem__).removeprefix(prefix)
+
+
+def _recovery(review: Review, name: str) -> str:
+    """For example: it runs on node1 after 0.5 s"""
+    place = review.state.places[name]
     if place.kind in ("database", "promotable"):
-        return f"{text}; it has its primary on {place.node}"
+        return f"it has its primary on {place.node}"
     started = review.notices.get(f"started {name} {place.node}", 0)
     delay = f" after {started - place.failed_at:.1f} s" if started > place.failed_at else ""
-    return f"{text}; it runs on {place.node}{delay}"
+    return f"it runs on {place.node}{delay}"
 
 
 def _report_outage(review: Review, name: str, resource: Resource) -> None:

@@ -37,6 +37,7 @@ class Resource:
     nodes     where it runs; of a database or a promotable service, only the primary
     wanted    Pacemaker manages it, and it is supposed to run
     starting  a start or a promotion is in progress
+    stopping  a stop is in progress
     unready   why its probe `ready` fails, by the nodes on which it does: service/readiness.py
     banned    the nodes on which constraints forbid it
     needs     the resources that it starts after, or shares a node with; read only while a node is away
@@ -49,6 +50,7 @@ class Resource:
     unready: dict[str, str] = field(default_factory=dict)
     banned: frozenset[str] = frozenset()
     needs: frozenset[str] = frozenset()
+    stopping: bool = False
 
 
 @dataclass(frozen=True)
@@ -213,6 +215,7 @@ def _resource(name: str, copies: list[crm_mon.ResourceState], cluster: crm_mon.C
         nodes=tuple(sorted(nodes)),
         wanted=is_managed and is_needed and not is_halted,
         starting=any(copy.pending in ("Starting", "Promoting") for copy in copies),
+        stopping=any(copy.pending == "Stopping" for copy in copies),
         unready={failure.node: failure.reason for failure in unready},
         banned=frozenset(ban.node for ban in cluster.bans if _without_clone(ban.resource) == name),
     )

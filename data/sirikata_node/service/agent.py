@@ -144,6 +144,12 @@ def _report(reason: str) -> None:
     ocf.print_exit_reason(reason)
     _log_error(reason)
 
+    from ..events import spool  # slow to import, and every monitor operation starts this program
+
+    # For the alert: the cause is often in the last words, and Pacemaker keeps only the first.
+    resource = os.environ["OCF_RESOURCE_INSTANCE"].partition(":")[0]
+    spool.notify(f"reason {resource} {parameter('CRM_meta_on_node')} {' '.join(reason.split())}")
+
 
 def _log_error(text: str) -> None:
     syslog.openlog(f"service({os.environ['OCF_RESOURCE_INSTANCE']})", syslog.LOG_PID, syslog.LOG_DAEMON)

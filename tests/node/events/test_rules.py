@@ -7,7 +7,7 @@ import pytest
 
 from sirikata_node.events import rules, state
 from sirikata_node.events.review import Danger
-from sirikata_node.events.status import Node
+from sirikata_node.events.status import Failure, Node, Resource
 
 from .scene import NODES, Scene
 
@@ -195,9 +195,9 @@ def test_one_failure_of_a_service_is_resolved_after_a_quiet_minute(scene: Scene)
     ]
 
 
-@pytest.mark.parametrize(("up", "down"), [(1, 1), (5, 60), (45, 2)])
+@pytest.mark.parametrize(("up", "down", "quiet"), [(1, 1, 60), (5, 60, 60), (45, 2, 300)])
 def test_a_crash_loop_is_one_incident_and_does_not_flood_the_timeline(
-    scene: Scene, up: int, down: int
+    scene: Scene, up: int, down: int, quiet: int
 ) -> None:
     for _ in range(40):
         scene.fail("web", "node1")
@@ -207,9 +207,63 @@ def test_a_crash_loop_is_one_incident_and_does_not_flood_the_timeline(
     assert len(scene.messages) == 1
     scene.wait(300)
     assert scene.messages[1:] == [
-        "resolved: web runs on node1 and has not failed for 300 s, after 40 failures"
+        f"resolved: web runs on node1 and has not failed for {quiet} s, after 40 failures"
     ]
     assert len(scene.events) < 25
+
+
+def recover_slowly(scene: Scene, seconds: int) -> None:
+    """web fails, and waits that long for a dependent to stop."""
+    scene.status.resources["client"] = Resource(stopping=True)
+    scene.fail("web", "node1")
+    scene.wait(seconds)
+    scene.run("client", "node0", stopping=False)
+
+
+@pytest.mark.parametrize("seconds", [7, 9, 25])
+def test_a_recovery_that_is_under_way_is_a_warning_with_its_outcome(scene: Scene, seconds: int) -> None:
+    recover_slowly(scene, seconds)
+    scene.wait(1)
+    scene.run("web", "node1")
+    scene.wait(5)
+    [message] = scene.state.outbox
+    assert message.severity == "warning"
+    assert message.text.endswith(f"it runs on node1 after {seconds + 1}.0 s")
+
+
+def test_a_recovery_that_never_ends_becomes_critical_and_each_alert_gets_its_end(scene: Scene) -> None:
+    recover_slowly(scene, 40)
+    scene.wait(100)
+    scene.run("web", "node1")
+    scene.wait(70)
+    assert [(message.status, message.severity, message.kind) for message in scene.state.outbox] == [
+        ("firing", "warning", "failure"),
+        ("firing", "critical", "outage"),
+        ("resolved", "critical", "outage"),
+        ("resolved", "warning", "failure"),
+    ]
+
+
+def test_the_alert_that_it_does_not_run_ends_although_it_still_fails_now_and_then(scene: Scene) -> None:
+    for down in (20, 1, 1, 1):
+        scene.fail("web", "node1")
+        scene.wait(down)
+        scene.run("web", "node1")
+        scene.wait(120)
+    assert [(message.status, message.severity) for message in scene.state.outbox] == [
+        ("firing", "critical"),
+        ("resolved", "critical"),
+        ("firing", "warning"),
+    ]
+
+
+def test_an_alert_has_the_end_of_a_reason_that_pacemaker_has_cut_off(scene: Scene) -> None:
+    whole = f"it did not stay up. It wrote: {'loading | ' * 15}Assertion failed"
+    scene.notices[f"reason web node1 {whole}"] = scene.now
+    scene.change(failures=(Failure("1", "web", "node1", whole[:128], "start"),))
+    scene.run("web")
+    scene.wait(10)
+    assert scene.messages == [f"firing: web failed on node1 ({whole}); it does not run"]
 
 
 def test_a_service_that_was_reported_as_running_and_then_stays_down_is_reported_again(scene: Scene) -> None:
