@@ -12,7 +12,7 @@ import pytest
 
 from ..measured import Row
 from ..sirikata import pack
-from .lab import Cluster, eventually, machine
+from .lab import BUSY, Cluster, eventually, machine
 
 NODES = ("node0", "node1", "node2")
 # The spaces that the stand-in's scene fills, with their objects.
@@ -183,6 +183,39 @@ def test_the_objects_return_after_a_new_version_and_a_rollback(each_world: World
         former = each_world.ids()
         cluster.ok(*command)
         each_world.await_objects(former=former)
+
+
+def test_a_version_that_ignores_the_signal_to_stop_is_replaced(world: World, tmp_path: Path) -> None:
+    cluster = world.cluster
+    build = pack.lay_out(tmp_path / "build", "a deaf version", cppoh="ignores TERM")
+    cluster.home.ok("sirikata.package", str(build), f"--output={tmp_path}/deaf.tar.bz2")
+    cluster.ok("sirikata.sync", f"{tmp_path}/deaf.tar.bz2")
+    world.await_objects()
+    former = world.ids()
+    cluster.ok("sirikata.rollback")
+    world.await_objects(former=former)
+
+
+@pytest.mark.parametrize(("program", "fault"), [("space", "aborts"), ("cppoh", "aborts once ready")])
+def test_a_version_that_aborts_is_explained_and_the_former_one_runs_again(
+    world: World, tmp_path: Path, program: str, fault: str
+) -> None:
+    cluster = world.cluster
+    build = pack.lay_out(tmp_path / "build", "a broken version", **{program: fault})
+    cluster.home.ok("sirikata.package", str(build), f"--output={tmp_path}/broken.tar.bz2")
+    before = cluster.spec()
+
+    done = cluster.fab("sirikata.sync", f"{tmp_path}/broken.tar.bz2")
+    print(done.seconds, done.err)
+    assert (done.exit, f"{program}: Assertion `px != 0' failed." in done.err) == (1, True), done
+    assert cluster.spec() == before
+    world.await_objects()
+    assert done.seconds < 90 * BUSY
+
+    # A script that answers the failure with a rollback must not get a still older version.
+    ids = world.ids()
+    cluster.ok("sirikata.rollback")
+    assert (cluster.spec(), world.ids()) == (before, ids)
 
 
 def test_a_slow_recovery_is_no_critical_alert(world: World) -> None:

@@ -17,18 +17,20 @@ mesh,900,100,0,
 OBJECTS = 4
 
 
-def lay_out(folder: Path, version: str = "") -> Path:
+def lay_out(folder: Path, version: str = "", **faults: str) -> Path:
     """Copy the stand-in into a folder, as a build of Sirikata has it; returns the folder.
 
-    Its programs tell another version where one is given.
+    Its programs tell another version where one is given.  `faults`: by program, as in `standin.FAULTS`.
     """
     for name in ("bin", "lib"):
         (folder / name).mkdir(parents=True)
     for file in BIN.iterdir():
         if file.is_file():
             shutil.copy(file, folder / "bin")
+    common = folder / "bin" / "standin.py"
+    if faults:
+        common.write_text(re.sub("^FAULTS.*", f"FAULTS = {faults!r}", common.read_text(), flags=re.MULTILINE))
     if version:
-        common = folder / "bin" / "standin.py"
         common.write_text(
             re.sub("^VERSION = ", f'VERSION = "{version} of the " ', common.read_text(), flags=re.MULTILINE)
         )

@@ -54,7 +54,7 @@ def sync(session: Session, source: str, sha256: str) -> RolledOut:
     `sha256` is the expected checksum; empty: the one that is published beside the archive, though not over
     plain HTTP.  May be interrupted and repeated.  Raises UsageError before anything is changed; ClusterError
     if no node takes the archive, which changes nothing; NodeFailures if some nodes do not; ClusterError if a
-    service does not run with it.
+    service does not run with it, after the return to the former version.
     """
     _require_cluster(session)
     if releases.is_url(source):

@@ -2,23 +2,32 @@
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 
 from ...core.errors import ClusterError, NodeError, NodeFailures
+from ...core.pacemaker.formation import restart_script
+from ...core.pacemaker.reasons import ENDED
+from ...core.pacemaker.status import ClusterStatus
 from ...core.preview import Step
 from ...core.releases import manifest
+from ...core.services.attempts import nodes_running
 from ...core.sirikata import release as releases
 from ...core.sirikata.release import Release
+from ...core.sirikata.trial import Trial
+from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ...core.spec.relations import in_start_order
 from ...core.spec.service import Service
 from ...effects import changes
 from ..facts import pacemaker
 from ..nodes import commands
-from ..pacemaker import configuration, settling
+from ..pacemaker import configuration, member, quorum, settling
 from ..puppet import archives, host
 from ..releases import staging
-from ..services import move, views
+from ..services import failures, move, switch, views
 from ..session import Session
+
+_POLL = 0.5  # seconds
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -33,6 +42,14 @@ class RolledOut:
     nodes: tuple[str, ...]
     restarted: tuple[str, ...]
     absent: Mapping[str, ClusterError] = field(default_factory=dict)
+
+
+class _Broken(ClusterError):
+    """A service does not work with the new version.  `ran`: the services that ran before its restart."""
+
+    def __init__(self, lines: Sequence[str], ran: Iterable[Service]) -> None:
+        super().__init__("\n".join(lines))
+        self.ran = list(ran)
 
 
 def roll_out(session: Session, release: Release) -> RolledOut:
@@ -64,8 +81,11 @@ def roll_out(session: Session, release: Release) -> RolledOut:
     wanted = wanted.save_spec(wanted.spec)
     if release != now or outdated_nodes:
         _distribute(session, wanted, nodes, release)
+    try:
+        restarted = _restart_outdated(wanted, release)
+    except _Broken as error:
+        raise ClusterError(f"{error}\n{_revert(session, release, error.ran)}") from error
     archives.prune(wanted, master)
-    restarted = _restart_outdated(wanted, release)
     names = tuple(node.name for node in nodes)
     return RolledOut(now=release, before=before, nodes=names, restarted=restarted, absent=chosen.absent)
 
@@ -89,9 +109,7 @@ def _distribute(before: Session, session: Session, nodes: Sequence[Node], releas
     except NodeFailures as error:
         updated = [name for name, version in _versions(session, nodes).items() if version == release.sha256]
         if not updated:
-            spec = before.spec
-            if releases.current(spec).sha256 == release.sha256:  # by a roll-out that was interrupted
-                spec = releases.with_releases(spec, releases.before(spec), Release())
+            spec = _without(before.spec, release)
             staging.publish(session.save_spec(spec))
             kept = releases.current(spec).short
             raise ClusterError(f"{error}\nNothing changed: every node keeps Sirikata {kept}") from error
@@ -103,11 +121,52 @@ def _distribute(before: Session, session: Session, nodes: Sequence[Node], releas
         raise
 
 
+def _without(spec: ClusterSpec, release: Release) -> ClusterSpec:
+    """The specification from before the roll-out of a version, which may have been interrupted."""
+    if releases.current(spec).sha256 == release.sha256:
+        return releases.with_releases(spec, releases.before(spec), Release())
+    return spec
+
+
+def _revert(session: Session, broken: Release, ran: Sequence[Service]) -> str:
+    """Return all nodes and services to the version from before.  Returns the outcome as a sentence."""
+    spec = _without(session.spec, broken)
+    former = releases.current(spec)
+    if not former.sha256:
+        return f"Sirikata {broken.short} stays installed, since the cluster has no other version"
+
+    session.report.warn(f"Sirikata {broken.short} does not work. Returning to {former.short}")
+    # A rollback that follows has nothing left to do, and must not go back further.
+    session.store.update_state(rolling_back_to=former.sha256)
+    session = session.save_spec(spec)
+    try:
+        staging.stage(session, f"Sirikata {former.short}", [manifest.SIRIKATA])
+        _restart_reverted(session, ran)
+    except ClusterError as error:
+        return (
+            f"The return to Sirikata {former.short} has failed, too: {error}\n"
+            f"To complete it: fab sirikata.rollback {spec.name}"
+        )
+    archives.prune(session, host.find(session))
+    return f"Sirikata {broken.short} is not in use: the services run with {former.short} again"
+
+
+def _restart_reverted(session: Session, ran: Sequence[Service]) -> None:
+    """Restart the services that have met the broken version, and wait until all of those that ran run."""
+    services = _sirikata_services(ran)
+    for service in services:
+        # A failure keeps it off a node, even if it runs on another one by now.
+        has_failed = any(count.resource == service.id for count in quorum.require(session).fail_counts)
+        if has_failed or service.id in _outdated(session, services):
+            move.restart(session, service.id)
+    _wait_running(session, ran)
+
+
 def _restart_outdated(session: Session, release: Release) -> tuple[str, ...]:
     """Restart services that run from an earlier version, node by node; returns their ids.
 
     Failed services come first.  A service restarts those that depend on it, so it comes before them, and they
-    are not restarted twice.  Raises ClusterError if a service does not run again, which ends the work.
+    are not restarted twice.  Raises _Broken if a service that ran does not run again; else ClusterError.
     """
     cib = pacemaker.cib(session, session.running())
     present = pacemaker.parsed(session, cib, session.members()).values()
@@ -133,6 +192,8 @@ def _restart_outdated(session: Session, release: Release) -> tuple[str, ...]:
                     if service_id in _outdated(session, services):
                         _restart(session, service_id, present)
                     restarted.append(service_id)
+    except _Broken:
+        raise
     except ClusterError as error:
         so_far = "no service was restarted"
         if restarted:
@@ -146,11 +207,53 @@ def _restart_outdated(session: Session, release: Release) -> tuple[str, ...]:
 
 
 def _restart(session: Session, service_id: str, present: Iterable[Service]) -> None:
-    """Restart a service, and wait until all services that ran before run again."""
+    """Restart a service, and wait until all services that ran before run again.  Raises _Broken."""
     states = _states(session)
-    running = [service for service in present if states.get(service.id) == "running"]
-    move.restart(session, service_id)
-    _wait_running(session, running)
+    running = {service.id: service for service in present if states.get(service.id) == "running"}
+    tried = [service.id for service in _sirikata_services(running.values())]
+    status = quorum.require(session)
+    trial = Trial(tried, status.failures)
+
+    if service_id in running and not running[service_id].copies:
+        # Without the waiting of move.restart(), which outlasts every failure.
+        seconds = settling.seconds_for(session.spec.services)
+        settling.require_free(session, status, [service_id])
+        member.run(session, session.running(), restart_script(service_id, seconds=seconds), seconds=seconds)
+    else:
+        move.restart(session, service_id)
+    status = _await_verdict(session, trial, list(running.values()))
+
+    if failure := trial.verdict(status):
+        reason = "it exited" if failure.operation == ENDED else failure.reason
+        lines = failures.explain(
+            session, running[failure.resource], switch.DidNotStayUp(failure.node, reason)
+        )
+        raise _Broken(lines, running.values())
+    if lacking := [tried_id for tried_id in tried if not nodes_running(status, tried_id)]:
+        raise _Broken(views.explained(session, lacking), running.values())
+    _wait_running(session, list(running.values()))
+
+
+def _await_verdict(session: Session, trial: Trial, services: Sequence[Service]) -> ClusterStatus:
+    """The status once the services have run for their `min-uptime`, or have failed the trial."""
+    ids = [service.id for service in services]
+    uptime = max((service.min_uptime for service in _sirikata_services(services)), default=0)
+    while True:
+        status = configuration.until(
+            session,
+            running=ids,
+            seconds=settling.seconds_for(services),
+            watch=lambda status: trial.verdict(status) is not None,
+        )
+        if trial.verdict(status):
+            return status
+        has_news = partial(_has_news, session, trial, len(trial.crashes))
+        if not session.wait_until(has_news, timeout=uptime, poll=_POLL):
+            return quorum.require(session)
+
+
+def _has_news(session: Session, trial: Trial, known_crashes: int) -> bool:
+    return trial.verdict(quorum.require(session)) is not None or len(trial.crashes) > known_crashes
 
 
 def _wait_running(session: Session, services: Sequence[Service]) -> None:

@@ -25,6 +25,8 @@ VERSION = "stand-in for Sirikata's {name}, which simulates nothing (sirikata-clu
 LOADING = 0.3  # seconds between the PID file and the network, as plugins load
 SIGNALS = {signal.SIGTERM, signal.SIGINT, signal.SIGHUP}
 SHUTDOWN = 5  # seconds: a shutdown lasts until its timer forces it (libcore/src/service/Context.cpp)
+# What is wrong with this build, by program: `aborts` at its start, `aborts once ready`, `ignores TERM`.
+FAULTS: dict[str, str] = {}
 
 # What all programs take: {name: (kind, default)}.
 COMMON = {
@@ -110,6 +112,8 @@ class Program:
         self.thread(self._signals)
         self.log(VERSION.format(name=name), *sys.argv[1:])
         time.sleep(LOADING)
+        if FAULTS.get(name) == "aborts":
+            self._abort()
         if commander and self.options["command.commander"]:
             self._command()
 
@@ -164,12 +168,21 @@ class Program:
 
     def wait(self):
         """Run until a signal or a command ends it."""
+        if FAULTS.get(self.name) == "aborts once ready":
+            time.sleep(1)
+            self._abort()
         self.ending.wait()
         self.log("shuts down")
         time.sleep(SHUTDOWN)
         if self["pid-file"] and os.path.exists(self["pid-file"]):
             os.unlink(self["pid-file"])
         os._exit(0)
+
+    def _abort(self):
+        """The cause comes last, after more than a status line holds."""
+        for plugin in ("weight-exp", "weight-sqr", "weight-const"):
+            self.log(f"warning: failed to load the plugin {plugin}, which is not part of this build")
+        give_up(f"{self.name}: Assertion `px != 0' failed.")
 
     def _background(self):
         """Standard error never reaches the log file (libcore/src/util/Logging.cpp)."""
@@ -188,6 +201,8 @@ class Program:
 
     def _signals(self):
         """The first asks it to end; the second ends it."""
+        while FAULTS.get(self.name) == "ignores TERM":
+            signal.sigwait(SIGNALS)
         signal.sigwait(SIGNALS)
         self.shut_down()
         os._exit(128 + signal.sigwait(SIGNALS))
