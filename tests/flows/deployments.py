@@ -279,10 +279,24 @@ class Deployments(Cluster):
             for attributes in primitive.iterfind("instance_attributes"):
                 pairs = {pair.attrib["name"]: pair.attrib["value"] for pair in attributes.iter("nvpair")}
                 sets[attributes.attrib["id"].partition(PREVIOUS)[2]] = pairs
-            for name in _nodes_of(service):
+            for name in self._nodes_of(service):
                 if not _is_banned(root, service.id, name):
                     wanted[service.id, name] = sets.get(name, sets[""])
         return wanted
+
+    def _nodes_of(self, service: Service) -> tuple[str, ...]:
+        if service.copies:
+            return NODES
+        if not service.failover:
+            return (f"node{service.on}",)
+        # A single one stays where it is, and else ends on the first node that has its port free.
+        own = [node for owner, node in self.processes if owner == service.id]
+        taken = {
+            node
+            for (owner, node), process in self.processes.items()
+            if owner != service.id and process.parameters.get("port") == str(service.port)
+        }
+        return (next((node for node in (*own, *NODES) if node not in taken), NODES[0]),)
 
     def _launch(self, place: Place, parameters: dict[str, str]) -> Process:
         self.starts += 1
@@ -313,7 +327,7 @@ class Deployments(Cluster):
 
         for service in self.present.values():
             target = "Stopped" if service.id in self.stopped else ""
-            for name in _nodes_of(service):
+            for name in self._nodes_of(service):
                 resource = ET.SubElement(
                     resources, "resource", id=service.id, role="Stopped", target_role=target
                 )
@@ -339,12 +353,6 @@ def _is_banned(cib: ET.Element, service_id: str, node: str) -> bool:
         if results and (any if rule.get("boolean-op") == "or" else all)(results):
             return True
     return False
-
-
-def _nodes_of(service: Service) -> tuple[str, ...]:
-    if service.copies:
-        return NODES
-    return ("node0",) if service.failover else (f"node{service.on}",)
 
 
 @contextmanager

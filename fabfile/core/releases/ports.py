@@ -5,7 +5,10 @@ from dataclasses import replace
 
 from ..errors import Problem, named
 from ..preview import Step, of_kind
+from ..spec.capabilities import may_run
+from ..spec.cluster import ClusterSpec
 from ..spec.relations import needed_by
+from ..spec.service import Service
 from .steps import Add, Save, Switch, starts_process
 from .transition import Transition
 
@@ -25,7 +28,7 @@ def problems(transition: Transition, steps: Sequence[Step]) -> list[Problem]:
     """The services that would start while another one still has their port."""
     problems = []
     for taker, giver in _passing_ports(transition, steps):
-        shares_a_node = taker.service.copies or giver.service.copies
+        shares_a_node = not _can_avoid(transition.spec, taker.service, transition.before[giver.subject])
         # Within one change of the cluster, Pacemaker repeats a start that came too early.
         if shares_a_node and isinstance(giver, Switch) and _is_too_early(steps, taker, giver):
             text = (
@@ -34,6 +37,15 @@ def problems(transition: Transition, steps: Sequence[Step]) -> list[Problem]:
             )
             problems.append(Problem(taker.subject, "port", text))
     return problems
+
+
+def _can_avoid(spec: ClusterSpec, taker: Service, holder: Service) -> bool:
+    """Whether Pacemaker, which tries one node after another, finds one on which the port is free."""
+    own = {index for index in spec.indexes if may_run(spec, taker, index)}
+    held = {index for index in spec.indexes if may_run(spec, holder, index)}
+    if taker.copies:
+        return own.isdisjoint(held)
+    return bool(own - held) or (len(own) > 1 and not holder.copies)
 
 
 def _passing_ports(transition: Transition, steps: Sequence[Step]) -> list[tuple[Save, Save]]:

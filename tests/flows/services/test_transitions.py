@@ -90,6 +90,20 @@ def test_copies_cannot_swap_their_ports_at_once(site: Site) -> None:
         site.plan(site.web("site", port=8001), site.web("blog", domains=["blog.test"]))
 
 
+def test_single_services_swap_their_ports_unless_they_are_bound_to_one_node(site: Site) -> None:
+    def pair(ports: tuple[int, int], **place: Any) -> list[Service]:
+        first = site.web("site", port=ports[0], copies="", **place)
+        return [first, site.web("blog", port=ports[1], copies="", domains=["blog.test"], **place)]
+
+    site.apply(*pair((8000, 8001), on=1, failover=False))
+    with pytest.raises(UsageError, match="an unused port, then apply the rest"):
+        site.plan(*pair((8001, 8000), on=1, failover=False))
+
+    site.apply(*pair((8000, 8001)))
+    site.apply(*pair((8001, 8000)))
+    assert site.whole() == {"site", "blog"}
+
+
 @pytest.mark.parametrize("then", ["again", "up"])
 def test_after_any_interruption_of_a_renaming_the_site_is_served(site: Site, then: str) -> None:
     def rename() -> None:
@@ -130,7 +144,7 @@ IDS = ("a", "b", "c")
 
 
 def random_file(site: Site, random: Random) -> list[Service]:
-    """The services of a valid file.  Their ports differ: the simulation runs single ones on one node."""
+    """The services of a valid file.  Their ports differ."""
     services: list[Service] = []
     ports = random.sample([8000, 8001, 8002], 3)
     for service_id in random.sample(IDS, random.randint(1, 3)):
