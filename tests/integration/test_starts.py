@@ -146,6 +146,26 @@ def test_ctrl_c_ends_a_migration_and_the_repeated_command_runs_it_again(
     assert done.exit == 0 and "second attempt" in done.err, done
 
 
+def test_a_user_who_locks_the_folders_of_releases_blocks_no_migration_and_no_command(
+    trixie: Cluster, add: Adder, tmp_path: Path
+) -> None:
+    (tmp_path / "version").write_text("1")
+    options = (f"--source={tmp_path}", "--migrate=/bin/true", "--on=1", "--no-failover", "--min-uptime=1")
+    assert add("locked", SLEEP, *options).exit == 0
+    folder = "/opt/sirikata-cluster/releases/locked"
+    node = trixie.machine(1)
+    node.said(f"systemd-run --unit=holder --uid=nobody flock {folder} flock $(ls -d {folder}/*/) {SLEEP}")
+    try:
+        eventually(
+            lambda: node.said(f"flock -n {folder}/*/ echo free || true") == "", within=5, what="the locks"
+        )
+        trixie.ok("service.run", "locked", "/bin/true", timeout=60)
+        (tmp_path / "version").write_text("2")
+        trixie.ok("service.deploy", "locked", str(tmp_path), timeout=180)
+    finally:
+        node.said("systemctl stop holder")
+
+
 def test_the_journal_keeps_every_line_of_a_busy_service(trixie: Cluster, add: Adder) -> None:
     first = int(time.time())
     # With much free space, the journal admits 60,000 lines.

@@ -4,13 +4,13 @@ Standard input is JSON: the `service`, the `parameters` of its agent, the `scrip
 `defaults` for its variables.
 """
 
-import fcntl
 import json
 import os
 import select
 import sys
+from typing import Any
 
-from .. import files, ocf
+from .. import files, locks, ocf
 from ..service import once
 from ..service.parameters import Service, parameter
 from . import jobs, layout
@@ -20,6 +20,12 @@ def main(_arguments: list[str]) -> int:
     request = json.load(sys.stdin)
     once.configure(request["parameters"])
     service = Service(request["service"])
+    # A command that loses its connection leaves its migration running, and the repeated one waits here.
+    with locks.held(f"/run/sirikata-cluster-migrate-{service.name}.lock"):
+        return _migrate(service, request)
+
+
+def _migrate(service: Service, request: dict[str, Any]) -> int:
     deployment = request["deployment"].encode()
     # Has the name of the last deployment that was migrated.
     if parameter("release"):
@@ -28,9 +34,6 @@ def main(_arguments: list[str]) -> int:
         done = f"{jobs.FOLDER}/migrations/{service.name}/done"
         os.makedirs(os.path.dirname(done), exist_ok=True)
 
-    # A command that loses its connection leaves its migration running, and the repeated one waits here.
-    lock = os.open(os.path.dirname(done), os.O_RDONLY)
-    fcntl.flock(lock, fcntl.LOCK_EX)
     if files.read_bytes(done) == deployment:
         return 0
     if _is_abandoned():

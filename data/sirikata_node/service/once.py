@@ -6,7 +6,7 @@ import select
 import signal
 import subprocess
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 
 from .. import files
 from ..commands import run
@@ -32,7 +32,9 @@ def holding_release(service: Service) -> Iterator[None]:
         return
     descriptor = os.open(service.release_folder, os.O_RDONLY)
     try:
-        fcntl.flock(descriptor, fcntl.LOCK_SH)
+        # Any user can lock the folder, and must not hold a job up by that.  It is not pruned meanwhile.
+        with suppress(BlockingIOError):
+            fcntl.flock(descriptor, fcntl.LOCK_SH | fcntl.LOCK_NB)
         yield
     finally:
         os.close(descriptor)
