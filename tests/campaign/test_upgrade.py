@@ -5,10 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.paths import ROOT
-from tests.releases.record import unpack
+from tests.releases.record import is_in_history, unpack
 
-from ..integration.checkout import NAME, checkout
+from ..integration.checkout import NAME, Checkout
 from ..integration.guestbook import Guestbook, ask
 from ..integration.lab import FAB, Cluster, Home, call, machine
 
@@ -18,11 +17,17 @@ pytestmark = [
 ]
 # Each number on a line of its own: a second process would begin anew.
 COUNT = "/bin/sh -c 'n=0; while :; do n=$((n+1)); echo $n; sleep 0.1; done'"
+NEIGHBOUR = """\
+  neighbour:
+    command: /usr/bin/sleep infinity
+    ready: tcp:8000
+    after: [web]
+"""
 
 
 @pytest.mark.parametrize("commit", ["7b5083f", "577fbf9", "92cf168", "53fac68b"])
 def test_an_upgrade_interrupts_no_service(home: Home, tmp_path: Path, commit: str) -> None:
-    if call(["git", "cat-file", "-e", f"{commit}^{{commit}}"], cwd=ROOT).exit:
+    if not is_in_history(commit):
         pytest.skip(f"the history of this clone does not have {commit}")
     unpack(commit, tmp_path)
     # Told which image to boot, that release neither builds one nor removes what it takes for old.
@@ -47,17 +52,20 @@ def test_an_upgrade_interrupts_no_service(home: Home, tmp_path: Path, commit: st
         home.fab("down", "old", "cluster.destroy", "old")
 
 
-@pytest.mark.parametrize("commit", ["92cf168", "53fac68b"])
-def test_the_application_of_a_file_is_upgraded_without_a_restart(
-    home: Home, tmp_path: Path, commit: str
+def test_what_92cf168_started_is_upgraded_without_a_restart_and_starts_again(
+    home: Home, tmp_path: Path
 ) -> None:
-    if call(["git", "cat-file", "-e", f"{commit}^{{commit}}"], cwd=ROOT).exit:
+    commit = "92cf168"
+    if not is_in_history(commit):
         pytest.skip(f"the history of this clone does not have {commit}")
     old = tmp_path / "old"
     old.mkdir()
     unpack(commit, old)
-    alice = checkout(home, tmp_path)
+    alice = Checkout(home, old / "docs/examples")
+    alice.edit("name: guestbook", f"name: {NAME}")
     web = Guestbook(alice.cluster, alice.folder / "guestbook")
+    # Its probe reaches the port of another service, and so proves nothing.
+    alice.edit("  web:\n", NEIGHBOUR + "  web:\n")
 
     try:
         done = call([str(FAB), "up", f"--file={alice.file}"], cwd=old, env=home.env, timeout=3000)
@@ -72,5 +80,9 @@ def test_the_application_of_a_file_is_upgraded_without_a_restart(
         assert alice.steps() == []
         assert ask(web.url)["entries"] == ["from the earlier release"]
         alice.cluster.ok("cluster.status", "--check")
+
+        restarted = alice.cluster.ok("service.restart", "neighbour")
+        assert alice.cluster.runs_on("neighbour"), restarted
+        assert "port 8000 belongs to the service web" in " ".join(alice.cluster.status()["problems"])
     finally:
         home.fab("down", NAME, "--delete-data", "cluster.destroy", NAME)

@@ -5,8 +5,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from tests.paths import ROOT
-from tests.releases.record import unpack
+from tests.releases.record import is_in_history, unpack
 
 from .database import Running, url_in
 from .lab import FAB, Cluster, Home, call, machine
@@ -19,7 +18,7 @@ NODES = ("node0", "node1", "node2")
 @pytest.fixture(scope="module")
 def old(home: Home, tmp_path_factory: pytest.TempPathFactory) -> Iterator[dict[str, Running]]:
     """Two databases of that release, by id, on a cluster of Debian 12 that it has created."""
-    if call(["git", "cat-file", "-e", f"{RELEASE}^{{commit}}"], cwd=ROOT).exit:
+    if not is_in_history(RELEASE):
         pytest.skip(f"the history of this clone does not have {RELEASE}")
     sources = tmp_path_factory.mktemp("release")
     unpack(RELEASE, sources)

@@ -22,6 +22,12 @@ def offered(folder: Path) -> str:
     return subprocess.run(command, cwd=folder, capture_output=True, check=True, text=True).stdout
 
 
+def is_in_history(commit: str) -> bool:
+    """A shallow clone lacks earlier releases."""
+    command = ["git", "cat-file", "-e", f"{commit}^{{commit}}"]
+    return subprocess.run(command, cwd=ROOT, capture_output=True, check=False).returncode == 0
+
+
 def unpack(commit: str, folder: Path) -> None:
     """Put the sources of a release into an empty folder, from the history of this clone."""
     packed = subprocess.run(["git", "archive", commit], cwd=ROOT, capture_output=True, check=True)
