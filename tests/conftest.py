@@ -43,11 +43,15 @@ def _is_worker(config: pytest.Config) -> bool:
 
 def pytest_addoption(parser: pytest.Parser) -> None:
     parser.addoption("--part", choices=list(parts.PARTS), help="run this part of the integration tests")
+    parser.addoption("--debian", choices=list(parts.SUITES), help="the release of Debian for that part")
 
 
 def _select_part(config: pytest.Config, part: str) -> None:
     if config.getoption("file_or_dir"):
         raise pytest.UsageError(f"--part={part} names its own files: leave out the paths, or select with -k")
+    choosing = (*parts.ON_EACH_RELEASE, *parts.ON_ANY_RELEASE)
+    if config.getoption("debian") and part not in choosing:
+        raise pytest.UsageError(f"--debian does not apply to {part}, only to: {', '.join(choosing)}")
     config.args = [str(path) for path in parts.paths(part)]
 
 
@@ -137,6 +141,12 @@ def pytest_unconfigure(config: pytest.Config) -> None:
         left_out.append(lanes.uncollected())
     if left_out:
         reporter.write_line(f"left out: {'; '.join(left_out)}")
+
+
+@pytest.fixture(scope="session")
+def suite(request: pytest.FixtureRequest) -> str:
+    """The code name of the release that `--debian` selects."""
+    return parts.SUITES[request.config.getoption("debian") or parts.DEFAULT_RELEASE]
 
 
 @pytest.fixture(scope="module")

@@ -28,7 +28,7 @@ from .paths import ROOT
 # Folders of tests with machines that run only where they are named, in their order; the last one's run alone.
 NAMED = ("integration", "campaign", "benchmarks")
 # The fixtures whose cluster the modules of a part share, also with the next part of their process.
-_SHARED = ("trixie", "bookworm")
+_SHARED = ("trixie", "bookworm", "debian")
 # Seconds for a test with machines, with its fixtures: the first one builds the image and boots a cluster.
 TIME_LIMIT = 1200
 # Seconds for which an interrupted run waits until its machines are gone.

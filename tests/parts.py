@@ -1,6 +1,6 @@
 """The parts of the integration tests: `pytest --part=NAME` runs one.
 
-Every module of tests/integration is in exactly one part.  Split a part that takes more than 20 minutes on two
+Every module of tests/integration is in exactly one part.  Split a part that takes more than 15 minutes on two
 idle cores.
 """
 
@@ -38,10 +38,8 @@ PARTS: dict[str, tuple[str, ...]] = {
         "test_random_faults.py",
     ),
     "postgresql": ("test_postgresql.py",),
-    "backups": (
-        "test_database_settings.py",
-        "test_backups.py",
-    ),
+    "postgresql-settings": ("test_database_settings.py",),
+    "backups": ("test_backups.py",),
     "metrics": ("test_metrics.py",),
     "alerts": (
         "test_alerts.py",
@@ -71,10 +69,9 @@ PARTS: dict[str, tuple[str, ...]] = {
     "postgresql-troubles": ("test_postgresql_troubles.py",),
     "postgresql-returns": ("test_returning_primary.py",),
     "postgresql-membership": ("test_postgresql_membership.py",),
-    "restore": (
-        "test_restore_after_down.py",
-        "test_conversion.py",
-    ),
+    "restore": ("test_restore_after_down.py",),
+    "upgrade": ("test_upgrade.py",),
+    "conversion": ("test_conversion.py",),
     "data": ("test_data.py",),
     "incidents": ("test_incidents.py",),
     "debian-12": (
@@ -103,6 +100,28 @@ PARTS: dict[str, tuple[str, ...]] = {
     "pages-hosts": ("pages/test_hosts.py",),
     "pages-ec2": ("pages/test_ec2.py",),
 }
+
+SUITES = {"12": "bookworm", "13": "trixie"}
+DEFAULT_RELEASE = "13"
+# These test promises about data.  They run once for each release of Debian, which `--debian` selects.
+ON_EACH_RELEASE = ("postgresql", "postgresql-returns", "backups", "restore", "upgrade")
+# These follow `--debian` too, and run on Debian 12 only on request.
+ON_ANY_RELEASE = ("proxy", "certificates", "handovers")
+# The parts that choose other releases than the default themselves.
+_OWN_RELEASES = {
+    "node-programs": "12, 13",
+    "postgresql-membership": "12",
+    "conversion": "12",
+    "debian-12": "12",
+    "ec2-api": "none",
+}
+
+
+def releases(part: str) -> list[str]:
+    """For each run of a part, the releases of Debian that it boots."""
+    if part in ON_EACH_RELEASE:
+        return list(SUITES)
+    return [_OWN_RELEASES.get(part, DEFAULT_RELEASE)]
 
 
 def paths(part: str) -> list[Path]:

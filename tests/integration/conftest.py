@@ -37,6 +37,13 @@ def bookworm(home: Home) -> Cluster:
 
 
 @pytest.fixture(scope="module")
+def debian(request: pytest.FixtureRequest, home: Home, suite: str) -> Cluster:
+    """`trixie` or `bookworm`, as `--debian` selects.  `home` marks its tests as ones with machines."""
+    cluster: Cluster = request.getfixturevalue(suite)
+    return cluster
+
+
+@pytest.fixture(scope="module")
 def sirikata(trixie: Cluster, tmp_path_factory: pytest.TempPathFactory) -> Cluster:
     """A cluster whose nodes have the stand-in where they would have Sirikata."""
 

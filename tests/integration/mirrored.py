@@ -16,7 +16,6 @@ NAME = f"web-{os.getpid()}"
 DOMAIN = "shop.example.org"
 FILE = f"""\
 name: {NAME}
-suite: {os.environ.get("PROXY_SUITE", "trixie")}
 services:
   web:
     source: ./mirror
@@ -52,10 +51,10 @@ class Mirrored(Checkout):
 
 
 @contextmanager
-def mirrored(folder: Path) -> Iterator[Mirrored]:
+def mirrored(folder: Path, suite: str) -> Iterator[Mirrored]:
     shutil.copytree(Path(__file__).with_name("mirror"), folder / "alice/mirror")
     operator = Mirrored(Home(folder / "home"), folder / "alice")
-    operator.file.write_text(FILE)
+    operator.file.write_text(f"suite: {suite}\n{FILE}")
     try:
         operator.up()
         yield operator

@@ -27,9 +27,9 @@ def folder() -> Iterator[Path]:
 
 
 @pytest.fixture(scope="module")
-def backed_up(trixie: Cluster, folder: Path) -> Iterator[Running]:
-    with added(trixie) as database:
-        assert "full" in trixie.ok("postgresql.backup", "db", f"--to={folder}").out
+def backed_up(debian: Cluster, folder: Path) -> Iterator[Running]:
+    with added(debian) as database:
+        assert "full" in debian.ok("postgresql.backup", "db", f"--to={folder}").out
         yield database
 
 

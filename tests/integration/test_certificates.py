@@ -23,9 +23,9 @@ DAY = 24 * 3600
 
 
 @pytest.fixture(scope="module")
-def shop(real_machines: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Mirrored]:
+def shop(real_machines: None, suite: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Mirrored]:
     programs.require("pebble", "pebble")
-    with mirrored(tmp_path_factory.mktemp("certificates")) as operator:
+    with mirrored(tmp_path_factory.mktemp("certificates"), suite) as operator:
         yield operator
 
 

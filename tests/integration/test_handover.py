@@ -21,8 +21,8 @@ NEXT = f"""\
 
 
 @pytest.fixture(scope="module")
-def operator(real_machines: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Mirrored]:
-    with mirrored(tmp_path_factory.mktemp("handover")) as made:
+def operator(real_machines: None, suite: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Mirrored]:
+    with mirrored(tmp_path_factory.mktemp("handover"), suite) as made:
         made.file.write_text(made.file.read_text() + WORKER)
         made.up()
         yield made

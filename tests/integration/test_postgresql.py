@@ -25,8 +25,8 @@ UNCONFIRMED = """
 
 
 @pytest.fixture(scope="module")
-def created(trixie: Cluster) -> Iterator[Running]:
-    with added(trixie, "--role=reader", "--setting=work_mem=8MB", "--locale=sv_SE.UTF-8") as database:
+def created(debian: Cluster) -> Iterator[Running]:
+    with added(debian, "--role=reader", "--setting=work_mem=8MB", "--locale=sv_SE.UTF-8") as database:
         yield database
 
 

@@ -25,8 +25,8 @@ NODES = {"node0", "node1", "node2"}
 
 
 @pytest.fixture(scope="module")
-def shop(real_machines: None, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Mirrored]:
-    with mirrored(tmp_path_factory.mktemp("proxy")) as operator:
+def shop(real_machines: None, suite: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Mirrored]:
+    with mirrored(tmp_path_factory.mktemp("proxy"), suite) as operator:
         yield operator
 
 

@@ -16,10 +16,10 @@ from .writer import Writer
 folder = test_backups.folder
 
 
-def restore_elsewhere(home: Home, place: Path) -> None:
+def restore_elsewhere(home: Home, suite: str, place: Path) -> None:
     """Restore the backups into another cluster and write there, which must not change them."""
     files = set(place.rglob("*"))
-    home.ok("up", "clone", "--suite=bookworm")
+    home.ok("up", "clone", f"--suite={suite}")
     clone = Running(Cluster(home, "clone"), url="")
 
     place.chmod(0o700)
@@ -38,9 +38,10 @@ def restore_elsewhere(home: Home, place: Path) -> None:
     assert set(place.rglob("*")) == files
 
 
-def test_up_restores_what_down_kept_whatever_another_cluster_does(home: Home, folder: Path) -> None:
-    # Of the other release, whose Pacemaker, PostgreSQL and pgBackRest differ.
-    home.ok("up", "kept", "--suite=bookworm")
+def test_up_restores_what_down_kept_whatever_another_cluster_does(
+    home: Home, suite: str, folder: Path
+) -> None:
+    home.ok("up", "kept", f"--suite={suite}")
     cluster = Cluster(home, "kept")
     bound = ("--on=1", "--no-failover", "--data=/var/lib/notes")
     cluster.ok("service.add", "notes", "/usr/bin/sleep infinity", *bound)
@@ -72,7 +73,7 @@ def test_up_restores_what_down_kept_whatever_another_cluster_does(home: Home, fo
     cluster.ok("postgresql.backup", "db", "--full")
 
     cluster.ok("down")
-    restore_elsewhere(home, folder / "kept")
+    restore_elsewhere(home, suite, folder / "kept")
     cluster.ok("up")
     assert numbers(database) == ["1"]
     notes = "stat -L -c %U:%a /var/lib/notes && cat /var/lib/notes/today"

@@ -17,11 +17,9 @@ DELETE = "12379/v3/kv/deleterange"
 FROZEN = FAULTS["machine frozen"]
 
 
-@pytest.fixture(scope="module", params=["bookworm", "trixie"])
-def db(
-    request: pytest.FixtureRequest, home: Home, tmp_path_factory: pytest.TempPathFactory
-) -> Iterator[Unfenced]:
-    with unfenced(home, request.param, tmp_path_factory.mktemp("unfenced")) as database:
+@pytest.fixture(scope="module")
+def db(home: Home, suite: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Unfenced]:
+    with unfenced(home, suite, tmp_path_factory.mktemp("unfenced")) as database:
         yield database
 
 
