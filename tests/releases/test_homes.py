@@ -115,6 +115,14 @@ def test_releases_secrets_operators_and_receivers_are_listed(saved: Path, fab: F
     assert {"syslog", "webhook"} <= set(fab("alerts.list", saved.name).stdout.split())
 
 
+@pytest.mark.parametrize("saved", [path for path in CLUSTERS if path.name == "compat-e"], indirect=True)
+def test_domains_workers_and_schedules_are_kept(saved: Path) -> None:
+    services = {service.id: service for service in Cluster(saved.name).spec().services}
+    assert services["web"].domains == ("shop.example.org", "example.org/shop")
+    assert services["worker"].extends == "web"
+    assert services["nightly"].schedule == "0 3 * * *"
+
+
 def test_a_service_stays_that_would_be_refused_today(saved: Path, fab: Fab) -> None:
     spec = Store(saved.name).folder / "spec.json"
     document = json.loads(spec.read_text())
