@@ -214,8 +214,8 @@ def _resource(name: str, copies: list[crm_mon.ResourceState], cluster: crm_mon.C
         kind=kind,
         nodes=tuple(sorted(nodes)),
         wanted=is_managed and is_needed and not is_halted,
-        starting=any(copy.pending in ("Starting", "Promoting") for copy in copies),
-        stopping=any(copy.pending == "Stopping" for copy in copies),
+        starting=any(copy.role in ("Starting", "Promoting") for copy in copies),
+        stopping=any(copy.role == "Stopping" for copy in copies),
         unready={failure.node: failure.reason for failure in unready},
         banned=frozenset(ban.node for ban in cluster.bans if _without_clone(ban.resource) == name),
     )

@@ -81,3 +81,15 @@ def test_a_backup_is_old_after_a_day_and_a_half(hours: list[int], problem: str) 
     backups = [{"timestamp": {"stop": 1_000_000 - 3600 * age}} for age in hours]
     info = json.dumps([{"backup": backups, "status": {"message": "message"}}])
     assert probes.backup_problem("db", info, 1_000_000) == problem
+
+
+@pytest.mark.parametrize("operation", ["Starting", "Stopping"])
+@pytest.mark.parametrize("form", ['role="{}"', 'role="Started" pending="{}"'])
+def test_an_operation_in_progress_is_seen_in_the_role_or_beside_it(operation: str, form: str) -> None:
+    xml = (ROOT / "tests/core/pacemaker/golden/pacemaker-3.0-long-start.xml").read_text()
+    worker = '<resource id="worker" resource_agent="ocf:sirikata:service" '
+    parsed = status.parse(xml.replace(f'{worker}role="Started"', worker + form.format(operation)))
+    assert parsed
+    resource = parsed.resources["worker"]
+    assert (resource.starting, resource.stopping) == (operation == "Starting", operation == "Stopping")
+    assert resource.nodes == ()
