@@ -145,14 +145,22 @@ def test_a_new_world_has_its_objects_and_raises_no_alert(cluster: Cluster, serve
 
 
 @pytest.mark.parametrize("service", ["space2", "redis", "pinto", "oh1"])
-def test_the_objects_return_after_a_process_is_killed(
-    each_world: World, service: str, table: list[Row]
+def test_the_objects_return_after_a_process_is_killed_which_is_no_critical_alert(
+    world: World, service: str, table: list[Row]
 ) -> None:
-    former = each_world.ids()
+    """Before pinto starts again, the host and then the spaces take 5 s to stop."""
+
+    def incident() -> Any:
+        return world.monitor_state()["incidents"].get(f"failure {service}")
+
+    former = world.ids()
     began = time.monotonic()
-    each_world.kill(service)
-    seconds = each_world.await_objects(former=former) - began
-    table.append((f"the objects are back after {service} is killed", seconds, each_world.servermap))
+    world.kill(service)
+    seconds = world.await_objects(former=former) - began
+    table.append((f"the objects are back after {service} is killed", seconds, world.servermap))
+
+    eventually(incident, within=45, what="an alert")
+    assert incident()["severity"] == "warning", incident()
 
 
 @pytest.mark.parametrize("victim", NODES)
@@ -206,7 +214,6 @@ def test_a_version_that_aborts_is_explained_and_the_former_one_runs_again(
     before = cluster.spec()
 
     done = cluster.fab("sirikata.sync", f"{tmp_path}/broken.tar.bz2")
-    print(done.seconds, done.err)
     assert (done.exit, f"{program}: Assertion `px != 0' failed." in done.err) == (1, True), done
     assert cluster.spec() == before
     world.await_objects()
@@ -216,18 +223,6 @@ def test_a_version_that_aborts_is_explained_and_the_former_one_runs_again(
     ids = world.ids()
     cluster.ok("sirikata.rollback")
     assert (cluster.spec(), world.ids()) == (before, ids)
-
-
-def test_a_slow_recovery_is_no_critical_alert(world: World) -> None:
-    """Before pinto starts again, the host and then the spaces take 5 s to stop."""
-
-    def incident() -> Any:
-        return world.monitor_state()["incidents"].get("failure pinto")
-
-    eventually(lambda: not incident(), within=330, what="earlier failures are resolved")
-    world.kill("pinto")
-    eventually(incident, within=45, what="an alert")
-    assert incident()["severity"] == "warning", incident()
 
 
 def test_a_world_that_starts_incomplete_is_reported_until_it_is_whole(world: World) -> None:
