@@ -15,6 +15,7 @@ LEADER_KEY = json.dumps({"key": base64.b64encode(b"/sirikata/db/leader").decode(
 RANGE = "12379/v3/kv/range"
 DELETE = "12379/v3/kv/deleterange"
 FROZEN = FAULTS["machine frozen"]
+UNPLUGGED = FAULTS["cable pulled"]
 
 
 @pytest.fixture(scope="module")
@@ -107,19 +108,20 @@ def test_a_primary_that_returns_during_maintenance_takes_no_leader_key(db: Unfen
 
 def test_a_successor_does_not_follow_the_leader_that_an_outdated_etcd_names(db: Unfenced) -> None:
     former = db.await_whole()
-    assert FROZEN.make(former.victim)
-    successor = db.await_successor(former)
-    began = successor.machine.said("date +@%s")
-    journal = f"journalctl -q -u sirikata-patroni@db --since={began} --output=cat"
 
     def has_decided() -> bool:
         log = successor.machine.said(journal)
         return "running pg_rewind" in log or log.count("Error communicating with DCS") >= 3
 
     with stopped("patroni", former):
+        # A frozen etcd would find the missed changes in its sockets.
+        assert UNPLUGGED.make(former.victim)
+        successor = db.await_successor(former)
+        began = successor.machine.said("date +@%s")
+        journal = f"journalctl -q -u sirikata-patroni@db --since={began} --output=cat"
         for server in db.others(former):
             server.machine.said("systemctl stop sirikata-etcd")
-        FROZEN.lift(former.victim)
+        UNPLUGGED.lift(former.victim)
         eventually(has_decided, within=60, what="the successor has only the outdated member to ask")
         for server in db.others(former):
             server.machine.said("systemctl start --no-block sirikata-etcd")
