@@ -39,6 +39,7 @@ class Status:
     holds    obstacles for Pacemaker, such as a node in standby, each with the command that removes it
     foreign  constraints and options in Pacemaker's configuration that were made by other tools
     updates  the packages that wait for a security update, by node
+    warnings  what may be a mistake, although nothing is missing or has failed
     objects  the number of objects in each space of a Sirikata world; None for one that does not answer
     price    the price of its machines; None if they are free of charge
     ends     when they expire, `2026-01-31T18:00Z`; empty: never
@@ -62,6 +63,7 @@ class Status:
     links: list[LinkView] = field(default_factory=list)
     objects: dict[str, int | None] = field(default_factory=dict)
     updates: dict[str, list[str]] = field(default_factory=dict)
+    warnings: list[str] = field(default_factory=list)
 
     @property
     def missing(self) -> list[str]:
@@ -187,6 +189,7 @@ def status(session: Session) -> Status:
         holds=holds(spec.name, cluster),
         foreign=foreign(cib),
         updates=updates.waiting(session, online),
+        warnings=readiness.doubts(cluster, [service.id for service in spec.services]),
     )
 
 

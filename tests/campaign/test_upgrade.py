@@ -83,6 +83,6 @@ def test_what_92cf168_started_is_upgraded_without_a_restart_and_starts_again(
 
         restarted = alice.cluster.ok("service.restart", "neighbour")
         assert alice.cluster.runs_on("neighbour"), restarted
-        assert "port 8000 belongs to the service web" in " ".join(alice.cluster.status()["problems"])
+        assert "port 8000 belongs to the service web" in " ".join(alice.cluster.status()["warnings"])
     finally:
         home.fab("down", NAME, "--delete-data", "cluster.destroy", NAME)

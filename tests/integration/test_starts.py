@@ -82,7 +82,7 @@ def test_a_probe_for_the_port_of_a_neighbour_gets_a_warning(trixie: Cluster, add
     warning = "second counts as ready on node1, but port 8605 belongs to the service first"
     assert done.exit == 0 and warning in " ".join(done.err.split()), done
     trixie.ok("service.restart", "second")
-    assert warning in " ".join(trixie.status()["problems"])
+    assert warning in " ".join(trixie.status()["warnings"])
 
     done = add("third", f"{SERVER} 8605", *bound)
     assert done.exit == 1 and "Address already in use" in " ".join(done.err.split()), done

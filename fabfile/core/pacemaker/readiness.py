@@ -65,7 +65,6 @@ def doubts(status: ClusterStatus, service_ids: Collection[str]) -> list[str]:
 
 
 def problems(spec: ClusterSpec, status: ClusterStatus) -> list[str]:
-    """The failing and the doubtful probes of all services."""
+    """The failing probes of all services."""
     service_ids = sorted({failure.resource for failure in status.unready})
-    failing = [sentence for service_id in service_ids for sentence in sentences(spec, service_id, status)]
-    return failing + doubts(status, [service.id for service in spec.services])
+    return [sentence for service_id in service_ids for sentence in sentences(spec, service_id, status)]

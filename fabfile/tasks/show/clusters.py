@@ -184,6 +184,7 @@ def status_parts(found: "Status") -> "list[RenderableType]":
         )
     parts += [f"held: {hold}" for hold in found.holds]
     parts += [f"created by other tools: {each}" for each in found.foreign]
+    parts += [f"warning: {warning}" for warning in found.warnings]
     parts += [f"failed: {failure}" for failure in found.failures]
     parts += [f"problem: {problem}" for problem in found.problems]
     return parts

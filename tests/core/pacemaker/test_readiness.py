@@ -63,10 +63,11 @@ def test_the_last_result_of_a_probe_does_not_count_during_maintenance() -> None:
     assert readiness.problems(SPEC, parse_status(crm_mon("012", "012", managed="false"))) == []
 
 
-def test_a_doubtful_probe_is_a_problem_of_a_service_that_stays_ready() -> None:
+def test_a_doubtful_probe_is_no_problem_and_the_service_stays_ready() -> None:
     xml = crm_mon("01", "012").replace("unready", "doubt").replace("HTTP 500", "port 80 belongs to nginx")
     status = parse_status(xml)
-    assert readiness.problems(SPEC, status) == [
+    assert readiness.problems(SPEC, status) == []
+    assert readiness.doubts(status, ["web"]) == [
         "web counts as ready on node0, node1, but port 80 belongs to nginx"
     ]
     assert readiness.serving_nodes("web", status, ()) == ("node0", "node1")
