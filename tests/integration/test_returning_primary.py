@@ -122,7 +122,7 @@ def test_a_successor_does_not_follow_the_leader_that_an_outdated_etcd_names(db: 
         for server in db.others(former):
             server.machine.said("systemctl stop sirikata-etcd")
         UNPLUGGED.lift(former.victim)
-        eventually(has_decided, within=60, what="the successor has only the outdated member to ask")
+        eventually(has_decided, within=60, what="the successor refuses what only the outdated member says")
         for server in db.others(former):
             server.machine.said("systemctl start --no-block sirikata-etcd")
 
