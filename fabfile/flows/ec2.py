@@ -84,7 +84,7 @@ def boot_master(session: Session) -> tuple[Node, MasterResult]:
     return machines[0], puppet_master.prepare(session)
 
 
-def with_ttl(session: Session, ttl: str) -> Session:
+def restart_lifetime(session: Session, ttl: str) -> None:
     """The session with that lifetime, counted from now for existing machines; empty: no change.
 
     Raises UsageError if the machines were launched without a lifetime: then only a command can terminate
@@ -92,7 +92,7 @@ def with_ttl(session: Session, ttl: str) -> Session:
     """
     spec = session.spec
     if spec.provider != "ec2" or not ttl:
-        return session
+        return
     try:
         with session.changing_machines():
             end = on_ec2(session.provider).restart_lifetime(ttl)
@@ -105,7 +105,7 @@ def with_ttl(session: Session, ttl: str) -> Session:
     if end and not changes.active():
         expire = "never expire" if end == NEVER else f"expire at {end}"
         session.report.note(f"the machines of {spec.name} {expire}")
-    return session.save_spec(replace(spec, ec2=replace(spec.ec2, ttl=ttl)))
+    session.save_spec(replace(spec, ec2=replace(spec.ec2, ttl=ttl)))
 
 
 def policy(*, imports: bool = False) -> str:

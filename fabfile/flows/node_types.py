@@ -60,8 +60,8 @@ def set_type(session: Session, index: int, kind: str) -> Typed:
     changes.begin(*steps)
 
     if before not in (DEFAULT, kind):
-        session = _withdraw(session, node, before)
-    session = session.save_spec(with_type(session.spec, index, kind))
+        _withdraw(session, node, before)
+    session.save_spec(with_type(session.spec, index, kind))
     notes = []
     ids = ", ".join(service.id for service in _dependents(session, before))
     if before != DEFAULT and ids and not holders(session.spec).get(before):
@@ -81,7 +81,6 @@ def set_type(session: Session, index: int, kind: str) -> Typed:
         return Typed(node=node.name, type=kind, notes=tuple(notes))
 
     notes += _start_service(session, kind)
-    session = session.reload()
     return Typed(node=node.name, type=kind, notes=tuple(notes), service=views.find(session, preset))
 
 
@@ -133,7 +132,7 @@ def _check_node(session: Session, index: int, kind: str) -> Node:
     return node
 
 
-def _withdraw(session: Session, node: Node, kind: str) -> Session:
+def _withdraw(session: Session, node: Node, kind: str) -> None:
     """Remove a type's capability from a node and from the specification, and wait until its services left.
 
     Raises UsageError, before anything is changed, if the service would be removed while others refer to it;
@@ -143,14 +142,13 @@ def _withdraw(session: Session, node: Node, kind: str) -> Session:
     service = session.spec.service(TYPES[kind].preset) if kind in TYPES else None
     if service is not None and not other_holders and _is_as_added(session, service, kind):
         remove.remove(session, service.id)
-        session = session.reload()
 
     spec = with_type(session.spec, node.index, DEFAULT)
     with session.report.step(f"remove the capability {kind} from {node.name}"):
         capabilities.reconcile_capabilities(session, {node.name: by_name(spec)[node.name]})
         if services := _dependents(session, kind):
             _wait_moved(session, node, services)
-    return session.save_spec(spec)
+    session.save_spec(spec)
 
 
 def _wait_moved(session: Session, node: Node, services: list[Service]) -> None:

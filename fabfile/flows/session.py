@@ -29,6 +29,11 @@ T = TypeVar("T")
 
 _TIMEOUT = 20  # seconds for a node to answer
 _BATCH_TIMEOUT = 40
+# The fields of a specification on which the provider and the connections do not depend.
+_INDEPENDENT = (
+    *("services", "databases", "types", "software", "releases", "quorum_device", "link"),
+    *("proxy_ip", "proxy_address", "acme", "acme_root", "certificates"),
+)
 
 # By the name of a machine.
 _Questions = dict[str, list[Question[Any]]]
@@ -52,12 +57,12 @@ class Known:
     member: str = ""
 
 
-@dataclass(frozen=True)
+@dataclass
 class Session:
-    """An open cluster.
+    """An open cluster.  `spec` is the specification that was saved last.
 
     Answers of nodes are cached until a command may have changed something.  They and the machines are also
-    forgotten by changing_machines(), and between the attempts of wait_until().
+    forgotten by changing_machines() and list_machines(), and between rounds().
     `batch` names more questions for each running machine, which are sent along whenever an answer is missing.
     """
 
@@ -69,12 +74,16 @@ class Session:
     known: Known = field(default_factory=Known, compare=False, repr=False)
     batch: Sequence[Callable[["Session", Node], Sequence[Question[Any]]]] = ()
 
-    def clear_cache(self) -> "Session":
-        """This session with empty caches, for views that follow a cluster, and after a machine was lost."""
+    def _forget(self) -> None:
         self.known.machines = None
         self.known.answers = {}
         self.known.master = {}
-        return self
+
+    def rounds(self) -> Iterator[int]:
+        """Count from 0 without end; each round after the first one looks at the cluster again."""
+        for number in itertools.count():
+            yield number
+            self._forget()
 
     @contextmanager
     def changing_machines(self) -> Iterator[None]:
@@ -82,17 +91,16 @@ class Session:
         try:
             yield
         finally:
-            self.clear_cache()
+            self._forget()
 
     def wait_until(
         self, condition: Callable[[], T | None], *, timeout: float, poll: float = POLL, longest: float = 0
     ) -> T | None:
         """Like waiting.wait_until(); each attempt after the first one looks at the cluster again."""
-        attempts = itertools.count()
+        rounds = self.rounds()
 
         def attempt() -> T | None:
-            if next(attempts):
-                self.clear_cache()
+            next(rounds)
             return condition()
 
         return wait_until(attempt, timeout=timeout, poll=poll, longest=longest)
@@ -122,6 +130,11 @@ class Session:
         """Like ask(), without the nodes that do not respond."""
         answers = self.ask(nodes, question)
         return {name: answer for name, answer in answers.items() if not isinstance(answer, ClusterError)}
+
+    def poll(self, nodes: Sequence[Node], question: Question[T]) -> dict[str, T]:
+        """Like answers(), for a state that changes by itself: no earlier answer counts."""
+        self.known.answers = {}
+        return self.answers(nodes, question)
 
     def patient(self) -> "Session":
         """This session, except that it waits for a node that answers long after the others."""
@@ -171,6 +184,11 @@ class Session:
             replace(node, known_as=keyed[node.id]) if node.known_as and node.id in keyed else node
             for node in machines
         ]
+
+    def list_machines(self) -> Sequence[Node]:
+        """Like machines(), when one may have booted or died by itself: the provider is asked again."""
+        self._forget()
+        return self.machines()
 
     def _listed_machines(self) -> Sequence[Node]:
         machines = self.known.machines
@@ -303,23 +321,16 @@ class Session:
         login = access(self.spec, self.store, self.provider, pem, options=self.remote.access.options)
         return replace(self, remote=Remote(login, self.provider.explain, self.report.note))
 
-    def save_spec(self, spec: ClusterSpec) -> "Session":
-        """Save another specification; returns a session with it."""
+    def save_spec(self, spec: ClusterSpec) -> None:
+        """Save another specification, and go on with it."""
         self.store.save_spec(spec)
-        return self._with_spec(spec)
-
-    def reload(self) -> "Session":
-        """A session with the specification that was saved last."""
-        return self._with_spec(self.store.spec())
-
-    def _with_spec(self, spec: ClusterSpec) -> "Session":
-        # The provider and the connections do not depend on these fields.
-        independent = ["services", "databases", "types", "software", "releases", "quorum_device", "link"]
-        independent += ["proxy_ip", "proxy_address", "acme", "acme_root", "certificates"]
-        previous = {name: getattr(self.spec, name) for name in independent}
-        if replace(spec, **previous) == self.spec:
-            return replace(self, spec=spec)
-        return self.reopen(spec)
+        previous = {name: getattr(self.spec, name) for name in _INDEPENDENT}
+        if replace(spec, **previous) != self.spec:
+            reopened = self.reopen(spec)
+            self.provider = reopened.provider
+            self.remote = reopened.remote
+            self.known = reopened.known
+        self.spec = spec
 
     def reopen(self, spec: ClusterSpec) -> "Session":
         """A session with that specification, which knows nothing of the machines yet."""
@@ -428,5 +439,5 @@ def changing(
         if not ending:
             pinned = session.provider.pinned()
             if pinned != session.spec:
-                session = session.save_spec(pinned)
+                session.save_spec(pinned)
         yield session

@@ -83,7 +83,7 @@ def _withdraw(session: Session, target: ClusterSpec) -> None:
     after = by_name(target)
     remaining = {name: words & after[name] for name, words in by_name(saved).items() if words - after[name]}
     if remaining and session.store.state().certified and any(node.running for node in session.members()):
-        capabilities.reconcile_capabilities(session.reload(), remaining)
+        capabilities.reconcile_capabilities(session, remaining)
 
 
 def phase(wanted: Wanted) -> Phase[list[str]]:
@@ -99,7 +99,7 @@ def phase(wanted: Wanted) -> Phase[list[str]]:
         target = wanted.settings or session.spec
         if not is_unused(session):
             if of_kind(steps, edits.RestartLifetime):
-                session = ec2.with_ttl(session, target.ec2.ttl)
+                ec2.restart_lifetime(session, target.ec2.ttl)
             if not changes.active():
                 _withdraw(session, target)
         secrets.save(session, {step.subject: step.value for step in of_kind(steps, SaveSecret)})

@@ -145,7 +145,7 @@ def _while_puppet_starts(run: Run, early: Phases, foundations: Phases) -> Callab
         else:
             chosen = list(early)
         for phase in chosen:
-            _apply(run, phase, session.reload())
+            _apply(run, phase, session)
 
     return apply_early
 
@@ -210,7 +210,6 @@ def _rehearse(run: Run, ordered: Phases, foreseen: Mapping[Phase[Any], Sequence[
             if steps and is_known:
                 with _as_problems_of_input(run, phase):
                     phase.rehearse(session, steps)
-                session = session.reload()
         except changes.Ended:
             is_known = False
 
@@ -239,7 +238,6 @@ def _apply(run: Run, phase: Phase[Any], session: Session, batch: Phases = ()) ->
         run.edits += shown
     with _as_problems_of_input(run, phase):
         phase.apply(session, steps)
-    run.session = session.reload()
 
 
 @contextmanager

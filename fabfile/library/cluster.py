@@ -334,8 +334,8 @@ class Cluster:
     def watch(self) -> "Iterator[Status]":
         """The status, queried again for each item; never ends."""
         session = self._look()
-        while True:
-            yield flows.status.status(session.clear_cache())
+        for _ in session.rounds():
+            yield flows.status.status(session)
 
     def events(self, *, repair: bool = False, every: float = 10.0) -> "Iterator[Event]":
         """The initial state, then each change of a node, a service or the quorum; never ends.
@@ -456,7 +456,7 @@ class Cluster:
         `force`: allow more machines than this host has resources for.
         """
         with self._launch("cluster.nodes.add", force=force) as session:
-            session = flows.membership.add.nodes(session, count, hosts, force=force)
+            flows.membership.add.nodes(session, count, hosts, force=force)
             return _status_after(flows.up.Run(session))
 
     def remove_node(self, index: int) -> "Status":
@@ -465,7 +465,7 @@ class Cluster:
         Raises UsageError if the cluster or its services need it.
         """
         with self._change("cluster.nodes.remove") as session:
-            session = flows.membership.remove.remove(session, index)
+            flows.membership.remove.remove(session, index)
             flows.postgresql.phase.PHASE.run(session)
             return flows.status.status(session)
 
@@ -478,8 +478,7 @@ class Cluster:
         EC2, and of later ones.
         """
         with self._launch("cluster.nodes.replace") as session:
-            clear = flows.membership.replace.clear
-            session = clear(session, index, host=host, instance_type=instance_type, disk=disk)
+            flows.membership.replace.clear(session, index, host=host, instance_type=instance_type, disk=disk)
             return _status_after(flows.up.Run(session))
 
     def change_release(self, release: str) -> "Status":
@@ -489,7 +488,7 @@ class Cluster:
         UsageError for a cluster of existing hosts.
         """
         with self._launch("cluster.roll") as session:
-            session = flows.membership.release.clear(session, release)
+            flows.membership.release.clear(session, release)
             return _status_after(flows.up.Run(session))
 
     def roll(

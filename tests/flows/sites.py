@@ -58,11 +58,10 @@ class Site:
         self.route(self.cluster.session, routes_of(self.cluster.saved.services))
         phase.PHASE.run(self.cluster.session)
 
-    def route(self, session: Session, routes: Sequence[Route], *_: object) -> Session:
+    def route(self, session: Session, routes: Sequence[Route], *_: object) -> None:
         self.cluster.count_change()
         self.routes = routes
         self.note_outages()
-        return session
 
     def note_outages(self) -> None:
         # The first route of a name and a path counts.

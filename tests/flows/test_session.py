@@ -63,12 +63,13 @@ def test_a_cluster_to_be_created_is_locked_without_a_specification() -> None:
 
 
 def test_a_saved_specification_gets_a_new_provider_only_where_needed() -> None:
-    before = session.reading(opened(spec()).spec.name, Silent())
-    with_service = before.save_spec(replace(before.spec, services=(service(),)))
-    assert with_service.provider is before.provider
-    larger = with_service.save_spec(replace(with_service.spec, size=4))
-    assert larger.provider is not before.provider
-    assert larger.provider.spec == Store("demo").spec() == larger.spec
+    demo = session.reading(opened(spec()).spec.name, Silent())
+    provider = demo.provider
+    demo.save_spec(replace(demo.spec, services=(service(),)))
+    assert demo.provider is provider
+    demo.save_spec(replace(demo.spec, size=4))
+    assert demo.provider is not provider
+    assert demo.provider.spec == Store("demo").spec() == demo.spec
 
 
 def test_a_node_that_does_not_exist_is_named_with_those_that_do() -> None:

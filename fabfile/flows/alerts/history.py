@@ -4,10 +4,12 @@ import json
 import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager, suppress
+from functools import partial
 
 from ...core.alerts import commands
 from ...core.errors import ClusterError, UsageError
 from ...core.preview import Step
+from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ...core.templates import script
 from ...effects import changes, host, keys
@@ -24,22 +26,24 @@ def recording(session: Session, task: str) -> Iterator[None]:
     The entry has the steps that the command has announced, without what the user has typed, which may contain
     secrets.  An `up` that found nothing to do has none.
     """
-    started = time.monotonic()
+    record = partial(_record, session, task, time.monotonic(), session.spec)
     with changes.journal() as steps:
         try:
             yield
         except UsageError:
             if steps and task == "up":  # only the nodes found the problem, after other steps
-                _record(session, task, started, steps, failed=True)
+                record(steps, failed=True)
             raise
         except ClusterError:
-            _record(session, task, started, steps, failed=True)
+            record(steps, failed=True)
             raise
     if steps or task != "up":
-        _record(session, task, started, steps, failed=False)
+        record(steps, failed=False)
 
 
-def _record(session: Session, task: str, started: float, steps: Sequence[Step], *, failed: bool) -> None:
+def _record(
+    session: Session, task: str, started: float, before: ClusterSpec, steps: Sequence[Step], *, failed: bool
+) -> None:
     """One node passes the events on to the others.  No failure of this is one of the command."""
     if changes.active():
         return
@@ -48,7 +52,7 @@ def _record(session: Session, task: str, started: float, steps: Sequence[Step], 
         if not nodes:
             return
         user = host.operator()
-        deployments = commands.deployments(session.spec, session.store.spec(), user)
+        deployments = commands.deployments(before, session.spec, user)
         mark = keys.mark()[:12]
 
         def send(node: Node) -> None:

@@ -59,7 +59,8 @@ def remove(session: Session, receiver_id: str) -> None:
 
     changes.do(lambda: _configure(replace(session, spec=wanted)), Step(receiver_id, "remove this receiver"))
     # Last, so that an interrupted command can be repeated.
-    _forget_unused(session.save_spec(wanted), receiver_id)
+    session.save_spec(wanted)
+    _forget_unused(session, receiver_id)
 
 
 def ids(spec: ClusterSpec) -> list[str]:
@@ -162,7 +163,7 @@ def _save(session: Session, wanted: ClusterSpec, receiver_id: str, unsaved: Mapp
     _require_nodes(session, wanted, unsaved)
     is_new = wanted != session.spec or _differs(session, unsaved)
     secrets.save(session, unsaved)
-    session = session.save_spec(wanted)
+    session.save_spec(wanted)
     _forget_unused(session, receiver_id)
     changes.begin(*([Step(receiver_id, "send alerts to this receiver")] if is_new else []))
 

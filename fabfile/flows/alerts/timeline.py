@@ -29,6 +29,8 @@ def latest(session: Session, count: int) -> list[TimelineEvent]:
 def follow(session: Session, since: float | None = None) -> Iterator[TimelineEvent]:
     """The same, and then each new event; never ends.  While no node responds, it waits with one warning."""
     started = time.monotonic()
+    rounds = session.rounds()
+    next(rounds)
     events = read(session, since)
     seen = set()
     is_complete = True
@@ -39,11 +41,10 @@ def follow(session: Session, since: float | None = None) -> Iterator[TimelineEve
                 yield event
 
         time.sleep(_INTERVAL)
+        next(rounds)
         window = None if since is None else since + time.monotonic() - started
         try:
-            events = _ask(
-                session.clear_cache(), timeline.question(window, last=_RECENT if is_complete else 0)
-            )
+            events = _ask(session, timeline.question(window, last=_RECENT if is_complete else 0))
             is_complete = True
         except ClusterError as error:
             if is_complete:

@@ -34,7 +34,7 @@ def require_new(file: ClusterFile, report: Report) -> None:
 def apply(session: Session, file: ClusterFile, consent: Consent, added: Added, *, force: bool) -> up.Run:
     """Make the cluster match a file, like up.bring_up().  `force`: allow more nodes than this host bears."""
     stated = wanted.checked(session, file, force=force)
-    session = wanted.save_local_parts(session, stated)
+    wanted.save_local_parts(session, stated)
     run = up.Run(session, stated, consent, added=added)
     try:
         with session.store.keeping_archives():
@@ -42,9 +42,9 @@ def apply(session: Session, file: ClusterFile, consent: Consent, added: Added, *
     except BaseException:
         # What the file has saved so far is no change by a command.
         if run.steps:
-            _finish(session.reload())
+            _finish(session)
         raise
-    _finish(run.session)
+    _finish(session)
     return run
 
 

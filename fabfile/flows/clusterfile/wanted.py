@@ -118,12 +118,11 @@ def _with_recovered_releases(session: Session, spec: ClusterSpec, goal: Goal) ->
     return replace(spec, releases=tuple(releases))
 
 
-def save_local_parts(session: Session, wanted: Wanted) -> Session:
+def save_local_parts(session: Session, wanted: Wanted) -> None:
     """Save the settings at once if they differ only in this home's matters: paths of keys, lost archives."""
     target = wanted.settings
-    if target is None or target == session.spec or setting_steps(session.spec, target):
-        return session
-    return session.save_spec(target)
+    if target is not None and target != session.spec and not setting_steps(session.spec, target):
+        session.save_spec(target)
 
 
 def remember(session: Session) -> None:

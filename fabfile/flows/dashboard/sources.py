@@ -130,7 +130,10 @@ class Sources:
 
     def _query_status(self) -> Status:
         # Other commands may have changed the specification.
-        session = replace(self._session.reload(), known=Known())
+        spec = self._session.store.spec()
+        session = replace(self._session, known=Known())
+        if spec != session.spec:
+            session = session.reopen(spec)
         if session.spec.databases != self._session.spec.databases:
             self._backups.expire()
         self._machines = session.machines()

@@ -115,9 +115,8 @@ def _require_cut(session: Session, node: Node, started: float) -> None:
     """
     try:
         # Looked up again, since its address may have changed.
-        machine = next(
-            (other for other in session.clear_cache().running() if other.index == node.index), None
-        )
+        running = session.running(session.list_machines())
+        machine = next((other for other in running if other.index == node.index), None)
         age = int(session.remote.sudo(machine, AGE_COMMAND).out) if machine else 0
     except (ClusterError, ValueError):
         return  # it is not back, or does not respond

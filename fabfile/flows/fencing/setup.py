@@ -71,7 +71,7 @@ def retire(session: Session, members: Sequence[Node], joining: Sequence[Node]) -
 def on(session: Session) -> None:
     """Enable fencing, and save that setting.  Raises ClusterError with the reasons if that is impossible."""
     nodes, configured = _require_own_fencing(session)
-    session = session.save_spec(replace(session.spec, fencing=True))
+    session.save_spec(replace(session.spec, fencing=True))
     fencing = provided(session, nodes)
     if fencing.problems:
         raise ClusterError("\n".join(fencing.problems))
@@ -84,7 +84,7 @@ def on(session: Session) -> None:
 def off(session: Session) -> None:
     """Disable fencing until `on` is called, and save that setting."""
     nodes, configured = _require_own_fencing(session)
-    session = session.save_spec(replace(session.spec, fencing=False))
+    session.save_spec(replace(session.spec, fencing=False))
     changes.begin(Step(session.spec.name, "disable fencing"))
     _switch_off(session, nodes, configured)
 

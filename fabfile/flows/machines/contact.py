@@ -203,7 +203,7 @@ def reach(
 
 
 def _machine_cache(session: Session) -> "Cached[dict[str, Node]]":
-    return Cached(lambda: {node.id: node for node in session.clear_cache().machines()}, max_age=LOOK)
+    return Cached(lambda: {node.id: node for node in session.list_machines()}, max_age=LOOK)
 
 
 def _boot_error(session: Session, node: Node) -> NodeError:

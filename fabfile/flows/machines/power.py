@@ -53,7 +53,7 @@ def reboot(session: Session, index: int) -> Node:
 
     def cycle(node: Node) -> None:
         # Otherwise the cluster misses the node while it boots, and cuts its power again.
-        session.provider.reboot(node, lambda: stopped.settle(session, session.clear_cache().machines()))
+        session.provider.reboot(node, lambda: stopped.settle(session, session.list_machines()))
 
     return _switch(session, index, cycle, "cut the power and restore it")
 

@@ -18,12 +18,12 @@ from ..fencing import setup as fencing
 from ..session import Session
 
 
-def enlarge(session: Session, count: int, hosts: Sequence[str] = (), *, force: bool = False) -> Session:
+def enlarge(session: Session, count: int, hosts: Sequence[str] = (), *, force: bool = False) -> None:
     """Add that many nodes to the specification; `up` launches them.
 
-    Returns the session with the new specification.  `hosts`: the new hosts of an ad-hoc cluster,
-    `[user@]host[:port]`, reached like its first host unless that says otherwise.  `force`: allow more nodes
-    than this host has resources for.  Raises UsageError with every problem.
+    `hosts`: the new hosts of an ad-hoc cluster, `[user@]host[:port]`, reached like its first host unless that
+    says otherwise.  `force`: allow more nodes than this host has resources for.  Raises UsageError with every
+    problem.
     """
     spec = session.spec
     if problems := _request_problems(spec, count, hosts):
@@ -38,7 +38,7 @@ def enlarge(session: Session, count: int, hosts: Sequence[str] = (), *, force: b
 
     joining = ", ".join(wanted.node_names[spec.size :])
     changes.announce(Step(spec.name, f"grow to {wanted.size} nodes: {joining} join"))
-    return session.save_spec(wanted)
+    session.save_spec(wanted)
 
 
 def _request_problems(spec: ClusterSpec, count: int, hosts: Sequence[str]) -> list[Problem]:
@@ -61,7 +61,7 @@ def _shared_ssh_options(spec: ClusterSpec) -> Host:
     return replace(first, host="any", address="", host_key="", workdir="", capabilities=(), fence=None)
 
 
-def nodes(session: Session, count: int, hosts: Sequence[str] = (), *, force: bool = False) -> Session:
+def nodes(session: Session, count: int, hosts: Sequence[str] = (), *, force: bool = False) -> None:
     """Like enlarge(), also when it was interrupted: nodes that do not exist yet count, and hosts that joined.
 
     While no node exists at all, none counts.
@@ -73,13 +73,13 @@ def nodes(session: Session, count: int, hosts: Sequence[str] = (), *, force: boo
     joined = [text for text in hosts if parse_host(text, Host(host="any")).host in known_hosts]
     counted = waiting[: max(count, 0)] or joined
     if not counted:
-        return enlarge(session, count, hosts, force=force)
+        enlarge(session, count, hosts, force=force)
+        return
     session.report.note(f"{listed(counted)}: requested before, and counted")
     count -= len(counted)
     hosts = [text for text in hosts if text not in joined]
     if count > 0 or hosts:
-        return enlarge(session, count, hosts, force=force)
-    return session
+        enlarge(session, count, hosts, force=force)
 
 
 def size_problems(spec: ClusterSpec, size: int, *, shrink: bool, force: bool) -> list[Problem]:

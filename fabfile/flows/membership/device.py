@@ -44,7 +44,7 @@ def change(session: Session, place: str) -> core.DeviceView | None:
         raise UsageError(problems)
     wanted = replace(session.spec, quorum_device=place)
     changes.begin(Step(session.spec.name, f"set up a quorum device {core.described(wanted)}"))
-    session = session.save_spec(wanted)
+    session.save_spec(wanted)
     if nodes:
         _activate(session, nodes)
     return quorum_device(session, nodes)

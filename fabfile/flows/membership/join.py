@@ -1,6 +1,7 @@
 """Make running machines members.  A node needs Puppet before it joins, and fencing as soon as it has."""
 
 from collections.abc import Callable, Sequence
+from copy import copy
 
 from ...core.spec.node import Node
 from ...effects.ssh.fan_out import Milestone, at_once
@@ -68,12 +69,14 @@ def _form_while_puppet_starts(
 ) -> list[str]:
     """Form a cluster of nodes whose image has Puppet's files: Java takes as long to start as all of this."""
     formation = Milestone()
+    # The agents record the catalog that the master has got, whatever is saved meanwhile.
+    provisioning = copy(session)
 
     def provision_members() -> list[str]:
-        changed = provision.configure(session)
+        changed = provision.configure(provisioning)
         # An agent must not meet daemons that are being started.
         if formation.wait():
-            changed += provision.apply(session, session.living())
+            changed += provision.apply(provisioning, provisioning.living())
         return changed
 
     def form_and_run_phases() -> list[str]:

@@ -22,11 +22,11 @@ KEPT = "configuration.xml"
 _RELEASE = "sed -n 's/^VERSION_CODENAME=//p' /etc/os-release"
 
 
-def clear(session: Session, release: str) -> Session:
+def clear(session: Session, release: str) -> None:
     """Terminate all machines of another release; `up` then launches new ones, and restores their services.
 
-    Returns the session for that.  Raises UsageError if the cluster cannot have that release, Preflight with
-    everything that new machines would lack.
+    Raises UsageError if the cluster cannot have that release, Preflight with everything that new machines
+    would lack.
     """
     if problems := _problems(session, release):
         raise UsageError(problems)
@@ -43,7 +43,8 @@ def clear(session: Session, release: str) -> Session:
     running = [node for node in session.machines() if node.running]
     outdated = session.remote.fan_out(running, "check the Debian release", differs)
     if not any(outdated.values()):
-        return session.save_spec(wanted)
+        session.save_spec(wanted)
+        return
     data_restore.require_present(session)
     action = f"replace the machine by one with Debian {RELEASES[release]}, {release}"
     changes.begin(*(Step(name, action) for name, old in outdated.items() if old))
@@ -63,7 +64,7 @@ def clear(session: Session, release: str) -> Session:
         " Debian releases are incompatible"
     )
     terminate.terminate(session)
-    return session.save_spec(wanted)
+    session.save_spec(wanted)
 
 
 def _problems(session: Session, release: str) -> list[Problem]:

@@ -25,8 +25,8 @@ from ..session import Session
 from . import votes
 
 
-def remove(session: Session, index: int) -> Session:
-    """Remove the node of that index; returns the cluster without it.
+def remove(session: Session, index: int) -> None:
+    """Remove the node of that index.
 
     If it was removed before, that is a note.  Its services move to the others first.  Then its machine is
     terminated, or its host is released, and the members take a corosync.conf without it.  The specification
@@ -39,7 +39,7 @@ def remove(session: Session, index: int) -> Session:
         session.report.note(f"{name} was removed before")
         changes.begin()
         _adapt_to_size(session, name)
-        return session
+        return
     if index not in spec.indexes:
         raise NotFound(f"no node {index} in {spec.name!r}: it has {spanned(spec.indexes)}")
     machines = session.machines()
@@ -68,9 +68,8 @@ def remove(session: Session, index: int) -> Session:
             key.resume(session)
             distribute.take_members(session, running)
             member.run(session, running, forget_node_script(name))
-    session = session.save_spec(without(spec, index))
+    session.save_spec(without(spec, index))
     _adapt_to_size(session, name)
-    return session
 
 
 def _adapt_to_size(session: Session, name: str) -> None:

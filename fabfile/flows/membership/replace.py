@@ -12,14 +12,12 @@ from ..session import Session
 from . import add
 
 
-def clear(
-    session: Session, index: int, *, host: str = "", instance_type: str = "", disk: str = ""
-) -> Session:
+def clear(session: Session, index: int, *, host: str = "", instance_type: str = "", disk: str = "") -> None:
     """Terminate the machine of that node, dead or alive; `up` then launches a new one.
 
-    Returns the session for that.  Its services move to the others first.  `host`: the new host of an ad-hoc
-    cluster, `[user@]host[:port]`; `instance_type` and `disk`: of the new machine on EC2, and of all later
-    ones.  Raises UsageError if the cluster would lose its quorum.
+    Its services move to the others first.  `host`: the new host of an ad-hoc cluster, `[user@]host[:port]`;
+    `instance_type` and `disk`: of the new machine on EC2, and of all later ones.  Raises UsageError if the
+    cluster would lose its quorum.
     """
     spec = session.spec
     is_adhoc = session.spec.provider == "adhoc"
@@ -43,10 +41,10 @@ def clear(
     if instance_type or disk:
         ec2 = replace(spec.ec2, instance_type=instance_type or spec.ec2.instance_type)
         ec2 = replace(ec2, disk=disk or spec.ec2.disk)
-        session = session.save_spec(replace(spec, ec2=ec2))
+        session.save_spec(replace(spec, ec2=ec2))
     if not host:
         terminate.terminate_node(session, index)
-        return session
+        return
 
     node = next((member for member in session.members() if member.index == index), None)
     if node is not None and node.running:
@@ -57,4 +55,3 @@ def clear(
         data_save.save(session, [node])
         terminate.end_node(session, node)
     adhoc.substitute(session, index, host)
-    return session.save_spec(session.store.spec())

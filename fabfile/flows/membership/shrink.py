@@ -14,7 +14,7 @@ from . import remove
 
 def apply(session: Session, steps: Sequence[Step]) -> None:
     for step in of_kind(steps, RemoveNode):
-        session = remove.remove(session, step.index)
+        remove.remove(session, step.index)
 
 
 def rehearse(session: Session, steps: Sequence[Step]) -> None:

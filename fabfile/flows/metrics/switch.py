@@ -28,7 +28,7 @@ def switch(session: Session, *, on: bool) -> None:
 
     if spec != session.spec:
         changes.announce(Step(spec.name, f"save the option metrics: {as_text(on)}"))
-        session = session.save_spec(spec)
+        session.save_spec(spec)
     changes.begin(*steps)
     if not is_running:
         session.report.note(f"no node is running. To apply it: fab up {spec.name}")

@@ -68,7 +68,7 @@ def add(
     if key:
         session.store.save_secret(facts.key_of(database), json.dumps(key).encode())
     others = tuple(each for each in session.spec.databases if each != known)
-    session = session.save_spec(replace(session.spec, databases=(*others, database)))
+    session.save_spec(replace(session.spec, databases=(*others, database)))
     changes.begin(*_steps(known, database, len(nodes)))
 
     with nullcontext() if known else _explain_failure(session, database):

@@ -51,7 +51,6 @@ def apply_file(
                 if any(problem.subject != database.id for problem in error.problems):
                     raise
                 raise described.error(error.problems) from error
-            session = session.reload()
     if not changes.active():
         changes.announce(*steps)
 
@@ -69,7 +68,7 @@ def _put(session: Session, database: Database, added: Added) -> None:
     unset = options.absent(known, database) if known else set()
     with suppress(changes.Ended):  # a dry run continues with the next one
         view, passwords = add(session, database, unset=unset)
-        if known not in session.store.spec().databases:
+        if known not in session.spec.databases:
             added(view, passwords)
 
 

@@ -43,7 +43,7 @@ def backup(session: Session, database_id: str, to: str = "", *, full: bool = Fal
     if key:
         session.store.save_secret(facts.key_of(database), json.dumps(key).encode())
     databases = tuple(database if other == known else other for other in session.spec.databases)
-    session = session.save_spec(replace(session.spec, databases=databases))
+    session.save_spec(replace(session.spec, databases=databases))
     changes.begin(Step(database_id, f"back it up to {database.backup}"))
 
     copies.ensure(session, database)

@@ -82,20 +82,18 @@ def apply(added: Added, session: Session, steps: Sequence[Step]) -> None:
             restart.restart(session, step.subject)
         elif isinstance(step, BackUp):
             backups.backup(session, step.subject, step.place)
-        session = session.reload()
 
 
 def _put(session: Session, step: PutDatabase, added: Added) -> None:
     known = session.spec.database(step.subject)
     if step.is_lost:
-        session = session.save_spec(_without_releases(session.spec, step.subject))
+        session.save_spec(_without_releases(session.spec, step.subject))
     # With a place for backups, a new database would be restored from there.
     entry = replace(step.database, backup="")
     view, passwords = add.add(session, entry, unset=unset(known, step.database) if known else ())
     if passwords:
         added(view, passwords)
 
-    session = session.reload()
     may_restart = step.effect == "restart" or known is None or step.is_lost
     if may_restart and postgresql.view(session, views.find(session, step.subject)).restart:
         restart.restart(session, step.subject)
@@ -149,6 +147,6 @@ def can_precede_puppet(session: Session, wanted: Wanted) -> bool:
 def removals(entries: Sequence[Database]) -> Phase[None]:
     def drop(session: Session, steps: Sequence[Step]) -> None:
         for step in steps:
-            remove.remove(session.reload(), step.subject, delete_data=True)
+            remove.remove(session, step.subject, delete_data=True)
 
     return edit(partial(edits.database_removals, wanted=entries), drop)

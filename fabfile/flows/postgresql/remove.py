@@ -55,7 +55,7 @@ def remove(session: Session, database_id: str, *, delete_data: bool = False) -> 
         etcd.remove_etcd(session)
     elif nodes and patroni.election(session, database).config:
         patroni.request(session, patroni.etcd_member(session), "forget", database=database_id)
-    session = session.save_spec(replace(session.spec, databases=rest))
+    session.save_spec(replace(session.spec, databases=rest))
     addresses.release(session, [database])
     backups.forget_pending(session, database)
     session.store.forget_secret(facts.secret(database))

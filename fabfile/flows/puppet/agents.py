@@ -62,7 +62,9 @@ def run(
         with session.report.step("run the Puppet agents"):
             return commands.everywhere(session, "run the Puppet agents", chosen, watch)
     except NodeFailures:
-        host.require(session.clear_cache())  # a master that died meanwhile is the reason
+        # A master that died meanwhile is the reason.
+        session.list_machines()
+        host.require(session)
         raise
 
 

@@ -47,7 +47,7 @@ def add(session: Session, service: Service) -> ServiceView:
     result = reconcile.run(
         session, replace(goal, services=[other for other in services if other.id in missing])
     )
-    return running.require_running(result.session, result.status, service.id)
+    return running.require_running(session, result.status, service.id)
 
 
 def _await_running(session: Session, service: Service) -> ServiceView:

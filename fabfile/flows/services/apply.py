@@ -51,7 +51,7 @@ def apply(
     show(differences)
     result = reconcile.execute(session, steps)
     # Unchanged services have to run, too.
-    reconcile.require_running(result, [service.id for service in wanted])
+    reconcile.require_running(session, result, [service.id for service in wanted])
     return differences
 
 

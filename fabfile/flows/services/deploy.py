@@ -173,7 +173,7 @@ def _saved_base(session: Session, service_id: str) -> Service:
 def _reach(session: Session, goal: Goal) -> Deployed:
     wanted = goal.services[0]
     result = reconcile.run(session, goal)
-    return _result(result.session, result.status, wanted.id, changed=bool(result.steps))
+    return _result(session, result.status, wanted.id, changed=bool(result.steps))
 
 
 def _is_unfinished(session: Session, service_id: str) -> bool:

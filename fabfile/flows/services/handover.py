@@ -18,14 +18,14 @@ from ..session import Session
 from . import addresses, failures, routing, running, switch
 
 
-def execute(session: Session, steps: Sequence[Step], unsaved: secrets.Unsaved) -> Session:
+def execute(session: Session, steps: Sequence[Step], unsaved: secrets.Unsaved) -> None:
     """Take the steps on trial, and lead the requests to their services.  No service is saved.
 
     Raises ClusterError if one does not become ready, after those steps were undone.
     """
     handovers = of_kind(steps, Handover)
     if not handovers:
-        return session
+        return
     tried = [step for step in of_kind(steps, Save) if step.on_trial]
     wanted = {service.id: service for service in session.spec.services}
     wanted |= {step.subject: step.service for step in of_kind(steps, Save)}
@@ -37,7 +37,7 @@ def execute(session: Session, steps: Sequence[Step], unsaved: secrets.Unsaved) -
         lines = [str(error), _undo(session, begun, handovers)]
         services = [step.service for step in tried]
         raise ClusterError(secrets.masked(session, "\n".join(lines), services, unsaved)) from error
-    return routing.route(session, routes_meanwhile(session.spec.services, steps, are_passed=True))
+    routing.route(session, routes_meanwhile(session.spec.services, steps, are_passed=True))
 
 
 def _start(session: Session, tried: Sequence[Save], begun: list[Save]) -> None:

@@ -114,8 +114,8 @@ def follow(session: Session, service: Source, lines: int) -> Iterator[list[LogLi
     _warn(session, commands.choose(session).absent.values())
     warned: set[str] = set()
     last: int | None = lines
-    while True:
-        entries, silent = _fetch(session.clear_cache(), service, lines, places)
+    for _ in session.rounds():
+        entries, silent = _fetch(session, service, lines, places)
         _warn(session, [error for name, error in silent.items() if name not in warned])
         warned = set(silent)
         yield merged(entries, last)

@@ -139,11 +139,11 @@ def apply_saved(session: Session, steps: Sequence[Step]) -> None:
     result = _execute(session, steps)
     for step in steps:
         if isinstance(step, Add | Restore | Switch) or (isinstance(step, Change) and not step.stays_stopped):
-            running.require_running(result.session, result.status, step.subject)
+            running.require_running(session, result.status, step.subject)
 
 
 def apply_wanted(goal: Goal, session: Session, steps: Sequence[Step]) -> None:
-    reconcile.require_running(_execute(session, steps), [service.id for service in goal.services])
+    reconcile.require_running(session, _execute(session, steps), [service.id for service in goal.services])
 
 
 def _blocked(session: Session) -> set[str]:

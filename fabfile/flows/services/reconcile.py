@@ -5,6 +5,7 @@ A command or a phase states its Goal, core/releases/plan.py turns that into step
 
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import contextmanager
+from copy import copy
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 
@@ -47,7 +48,6 @@ class Result:
     """The steps that were taken, and the cluster after them."""
 
     steps: Sequence[Step]
-    session: Session
     status: ClusterStatus
 
 
@@ -72,7 +72,7 @@ def begin(session: Session, steps: Sequence[Step]) -> None:
 
 def rehearse(session: Session, steps: Sequence[Step]) -> None:
     """In a dry run, leave the result of the steps for the commands that follow."""
-    session = _record(session, steps)
+    _record(session, steps)
     removed = [step.subject for step in of_kind(steps, Remove)]
     services = [step.service for step in of_kind(steps, Save)]
     _save_secrets(session, steps)
@@ -87,25 +87,25 @@ def execute(session: Session, steps: Sequence[Step]) -> Result:
     Raises ClusterError if one fails, after the deployments were undone.  Services that were only added or
     changed stay, whether they run or not: see require_running().
     """
-    before = session
+    before = copy(session)
     with _giving_up_on_error(session, steps):
         if any(_needs_latest_programs(step.service) for step in of_kind(steps, Save)):
             programs.install_programs(session)
-        session = _stage(session, steps)
-        session = _route(session, steps)
-        session = handover.execute(session, steps, _unsaved(steps))
-        session, status = _configure(session, steps)
+        _stage(session, steps)
+        _route(session, steps)
+        handover.execute(session, steps, _unsaved(steps))
+        status = _configure(session, steps)
         _restore(session, steps)
-        session = _switch(session, steps)
-        session = _correct(session, steps)
+        _switch(session, steps)
+        _correct(session, steps)
         _change_stopped(session, steps)
         if late := [step.service for step in of_kind(steps, Add) if step.is_late]:
-            session = _save(session, steps, late)
+            _save(session, steps, late)
             status = running.put(session, late)
 
     if of_kind(steps, Reroute):
         if set(routes_of(session.spec.services)) != set(planning.routes_meanwhile(before, steps)):
-            session = routing.route(session, routes_of(session.spec.services))
+            routing.route(session, routes_of(session.spec.services))
         routing.warn_of_certificates(session)
     if status is None or any(isinstance(step, Restore | Switch) for step in steps):
         status = quorum.require(session)
@@ -114,15 +114,14 @@ def execute(session: Session, steps: Sequence[Step]) -> Result:
         session.report.warn(sentence)
     proven = history.prove(session.spec, saved - set(_idle(status, saved)))
     if proven != session.spec:
-        session = session.save_spec(proven)
+        session.save_spec(proven)
     if of_kind(steps, Stage) or _manifest_differs(session, before):
         staging.prune(session)
-    return Result(steps, session, status)
+    return Result(steps, status)
 
 
-def require_running(result: Result, ids: Sequence[str]) -> None:
+def require_running(session: Session, result: Result, ids: Sequence[str]) -> None:
     """Wait for services to run.  Raises ClusterError with the reasons of those that do not."""
-    session = result.session
     status = result.status
     # Those that the steps have started were waited for already.
     started = {step.subject for step in result.steps if isinstance(step, Add | Change | Restore)}
@@ -160,8 +159,7 @@ def _giving_up_on_error(session: Session, steps: Sequence[Step]) -> Iterator[Non
         raise
     except ClusterError:
         if ids:
-            session = session.reload()
-            session = session.save_spec(history.settle(session.spec, ids, "failed"))
+            session.save_spec(history.settle(session.spec, ids, "failed"))
             staging.prune(session)
         raise
 
@@ -173,7 +171,7 @@ def _needs_latest_programs(service: Service) -> bool:
     )
 
 
-def _record(session: Session, steps: Sequence[Step]) -> Session:
+def _record(session: Session, steps: Sequence[Step]) -> None:
     """Save the deployments as pending."""
     spec = session.spec
     now = datetime.now(UTC).strftime("%Y-%m-%d %H:%M:%S")
@@ -182,16 +180,17 @@ def _record(session: Session, steps: Sequence[Step]) -> Session:
             spec = history.prove(spec, [step.subject])
         if step.content:
             spec = history.begin(spec, step.service, step.content, now, step.followers)
-    return session if spec == session.spec else session.save_spec(spec)
+    if spec != session.spec:
+        session.save_spec(spec)
 
 
-def _stage(session: Session, steps: Sequence[Step]) -> Session:
+def _stage(session: Session, steps: Sequence[Step]) -> None:
     """Give every node the releases and the secrets, and run the migrations.  No service changes."""
     services = [step.service for step in of_kind(steps, Stage)]
     if not services:
-        return session
+        return
     data_restore.restore(session, services)  # a migration may change the data
-    session = _record(session, steps)
+    _record(session, steps)
     unsaved = _unsaved(steps)
 
     title = listed([service.id for service in services])
@@ -206,19 +205,17 @@ def _stage(session: Session, steps: Sequence[Step]) -> Session:
         pending = history.with_status(session.spec, step.subject, "pending")
         deployment = staging.deployment_name(pending) if pending else keys.mark()
         staging.migrate(session, nodes, step.service, deployment, unsaved)
-    return session
 
 
-def _route(session: Session, steps: Sequence[Step]) -> Session:
+def _route(session: Session, steps: Sequence[Step]) -> None:
     """Give the nodes what leads clients to the services.  Former routes stay until the change has worked."""
     services = [step.service for step in of_kind(steps, Save)]
     addresses_in_use = {ip_of(service.address) for service in services if service.address}
-    if not of_kind(steps, Reroute):
-        return session
-    return routing.route(session, planning.routes_meanwhile(session, steps), addresses_in_use)
+    if of_kind(steps, Reroute):
+        routing.route(session, planning.routes_meanwhile(session, steps), addresses_in_use)
 
 
-def _configure(session: Session, steps: Sequence[Step]) -> tuple[Session, ClusterStatus | None]:
+def _configure(session: Session, steps: Sequence[Step]) -> ClusterStatus | None:
     """Add, change and remove services by one change of the cluster.  Returns its status after that change.
 
     They are saved first, so that the same command or `up` completes the change after an interruption.  If the
@@ -232,23 +229,23 @@ def _configure(session: Session, steps: Sequence[Step]) -> tuple[Session, Cluste
     staying = {service.id: service for service in (*session.spec.services, *services)}
     unrelated = interim.leaving([step.service for step in removals], list(staying.values()))
 
-    before = session
+    before = session.spec
     _save_secrets(session, _secrets_for(services, steps))
-    session = _save(session, steps, [*services, *unrelated])
+    _save(session, steps, [*services, *unrelated])
     status = None
-    former = list(before.spec.services)
+    former = list(before.services)
     if added or changed or leaving:
         former += planning.present(session).values()
         try:
             status = running.put(session, [*added, *changed], leaving)
         except ClusterError as error:
             if _was_refused(session, added, error):
-                before.save_spec(before.spec)
+                session.save_spec(before)
             raise
 
-    session = _save(session, steps, (), [step.subject for step in removals])
+    _save(session, steps, (), [step.subject for step in removals])
     addresses.release(session, former)
-    return session, status
+    return status
 
 
 def _is_saved_last(step: Save) -> bool:
@@ -289,7 +286,7 @@ def _restore(session: Session, steps: Sequence[Step]) -> None:
             switch.back(session, step.service)
 
 
-def _switch(session: Session, steps: Sequence[Step]) -> Session:
+def _switch(session: Session, steps: Sequence[Step]) -> None:
     """Switch the services that have worked, one at a time, then save them.  If one fails, all return."""
     begun: list[Service] = []
     try:
@@ -305,7 +302,7 @@ def _switch(session: Session, steps: Sequence[Step]) -> Session:
 
     _save_secrets(session, steps)
     stopped = [step.service for step in of_kind(steps, Change) if step.stays_stopped]
-    return _save(session, steps, [*begun, *stopped])
+    _save(session, steps, [*begun, *stopped])
 
 
 def _undo(session: Session, service_id: str) -> str:
@@ -324,10 +321,10 @@ def _undo(session: Session, service_id: str) -> str:
     return f"{service_id} has returned to {target}, and is {view.state}{place}"
 
 
-def _correct(session: Session, steps: Sequence[Step]) -> Session:
+def _correct(session: Session, steps: Sequence[Step]) -> None:
     """Save and switch the services that have no way back, such as those that have never worked."""
     services = [step.service for step in _switches(steps) if not step.may_undo]
-    session = _save(session, steps, services)
+    _save(session, steps, services)
     lines = []
     for service in services:
         try:
@@ -337,7 +334,6 @@ def _correct(session: Session, steps: Sequence[Step]) -> Session:
             lines.append(f"{service.id} keeps its new settings, since it has no working ones to return to")
     if lines:
         raise ClusterError(secrets.masked(session, "\n".join(lines), services))
-    return session
 
 
 def _change_stopped(session: Session, steps: Sequence[Step]) -> None:
@@ -356,7 +352,7 @@ def _save_secrets(session: Session, steps: Sequence[Step]) -> None:
 
 def _save(
     session: Session, steps: Sequence[Step], services: Sequence[Service], removed: Collection[str] = ()
-) -> Session:
+) -> None:
     """Save services with their releases as the current ones, and forget the removed ones, in one write."""
     by_id = {service.id: service for service in (*session.spec.services, *services)}
     spec = replace(session.spec, services=tuple(by_id[key] for key in by_id if key not in removed))
@@ -369,7 +365,8 @@ def _save(
             spec = history.activate(spec, step.release, former="rolled back")
     abandoned = [step.subject for step in of_kind(steps, GiveUp)]
     spec = history.settle(spec, [*complete, *abandoned, *removed], "interrupted")
-    return session if spec == session.spec else session.save_spec(spec)
+    if spec != session.spec:
+        session.save_spec(spec)
 
 
 def _manifest_differs(session: Session, before: Session) -> bool:
@@ -379,13 +376,13 @@ def _manifest_differs(session: Session, before: Session) -> bool:
 
 def prune_removed(session: Session, before: Session, ids: Collection[str]) -> None:
     """Delete the routes, releases and files of secrets of services that the specification no longer has."""
-    session = _save(session, (), (), ids)
+    _save(session, (), (), ids)
     if not any(node.running for node in session.members()):
         return
     routes = routes_of(session.spec.services)
     if routes != routes_of(before.spec.services):
         try:
-            session = routing.route(session, routes)
+            routing.route(session, routes)
         except ClusterError as error:
             session.report.warn(f"the proxy keeps their names until the next `up`: {error}")
     if _manifest_differs(session, before):

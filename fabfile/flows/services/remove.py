@@ -70,8 +70,8 @@ def _remove(session: Session, ids: Sequence[str]) -> None:
     changes.leave_services(session.spec.name, ids)
     # The definition is deleted first, so that no interruption leads to a new start.
     rest = tuple(service for service in session.spec.services if service.id not in ids)
-    before = session
-    session = session.save_spec(replace(session.spec, services=rest))
+    before = session.spec
+    session.save_spec(replace(session.spec, services=rest))
     changes.begin(*steps)
     if running:
         leaving = [present[service_id] for service_id in ids if service_id in present]
@@ -79,7 +79,7 @@ def _remove(session: Session, ids: Sequence[str]) -> None:
             services.put(session, [], leaving)
         except ClusterError:
             if not services.refused(session, ids):  # else only the answer was lost
-                before.save_spec(before.spec)
+                session.save_spec(before)
                 raise
-    addresses.release(session, [*before.spec.services, *present.values()])
-    reconcile.prune_removed(session, before, ids)
+    addresses.release(session, [*before.services, *present.values()])
+    reconcile.prune_removed(session, replace(session, spec=before), ids)

@@ -54,7 +54,7 @@ def require_possible(session: Session, routes: Sequence[Route]) -> None:
             raise UsageError([replace(problem, field="proxy_address") for problem in refusals])
 
 
-def route(session: Session, routes: Sequence[Route], reserved: Collection[str] = ()) -> Session:
+def route(session: Session, routes: Sequence[Route], reserved: Collection[str] = ()) -> None:
     """Let the proxy serve exactly those routes.  May be interrupted and repeated.
 
     `reserved`: the addresses of services that are not saved yet.
@@ -62,19 +62,18 @@ def route(session: Session, routes: Sequence[Route], reserved: Collection[str] =
     if routes and is_ec2(session.provider):
         session.provider.open_web_ports()
     delivery.deliver(session, routes)
-    session = _place_address(session, routes, reserved)
+    _place_address(session, routes, reserved)
     if acme.configure(session, names_of(routes)):
         delivery.synchronize(session)
-    return session
 
 
-def _place_address(session: Session, routes: Sequence[Route], reserved: Collection[str]) -> Session:
+def _place_address(session: Session, routes: Sequence[Route], reserved: Collection[str]) -> None:
     wanted = address.wanted(session.spec, routes)
     if wanted == AUTO:
         wanted = session.provider.unused_address(session.members(), {*session.spec.addresses, *reserved})
     former = session.spec.proxy_ip
     if wanted != former:
-        session = session.save_spec(replace(session.spec, proxy_ip=wanted))
+        session.save_spec(replace(session.spec, proxy_ip=wanted))
 
     resource = resource_id(wanted) if wanted else ""
     if address.configured(pacemaker.cib(session, session.running())) != resource:
@@ -82,7 +81,6 @@ def _place_address(session: Session, routes: Sequence[Route], reserved: Collecti
         with session.report.step(f"give the proxy the address {wanted}" if wanted else "remove its address"):
             configuration.change(session, put, running=[resource] if resource else ())
     addresses.release(session, [Service("proxy", "", address=former)])
-    return session
 
 
 def warn_of_certificates(session: Session) -> None:
@@ -181,7 +179,8 @@ def rehearse(session: Session, steps: Sequence[Step]) -> None:
 def apply(session: Session, steps: Sequence[Step]) -> None:
     routes = routes_of(session.spec.services)
     require_possible(session, routes)
-    warn_of_certificates(route(session, routes))
+    route(session, routes)
+    warn_of_certificates(session)
 
 
 PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply, rehearse=rehearse)

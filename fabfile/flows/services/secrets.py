@@ -58,9 +58,9 @@ def set_secret(session: Session, name: str, value: str = "", file: str = "") -> 
         changes.announce(*steps)
     restarted = _save(session, name, value)
     if steps:
-        receivers.update(session.reload())
+        receivers.update(session)
     if proxy_field and any(node.running for node in session.members()):
-        routing.PHASE.run(session.reload())
+        routing.PHASE.run(session)
     return restarted
 
 

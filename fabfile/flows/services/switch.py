@@ -204,8 +204,7 @@ def look(session: Session, service: Service) -> Activity:
 
     def ask() -> Activity | None:
         views = {}
-        session.known.answers = {}
-        for name, xml in session.answers(session.running(), _XML).items():
+        for name, xml in session.poll(session.running(), _XML).items():
             try:
                 views[name] = rolling.activity(xml, service)
             except ClusterError:
@@ -223,10 +222,11 @@ def look(session: Session, service: Service) -> Activity:
 
 def _surviving(session: Session, action: Callable[[], T]) -> T:
     """The result of an action that may be repeated, on another member if the first one is lost."""
-    for _ in range(_ATTEMPTS - 1):
+    for attempt in session.rounds():
         try:
             return action()
         except NodeError as error:
+            if attempt + 1 == _ATTEMPTS:
+                raise
             session.report.warn(f"{error}. Trying again")
-            session.clear_cache()
-    return action()
+    raise AssertionError("unreachable")

@@ -78,12 +78,12 @@ def start(session: Session, wanted: Sequence[Planned]) -> list[ServiceView]:
     _check_addresses(session, wanted)
     _check_programs(session, nodes, wanted)
     if surplus := _surplus(wanted):
-        session = shrink.remove(session, surplus)
+        shrink.remove(session, surplus)
     _publish_places(session, nodes, wanted)
     apply.apply(session, [item.service for item in wanted], keep_others=True)
     changes.begin()
     ids = {item.service.id for item in wanted}
-    return [view for view in views.overview(session.reload()) if view.id in ids]
+    return [view for view in views.overview(session) if view.id in ids]
 
 
 def _check_addresses(session: Session, wanted: Sequence[Planned]) -> None:

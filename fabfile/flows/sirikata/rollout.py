@@ -78,14 +78,15 @@ def roll_out(session: Session, release: Release) -> RolledOut:
     install_steps = (Step(name, f"install Sirikata {release.short}") for name in outdated_nodes)
     changes.begin(*install_steps, restart_steps)
     archives.supply(wanted, master)
-    wanted = wanted.save_spec(wanted.spec)
+    fallback = _without(session.spec, release)
+    session.save_spec(wanted.spec)
     if release != now or outdated_nodes:
-        _distribute(session, wanted, nodes, release)
+        _distribute(session, nodes, release, fallback)
     try:
-        restarted = _restart_outdated(wanted, release)
+        restarted = _restart_outdated(session, release)
     except _Broken as error:
-        raise ClusterError(f"{error}\n{_revert(session, release, error.ran)}") from error
-    archives.prune(wanted, master)
+        raise ClusterError(f"{error}\n{_revert(session, release, fallback, error.ran)}") from error
+    archives.prune(session, master)
     names = tuple(node.name for node in nodes)
     return RolledOut(now=release, before=before, nodes=names, restarted=restarted, absent=chosen.absent)
 
@@ -102,16 +103,16 @@ def _versions(session: Session, nodes: Sequence[Node]) -> dict[str, str]:
     return session.remote.fan_out(nodes, "check the installed version", ask)
 
 
-def _distribute(before: Session, session: Session, nodes: Sequence[Node], release: Release) -> None:
-    """Install it on every node.  If no node succeeds, the specification is restored."""
+def _distribute(session: Session, nodes: Sequence[Node], release: Release, fallback: ClusterSpec) -> None:
+    """Install it on every node.  If no node succeeds, the `fallback` is saved."""
     try:
         staging.stage(session, f"Sirikata {release.short}", [manifest.SIRIKATA])
     except NodeFailures as error:
         updated = [name for name, version in _versions(session, nodes).items() if version == release.sha256]
         if not updated:
-            spec = _without(before.spec, release)
-            staging.publish(session.save_spec(spec))
-            kept = releases.current(spec).short
+            session.save_spec(fallback)
+            staging.publish(session)
+            kept = releases.current(fallback).short
             raise ClusterError(f"{error}\nNothing changed: every node keeps Sirikata {kept}") from error
         session.report.warn(
             f"Sirikata {release.short} is installed on {', '.join(updated)}, for services that start there"
@@ -128,9 +129,8 @@ def _without(spec: ClusterSpec, release: Release) -> ClusterSpec:
     return spec
 
 
-def _revert(session: Session, broken: Release, ran: Sequence[Service]) -> str:
-    """Return all nodes and services to the version from before.  Returns the outcome as a sentence."""
-    spec = _without(session.spec, broken)
+def _revert(session: Session, broken: Release, spec: ClusterSpec, ran: Sequence[Service]) -> str:
+    """Return all nodes and services to the version of `spec`.  Returns the outcome as a sentence."""
     former = releases.current(spec)
     if not former.sha256:
         return f"Sirikata {broken.short} stays installed, since the cluster has no other version"
@@ -138,7 +138,7 @@ def _revert(session: Session, broken: Release, ran: Sequence[Service]) -> str:
     session.report.warn(f"Sirikata {broken.short} does not work. Returning to {former.short}")
     # A rollback that follows has nothing left to do, and must not go back further.
     session.store.update_state(rolling_back_to=former.sha256)
-    session = session.save_spec(spec)
+    session.save_spec(spec)
     try:
         staging.stage(session, f"Sirikata {former.short}", [manifest.SIRIKATA])
         _restart_reverted(session, ran)

@@ -17,7 +17,7 @@ from ..services import reconcile
 from ..session import Session
 
 
-def remove(session: Session, ids: Sequence[str]) -> Session:
+def remove(session: Session, ids: Sequence[str]) -> None:
     """Remove services.  Those that start after them stay stopped, until they are applied again.
 
     May be interrupted and repeated.  Raises ClusterError.
@@ -44,9 +44,11 @@ def remove(session: Session, ids: Sequence[str]) -> Session:
     changes.announce(*stops, *removals)
     unordered = replace(session.spec, services=tuple(services))
     if changes.active():
-        reconcile.rehearse(session.save_spec(unordered), removals)
-        return session.reload()
+        session.save_spec(unordered)
+        reconcile.rehearse(session, removals)
+        return
 
     dependents = [step.subject for step in stops]
     configuration.change(session, lambda cib: change.halt(cib, dependents), seconds=0)
-    return reconcile.execute(session.save_spec(unordered), removals).session
+    session.save_spec(unordered)
+    reconcile.execute(session, removals)

@@ -30,7 +30,7 @@ def check(session: Session, wanted: Software, node_type: str = "") -> None:
         raise UsageError(problems)
 
 
-def apply(session: Session, wanted: Software, steps: Sequence[Step], *, trial: bool) -> Session:
+def apply(session: Session, wanted: Software, steps: Sequence[Step], *, trial: bool) -> None:
     """Let Puppet apply the software on all running nodes, and save it.
 
     `trial`: first compile every catalog, and raise UsageError if that fails.  Raises NodeFailures if Puppet
@@ -39,12 +39,12 @@ def apply(session: Session, wanted: Software, steps: Sequence[Step], *, trial: b
     """
     spec = replace(session.spec, software=wanted)
     if not any(node.running for node in session.members()):
-        saved = session.save_spec(spec)
+        session.save_spec(spec)
         changes.begin(*steps)
         session.report.note(
             f"no node is running, so this is not checked yet. To apply it: fab up {spec.name}"
         )
-        return saved
+        return
 
     host.require(session)
     chosen = commands.choose(session)
@@ -66,11 +66,10 @@ def apply(session: Session, wanted: Software, steps: Sequence[Step], *, trial: b
             raise ClusterError(f"{error}\n{remedy}") from error
         raise
 
-    saved = session.save_spec(spec)
-    archives.prune(saved, host.find(saved))
+    session.save_spec(spec)
+    archives.prune(session, host.find(session))
     for absence in chosen.absent.values():
         session.report.warn(f"{absence}. It catches up when it is back")
-    return saved
 
 
 def _require_compiling(session: Session) -> None:

@@ -63,7 +63,7 @@ def remove(session: Session, name: str) -> None:
 
 def _change(session: Session, wanted: ClusterSpec, step: Step) -> None:
     steps = [] if wanted == session.spec else [step]
-    session = session.save_spec(wanted)
+    session.save_spec(wanted)
     changes.begin(*steps)
     machines = [] if session.unused else session.living()
     answers = _ask(session, [node for node in machines if node.running])

@@ -139,7 +139,8 @@ def formed(lab: Lab, **changes: Any) -> Session:
 def again(session: Session, lab: Lab) -> Session:
     """The cluster as the next command opens it."""
     cast(Any, session.provider).machines = [master(address=lab.address), *nodes(len(lab.members))]
-    return replace(session.clear_cache(), spec=session.store.spec())
+    session.list_machines()
+    return session
 
 
 def in_force(session: Session, lab: Lab) -> bool:
@@ -173,7 +174,7 @@ def test_it_goes_while_a_node_is_lost_and_the_other_keeps_its_quorum(fenced: lis
     lab.dead = {"node1"}
     puppet, node0, node1 = session.machines()
     cast(Any, session.provider).machines = [puppet, node0, replace(node1, state="stopped")]
-    assert device.change(replace(session, spec=session.store.spec()), "off") is None
+    assert device.change(session, "off") is None
     assert "two_node: 1" in lab.members["node0"].loaded
     assert fenced == [True, False], "of two nodes that both have quorum one is ahead, before they do"
 
@@ -271,7 +272,7 @@ def test_while_a_member_is_missing_nothing_is_changed() -> None:
     session = formed(lab)
     machines = session.machines()
     cast(Any, session.provider).machines = [*machines[:2], replace(machines[2], state="stopped")]
-    session.clear_cache()
+    session.list_machines()
     with pytest.raises(ClusterError, match="node1 is not online, and the quorum could be lost"):
         device.change(session, "own")
     assert not config.quorum_device(lab.members["node0"].loaded)
@@ -284,7 +285,7 @@ def test_half_of_four_nodes_keep_the_device_that_gives_them_their_quorum() -> No
     machines = session.machines()
     lost = [replace(node, state="stopped") for node in machines[3:]]
     cast(Any, session.provider).machines = [*machines[:3], *lost]
-    session.clear_cache()
+    session.list_machines()
     with pytest.raises(ClusterError, match="more than half of its 4 nodes must be online"):
         device.change(replace(session, spec=session.store.spec()), "off")
     assert in_force(session, lab)

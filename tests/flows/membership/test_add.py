@@ -1,9 +1,12 @@
 """A cluster that exists is to have another number of nodes."""
 
+from collections.abc import Sequence
+
 import pytest
 
 from fabfile.core.errors import NotFound, UsageError
 from fabfile.core.report import Silent
+from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.host import AdhocOptions, Host
 from fabfile.core.spec.request import new_request
 from fabfile.effects.store.store import Store
@@ -14,25 +17,31 @@ from tests.flows.fakes import FakeProvider, opened
 from tests.flows.simulated import Cluster
 
 
+def added(cluster: session.Session, count: int, hosts: Sequence[str] = ()) -> ClusterSpec:
+    add.nodes(cluster, count, hosts)
+    return cluster.spec
+
+
 def test_new_nodes_take_the_names_after_the_last() -> None:
     store = Store("demo")
     store.save_spec(spec(size=2, removed=(1,)))
-    wanted = add.enlarge(session.reading("demo", Silent()), 2).spec
+    add.enlarge(session.reading("demo", Silent()), 2)
+    wanted = store.spec()
     assert [*wanted.node_names] == ["node0", "node2", "node3", "node4"]
     assert store.spec() == wanted, "it is saved: `up` makes the nodes, also after an interruption"
 
 
 def test_what_was_requested_before_and_does_not_exist_yet_counts() -> None:
     lacking = opened(spec(size=3), nodes(2))
-    assert add.nodes(lacking, 1).spec.size == 3, "the same command again"
-    assert add.nodes(lacking, 2).spec.size == 4
-    assert add.nodes(opened(spec(size=3), []), 1).spec.size == 4, "all are down"
+    assert added(lacking, 1).size == 3, "the same command again"
+    assert added(lacking, 2).size == 4
+    assert added(opened(spec(size=3), []), 1).size == 4, "all are down"
 
 
 def test_a_host_that_joined_before_counts() -> None:
     own = spec("own", size=1, provider="adhoc", adhoc=AdhocOptions(hosts=(Host(host="db1"),)))
     session = opened(own, nodes(1), FakeProvider)
-    assert add.nodes(session, 1, ["db1"]).spec == own
+    assert added(session, 1, ["db1"]) == own
 
 
 def test_a_smaller_size_names_who_would_go_and_removes_none() -> None:

@@ -90,7 +90,6 @@ def test_an_instance_profile_is_saved_for_a_cluster_that_exists(lab: Laboratory)
     for profile, kept in (("", ""), ("web-nodes", "web-nodes"), ("", "web-nodes")):
         request = new_request(session.spec.name, {"ec2.instance_profile": profile})
         flows.settings.phase(flows.settings.requested(session, request)).run(session)
-        session = session.reload()
         assert session.spec.ec2.instance_profile == kept
         assert Store("web").spec() == session.spec
 
