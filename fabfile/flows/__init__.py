@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from . import fencing as fencing
     from . import inventory as inventory
     from . import local as local
+    from . import loop as loop
     from . import machines as machines
     from . import maintenance as maintenance
     from . import membership as membership

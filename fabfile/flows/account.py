@@ -4,45 +4,31 @@ Its own ones have its id in their names, by which `cluster.destroy` finds them.
 """
 
 import json
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
+from typing import Any
 
+from ..core.clusterfile.wanted import Wanted
 from ..core.ec2 import account
 from ..core.ec2.prices import total
 from ..core.ec2.rules import wanted_rules
 from ..core.errors import Preflight
-from ..core.preview import Step, of_kind
+from ..core.preview import Step
 from ..core.spec.cluster import ClusterSpec
 from ..core.spec.database import Database
 from ..core.spec.node import MASTER_INDEX, Role
 from ..core.spec.routes import HTTP, HTTPS
-from ..core.spec.service import Service
 from ..effects import changes
 from ..effects.providers import is_ec2, on_ec2
 from ..effects.providers.ec2 import checks, profiles, security_groups
 from ..effects.providers.ec2.api import partition
 from ..effects.providers.ec2.catalog import network
 from . import ec2
-from .phase import Phase
+from .phase import UNSTATED, Operation, Phase
 from .session import Session
 
 _UNFENCED = "run without an instance profile, and so without fencing"
-
-
-@dataclass(frozen=True, kw_only=True)
-class CreateGroup(Step):
-    ssh_from: str
-    opened: tuple[str, ...]
-
-
-@dataclass(frozen=True)
-class PutProfile(Step):
-    """Create the instance profile of the subject's name, or give its role the present policy."""
-
-
-@dataclass(frozen=True)
-class DropProfile(Step):
-    """Go without the instance profile, which this operator may not create."""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -61,8 +47,12 @@ class Facts:
     price: str = ""
 
 
-def phase(databases: Sequence[Database], services: Sequence[Service]) -> Phase[Facts]:
-    """The phase for a cluster that is to have those databases and services."""
+def phase(wanted: Wanted) -> Phase[Any]:
+    """Only a file says all that a cluster will need."""
+    if wanted.databases is None or wanted.services is None:
+        return UNSTATED
+    databases = wanted.databases
+    services = wanted.services.services
     has_domains = any(service.domains for service in services)
     opened = (f"{HTTP}/tcp", f"{HTTPS}/tcp") if has_domains else ()
 
@@ -86,56 +76,61 @@ def phase(databases: Sequence[Database], services: Sequence[Service]) -> Phase[F
             return replace(facts, price=_price(session))
         return facts
 
-    def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
-        steps: list[Step] = []
-        if facts.price:
-            steps.append(Step(spec.name, f"spend {facts.price} USD per hour on its machines"))
+    def put_profile(session: Session, name: str) -> None:
+        try:
+            profiles.ensure(on_ec2(session.provider).api, name, _policy(session, databases))
+        except profiles.Forbidden as error:
+            if not can_do_without_profile(session):
+                raise
+            _drop_profile(session, str(error))
+
+    def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
+        actions: dict[Step, Callable[[Session], None]] = {}
+        # The profile first: IAM has no trial calls, and its permissions are the likeliest to be missing.
         if facts.profile:
-            uses = (
-                "fence nodes",
-                "move addresses",
-                *(f"use s3://{place}" for place in account.buckets(databases)),
-            )
-            steps.append(PutProfile(facts.profile, "let the nodes have this instance profile", uses))
+            buckets = [f"use s3://{place}" for place in account.buckets(databases)]
+            uses = ("fence nodes", "move addresses", *buckets)
+            step = Step(facts.profile, "let the nodes have this instance profile", uses)
+            actions[step] = partial(put_profile, name=facts.profile)
         if facts.refusal:
-            steps.append(DropProfile(spec.name, _UNFENCED, (facts.refusal,)))
+            step = Step(spec.name, _UNFENCED, (facts.refusal,))
+            actions[step] = partial(_drop_profile, refusal=facts.refusal)
         if facts.ssh_from:
             rules = tuple(f"allow {rule}" for rule in wanted_rules("its members", [facts.ssh_from], opened))
-            name = account.own_name(spec)
-            steps.append(
-                CreateGroup(name, "create this security group", rules, ssh_from=facts.ssh_from, opened=opened)
-            )
-        return steps
+            step = Step(account.own_name(spec), "create this security group", rules)
+            actions[step] = partial(_create_group, ssh_from=facts.ssh_from, opened=opened)
 
-    def apply(session: Session, steps: Sequence[Step]) -> None:
-        provider = on_ec2(session.provider)
-        for step in steps:
-            session.report.note(f"{step.subject}: {step.action}")
-        session.store.update_state(account=True)
-        # The profile first: IAM has no trial calls, and its permissions are the likeliest to be missing.
-        for step in of_kind(steps, PutProfile):
-            try:
-                profiles.ensure(provider.api, step.subject, _policy(session, databases))
-            except profiles.Forbidden as error:
-                if not can_do_without_profile(session):
-                    raise
-                _drop_profile(session, str(error))
-        for dropped in of_kind(steps, DropProfile):
-            _drop_profile(session, dropped.details[0])
-        for group in of_kind(steps, CreateGroup):
-            vpc = network(provider.api, session.spec)[0].vpc
-            security_groups.ensure(
-                provider.api, group.subject, vpc=vpc, ssh_from=[group.ssh_from], opened=group.opened
-            )
-        provider.api.forget()
+        spending = (
+            [Step(spec.name, f"spend {facts.price} USD per hour on its machines")] if facts.price else []
+        )
+        steps = [*spending, *actions]
+        change = partial(_change, steps=steps, actions=list(actions.values()))
+        return [Operation(steps, change, rehearse=_end_before_launches)]
 
-    def rehearse(session: Session, steps: Sequence[Step]) -> None:
-        if session.unused:  # the launches cannot be tried yet
-            machines: list[tuple[Role, int]] = [("master", MASTER_INDEX)] if session.spec.own_master else []
-            machines += [("node", index) for index in session.spec.indexes]
-            changes.begin(*session.provider.launching(machines))
+    return Phase(gather=gather, plan=plan)
 
-    return Phase(gather=gather, plan=plan, apply=apply, rehearse=rehearse)
+
+def _change(session: Session, steps: Sequence[Step], actions: Sequence[Callable[[Session], None]]) -> None:
+    for step in steps:
+        session.report.note(f"{step.subject}: {step.action}")
+    session.store.update_state(account=True)
+    for action in actions:
+        action(session)
+    on_ec2(session.provider).api.forget()
+
+
+def _end_before_launches(session: Session) -> None:
+    """End a dry run, since launches cannot be tried without the group and the profile."""
+    if session.unused:
+        machines: list[tuple[Role, int]] = [("master", MASTER_INDEX)] if session.spec.own_master else []
+        machines += [("node", index) for index in session.spec.indexes]
+        changes.begin(*session.provider.launching(machines))
+
+
+def _create_group(session: Session, ssh_from: str, opened: Sequence[str]) -> None:
+    api = on_ec2(session.provider).api
+    vpc = network(api, session.spec)[0].vpc
+    security_groups.ensure(api, account.own_name(session.spec), vpc=vpc, ssh_from=[ssh_from], opened=opened)
 
 
 def _drop_profile(session: Session, refusal: str) -> None:

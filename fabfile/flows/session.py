@@ -32,6 +32,7 @@ _BATCH_TIMEOUT = 40
 # The fields of a specification on which the provider and the connections do not depend.
 _INDEPENDENT = (
     *("services", "databases", "types", "software", "releases", "quorum_device", "link"),
+    *("sirikata_url", "sirikata_sha256", "sirikata_before_url", "sirikata_before_sha256"),
     *("proxy_ip", "proxy_address", "acme", "acme_root", "certificates"),
 )
 

@@ -3,17 +3,16 @@
 It runs first, and once.  The later phases then boot new nodes, configure the second link, and so on.
 """
 
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 
-from ..core.clusterfile import plan as edits
+from ..core.clusterfile.plan import setting_steps
 from ..core.clusterfile.wanted import Wanted
 from ..core.corosync.device import OFF
 from ..core.ec2.account import own_name
 from ..core.errors import UsageError
-from ..core.preview import Step, of_kind
 from ..core.releases.plan import secret_step
-from ..core.releases.steps import SaveSecret
 from ..core.services.resize import grown, removal_problems, without
 from ..core.spec.capabilities import by_name
 from ..core.spec.cluster import ClusterSpec
@@ -25,7 +24,7 @@ from .corosync import link
 from .machines import access
 from .membership import add, device
 from .pacemaker import capabilities
-from .phase import Phase
+from .phase import Operation, Phase
 from .releases import secrets
 from .session import Session
 
@@ -86,27 +85,28 @@ def _withdraw(session: Session, target: ClusterSpec) -> None:
         capabilities.reconcile_capabilities(session, remaining)
 
 
+def _save(session: Session, target: ClusterSpec, new_secrets: Mapping[str, str], *, renews: bool) -> None:
+    if not is_unused(session):
+        if renews:
+            ec2.restart_lifetime(session, target.ec2.ttl)
+        if not changes.active():
+            _withdraw(session, target)
+    secrets.save(session, new_secrets)
+    session.save_spec(target)
+
+
 def phase(wanted: Wanted) -> Phase[list[str]]:
     """The facts are the names of the stored secrets."""
 
-    def plan(spec: ClusterSpec, stored: Sequence[str]) -> list[Step]:
+    def plan(spec: ClusterSpec, stored: Sequence[str]) -> list[Operation]:
+        target = wanted.settings or spec
+        renews = bool(target.ec2.ttl) and (wanted.renew_lifetime or target.ec2.ttl != spec.ec2.ttl)
         steps = list(wanted.undone)
-        steps += edits.setting_steps(spec, wanted.settings or spec, renew_lifetime=wanted.renew_lifetime)
+        steps += setting_steps(spec, target, renew_lifetime=renews)
         steps += [secret_step(name, value, replaces=name in stored) for name, value in wanted.secrets.items()]
-        return steps
+        save = partial(_save, target=target, new_secrets=wanted.secrets, renews=renews)
+        # A dry run saves to a copy of the home, where the later phases find the new settings.
+        return [Operation(steps, save, rehearse=save, predict=lambda spec: target)]
 
-    def apply(session: Session, steps: Sequence[Step]) -> None:
-        target = wanted.settings or session.spec
-        if not is_unused(session):
-            if of_kind(steps, edits.RestartLifetime):
-                ec2.restart_lifetime(session, target.ec2.ttl)
-            if not changes.active():
-                _withdraw(session, target)
-        secrets.save(session, {step.subject: step.value for step in of_kind(steps, SaveSecret)})
-        session.save_spec(target)
-
-    phase = Phase(gather=secrets.names, plan=plan, apply=apply)
-    # In a dry run, apply() saves to a copy of the home, where the later phases find the new settings.
-    return replace(
-        phase, rehearse=apply, forecast=phase.steps, predict=lambda spec, _: wanted.settings or spec
-    )
+    phase = Phase(gather=secrets.names, plan=plan, runs_once=True)
+    return replace(phase, forecast=phase.operations)

@@ -62,6 +62,7 @@ if TYPE_CHECKING:
     from ..flows.fencing.drill import Drill
     from ..flows.fencing.views import FencingStatus
     from ..flows.inventory import Inventory
+    from ..flows.loop import Loop
     from ..flows.node_types import Typed
     from ..flows.puppet.master import MasterResult
     from ..flows.services.deploy import Deployed, ReleaseView
@@ -69,7 +70,6 @@ if TYPE_CHECKING:
     from ..flows.session import Session
     from ..flows.sirikata.rollout import RolledOut
     from ..flows.status import Status
-    from ..flows.up import Run
     from ..flows.watch import Event
 
 P = ParamSpec("P")
@@ -219,7 +219,7 @@ class Cluster:
             self._define(wanted)
         with self._launch("up", force=force) as session:
             requested = flows.settings.requested(session, request, force=force, shrink=shrink)
-            return _status_after(flows.up.Run(session, requested, Consent(yes=shrink)))
+            return _status_after(flows.up.prepare(session, requested, Consent(yes=shrink)))
 
     # The cluster file
 
@@ -242,8 +242,8 @@ class Cluster:
         consent = Consent(yes=yes, delete_data=delete_data, confirm=confirm)
         self._open_for(file, delete_data=delete_data)
         with self._launch("up", force=True) as session:
-            run = flows.clusterfile.apply.apply(session, file, consent, added, force=force)
-            return flows.status.status(run.session)
+            flows.clusterfile.apply.apply(session, file, consent, added, force=force)
+            return flows.status.status(session)
 
     def plan(self, file: "ClusterFile") -> "FilePlan":
         """The steps of apply(), from the file and the live cluster; changes nothing."""
@@ -252,11 +252,9 @@ class Cluster:
         def compare() -> None:
             self._open_for(file)
             with self._change("plan") as session:
-                try:
-                    flows.clusterfile.apply.apply(session, file, Consent(), lambda *_: None, force=True)
-                except changes.Ended:
-                    # Afterwards, since the plan has asked all questions by one command.
-                    unmanaged.extend(flows.clusterfile.apply.unmanaged(session))
+                flows.clusterfile.apply.plan(session, file)
+                # Afterwards, since the plan has asked all questions by one command.
+                unmanaged.extend(flows.clusterfile.apply.unmanaged(session))
 
         return FilePlan(preview(compare).steps, name=self.name, unmanaged=tuple(unmanaged))
 
@@ -348,7 +346,9 @@ class Cluster:
 
     def _repair(self) -> list[str]:
         with self._launch("cluster.watch") as session:
-            return summary(flows.up.bring_up(flows.up.Run(session)).steps)
+            loop = flows.up.prepare(session)
+            flows.up.bring_up(loop)
+            return summary(loop.steps)
 
     def nodes(self) -> list[Node]:
         """The present nodes, by index, without the Puppet master."""
@@ -371,7 +371,7 @@ class Cluster:
         more machines than this host has resources for.
         """
         with self._launch("cluster.nodes.boot", force=force) as session:
-            return _status_after(flows.up.Run(session, timeout=timeout))
+            return _status_after(flows.up.prepare(session, timeout=timeout))
 
     def launch(self, *, force: bool = False) -> "Inventory":
         """Start every machine that does not run, without waiting.  Returns all machines."""
@@ -457,7 +457,7 @@ class Cluster:
         """
         with self._launch("cluster.nodes.add", force=force) as session:
             flows.membership.add.nodes(session, count, hosts, force=force)
-            return _status_after(flows.up.Run(session))
+            return _status_after(flows.up.prepare(session))
 
     def remove_node(self, index: int) -> "Status":
         """Remove a node for good, after its services have moved; its name is never used again.
@@ -466,7 +466,7 @@ class Cluster:
         """
         with self._change("cluster.nodes.remove") as session:
             flows.membership.remove.remove(session, index)
-            flows.postgresql.phase.PHASE.run(session)
+            flows.loop.take(session, flows.postgresql.phase.PHASE)
             return flows.status.status(session)
 
     def replace_node(
@@ -479,7 +479,7 @@ class Cluster:
         """
         with self._launch("cluster.nodes.replace") as session:
             flows.membership.replace.clear(session, index, host=host, instance_type=instance_type, disk=disk)
-            return _status_after(flows.up.Run(session))
+            return _status_after(flows.up.prepare(session))
 
     def change_release(self, release: str) -> "Status":
         """Replace all machines by machines of a newer Debian release, `trixie`.
@@ -489,7 +489,7 @@ class Cluster:
         """
         with self._launch("cluster.roll") as session:
             flows.membership.release.clear(session, release)
-            return _status_after(flows.up.Run(session))
+            return _status_after(flows.up.prepare(session))
 
     def roll(
         self,
@@ -1057,8 +1057,9 @@ class Cluster:
         return self._do("cluster.nodes.release", flows.machines.imports.release, index, user=user, pem=pem)
 
 
-def _status_after(run: "Run") -> "Status":
-    return flows.status.status(flows.up.bring_up(run).session)
+def _status_after(loop: "Loop") -> "Status":
+    flows.up.bring_up(loop)
+    return flows.status.status(loop.session)
 
 
 def overview(report: Report | None = None, config: "Config | None" = None) -> list[dict[str, Any]]:

@@ -16,6 +16,7 @@ from fabfile.core.spec.routes import Route, routes_of
 from fabfile.core.spec.service import Service
 from fabfile.effects.changes import DryRun
 from fabfile.effects.store.store import Store
+from fabfile.flows import loop
 from fabfile.flows.releases import phase as releases
 from fabfile.flows.services import apply, hosts, phase, routing
 from fabfile.flows.session import Session
@@ -54,9 +55,9 @@ class Site:
         return DryRun().preview(lambda: apply.apply(self.cluster.session, wanted)).steps
 
     def up(self) -> None:
-        releases.PHASE.run(self.cluster.session)
+        loop.take(self.cluster.session, releases.PHASE)
         self.route(self.cluster.session, routes_of(self.cluster.saved.services))
-        phase.PHASE.run(self.cluster.session)
+        loop.take(self.cluster.session, phase.PHASE)
 
     def route(self, session: Session, routes: Sequence[Route], *_: object) -> None:
         self.cluster.count_change()

@@ -20,6 +20,7 @@ from fabfile.core.spec.operators import Operator
 from fabfile.core.team.operators import with_operators
 from fabfile.flows import up
 from fabfile.flows.clusterfile import apply, text
+from fabfile.flows.loop import Loop
 from fabfile.flows.releases import phase as releases
 from fabfile.flows.services import deploy, secrets
 from fabfile.library.previews import preview
@@ -48,10 +49,11 @@ class Project:
 
     def up(self, **consent: Any) -> list[Step]:
         file = text.load(str(self.folder / "cluster.yaml"))
-        return apply.apply(self.cluster.session, file, Consent(**consent), print, force=True).steps
+        return apply.apply(self.cluster.session, file, Consent(**consent), print, force=True)
 
     def plan(self) -> list[Step]:
-        return list(preview(self.up).steps)
+        file = text.load(str(self.folder / "cluster.yaml"))
+        return list(preview(lambda: apply.plan(self.cluster.session, file)).steps)
 
     def state(self) -> object:
         """What the user can see, after a check that every process runs as its service is saved."""
@@ -74,13 +76,15 @@ class Project:
 
 @pytest.fixture
 def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Project]:
-    all_phases = up.phases
+    prepare = up.prepare
 
-    def phases(run: up.Run) -> list[Any]:
+    def without_machines(*args: Any, **options: Any) -> Loop:
         """The simulation has no machines to repair."""
-        return [phase for phase in all_phases(run) if phase.forecast or phase is releases.PHASE]
+        loop = prepare(*args, **options)
+        loop.phases = [phase for phase in loop.phases if phase.forecast or phase is releases.PHASE]
+        return loop
 
-    monkeypatch.setattr(up, "phases", phases)
+    monkeypatch.setattr(up, "prepare", without_machines)
     monkeypatch.setenv("TOKEN", "first")
     with deployments(tmp_path / "home") as cluster:
         cluster.session.store.update_state(certified=tuple(node.id for node in cluster.machines))

@@ -5,7 +5,6 @@ from typing import Any
 
 import pytest
 
-from fabfile.core.clusterfile.plan import node_removals
 from fabfile.core.corosync import config
 from fabfile.core.corosync.device import DeviceView
 from fabfile.core.corosync.status import MemberStatus
@@ -22,8 +21,9 @@ from fabfile.flows.fencing import phase as fencing
 from fabfile.flows.machines import names
 from fabfile.flows.machines import phase as machines
 from fabfile.flows.membership import phase as membership
-from fabfile.flows.membership import release, votes
+from fabfile.flows.membership import release, shrink, votes
 from fabfile.flows.pacemaker import capabilities
+from fabfile.flows.phase import Operation, steps_of
 from fabfile.flows.puppet import phase as puppet
 from fabfile.flows.services import network
 from fabfile.flows.services import phase as services
@@ -34,8 +34,8 @@ from .fakes import opened
 PAIR = spec(size=2)
 
 
-def lines(steps: list[Step]) -> list[str]:
-    return Preview(tuple(steps)).lines()
+def lines(operations: list[Operation]) -> list[str]:
+    return Preview(tuple(steps_of(operations))).lines()
 
 
 @pytest.mark.parametrize(
@@ -66,9 +66,8 @@ def test_stated_options_are_saved(
     monkeypatch.setattr(settings, "problems_of", lambda session, target: [])  # it asks the provider
     session = opened(spec(**existing))
     wanted = settings.requested(session, new_request("demo", stated), force=True, shrink=True)
-    assert (
-        lines([*settings.phase(wanted).steps(session), *node_removals(session.spec, wanted.leaving)]) == steps
-    )
+    removals = shrink.plan(session.spec, wanted.leaving)
+    assert lines(settings.phase(wanted).operations(session) + removals) == steps
 
 
 @pytest.mark.parametrize(
@@ -82,7 +81,7 @@ def test_stated_options_are_saved(
     ],
 )
 def test_machines_run_and_answer(facts: dict[str, Any], steps: list[str]) -> None:
-    assert lines(machines.plan(PAIR, machines.Facts(**facts))) == steps
+    assert lines(machines.plan(PAIR, machines.Facts(**facts), bring_back=print)) == steps
 
 
 MEMBER = MemberStatus(active=True, version=4, quorate=True, members=(1, 2))
@@ -120,7 +119,7 @@ FORMED = membership.Facts(
     ],
 )
 def test_all_nodes_are_members_with_the_same_configuration(facts: dict[str, Any], steps: list[str]) -> None:
-    assert lines(membership.plan(PAIR, replace(FORMED, **facts))) == steps
+    assert lines(membership.plan(PAIR, replace(FORMED, **facts), meanwhile=print)) == steps
 
 
 def test_hosts_files_have_all_names_and_may_have_others() -> None:
@@ -262,4 +261,5 @@ def test_an_unused_address_follows_the_network(address: str, facts: network.Fact
 )
 def test_services_are_compared_by_their_options(present: dict[str, Any], actions: list[str]) -> None:
     facts = services.Facts(planner.Goal(services=[service()]), planner.Facts(present=present))
-    assert [step.action for step in services.plan(spec(services=(service(),)), facts)] == actions
+    operations = services.PHASE.plan(spec(services=(service(),)), facts)
+    assert [step.action for step in steps_of(operations)] == actions

@@ -12,47 +12,53 @@ from fabfile.core.preview import Step
 from fabfile.core.result import Result
 from fabfile.core.spec.node import Node
 from fabfile.effects import changes
-from fabfile.flows import up
-from fabfile.flows.phase import Phase
+from fabfile.flows import loop, up
+from fabfile.flows.phase import Operation, Phase
 from fabfile.flows.session import Session
 from tests.builders import nodes, spec
 
 from .fakes import FakeRemote, opened
 
+Action = Callable[[Session], object]
 
-def adding(missing: list[str], then: Callable[[Session], object] = lambda session: None) -> Phase[Any]:
-    """A phase with a step for each item of the list, which it empties."""
 
-    def apply(session: Session, steps: Sequence[Step]) -> None:
-        missing.clear()
-        then(session)
-
+def acting(missing: list[str], action: Action) -> Phase[Any]:
+    """A phase with a step for each item of the list."""
     return Phase(
         gather=lambda session: missing,
-        plan=lambda spec, names: [Step(name, "add") for name in names],
-        apply=apply,
+        plan=lambda spec, names: [Operation([Step(name, "add") for name in names], action)],
     )
 
 
-def bring_up(session: Session) -> list[str]:
+def adding(missing: list[str], then: Action = lambda session: None) -> Phase[Any]:
+    """A phase whose action empties the list."""
+
+    def add(session: Session) -> None:
+        missing.clear()
+        then(session)
+
+    return acting(missing, add)
+
+
+def bring_up(session: Session, phases: list[Phase[Any]]) -> list[str]:
     """The subjects of the steps that `up` takes."""
-    return [step.subject for step in up.bring_up(up.Run(session)).steps]
+    running = loop.Loop(session, phases)
+    up.bring_up(running)
+    return [step.subject for step in running.steps]
 
 
 @pytest.fixture
 def phases(monkeypatch: pytest.MonkeyPatch) -> list[Phase[Any]]:
-    ordered: list[Phase[Any]] = []
-    monkeypatch.setattr(up, "phases", lambda run: ordered)
-    monkeypatch.setattr(up, "_SETTLE_TIMEOUT", 0)
-    return ordered
+    monkeypatch.setattr(loop, "_SETTLE_TIMEOUT", 0)
+    return []
 
 
 def test_phases_are_applied_in_order_and_a_second_run_changes_nothing(phases: list[Phase[Any]]) -> None:
     phases += [adding(["db"]), adding([]), adding(["web"])]
     session = opened(spec())
     session.store.update_state(certified=("node0",))
-    bring_up(session)
-    bring_up(session)
+    bring_up(session, phases)
+    bring_up(session, phases)
     assert session.report.notes == [
         "demo is up, after these steps:",
         "  db, web: add",
@@ -61,24 +67,24 @@ def test_phases_are_applied_in_order_and_a_second_run_changes_nothing(phases: li
 
 
 def test_the_summary_of_a_new_cluster_has_only_the_edits_of_its_user(phases: list[Phase[Any]]) -> None:
-    phases += [adding(["node0"]), replace(adding(["web"]), forecast=lambda session: [Step("web", "add")])]
+    phases += [adding(["node0"]), replace(adding(["web"]), forecast=lambda session: [])]
     session = opened(spec())
-    bring_up(session)
+    bring_up(session, phases)
     assert session.report.notes == ["demo is up, on 3 new nodes", "  web: add"]
 
 
 def test_a_phase_that_a_later_one_has_disturbed_is_applied_again(phases: list[Phase[Any]]) -> None:
     files = ["file"]
     phases += [adding(files), adding(["db"], then=lambda session: files.append("file"))]
-    assert bring_up(opened(spec())) == ["file", "db", "file"]
+    assert bring_up(opened(spec()), phases) == ["file", "db", "file"]
 
 
 def test_steps_that_remain_are_the_error_and_do_not_stop_later_phases(phases: list[Phase[Any]]) -> None:
     services = ["web"]
-    phases += [replace(adding(["device"]), apply=lambda session, steps: []), adding(services)]
+    phases += [acting(["device"], lambda session: None), adding(services)]
     session = opened(spec())
     with pytest.raises(ClusterError, match=r"These steps remain:\n  device: add\nCheck") as caught:
-        bring_up(session)
+        bring_up(session, phases)
     assert caught.value.exit_code == 1
     assert services == []
     assert session.report.notes == []
@@ -87,7 +93,7 @@ def test_steps_that_remain_are_the_error_and_do_not_stop_later_phases(phases: li
 def test_a_warning_does_not_make_it_fail(phases: list[Phase[Any]]) -> None:
     phases.append(replace(adding(["web"]), warnings=lambda spec, facts: ["no device"]))
     session = opened(spec())
-    bring_up(session)
+    bring_up(session, phases)
     assert session.report.warnings == ["no device"]
 
 
@@ -95,7 +101,7 @@ def test_a_dry_run_lists_the_steps_of_all_phases_and_applies_none(phases: list[P
     databases = ["db"]
     phases += [adding(databases), adding(["web"])]
     session = opened(spec())
-    assert changes.DryRun().preview(lambda: bring_up(session)).lines() == ["db: add", "web: add"]
+    assert changes.DryRun().preview(lambda: bring_up(session, phases)).lines() == ["db: add", "web: add"]
     assert databases == ["db"]
 
 
@@ -103,7 +109,7 @@ def test_each_phase_finds_the_specification_that_the_one_before_has_saved(phases
     links: list[str] = []
     phases.append(adding(["link"], then=lambda session: session.save_spec(spec(link="own"))))
     phases.append(adding(["web"], then=lambda session: links.append(session.spec.link)))
-    bring_up(opened(spec()))
+    bring_up(opened(spec()), phases)
     assert links == ["own"]
 
 
@@ -123,16 +129,15 @@ def test_the_questions_of_all_phases_take_one_command_for_each_machine(phases: l
             questions=lambda session, node: [question],
             gather=lambda session: session.ask(session.running(), question),
             plan=lambda spec, answers: [],
-            apply=lambda session, steps: [],
         )
 
     phases += [asking("uname"), asking("id"), asking("uname")]
-    bring_up(replace(opened(spec(), nodes(2)), remote=Remote()))
+    bring_up(replace(opened(spec(), nodes(2)), remote=Remote()), phases)
     assert commands == [("node0", ["uname", "id"]), ("node1", ["uname", "id"])]
 
 
 def test_databases_start_before_the_services_that_may_need_them() -> None:
-    ordered = up.phases(up.Run(opened(spec())))
+    ordered = up.prepare(opened(spec())).phases
     assert ordered.index(up.databases.PHASE) < ordered.index(up.services.PHASE)
 
 
@@ -141,29 +146,24 @@ def test_a_machine_that_is_slower_than_the_others_is_waited_for(phases: list[Pha
         def ask(self, nodes: Sequence[Node], question: Callable[[Node], Any]) -> dict[str, Any]:
             return super().ask(nodes, question) | {"node1": NodeError("node1", "is late")}
 
-    def plan(spec: object, answers: dict[str, Any]) -> list[Step]:
-        return [Step(name, "reach it") for name, error in answers.items() if error]
+    def plan(spec: object, answers: dict[str, Any]) -> list[Operation]:
+        return [Operation([Step(name, "reach it") for name, error in answers.items() if error], print)]
 
     question = Question("true", lambda result: None)
-    phases.append(
-        Phase(
-            gather=lambda session: session.ask(session.running(), question),
-            plan=plan,
-            apply=lambda session, steps: ["reached node1"],
-        )
-    )
-    assert bring_up(replace(opened(spec(), nodes(2)), remote=Remote())) == []
+    phases.append(Phase(gather=lambda session: session.ask(session.running(), question), plan=plan))
+    assert bring_up(replace(opened(spec(), nodes(2)), remote=Remote()), phases) == []
 
 
 def test_a_deletion_that_could_not_be_foreseen_needs_consent(phases: list[Phase[Any]]) -> None:
     strays = ["web"]
 
-    def plan(spec: object, names: list[str]) -> list[Step]:
-        return [Step(name, "remove", effect="delete") for name in names]
+    def plan(spec: object, names: list[str]) -> list[Operation]:
+        steps = [Step(name, "remove", effect="delete") for name in names]
+        return [Operation(steps, lambda session: strays.clear())]
 
     phases.append(replace(adding(strays), plan=plan))
     with pytest.raises(UsageError, match="needs a confirmation: web: remove"):
-        bring_up(opened(spec()))
+        bring_up(opened(spec()), phases)
     assert strays == ["web"]
 
 
@@ -176,5 +176,5 @@ def test_the_timeline_gets_the_steps_that_were_begun_and_not_those_of_inner_flow
 
     phases += [adding(["db"], then=fail), adding(["web"])]
     with changes.journal() as steps, pytest.raises(ClusterError, match="it broke"):
-        bring_up(opened(spec()))
+        bring_up(opened(spec()), phases)
     assert steps == [Step("db", "add")]

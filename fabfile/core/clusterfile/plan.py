@@ -1,13 +1,11 @@
 """The plan of a cluster file: its edits as steps."""
 
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Mapping
+from dataclasses import replace
 
-from ..postgresql import options as database_options
 from ..preview import Step
 from ..spec.capabilities import node_type
 from ..spec.cluster import CLUSTER_OPTIONS, ClusterSpec
-from ..spec.database import Database
 from ..spec.host import Host
 from ..spec.node import node_name
 from ..spec.options import as_text
@@ -15,44 +13,16 @@ from ..spec.software import Software
 from .keys import word
 
 
-@dataclass(frozen=True)
-class RestartLifetime(Step):
-    """Let the machines exist for the wanted time from now on."""
-
-
-@dataclass(frozen=True, kw_only=True)
-class PutDatabase(Step):
-    """Add a database, or change its options.  `is_lost`: it is known, but no machine has its data."""
-
-    database: Database
-    is_lost: bool = False
-
-
-@dataclass(frozen=True)
-class RestartDatabase(Step):
-    """Restart the servers of the subject, one at a time."""
-
-
-@dataclass(frozen=True, kw_only=True)
-class BackUp(Step):
-    place: str
-
-
-@dataclass(frozen=True, kw_only=True)
-class RemoveNode(Step):
-    index: int
-
-
 def setting_steps(existing: ClusterSpec, wanted: ClusterSpec, *, renew_lifetime: bool = False) -> list[Step]:
     """The steps to other options, more nodes, and other types, operators and receivers."""
-    steps: list[Step] = []
+    steps = []
     for key, option in CLUSTER_OPTIONS.items():
         before = option.value_in(existing)
         after = option.value_in(wanted)
         # Each operator has a private key of their own, and new nodes have a step each.
         is_silent = key == "ec2.pem" or (key == "size" and after > before)
         if key == "ec2.ttl" and after and (renew_lifetime or after != before):
-            steps.append(RestartLifetime(existing.name, f"restart its lifetime: {after}"))
+            steps.append(Step(existing.name, f"restart its lifetime: {after}"))
         elif after != before and not is_silent:
             values = f"{as_text(before) or '(unset)'} -> {as_text(after) or '(unset)'}"
             steps.append(Step(existing.name, f"change {word(option.name)}: {values}"))
@@ -117,59 +87,4 @@ def software_steps(name: str, before: Software, after: Software) -> list[Step]:
             steps.append(Step(kept.path, "no longer keep it"))
     if after.code_sha256 != before.code_sha256:
         steps.append(Step(name, f"{'apply' if after.code else 'no longer apply'} your Puppet code"))
-    return steps
-
-
-def database_steps(
-    known: Database | None, wanted: Database, *, is_lost: bool, pending: Sequence[str] = ()
-) -> list[Step]:
-    """`is_lost`: no machine has the data of a known database, and it has no backups.
-
-    `pending`: the settings that its servers apply only after a restart.
-    """
-    steps: list[Step] = []
-    details = (f"databases: {', '.join(wanted.databases)}",)
-    if known is None:
-        steps.append(PutDatabase(wanted.id, "add this PostgreSQL server", details, database=wanted))
-    elif is_lost:
-        action = "create it again, empty: no machine has its data"
-        steps.append(PutDatabase(wanted.id, action, details, consent="yes", database=wanted, is_lost=True))
-    elif differences := tuple(database_options.differences(known, wanted)):
-        same_server = replace(
-            known,
-            databases=wanted.databases,
-            roles=wanted.roles,
-            clients=wanted.clients,
-            extensions=wanted.extensions,
-        )
-        if database_options.differences(same_server, wanted):
-            action = "change its options, and restart its servers if they need it"
-            steps.append(PutDatabase(wanted.id, action, differences, "restart", database=wanted))
-        else:
-            steps.append(PutDatabase(wanted.id, "change its options", differences, database=wanted))
-    if pending and not is_lost and not any(step.effect == "restart" for step in steps):
-        action = "restart its servers for these settings"
-        steps.append(RestartDatabase(wanted.id, action, tuple(pending), "restart"))
-    if wanted.backup != (known.backup if known else ""):
-        steps.append(BackUp(wanted.id, f"back it up to {wanted.backup}", place=wanted.backup))
-    return steps
-
-
-def database_removals(existing: ClusterSpec, wanted: Sequence[Database]) -> list[Step]:
-    staying = {database.id for database in wanted}
-    action = "stop it, and delete its data on all nodes"
-    return [
-        Step(database_id, action, effect="delete", consent="delete_data")
-        for database_id in existing.database_ids
-        if database_id not in staying
-    ]
-
-
-def node_removals(existing: ClusterSpec, leaving: Sequence[int]) -> list[Step]:
-    steps: list[Step] = []
-    for index in leaving:
-        if index in existing.indexes:
-            end = f"release {existing.hosts[index]}" if existing.hosts else "terminate its machine"
-            action = f"move its services away, and {end}"
-            steps.append(RemoveNode(node_name(index), action, effect="delete", index=index))
     return steps

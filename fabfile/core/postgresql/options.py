@@ -49,11 +49,6 @@ def _normalized(database: Database) -> Database:
     return replace(database, settings=tuple(settings.items()))
 
 
-def absent(known: Database, entry: Database) -> set[str]:
-    """What an entry of a services file unsets by leaving it out.  The files of `--conf` stay."""
-    return removable(replace(known, files=())) - removable(entry) | {"port"}
-
-
 def problems(known: Database, given: Database) -> Iterator[Problem]:
     """The given options that an existing database cannot get."""
     if given.address not in ("auto", "", known.address):

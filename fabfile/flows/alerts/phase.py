@@ -1,7 +1,7 @@
 """The phase of alerts: Pacemaker wakes the monitors of the nodes, and these know the receivers."""
 
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
@@ -15,11 +15,10 @@ from ...core.templates import script
 from ...effects.store import log
 from ..facts import pacemaker
 from ..pacemaker import configuration
-from ..phase import Phase
+from ..phase import Operation, Phase
 from ..releases import secrets
 from ..session import Session
 
-_AGENT = "let Pacemaker report to the timeline"
 _CONFIGURE = "update the receivers of alerts"
 
 
@@ -80,22 +79,23 @@ def host_address(session: Session) -> str:
     return ""
 
 
-def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
-    steps = [] if facts.has_agent else [Step(spec.name, _AGENT)]
+def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
+    updates = [Step(name, _CONFIGURE) for name in outdated(spec, facts)]
+    reports = [] if facts.has_agent else [Step(spec.name, "let Pacemaker report to the timeline")]
+    return [Operation(updates, configure), Operation(reports, _put_agent)]
+
+
+def outdated(spec: ClusterSpec, facts: Facts) -> list[str]:
+    """The names of the nodes whose monitors have other receivers."""
     # The nodes keep their receivers, and a missing secret does not stop a repair.
     if settings.problems(spec, facts.secrets):
-        return steps
+        return []
     wanted = settings.digest(settings.render(spec, facts.secrets, facts.host))
-    return steps + [
-        Step(name, _CONFIGURE) for name, found in facts.monitors.items() if found.digest != wanted
-    ]
+    return [name for name, found in facts.monitors.items() if found.digest != wanted]
 
 
-def apply(session: Session, steps: Sequence[Step]) -> None:
-    if any(step.action == _CONFIGURE for step in steps):
-        configure(session)
-    if any(step.action == _AGENT for step in steps):
-        configuration.change(session, monitor.put_agent, seconds=0)
+def _put_agent(session: Session) -> None:
+    configuration.change(session, monitor.put_agent, seconds=0)
 
 
 def configure(session: Session) -> None:
@@ -120,4 +120,4 @@ def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
     ]
 
 
-PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply, warnings=warnings)
+PHASE = Phase(questions=questions, gather=gather, plan=plan, warnings=warnings)

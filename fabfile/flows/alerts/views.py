@@ -112,7 +112,7 @@ def try_out(session: Session, receiver_id: str = "") -> list[Trial]:
     if problems := settings.problems(spec, facts.secrets):
         raise UsageError(problems)
     installed = all(found.installed for found in facts.monitors.values())
-    if phase.plan(spec, facts) or not (facts.monitors and installed):
+    if phase.outdated(spec, facts) or not (facts.monitors and installed):
         raise ClusterError(f"the nodes do not have these receivers yet. To update them: fab up {spec.name}")
     sender = monitor.latest(facts.monitors).sender
     if sender not in facts.monitors:

@@ -4,6 +4,7 @@ from ...core.clusterfile.read import ClusterFile
 from ...core.consent import Consent
 from ...core.errors import Problem, UsageError
 from ...core.pacemaker import foreign
+from ...core.preview import Step
 from ...core.puppet import archives
 from ...core.report import Report
 from ...core.services import change
@@ -31,21 +32,32 @@ def require_new(file: ClusterFile, report: Report) -> None:
         raise file.error(problems)
 
 
-def apply(session: Session, file: ClusterFile, consent: Consent, added: Added, *, force: bool) -> up.Run:
-    """Make the cluster match a file, like up.bring_up().  `force`: allow more nodes than this host bears."""
+def plan(session: Session, file: ClusterFile) -> None:
+    """In a dry run, announce the steps of apply()."""
+    stated = wanted.checked(session, file, force=True)
+    wanted.save_local_parts(session, stated)
+    with session.store.keeping_archives():
+        up.prepare(session, stated).rehearse()
+
+
+def apply(session: Session, file: ClusterFile, consent: Consent, added: Added, *, force: bool) -> list[Step]:
+    """Make the cluster match a file, like up.bring_up().  Returns the steps.
+
+    `force`: allow more nodes than this host bears.
+    """
     stated = wanted.checked(session, file, force=force)
     wanted.save_local_parts(session, stated)
-    run = up.Run(session, stated, consent, added=added)
+    loop = up.prepare(session, stated, consent, added=added)
     try:
         with session.store.keeping_archives():
-            up.bring_up(run)
+            up.bring_up(loop)
     except BaseException:
         # What the file has saved so far is no change by a command.
-        if run.steps:
+        if loop.steps:
             _finish(session)
         raise
     _finish(session)
-    return run
+    return loop.steps
 
 
 def _finish(session: Session) -> None:

@@ -1,7 +1,7 @@
 """The phase of fencing: it is on, with the provider's devices, unless it is unwanted or impossible."""
 
-from collections.abc import Sequence
 from dataclasses import dataclass
+from functools import partial
 
 from ...core.fencing import configuration
 from ...core.fencing.configuration import Configured
@@ -10,7 +10,7 @@ from ...core.pacemaker.status import ClusterStatus
 from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
 from ..facts import pacemaker
-from ..phase import Phase
+from ..phase import Operation, Phase
 from ..session import Session
 from . import setup
 
@@ -32,18 +32,22 @@ def gather(session: Session) -> Facts:
     return Facts(configured, setup.offered(session), pacemaker.look(session, nodes).found)
 
 
-def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
-    if facts.configured.others:
+def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
+    configured = facts.configured
+    if configured.others:
         return []  # another tool manages fencing
     if not spec.fencing:
-        return [Step(spec.name, "disable fencing")] if facts.configured.enabled else []
+        steps = [Step(spec.name, "disable fencing")] if configured.enabled else []
+        return [Operation(steps, partial(setup.disable, configured=configured))]
     if facts.offered.problems:
         return []  # the specification names no devices: see warnings()
-    if not configuration.has(facts.configured, facts.offered, spec.node_names):
-        return [Step(spec.name, "enable fencing")]
-    if facts.status is None:
-        return []
-    return [Step(device, "test the fence device, and start it") for device in _broken(facts.status)]
+
+    if configuration.has(configured, facts.offered, spec.node_names):
+        broken = _broken(facts.status) if facts.status else []
+        steps = [Step(device, "test the fence device, and start it") for device in broken]
+    else:
+        steps = [Step(spec.name, "enable fencing")]
+    return [Operation(steps, partial(setup.enable, configured=configured))]
 
 
 def _broken(status: ClusterStatus) -> list[str]:
@@ -53,14 +57,10 @@ def _broken(status: ClusterStatus) -> list[str]:
     return [device.id for device in status.devices if device.id not in status.working]
 
 
-def apply(session: Session, steps: Sequence[Step]) -> list[str]:
-    return setup.reconcile_fencing(session)
-
-
 def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
     if not facts.offered.problems:
         return []
     return [setup.warning(facts.configured, facts.offered.problems)]
 
 
-PHASE = Phase(questions=pacemaker.questions, gather=gather, plan=plan, apply=apply, warnings=warnings)
+PHASE = Phase(questions=pacemaker.questions, gather=gather, plan=plan, warnings=warnings)

@@ -47,6 +47,17 @@ def reconcile_fencing(session: Session, nodes: Sequence[Node] = ()) -> list[str]
     return _enable(session, nodes, configured, provided(session, nodes))
 
 
+def enable(session: Session, configured: core.Configured) -> None:
+    """Test the provider's devices on the running nodes, and let the cluster rely on them; else warn."""
+    nodes = session.running()
+    _enable(session, nodes, configured, provided(session, nodes))
+
+
+def disable(session: Session, configured: core.Configured) -> None:
+    """Let the cluster run without fencing."""
+    _switch_off(session, session.running(), configured)
+
+
 def retire(session: Session, members: Sequence[Node], joining: Sequence[Node]) -> None:
     """Before nodes join the running members, remove outdated devices, and wait until fencing has finished.
 

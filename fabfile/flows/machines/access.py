@@ -1,17 +1,11 @@
 """The phase of what local machines can reach: Debian's archive, and other systems if the user allows it."""
 
-from collections.abc import Sequence
-
 from ...core.preview import Step
 from ...core.spec.access import NetworkAccess
 from ...core.spec.cluster import ClusterSpec
 from ...effects.providers import is_local, provider_for
-from ..phase import Phase
+from ..phase import Operation, Phase
 from ..session import Session
-
-_SERVE = "serve Debian's archive to its machines"
-_OUTBOUND_ON = "turn outbound access on"
-_OUTBOUND_OFF = "turn outbound access off"
 
 
 def change_problems(session: Session, target: ClusterSpec) -> list[str]:
@@ -28,28 +22,27 @@ def gather(session: Session) -> NetworkAccess | None:
     return None
 
 
-def plan(spec: ClusterSpec, access: NetworkAccess | None) -> list[Step]:
-    """The steps from that access to the specified one."""
+def plan(spec: ClusterSpec, access: NetworkAccess | None) -> list[Operation]:
+    """The way from that access to the specified one; no machine restarts."""
     if access is None:
         return []
-    steps = []
+    operations = []
     if not access.archive:
-        steps.append(Step(spec.name, _SERVE))
-    if spec.outbound and access.outbound != "on":
-        steps.append(Step(spec.name, _OUTBOUND_ON))
-    if not spec.outbound and access.outbound != "off":
-        steps.append(Step(spec.name, _OUTBOUND_OFF))
-    return steps
+        operations.append(Operation([Step(spec.name, "serve Debian's archive to its machines")], _serve))
+    outbound = "on" if spec.outbound else "off"
+    if access.outbound != outbound:
+        operations.append(Operation([Step(spec.name, f"turn outbound access {outbound}")], _switch_outbound))
+    return operations
 
 
-def apply(session: Session, steps: Sequence[Step]) -> None:
-    """Take the steps; no machine restarts."""
+def _serve(session: Session) -> None:
     assert is_local(session.provider)
-    for step in steps:
-        if step == Step(session.spec.name, _SERVE):
-            session.provider.serve_archive()
-        else:
-            session.provider.reconcile_outbound()
+    session.provider.serve_archive()
 
 
-PHASE = Phase(gather=gather, plan=plan, apply=apply)
+def _switch_outbound(session: Session) -> None:
+    assert is_local(session.provider)
+    session.provider.reconcile_outbound()
+
+
+PHASE = Phase(gather=gather, plan=plan)

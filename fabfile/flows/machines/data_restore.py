@@ -18,7 +18,7 @@ from ...effects import changes
 from ...effects.files import archive
 from ...effects.files.saved import damage
 from ...effects.store import data as stored
-from ..phase import Phase
+from ..phase import Operation, Phase, needs_no_puppet
 from ..session import Session
 from . import data_removals
 
@@ -194,7 +194,7 @@ def gather(session: Session) -> Facts:
     return Facts(removals, live, unused)
 
 
-def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
+def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
     steps = []
     for service_id, removal in facts.removals.items():
         if not removal.archive:
@@ -204,7 +204,7 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
         else:
             action = "restore its data"
         steps.append(Step(service_id, action))
-    return steps
+    return [Operation(steps, partial(restore, services=spec.services), rehearse=require_present)]
 
 
 def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
@@ -217,10 +217,4 @@ def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
     return texts
 
 
-PHASE = Phase(
-    gather=gather,
-    plan=plan,
-    apply=lambda session, steps: restore(session, session.spec.services),
-    rehearse=lambda session, steps: require_present(session),
-    warnings=warnings,
-)
+PHASE = Phase(gather=gather, plan=plan, warnings=warnings, precedes_puppet=needs_no_puppet)

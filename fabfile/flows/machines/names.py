@@ -1,14 +1,15 @@
 """The phase of host names: /etc/hosts on each node lists all machines."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
+from functools import partial
 from typing import Any
 
 from ...core.look import Question
 from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
-from ..phase import Phase
+from ..phase import Operation, Phase
 from ..session import Session
 from . import hosts
 
@@ -44,19 +45,18 @@ def gather(session: Session) -> Facts:
     return Facts(wanted, session.answers(session.running(), _question(session)))
 
 
-def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
+def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
     steps = []
     for name, lines in facts.present.items():
         missing = tuple(line for line in facts.wanted if line not in lines)
         if missing:
             steps.append(Step(name, "repair /etc/hosts", missing))
-    return steps
+    return [Operation(steps, partial(_repair, names={step.subject for step in steps}))]
 
 
-def apply(session: Session, steps: Sequence[Step]) -> None:
-    names = {step.subject for step in steps}
+def _repair(session: Session, names: Collection[str]) -> None:
     nodes = [node for node in session.running() if node.name in names]
     hosts.write_names(session, nodes, session.living())
 
 
-PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply)
+PHASE = Phase(questions=questions, gather=gather, plan=plan)

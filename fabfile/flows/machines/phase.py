@@ -1,17 +1,20 @@
 """The phase of machines: each of them exists, runs and accepts SSH."""
 
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any
 
+from ...core.clusterfile.wanted import Wanted
 from ...core.errors import ClusterError
 from ...core.look import Question
 from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node, members
 from ..facts import pacemaker
-from ..phase import Phase
+from ..phase import Operation, Phase
 from ..session import Session
+from ..software import phase as software
 from . import boot
 
 _RESPONDS = Question("true", lambda result: None)
@@ -54,29 +57,30 @@ def gather(session: Session) -> Facts:
     return Facts(offline=[name for name in session.spec.node_names if name not in online])
 
 
-def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
-    if facts.error:
-        return [Step(spec.name, f"repair its machines, since {facts.error}")]
-    steps = list(facts.boots)
+def plan(spec: ClusterSpec, facts: Facts, *, bring_back: Callable[[Session], object]) -> list[Operation]:
+    steps = [Step(spec.name, f"repair its machines, since {facts.error}")] if facts.error else []
+    steps += facts.boots
     steps += [Step(name, "reach it") for name in facts.silent]
     steps += [Step(name, "check its machine and network") for name in facts.offline]
-    return steps
+    # A launch makes its checks, and ends the dry run.
+    return [Operation(steps, bring_back, rehearse=boot.check if facts.offline else boot.launch)]
 
 
-def rehearse(session: Session, steps: Sequence[Step]) -> None:
-    if gather(session).offline:
-        boot.check(session)
-    else:
-        boot.launch(session)  # makes its checks, and ends the dry run
+def phase(wanted: Wanted, timeout: float | None) -> Phase[Facts]:
+    """`timeout`: seconds for the machines to respond; the default depends on the provider."""
+
+    def bring_back(session: Session) -> None:
+        boot.boot(session, timeout=timeout, expected=_expected(session, wanted))
+
+    return Phase(questions=questions, gather=gather, plan=partial(plan, bring_back=bring_back))
 
 
-def phase(timeout: float | None, expected: Callable[[Session], ClusterSpec]) -> Phase[Facts]:
-    """`timeout`: seconds for the machines to respond; the default depends on the provider.
-
-    `expected`: the specification whose packages new nodes are going to need.
-    """
-
-    def apply(session: Session, steps: Sequence[Step]) -> None:
-        boot.boot(session, timeout=timeout, expected=expected(session))
-
-    return Phase(questions=questions, gather=gather, plan=plan, apply=apply, rehearse=rehearse)
+def _expected(session: Session, wanted: Wanted) -> ClusterSpec:
+    """The specification whose packages new nodes need: for a blank cluster, that of its file."""
+    spec = session.spec
+    if wanted.software is None or wanted.databases is None or wanted.services is None:
+        return spec
+    if not software.is_blank(session):
+        return spec
+    services = tuple(wanted.services.services)
+    return replace(spec, software=wanted.software, databases=tuple(wanted.databases), services=services)

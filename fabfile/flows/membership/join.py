@@ -15,7 +15,7 @@ from ..session import Session
 from . import add
 
 
-def make_members(session: Session, meanwhile: Callable[[Session], None]) -> list[str]:
+def make_members(session: Session, meanwhile: Callable[[], None]) -> list[str]:
     """Provision all nodes, and form, repair or enlarge their cluster.  Returns the changes.
 
     `meanwhile`: what new local nodes do while their Puppet server starts and their agents run.
@@ -65,7 +65,7 @@ def _enlarge(session: Session, nodes: Sequence[Node], joining: Sequence[Node]) -
 
 
 def _form_while_puppet_starts(
-    session: Session, nodes: Sequence[Node], meanwhile: Callable[[Session], None]
+    session: Session, nodes: Sequence[Node], meanwhile: Callable[[], None]
 ) -> list[str]:
     """Form a cluster of nodes whose image has Puppet's files: Java takes as long to start as all of this."""
     formation = Milestone()
@@ -83,7 +83,7 @@ def _form_while_puppet_starts(
         with formation.reaching():
             changed = form.form(session, nodes)
             changed += fencing.reconcile_fencing(session)
-        meanwhile(session)
+        meanwhile()
         return changed
 
     provision.place(session, nodes)

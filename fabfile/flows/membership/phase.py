@@ -2,6 +2,7 @@
 
 from collections.abc import Callable, Collection, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 from typing import Any
 
 from ...core.corosync.config import config_version
@@ -13,7 +14,7 @@ from ...core.spec.node import Node
 from ...effects import changes
 from ..corosync import distribute, transaction
 from ..facts import corosync, pacemaker
-from ..phase import Phase
+from ..phase import Operation, Phase
 from ..session import Session
 from . import join
 
@@ -60,7 +61,12 @@ def gather(session: Session) -> Facts:
     )
 
 
-def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
+def plan(spec: ClusterSpec, facts: Facts, *, meanwhile: Callable[[], None]) -> list[Operation]:
+    make_members = partial(join.make_members, meanwhile=meanwhile)
+    return [Operation(_steps(spec, facts), make_members, rehearse=_end_without_quorum)]
+
+
+def _steps(spec: ClusterSpec, facts: Facts) -> list[Step]:
     if facts.new:
         return [Step(name, "provision it, and make it a member") for name in facts.new]
     if facts.version is None:
@@ -90,16 +96,12 @@ def _corosync_action(name: str, facts: Facts) -> str:
     return ""
 
 
-def rehearse(session: Session, steps: Sequence[Step]) -> None:
+def _end_without_quorum(session: Session) -> None:
     status = pacemaker.look(session, session.members()).found
     if not (status and status.quorate and status.coordinator):
         changes.begin()  # later phases need Pacemaker's configuration
 
 
-def phase(meanwhile: Callable[[Session], None]) -> Phase[Facts]:
+def phase(meanwhile: Callable[[], None]) -> Phase[Facts]:
     """`meanwhile`: runs the later phases that new local nodes can take while their Puppet server starts."""
-
-    def apply(session: Session, steps: Sequence[Step]) -> list[str]:
-        return join.make_members(session, meanwhile)
-
-    return Phase(questions=questions, gather=gather, plan=plan, apply=apply, rehearse=rehearse)
+    return Phase(questions=questions, gather=gather, plan=partial(plan, meanwhile=meanwhile))

@@ -14,7 +14,7 @@ from ...effects.providers import is_local, provider_for
 from ..facts import pacemaker
 from ..machines import data_restore, terminate
 from ..pacemaker import configuration, quorum, settling
-from ..phase import Phase
+from ..phase import Operation, Phase, needs_no_puppet
 from ..session import Session
 
 # Pacemaker's configuration, until the new machines have it: the same command, or `up`, continues.
@@ -117,8 +117,8 @@ def gather(session: Session) -> bool:
     return session.store.secret(KEPT) is not None
 
 
-def plan(spec: ClusterSpec, waiting: bool) -> list[Step]:
-    return [Step(spec.name, "restore Pacemaker's configuration")] if waiting else []
+def plan(spec: ClusterSpec, waiting: bool) -> list[Operation]:
+    return [Operation([Step(spec.name, "restore Pacemaker's configuration")], restore)] if waiting else []
 
 
-PHASE = Phase(gather=gather, plan=plan, apply=lambda session, steps: restore(session))
+PHASE = Phase(gather=gather, plan=plan, precedes_puppet=needs_no_puppet)

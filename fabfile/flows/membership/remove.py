@@ -11,6 +11,7 @@ from ...core.spec.routes import routes_of
 from ...core.spec.types import spanned
 from ...effects import changes
 from ...effects.providers import is_ec2
+from .. import loop
 from ..corosync import distribute, key
 from ..facts import patroni
 from ..fencing import setup as fencing
@@ -94,4 +95,4 @@ def _adapt_to_size(session: Session, name: str) -> None:
         delivery.deliver(session, routes)
     if patroni.running(session):
         etcd.reconcile_etcd(session)
-    votes.PHASE.run(session)
+    loop.take(session, votes.PHASE)

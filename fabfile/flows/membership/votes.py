@@ -1,6 +1,6 @@
 """The phase of votes: all members use the same tie-breaking rule, and the quorum device votes."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Mapping
 from dataclasses import dataclass
 
 from ...core.corosync.config import outdated
@@ -10,7 +10,7 @@ from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
 from ..corosync import distribute
 from ..facts import corosync
-from ..phase import Phase
+from ..phase import Operation, Phase
 from ..session import Session
 from . import device, roll
 
@@ -30,22 +30,18 @@ def gather(session: Session) -> Facts:
     return Facts(conf, corosync.known_statuses(session, nodes), corosync.quorum_device(session, nodes))
 
 
-def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
-    steps = []
+def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
+    restarts = []
     for name, status in facts.statuses.items():
         if status.active and outdated(facts.conf, tie_breaker=status.tie_breaker):
-            steps.append(
-                Step(name, "restart corosync, whose tie-breaking rule is outdated", effect="restart")
-            )
+            action = "restart corosync, whose tie-breaking rule is outdated"
+            restarts.append(Step(name, action, effect="restart"))
+    operations = [Operation(restarts, roll.restart_outdated_corosync)]
+
     if facts.device and len(facts.device.voting) != spec.size:
-        steps.append(Step(spec.name, f"set up a quorum device {described(spec)}"))
-    return steps
+        step = Step(spec.name, f"set up a quorum device {described(spec)}")
+        operations.append(Operation([step], device.reconcile_device))
+    return operations
 
 
-def apply(session: Session, steps: Sequence[Step]) -> list[str]:
-    changed = roll.restart_outdated_corosync(session)
-    changed += device.reconcile_device(session)
-    return changed
-
-
-PHASE = Phase(questions=corosync.questions, gather=gather, plan=plan, apply=apply)
+PHASE = Phase(questions=corosync.questions, gather=gather, plan=plan)

@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 from typing import Any
 
 from ...core.errors import ClusterError, Problem, UsageError
@@ -14,7 +15,7 @@ from ...core.report import listed
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.database import Database
 from ...core.spec.node import Node
-from ..phase import Phase
+from ..phase import Operation, Phase
 from ..session import Session
 
 _INSTALL_TIMEOUT = 900  # seconds; apt may wait ten minutes for a lock
@@ -24,14 +25,14 @@ _INSTALL_TIMEOUT = 900  # seconds; apt may wait ten minutes for a lock
 class Facts:
     """The exporters of a cluster.
 
-    nodes     the state of each node that responds, by name
-    silent    why the other running nodes do not respond, by name
-    roleless  the node of the primary of each database that lacks the exporter's role, by its id
+    nodes         the state of each node that responds, by name
+    silent        why the other running nodes do not respond, by name
+    lacking_role  the node of the primary of each database that lacks the exporter's role, by its id
     """
 
     nodes: Mapping[str, State] = field(default_factory=dict)
     silent: Mapping[str, ClusterError] = field(default_factory=dict)
-    roleless: Mapping[str, str] = field(default_factory=dict)
+    lacking_role: Mapping[str, str] = field(default_factory=dict)
     members: Sequence[Node] = ()
 
 
@@ -59,22 +60,29 @@ def gather(session: Session) -> Facts:
         *roles.values(),
     )
 
-    roleless = {}
+    lacking_role = {}
     for database_id, question in roles.items():
         for name, lacks_role in session.answers(running, question).items():
             if lacks_role:
-                roleless[database_id] = name
+                lacking_role[database_id] = name
     return Facts(
         nodes={name: answer for name, answer in answers.items() if isinstance(answer, State)},
         silent={name: answer for name, answer in answers.items() if isinstance(answer, ClusterError)},
-        roleless=roleless,
+        lacking_role=lacking_role,
         members=session.members(),
     )
 
 
-def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
+def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
+    steps = _steps(spec, facts)
+    names = [name for name in facts.nodes if any(step.subject == name for step in steps)]
+    set_up = partial(_set_up, facts=facts, names=names)
+    return [Operation(steps, set_up, rehearse=partial(_require_possible, facts=facts))]
+
+
+def _steps(spec: ClusterSpec, facts: Facts) -> list[Step]:
     wanted = exporters.wanted(spec, facts.members)
-    steps = [Step(database_id, f"create the role {exporters.USER}") for database_id in facts.roleless]
+    steps = [Step(database_id, f"create the role {exporters.USER}") for database_id in facts.lacking_role]
     for name, node in facts.nodes.items():
         if missing := node.missing(wanted):
             steps.append(Step(name, "install exporters", tuple(missing)))
@@ -115,23 +123,21 @@ def _require_enforced_clients(session: Session) -> None:
         raise UsageError(Problem("", "metrics_clients", text))
 
 
-def rehearse(session: Session, steps: Sequence[Step]) -> None:
-    require_room(session.spec, gather(session))
+def _require_possible(session: Session, facts: Facts) -> None:
+    require_room(session.spec, facts)
     _require_enforced_clients(session)
 
 
-def apply(session: Session, steps: Sequence[Step]) -> None:
+def _set_up(session: Session, facts: Facts, names: Sequence[str]) -> None:
+    """Create the missing roles, and update the exporters of the nodes with those names."""
     spec = session.spec
-    facts = gather(session)
-    require_room(spec, facts)
-    _require_enforced_clients(session)
+    _require_possible(session, facts)
     running = {node.name: node for node in session.running()}
 
     for database in spec.databases:
-        if database.id in facts.roleless:
-            session.remote.sudo(running[facts.roleless[database.id]], state.role_script(database))
+        if database.id in facts.lacking_role:
+            session.remote.sudo(running[facts.lacking_role[database.id]], state.role_script(database))
 
-    names = [name for name in facts.nodes if any(step.subject == name for step in steps)]
     if names:
         action = "set up the exporters" if spec.metrics else "remove the exporters"
         nodes = [running[name] for name in names]
@@ -158,4 +164,4 @@ def _update(session: Session, node: Node, present: State) -> None:
     session.remote.sudo(node, switch, stdin=packed(exporters.files(idle, present.address)))
 
 
-PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply, rehearse=rehearse)
+PHASE = Phase(questions=questions, gather=gather, plan=plan)

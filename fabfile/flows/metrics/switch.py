@@ -8,7 +8,9 @@ from ...core.proxy import bundle
 from ...core.spec.options import as_text
 from ...core.spec.routes import routes_of
 from ...effects import changes
+from .. import loop
 from ..nodes import commands
+from ..phase import steps_of
 from ..services import routing
 from ..session import Session
 from . import phase
@@ -24,7 +26,7 @@ def switch(session: Session, *, on: bool) -> None:
     is_running = any(node.running for node in session.members())
     facts = phase.gather(replace(session, spec=spec)) if is_running else phase.Facts()
     phase.require_room(spec, facts)
-    steps = phase.plan(spec, facts)
+    steps = steps_of(phase.plan(spec, facts))
 
     if spec != session.spec:
         changes.announce(Step(spec.name, f"save the option metrics: {as_text(on)}"))
@@ -35,10 +37,9 @@ def switch(session: Session, *, on: bool) -> None:
         return
 
     chosen = commands.choose(session)
-    if steps:
-        phase.apply(session, steps)
+    loop.take(session, replace(phase.PHASE, gather=lambda session: facts))
     if bundle.is_needed(spec, routes_of(spec.services)):
-        routing.PHASE.run(session)
+        loop.take(session, routing.PHASE)
     if failures := {**chosen.absent, **facts.silent}:
         error = NodeFailures("metrics.on" if on else "metrics.off", failures, list(facts.nodes))
         error.add_note(f"the option is saved. To apply it to the remaining nodes: fab up {spec.name}")
@@ -53,7 +54,7 @@ def follow_databases(session: Session) -> None:
     if not session.spec.metrics or not any(node.running for node in session.members()):
         return
     try:
-        phase.PHASE.run(session)
+        loop.take(session, phase.PHASE)
     except ClusterError as error:
         session.report.warn(
             f"the exporters are not up to date (fab up {session.spec.name} repeats it): {error}"

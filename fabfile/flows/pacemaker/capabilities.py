@@ -1,14 +1,13 @@
 """The nodes' capabilities: copied from the specification to the cluster's configuration."""
 
-from collections.abc import Sequence
+from functools import partial
 
 from ...core.pacemaker import attributes
 from ...core.pacemaker.attributes import Capabilities, differences, parse_capabilities
-from ...core.preview import Step
 from ...core.spec.capabilities import by_name
 from ...core.spec.cluster import ClusterSpec
 from ..facts import pacemaker
-from ..phase import Phase
+from ..phase import Operation, Phase
 from ..session import Session
 from . import configuration
 
@@ -22,7 +21,7 @@ def reconcile_capabilities(session: Session, wanted: Capabilities) -> list[str]:
     present = {name: has for name, has in known.items() if name in wanted}
     changed = differences(wanted, present)
     if changed:
-        configuration.change(session, lambda cib: attributes.set_capabilities(cib, wanted), seconds=0)
+        _set(session, wanted)
     return [
         f"{name} {'now has' if gained else 'no longer has'} the capability {word}"
         for name, word, gained in changed
@@ -33,13 +32,14 @@ def gather(session: Session) -> Capabilities:
     return parse_capabilities(pacemaker.cib(session, session.running()))
 
 
-def plan(spec: ClusterSpec, present: Capabilities) -> list[Step]:
+def plan(spec: ClusterSpec, present: Capabilities) -> list[Operation]:
     wanted = by_name(spec)
-    return attributes.steps(wanted, {name: words for name, words in present.items() if name in wanted})
+    steps = attributes.steps(wanted, {name: words for name, words in present.items() if name in wanted})
+    return [Operation(steps, partial(_set, wanted=wanted))]
 
 
-def apply(session: Session, steps: Sequence[Step]) -> list[str]:
-    return reconcile_capabilities(session, by_name(session.spec))
+def _set(session: Session, wanted: Capabilities) -> None:
+    configuration.change(session, lambda cib: attributes.set_capabilities(cib, wanted), seconds=0)
 
 
-PHASE = Phase(questions=pacemaker.questions, gather=gather, plan=plan, apply=apply)
+PHASE = Phase(questions=pacemaker.questions, gather=gather, plan=plan)

@@ -22,6 +22,7 @@ from ...core.spec.routes import routes_of
 from ...core.spec.service_checks import AUTO
 from ...effects import changes, keys
 from ...effects.store import log
+from .. import loop
 from ..facts import backups, pacemaker
 from ..facts import postgresql as facts
 from ..metrics.switch import follow_databases
@@ -81,7 +82,7 @@ def add(
         facts.run(session, database, primary, "sql.sh", stdin=copies.statements(session, database))
     declared_extensions.create(session, database)
     if not database.ip:
-        routing.PHASE.run(session)
+        loop.take(session, routing.PHASE)
     follow_databases(session)
     passwords = stored | made if is_new else made
     return view, {role: password for role, password in passwords.items() if role != REPLICATOR}

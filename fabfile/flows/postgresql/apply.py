@@ -1,23 +1,24 @@
 """Apply a file of services and databases, and write it."""
 
-from collections.abc import Callable, Mapping
-from contextlib import suppress
+from collections.abc import Callable
 from dataclasses import replace
 
-from ...core.clusterfile.read import read_services
-from ...core.errors import UsageError
+from ...core.clusterfile.read import ClusterFile, read_services
+from ...core.clusterfile.wanted import Wanted
+from ...core.consent import Consent
+from ...core.errors import Problem
 from ...core.postgresql import file, options
-from ...core.postgresql.status import DatabaseView
 from ...core.services.difference import Plan
 from ...core.spec.database import Database
 from ...effects import changes
 from ...effects.files import surroundings
 from ...effects.files import text as files
+from ..loop import Loop
 from ..services import apply
 from ..session import Session
-from .add import add
-
-Added = Callable[[DatabaseView, Mapping[str, str]], None]
+from . import edits
+from . import phase as repairs
+from .edits import Added
 
 
 def apply_file(
@@ -30,29 +31,24 @@ def apply_file(
 ) -> Plan:
     """Run the databases of a file, and then exactly its services.
 
-    No database is removed.  `added` receives each new or changed one with its new passwords; otherwise like
-    services.apply.apply().  UsageError has the problems of the file with their lines.
+    No database is removed, and no server restarts.  `added` receives each new or changed database with its
+    new passwords; otherwise like services.apply.apply().  UsageError has the lines of the problems.
     """
     text = files.read_text(path)
     described = read_services(path, text, surroundings.of_file(path), session.spec, keep=keep_others)
     services = described.spec.services
     databases = described.spec.databases
+    loop = Loop(session, consent=Consent(yes=True), locate=described.error)
     if databases:
-        # Problems of the services are reported before anything changes.
-        new = [database for database in databases if database.id not in session.spec.database_ids]
-        planned = replace(session.spec, databases=(*session.spec.databases, *new))
-        apply.apply(replace(session, spec=planned), services, keep_others=keep_others, compare=True)
+        _require_valid(session, described, keep_others=keep_others)
+        wanted = Wanted(databases=[_with_lasting_options(session, entry) for entry in databases])
+        loop.phases = [repairs.PHASE, edits.additions(wanted, added, restarts=False)]
 
-    with changes.journal() as steps:
-        for database in databases:
-            try:
-                _put(session, database, added)
-            except UsageError as error:
-                if any(problem.subject != database.id for problem in error.problems):
-                    raise
-                raise described.error(error.problems) from error
-    if not changes.active():
-        changes.announce(*steps)
+    if changes.active():
+        with changes.journal() as steps:
+            loop.rehearse()
+    else:
+        steps = loop.take_once()
 
     def with_databases(plan: Plan) -> Plan:
         return replace(plan, others=(*steps, *plan.others))
@@ -63,13 +59,29 @@ def apply_file(
     return with_databases(plan)
 
 
-def _put(session: Session, database: Database, added: Added) -> None:
-    known = session.spec.database(database.id)
-    unset = options.absent(known, database) if known else set()
-    with suppress(changes.Ended):  # a dry run continues with the next one
-        view, passwords = add(session, database, unset=unset)
-        if known not in session.spec.databases:
-            added(view, passwords)
+def _require_valid(session: Session, described: ClusterFile, *, keep_others: bool) -> None:
+    """Raise UsageError with the problems of the databases or the services, before anything changes."""
+    problems: list[Problem] = []
+    new = []
+    for entry in described.spec.databases:
+        if known := session.spec.database(entry.id):
+            problems += options.problems(known, entry)
+        else:
+            new.append(entry)
+    planned = replace(session, spec=replace(session.spec, databases=(*session.spec.databases, *new)))
+    apply.apply(planned, described.spec.services, keep_others=keep_others, compare=True)
+    if problems:
+        raise described.error(problems)
+
+
+def _with_lasting_options(session: Session, entry: Database) -> Database:
+    """An entry with what a services file never removes: databases, the files of `--conf`, and backups."""
+    known = session.spec.database(entry.id)
+    if known is None:
+        return entry
+    conf = dict(known.files) | dict(entry.files)
+    databases = entry.databases or known.databases
+    return replace(entry, databases=databases, files=tuple(conf.items()), backup=known.backup)
 
 
 def export(session: Session) -> str:

@@ -1,24 +1,25 @@
 """The phases for the databases of a file: additions and changes before its services, removals after them."""
 
 from collections.abc import Callable, Mapping, Sequence
+from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
+from typing import Any
 
 from ...core import preinstall
-from ...core.clusterfile import plan as edits
 from ...core.clusterfile.edits import completed, unset
-from ...core.clusterfile.plan import BackUp, PutDatabase, RestartDatabase
 from ...core.clusterfile.wanted import Wanted
 from ...core.look import Question
-from ...core.postgresql import status
+from ...core.postgresql import options, status
 from ...core.postgresql.status import DatabaseView, Sight
-from ...core.preview import Step, of_kind
+from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.database import NO_ADDRESS, Database
 from ...core.spec.node import Node
 from ...core.spec.service import database_of
+from ...effects import changes
 from ..facts import pacemaker, postgresql
-from ..phase import Phase, edit
+from ..phase import UNSTATED, Operation, Phase, edit
 from ..session import Session
 from ..software import phase as software
 from . import add, backups, recovery, remove, restart, views
@@ -62,41 +63,82 @@ def _gather_early(session: Session) -> Facts:
     return gather(session) if pacemaker.cib_if_formed(session) else Facts()
 
 
-def plan(entries: Sequence[Database], spec: ClusterSpec, facts: Facts) -> list[Step]:
-    steps = []
+def plan(
+    spec: ClusterSpec, facts: Facts, *, entries: Sequence[Database], added: Added, restarts: bool = True
+) -> list[Operation]:
+    """`restarts`: whether servers restart for their settings; otherwise `added` also hears of changes."""
+    operations = []
     for entry in entries:
+        known = spec.database(entry.id)
         # Completed now, since new local machines may be in another network, with other addresses.
         wanted = completed(spec, entry)
-        pending = facts.pending.get(entry.id, ())
-        steps += edits.database_steps(
-            spec.database(entry.id), wanted, is_lost=entry.id in facts.lost, pending=pending
-        )
-    return steps
+        is_lost = entry.id in facts.lost
+        step = _put_step(known, wanted, is_lost=is_lost, restarts=restarts)
+        if step:
+            operations.append(_put(step, wanted, added, is_lost=is_lost, restarts=restarts))
+
+        pending = tuple(facts.pending.get(entry.id, ()))
+        if restarts and pending and not is_lost and not (step and step.effect):
+            step = Step(entry.id, "restart its servers for these settings", pending, "restart")
+            operations.append(Operation([step], partial(restart.restart, database_id=entry.id)))
+        if wanted.backup != (known.backup if known else ""):
+            back_up = partial(backups.backup, database_id=entry.id, to=wanted.backup)
+            operations.append(Operation([Step(entry.id, f"back it up to {wanted.backup}")], back_up))
+    return operations
 
 
-def apply(added: Added, session: Session, steps: Sequence[Step]) -> None:
-    for step in steps:
-        if isinstance(step, PutDatabase):
-            _put(session, step, added)
-        elif isinstance(step, RestartDatabase):
-            restart.restart(session, step.subject)
-        elif isinstance(step, BackUp):
-            backups.backup(session, step.subject, step.place)
+def _put_step(known: Database | None, wanted: Database, *, is_lost: bool, restarts: bool) -> Step | None:
+    details = (f"databases: {', '.join(wanted.databases)}",)
+    if known is None:
+        return Step(wanted.id, "add this PostgreSQL server", details)
+    if is_lost:
+        return Step(wanted.id, "create it again, empty: no machine has its data", details, consent="yes")
+    differences = tuple(options.differences(known, wanted))
+    if not differences:
+        return None
+
+    same_server = replace(
+        known,
+        databases=wanted.databases,
+        roles=wanted.roles,
+        clients=wanted.clients,
+        extensions=wanted.extensions,
+    )
+    if restarts and options.differences(same_server, wanted):
+        action = "change its options, and restart its servers if they need it"
+        return Step(wanted.id, action, differences, "restart")
+    return Step(wanted.id, "change its options", differences)
 
 
-def _put(session: Session, step: PutDatabase, added: Added) -> None:
-    known = session.spec.database(step.subject)
-    if step.is_lost:
-        session.save_spec(_without_releases(session.spec, step.subject))
-    # With a place for backups, a new database would be restored from there.
-    entry = replace(step.database, backup="")
-    view, passwords = add.add(session, entry, unset=unset(known, step.database) if known else ())
-    if passwords:
-        added(view, passwords)
+def _put(step: Step, database: Database, added: Added, *, is_lost: bool, restarts: bool) -> Operation:
+    """Add a database, or change its options.  `is_lost`: it is known, but no machine has its data."""
 
-    may_restart = step.effect == "restart" or known is None or step.is_lost
-    if may_restart and postgresql.view(session, views.find(session, step.subject)).restart:
-        restart.restart(session, step.subject)
+    def put(session: Session) -> None:
+        known = session.spec.database(database.id)
+        if is_lost:
+            session.save_spec(_without_releases(session.spec, database.id))
+        # With a place for backups, a new database would be restored from there.
+        entry = replace(database, backup="")
+        view, passwords = add.add(session, entry, unset=unset(known, database) if known else ())
+        if passwords or not restarts:
+            added(view, passwords)
+
+        may_restart = restarts and (step.effect == "restart" or known is None or is_lost)
+        if may_restart and postgresql.view(session, views.find(session, database.id)).restart:
+            restart.restart(session, database.id)
+
+    def predict(spec: ClusterSpec) -> ClusterSpec:
+        others = [other for other in spec.databases if other.id != database.id]
+        spec = replace(spec, databases=(*others, database))
+        return _without_releases(spec, database.id) if is_lost else spec
+
+    def rehearse(session: Session) -> None:
+        """Raise the refusals of a services file's database, and save it for the services that follow."""
+        if not restarts:
+            with changes.unannounced(), changes.journal(), suppress(changes.Ended):
+                put(session)
+
+    return Operation([step], put, rehearse=rehearse, predict=predict)
 
 
 def _without_releases(spec: ClusterSpec, database_id: str) -> ClusterSpec:
@@ -107,23 +149,16 @@ def _without_releases(spec: ClusterSpec, database_id: str) -> ClusterSpec:
     return replace(spec, services=tuple(services))
 
 
-def predict(spec: ClusterSpec, steps: Sequence[Step]) -> ClusterSpec:
-    for step in of_kind(steps, PutDatabase):
-        others = [database for database in spec.databases if database.id != step.subject]
-        spec = replace(spec, databases=(*others, step.database))
-        if step.is_lost:
-            spec = _without_releases(spec, step.subject)
-    return spec
-
-
-def additions(entries: Sequence[Database], added: Added) -> Phase[Facts]:
+def additions(wanted: Wanted, added: Added, *, restarts: bool = True) -> Phase[Any]:
+    if wanted.databases is None:
+        return UNSTATED
+    plan_entries = partial(plan, entries=wanted.databases, added=added, restarts=restarts)
     return Phase(
         questions=questions,
         gather=gather,
-        plan=partial(plan, entries),
-        apply=partial(apply, added),
-        forecast=lambda session: plan(entries, session.spec, _gather_early(session)),
-        predict=predict,
+        plan=plan_entries,
+        forecast=lambda session: plan_entries(session.spec, _gather_early(session)),
+        precedes_puppet=partial(can_precede_puppet, wanted=wanted),
     )
 
 
@@ -135,7 +170,7 @@ def can_precede_puppet(session: Session, wanted: Wanted) -> bool:
     """
     spec = session.spec
     entries = [completed(spec, entry) for entry in wanted.databases or ()]
-    if not software.is_blank(session) or spec.types or wanted.software != spec.software:
+    if not entries or not software.is_blank(session) or spec.types or wanted.software != spec.software:
         return False
     if any(entry.address == NO_ADDRESS for entry in entries):
         return False
@@ -144,9 +179,17 @@ def can_precede_puppet(session: Session, wanted: Wanted) -> bool:
     return all(answer is True for answer in answers.values())
 
 
-def removals(entries: Sequence[Database]) -> Phase[None]:
-    def drop(session: Session, steps: Sequence[Step]) -> None:
-        for step in steps:
-            remove.remove(session, step.subject, delete_data=True)
+def removals(entries: Sequence[Database] | None) -> Phase[None]:
+    return UNSTATED if entries is None else edit(partial(plan_removals, entries=entries))
 
-    return edit(partial(edits.database_removals, wanted=entries), drop)
+
+def plan_removals(spec: ClusterSpec, entries: Sequence[Database]) -> list[Operation]:
+    staying = {database.id for database in entries}
+    operations = []
+    for database_id in spec.database_ids:
+        if database_id not in staying:
+            action = "stop it, and delete its data on all nodes"
+            step = Step(database_id, action, effect="delete", consent="delete_data")
+            drop = partial(remove.remove, database_id=database_id, delete_data=True)
+            operations.append(Operation([step], drop))
+    return operations

@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import partial
 from typing import Any
 
 from ...core.look import Question
@@ -13,7 +14,7 @@ from ...core.spec.cluster import ClusterSpec
 from ...core.spec.database import Database
 from ...core.spec.node import Node
 from ..facts import pacemaker, patroni, postgresql
-from ..phase import Phase
+from ..phase import Operation, Phase
 from ..session import Session
 from . import copies, declared_extensions, placement, recovery, relaunch, servers
 
@@ -142,32 +143,48 @@ def _gather_database(session: Session, database: Database) -> DatabaseFacts:
     )
 
 
-def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
-    steps = _plan_etcd(spec, facts) if facts.databases else []
-    for database_id, database in facts.databases.items():
-        if not database.converted:
-            steps.append(Step(database_id, "convert it to Patroni", effect="restart"))
-        for node in database.uninstalled:
-            steps.append(Step(node, f"install the packages of {database_id}"))
-        for node, paths in database.outdated.items():
-            steps.append(Step(node, f"configure its server of {database_id}", tuple(paths)))
-        for node in database.scored:
-            steps.append(Step(node, f"drop its permanent promotion score of {database_id}"))
-        if database.sticky:
-            steps.append(Step(database_id, "let its address leave a standby"))
-        if not database.started:
-            steps.append(Step(database_id, "start it"))
-        elif not database.configured:
-            steps.append(Step(database_id, "configure its Patroni"))
-        elif not database.led:
-            steps.append(Step(database_id, "wait for a primary"))
-        elif database.read_only:
-            steps.append(Step(database_id, "wait for a standby that confirms its writes"))
-        if database.uncreated:
-            steps.append(Step(database_id, "create its extensions", tuple(database.uncreated)))
-        if database.unpatched and database.restartable:
-            action = f"restart Patroni on {listed(database.unpatched)}, one at a time, to load its repairs"
-            steps.append(Step(database_id, action, effect="restart"))
+def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
+    databases = [database for database in spec.databases if database.id in facts.databases]
+    of_etcd = _plan_etcd(spec, facts) if databases else []
+    repairs = {database.id: _repairs(database.id, facts.databases[database.id]) for database in databases}
+    # Together, so that a database without a primary delays the start of no other one.
+    steps = [*of_etcd, *(step for own in repairs.values() for step in own)]
+    affected = [database for database in databases if of_etcd or repairs[database.id]]
+    operations = [Operation(steps, partial(_repair, databases=affected))]
+
+    for database in databases:
+        state = facts.databases[database.id]
+        if state.uncreated:
+            step = Step(database.id, "create its extensions", tuple(state.uncreated))
+            operations.append(Operation([step], partial(declared_extensions.create, database=database)))
+        if state.unpatched and state.restartable:
+            action = f"restart Patroni on {listed(state.unpatched)}, one at a time, to load its repairs"
+            step = Step(database.id, action, effect="restart")
+            operations.append(Operation([step], partial(relaunch.restart_outdated, database=database)))
+    return operations
+
+
+def _repairs(database_id: str, database: DatabaseFacts) -> list[Step]:
+    """The steps until a database takes writes, with a server on every node."""
+    steps = []
+    if not database.converted:
+        steps.append(Step(database_id, "convert it to Patroni", effect="restart"))
+    for node in database.uninstalled:
+        steps.append(Step(node, f"install the packages of {database_id}"))
+    for node, paths in database.outdated.items():
+        steps.append(Step(node, f"configure its server of {database_id}", tuple(paths)))
+    for node in database.scored:
+        steps.append(Step(node, f"drop its permanent promotion score of {database_id}"))
+    if database.sticky:
+        steps.append(Step(database_id, "let its address leave a standby"))
+    if not database.started:
+        steps.append(Step(database_id, "start it"))
+    elif not database.configured:
+        steps.append(Step(database_id, "configure its Patroni"))
+    elif not database.led:
+        steps.append(Step(database_id, "wait for a primary"))
+    elif database.read_only:
+        steps.append(Step(database_id, "wait for a standby that confirms its writes"))
     return steps
 
 
@@ -209,21 +226,15 @@ def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
     return lines
 
 
-def apply(session: Session, steps: Sequence[Step]) -> list[str]:
-    ids = gather(session).databases
-    databases = [database for database in session.spec.databases if database.id in ids]
-    changed = []
+def _repair(session: Session, databases: Sequence[Database]) -> None:
     for database in databases:
-        changed += copies.start(session, database)
+        copies.start(session, database)
         placement.drop_permanent_scores(session, database)
         placement.unstick_address(session, database)
-    restarting = {step.subject for step in steps if step.effect == "restart"}
     for database in databases:
         copies.wait(session, database)
+        # Only a primary can tell which are absent, and migrations need them.
         declared_extensions.create(session, database)
-        if database.id in restarting:
-            relaunch.restart_outdated(session, database)
-    return changed
 
 
-PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply, warnings=warnings)
+PHASE = Phase(questions=questions, gather=gather, plan=plan, warnings=warnings)

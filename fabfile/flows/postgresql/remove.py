@@ -7,6 +7,7 @@ from ...core.preview import Step
 from ...core.report import listed
 from ...core.spec.relations import needed_by
 from ...effects import changes
+from .. import loop
 from ..facts import backups, patroni
 from ..facts import postgresql as facts
 from ..metrics.switch import follow_databases
@@ -62,5 +63,5 @@ def remove(session: Session, database_id: str, *, delete_data: bool = False) -> 
     session.store.forget_secret(facts.key_of(database))
     session.store.forget_secret(patroni.server_secret(database))
     if nodes and not database.ip:
-        routing.PHASE.run(session)
+        loop.take(session, routing.PHASE)
     follow_databases(session)

@@ -10,7 +10,7 @@ from ...core.preview import Step
 from ...core.puppet.archives import subjects
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import MASTER_NAME, Node
-from ..phase import Phase
+from ..phase import Operation, Phase
 from ..session import Session
 from . import agents, archives, master, provision
 
@@ -52,22 +52,21 @@ def gather(session: Session) -> Facts:
     return Facts(master=differences, archives=missing, drift=drift, uncertified=uncertified)
 
 
-def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
+def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
     server = spec.puppet_master or MASTER_NAME
-    steps = []
-    if facts.master:
-        steps.append(Step(server, "configure the Puppet server", tuple(facts.master)))
-    steps += [Step(server, f"get the archive of {subject}") for subject in facts.archives]
-    steps += [Step(name, "get its certificate signed") for name in facts.uncertified]
+    on_master = [Step(server, "configure the Puppet server", tuple(facts.master))] if facts.master else []
+    on_master += [Step(server, f"get the archive of {subject}") for subject in facts.archives]
+
+    on_agents = [Step(name, "get its certificate signed") for name in facts.uncertified]
     for name, drift in facts.drift.items():
         details = (str(drift),) if isinstance(drift, ClusterError) else tuple(drift)
         if details:
-            steps.append(Step(name, "update it from its Puppet master", details))
-    return steps
+            on_agents.append(Step(name, "update it from its Puppet master", details))
+    return [Operation(on_master, provision.configure), Operation(on_agents, _run_agents)]
 
 
-def apply(session: Session, steps: Sequence[Step]) -> None:
-    provision.provision(session)
+def _run_agents(session: Session) -> None:
+    provision.apply(session, session.living())
 
 
-PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply)
+PHASE = Phase(questions=questions, gather=gather, plan=plan)

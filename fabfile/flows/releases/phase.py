@@ -14,7 +14,7 @@ from ...core.services import requirements
 from ...core.spec.capabilities import may_run
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import MASTER_NAME, Node
-from ..phase import Phase
+from ..phase import Operation, Phase
 from ..puppet import archives, host
 from ..session import Session
 from . import secrets, staging
@@ -74,13 +74,13 @@ def gather(session: Session) -> Facts:
     )
 
 
-def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
+def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
     steps = []
     if not facts.published:
         steps.append(Step(spec.puppet_master or MASTER_NAME, "get the list of releases and secrets"))
     for name, needs in facts.lacking.items():
         steps += [Step(name, f"stage the {need}") for need in needs]
-    return steps
+    return [Operation(steps, _stage)]
 
 
 def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
@@ -92,7 +92,7 @@ def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
     ]
 
 
-def apply(session: Session, steps: Sequence[Step]) -> None:
+def _stage(session: Session) -> None:
     subjects = [manifest.SIRIKATA, *map(manifest.subject, session.spec.services)]
     try:
         staging.stage(session, "releases and secrets", subjects)
@@ -112,4 +112,4 @@ def stage_before_joining(session: Session) -> list[str]:
     return [f"staged releases and secrets on {name}" for name in names]
 
 
-PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply, warnings=warnings)
+PHASE = Phase(questions=questions, gather=gather, plan=plan, warnings=warnings)

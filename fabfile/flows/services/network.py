@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import TypeVar
 
 from ...core.pacemaker import edit
@@ -12,7 +13,7 @@ from ...core.spec.database import Database
 from ...core.spec.service import Service
 from ...effects.providers import is_local
 from ..facts import pacemaker
-from ..phase import Phase
+from ..phase import Operation, Phase, needs_no_puppet
 from ..session import Session
 
 Owner = TypeVar("Owner", Service, Database)
@@ -39,7 +40,7 @@ def gather(session: Session) -> Facts:
     return Facts(nodes[0].address.rpartition(".")[0], resources)
 
 
-def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
+def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
     owners: list[Service | Database] = [*spec.databases, *spec.services]
     steps = []
     for owner in owners:
@@ -48,12 +49,11 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
             steps.append(Step(owner.id, f"change its address to {address}"))
     if (address := _in_network(spec.proxy_ip, facts)) != spec.proxy_ip:
         steps.append(Step(spec.name, f"change the proxy's address to {address}"))
-    return steps
+    save = partial(_save_addresses, facts=facts)
+    return [Operation(steps, save, rehearse=save)]
 
 
-def apply(session: Session, steps: Sequence[Step]) -> None:
-    facts = gather(session)
-
+def _save_addresses(session: Session, facts: Facts) -> None:
     def move(owners: Sequence[Owner]) -> tuple[Owner, ...]:
         return tuple(replace(owner, address=_in_network(owner.address, facts)) for owner in owners)
 
@@ -69,4 +69,4 @@ def _in_network(address: str, facts: Facts) -> str:
     return f"{facts.network}.{address.rpartition('.')[2]}"
 
 
-PHASE = Phase(questions=pacemaker.questions, gather=gather, plan=plan, apply=apply, rehearse=apply)
+PHASE = Phase(questions=pacemaker.questions, gather=gather, plan=plan, precedes_puppet=needs_no_puppet)

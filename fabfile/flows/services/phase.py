@@ -3,7 +3,7 @@
 Without a file, those are the saved ones: other services stay, and so do stops that a user has requested.
 """
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
@@ -24,33 +24,23 @@ from ...core.spec.service import Service
 from ...core.spec.service_checks import AUTO
 from ..facts import pacemaker, requirements
 from ..pacemaker import configuration, settling
-from ..phase import Phase
+from ..phase import Operation, Phase, needs_no_puppet, steps_of
 from ..session import Session
 from . import addresses, goals, planning, reconcile, routing, running
-
-
-@dataclass(frozen=True)
-class Relate(Step):
-    """Let the relations of a service name the promoted instance of a resource, instead of any."""
-
-
-@dataclass(frozen=True)
-class LimitInfluence(Step):
-    """Keep the failures of a service from moving the one whose node it shares."""
 
 
 @dataclass(frozen=True)
 class Facts:
     """The goal with its present addresses and versions of secrets, and the cluster's services.
 
-    roleless  the ids of those whose relations a standby satisfies
-    dragging  the ids of those whose failures would move another service
+    follow_any_replica  the ids of those whose constraints lack role=Promoted
+    move_others         the ids of those whose failures would move another service
     """
 
     goal: Goal
     services: planner.Facts
-    roleless: Sequence[str] = ()
-    dragging: Sequence[str] = ()
+    follow_any_replica: Sequence[str] = ()
+    move_others: Sequence[str] = ()
 
 
 def questions(session: Session, node: Node) -> list[Question[Any]]:
@@ -67,9 +57,9 @@ def _facts(session: Session, goal: Goal, cib: str) -> Facts:
     if not (cib and session.spec.services):
         return Facts(goal, services)
     # The phase of databases corrects their own constraints.
-    roleless = change.satisfied_by_standbys(cib).difference(session.spec.database_ids)
-    dragging = influence.limit(edit.parse(cib))
-    return Facts(goal, services, sorted(roleless), sorted(dragging))
+    follow_any_replica = change.satisfied_by_standbys(cib).difference(session.spec.database_ids)
+    move_others = influence.limit(edit.parse(cib))
+    return Facts(goal, services, sorted(follow_any_replica), sorted(move_others))
 
 
 def gather_saved(session: Session) -> Facts:
@@ -83,19 +73,20 @@ def gather_wanted(goal: Goal, session: Session) -> Facts:
     return _facts(session, goal, pacemaker.cib(session, session.running()))
 
 
-def forecast(goal: Goal, session: Session) -> list[Step]:
+def forecast(goal: Goal, session: Session) -> list[Operation]:
     """New addresses stay `auto`, since machines and databases get theirs first."""
     services = [with_known_address(session.spec, service) for service in goal.services]
     cib = pacemaker.cib_if_formed(session)
     facts = _facts(session, replace(goal, services=services), cib)
-    steps = plan(session.spec, facts)
+    operations = plan(session.spec, facts, execute=_reach)
+    steps = steps_of(operations)
     for sentence in advice.of_root(services):
         session.report.warn(sentence)
     if cib:
         _warn_of_probes(session, steps)
     if of_kind(steps, Reroute):
         routing.require_ports(session, planning.routes_meanwhile(session, steps))
-    return steps
+    return operations
 
 
 def _warn_of_probes(session: Session, steps: Sequence[Step]) -> None:
@@ -115,35 +106,46 @@ def with_known_address(spec: ClusterSpec, service: Service) -> Service:
     return service
 
 
-def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
-    steps: list[Step] = [
-        Relate(service_id, "relate it to the promoted copy") for service_id in facts.roleless
+def plan(
+    spec: ClusterSpec, facts: Facts, *, execute: Callable[[Session, Goal, Sequence[Step]], None]
+) -> list[Operation]:
+    relations = [
+        Step(service_id, "relate it to the promoted copy") for service_id in facts.follow_any_replica
     ]
-    for service_id in facts.dragging:
-        steps.append(LimitInfluence(service_id, "keep its failures from moving other services"))
-    return steps + planner.plan(spec, facts.goal, facts.services)
+    action = "keep its failures from moving other services"
+    limits = [Step(service_id, action) for service_id in facts.move_others]
+    batch = planner.plan(spec, facts.goal, facts.services)
+    return [
+        Operation(relations, _follow_promotions),
+        Operation(limits, _limit_influence),
+        Operation(batch, lambda session: execute(session, facts.goal, batch)),
+    ]
 
 
-def _execute(session: Session, steps: Sequence[Step]) -> reconcile.Result:
-    planning.require_possible(session, steps)
-    if of_kind(steps, Relate):
-        configuration.change(session, follow_promotions, seconds=settling.seconds_for(session.spec.services))
-    if of_kind(steps, LimitInfluence):
-        configuration.change(session, influence.limit, seconds=0)
-    return reconcile.execute(session, steps)
+def _follow_promotions(session: Session) -> None:
+    configuration.change(session, follow_promotions, seconds=settling.seconds_for(session.spec.services))
 
 
-def apply_saved(session: Session, steps: Sequence[Step]) -> None:
+def _limit_influence(session: Session) -> None:
+    configuration.change(session, influence.limit, seconds=0)
+
+
+def _restore(session: Session, goal: Goal, steps: Sequence[Step]) -> None:
+    """Take the steps to the saved services; those that they start have to run."""
     blocked = _blocked(session)
     steps = [step for step in steps if step.subject not in blocked]
-    result = _execute(session, steps)
+    planning.require_possible(session, steps)
+    result = reconcile.execute(session, steps)
     for step in steps:
         if isinstance(step, Add | Restore | Switch) or (isinstance(step, Change) and not step.stays_stopped):
             running.require_running(session, result.status, step.subject)
 
 
-def apply_wanted(goal: Goal, session: Session, steps: Sequence[Step]) -> None:
-    reconcile.require_running(session, _execute(session, steps), [service.id for service in goal.services])
+def _reach(session: Session, goal: Goal, steps: Sequence[Step]) -> None:
+    """Take the steps to the services of a file, all of which have to run."""
+    planning.require_possible(session, steps)
+    result = reconcile.execute(session, steps)
+    reconcile.require_running(session, result, [service.id for service in goal.services])
 
 
 def _blocked(session: Session) -> set[str]:
@@ -157,7 +159,12 @@ def _blocked(session: Session) -> set[str]:
     }
 
 
-PHASE = Phase(questions=questions, gather=gather_saved, plan=plan, apply=apply_saved)
+PHASE = Phase(
+    questions=questions,
+    gather=gather_saved,
+    plan=partial(plan, execute=_restore),
+    precedes_puppet=needs_no_puppet,
+)
 
 
 def phase(goal: Goal | None) -> Phase[Facts]:
@@ -167,7 +174,6 @@ def phase(goal: Goal | None) -> Phase[Facts]:
     return Phase(
         questions=questions,
         gather=partial(gather_wanted, goal),
-        plan=plan,
-        apply=partial(apply_wanted, goal),
+        plan=partial(plan, execute=_reach),
         forecast=partial(forecast, goal),
     )

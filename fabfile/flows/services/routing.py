@@ -23,7 +23,7 @@ from ...core.spec.service_checks import AUTO
 from ...effects.providers import is_ec2
 from ..facts import pacemaker
 from ..pacemaker import configuration
-from ..phase import Phase
+from ..phase import Operation, Phase
 from ..proxy import acme, certificates, delivery
 from ..puppet import host
 from ..session import Session
@@ -141,7 +141,7 @@ def gather(session: Session) -> Facts:
     )
 
 
-def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
+def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
     routes = routes_of(spec.services)
     master = spec.puppet_master or MASTER_NAME
     steps = [Step(spec.name, f"let its security group allow {rule}") for rule in facts.closed]
@@ -159,7 +159,8 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
         steps.append(Step(master, f"order and renew certificates: {acme_directory(spec.acme)}"))
     elif facts.client.installed and not facts.wanted_client:
         steps.append(Step(master, "no longer renew certificates"))
-    return steps
+    check = partial(require_possible, routes=routes)
+    return [Operation(steps, partial(_repair, routes=routes), rehearse=check)]
 
 
 def _node_action(node: State, wanted_bundle: str) -> str:
@@ -172,15 +173,10 @@ def _node_action(node: State, wanted_bundle: str) -> str:
     return "reload the proxy" if node.bundle != wanted_bundle else ""
 
 
-def rehearse(session: Session, steps: Sequence[Step]) -> None:
-    require_possible(session, routes_of(session.spec.services))
-
-
-def apply(session: Session, steps: Sequence[Step]) -> None:
-    routes = routes_of(session.spec.services)
+def _repair(session: Session, routes: Sequence[Route]) -> None:
     require_possible(session, routes)
     route(session, routes)
     warn_of_certificates(session)
 
 
-PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply, rehearse=rehearse)
+PHASE = Phase(questions=questions, gather=gather, plan=plan)

@@ -15,6 +15,7 @@ from ...core.spec.service_checks import secret_names
 from ...effects import changes, keys
 from ...effects.files.text import SECRET, expanded, read_secret
 from ...effects.store import log
+from .. import loop
 from ..alerts import receivers
 from ..proxy import certificates
 from ..releases import secrets
@@ -60,7 +61,7 @@ def set_secret(session: Session, name: str, value: str = "", file: str = "") -> 
     if steps:
         receivers.update(session)
     if proxy_field and any(node.running for node in session.members()):
-        routing.PHASE.run(session)
+        loop.take(session, routing.PHASE)
     return restarted
 
 

@@ -1,13 +1,14 @@
 """The phases for the software of a file: additions before its services, removals after them."""
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable
 from dataclasses import replace
+from functools import partial
+from typing import Any
 
 from ...core.clusterfile.plan import software_steps
-from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.software import Need, Software
-from ..phase import Phase, edit
+from ..phase import UNSTATED, Operation, Phase, edit
 from ..session import Session
 from . import change, needs
 
@@ -18,63 +19,62 @@ def is_blank(session: Session) -> bool:
     return not (session.store.state().certified or spec.services or spec.databases)
 
 
-def before_puppet(wanted: Software) -> Phase[bool]:
+def before_puppet(wanted: Software | None) -> Phase[Any]:
     """Give a blank cluster its packages and users, so that its first Puppet run is the only one.
 
     If that run fails, the cluster is still blank, and takes those of a corrected file.  Files and classes
     wait for `additions`, which compiles them first.
     """
+    if wanted is None:
+        return UNSTATED
     basics = Software(needs=tuple(need for need in wanted.needs if need.kind != "class"))
 
-    def plan(spec: ClusterSpec, blank: bool) -> list[Step]:
+    def plan(spec: ClusterSpec, blank: bool) -> list[Operation]:
         has_others = spec.software.files or spec.software.code or _classes(spec.software)
-        return software_steps(spec.name, spec.software, basics) if blank and not has_others else []
+        return _change(spec, basics, _save) if blank and not has_others else []
 
-    def apply(session: Session, steps: Sequence[Step]) -> None:
-        needs.require_installable(session, [need for need in basics.needs if need.kind == "package"])
-        session.save_spec(replace(session.spec, software=basics))
-
-    return Phase(
-        gather=is_blank,
-        plan=plan,
-        apply=apply,
-        forecast=lambda session: plan(session.spec, is_blank(session)),
-        predict=lambda spec, steps: replace(spec, software=basics),
-    )
+    phase = Phase(gather=is_blank, plan=plan)
+    return replace(phase, forecast=phase.operations)
 
 
 def _classes(software: Software) -> list[Need]:
     return [need for need in software.needs if need.kind == "class"]
 
 
-def additions(wanted: Software) -> Phase[None]:
+def additions(wanted: Software | None) -> Phase[None]:
     """Apply the wanted software.  Packages and users that it lacks stay, since services may use them."""
+    if wanted is None:
+        return UNSTATED
 
-    def target(known: Software) -> Software:
-        new = [need for need in wanted.needs if need not in known.needs]
-        staying = [need for need in known.needs if need in wanted.needs or need.kind != "class"]
-        return replace(wanted, needs=(*staying, *new))
+    def plan(spec: ClusterSpec) -> list[Operation]:
+        known = spec.software.needs
+        new = [need for need in wanted.needs if need not in known]
+        staying = [need for need in known if need in wanted.needs or need.kind != "class"]
+        return _change(spec, replace(wanted, needs=(*staying, *new)), _add)
 
-    return _phase(target, _add)
+    return edit(plan)
 
 
-def removals(wanted: Software) -> Phase[None]:
+def removals(wanted: Software | None) -> Phase[None]:
     """Remove the packages and users that the wanted software lacks."""
+    if wanted is None:
+        return UNSTATED
 
-    def target(known: Software) -> Software:
-        return replace(known, needs=tuple(need for need in known.needs if need in wanted.needs))
+    def plan(spec: ClusterSpec) -> list[Operation]:
+        staying = tuple(need for need in spec.software.needs if need in wanted.needs)
+        return _change(spec, replace(spec.software, needs=staying), _remove)
 
-    return _phase(target, _remove)
+    return edit(plan)
 
 
-def _phase(target: Callable[[Software], Software], save: Callable[[Session, Software], None]) -> Phase[None]:
-    def plan(spec: ClusterSpec) -> list[Step]:
-        return software_steps(spec.name, spec.software, target(spec.software))
+def _change(spec: ClusterSpec, target: Software, run: Callable[[Session, Software], None]) -> list[Operation]:
+    steps = software_steps(spec.name, spec.software, target)
+    return [Operation(steps, lambda session: run(session, target), predict=partial(replace, software=target))]
 
-    def apply(session: Session, steps: Sequence[Step]) -> None:
-        save(session, target(session.spec.software))
 
-    return edit(plan, apply, lambda spec, steps: replace(spec, software=target(spec.software)))
+def _save(session: Session, software: Software) -> None:
+    needs.require_installable(session, [need for need in software.needs if need.kind == "package"])
+    session.save_spec(replace(session.spec, software=software))
 
 
 def _add(session: Session, software: Software) -> None:

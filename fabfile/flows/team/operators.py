@@ -1,7 +1,8 @@
 """Add and revoke operators; and the phase in which all machines accept exactly their keys."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
+from functools import partial
 from typing import Any
 
 from ...core.errors import ClusterError, NotFound, UsageError, shown
@@ -15,7 +16,7 @@ from ...core.spec.operators import CREATOR, Operator, public_key
 from ...core.team.operators import actions, keys_script, with_operators
 from ...effects import changes
 from ...effects.files.text import read_text
-from ..phase import Phase
+from ..phase import Operation, Phase
 from ..session import Session
 
 # What each machine has to change, by its name.
@@ -67,7 +68,7 @@ def _change(session: Session, wanted: ClusterSpec, step: Step) -> None:
     changes.begin(*steps)
     machines = [] if session.unused else session.living()
     answers = _ask(session, [node for node in machines if node.running])
-    _correct(session, [node for node in machines if isinstance(answers.get(node.name), list)])
+    _correct(session, [name for name, answer in answers.items() if isinstance(answer, list)])
     if missed := [node.name for node in machines if not isinstance(answers.get(node.name), list)]:
         raise ClusterError(
             f"the change is saved, but {listed(missed)} did not respond and may accept the former keys. To"
@@ -83,10 +84,11 @@ def _ask(session: Session, machines: Sequence[Node]) -> dict[str, list[str] | Cl
     return session.ask(machines, lambda node: _question(session.spec, node))
 
 
-def _correct(session: Session, machines: Sequence[Node]) -> None:
+def _correct(session: Session, names: Collection[str]) -> None:
     def correct(node: Node) -> None:
         session.remote.sudo(node, keys_script(session.spec, node, "apply"))
 
+    machines = [node for node in session.living() if node.name in names] if names else []
     session.remote.fan_out(machines, "update the operators' keys", correct)
 
 
@@ -105,13 +107,9 @@ def gather(session: Session) -> Facts:
     }
 
 
-def plan(spec: ClusterSpec, facts: Facts) -> list[Step]:
-    return [Step(name, action) for name, differences in facts.items() for action in differences]
+def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
+    steps = [Step(name, action) for name, differences in facts.items() for action in differences]
+    return [Operation(steps, partial(_correct, names={step.subject for step in steps}))]
 
 
-def apply(session: Session, steps: Sequence[Step]) -> None:
-    names = list(dict.fromkeys(step.subject for step in steps))
-    _correct(session, [node for node in session.living() if node.name in names])
-
-
-PHASE = Phase(questions=questions, gather=gather, plan=plan, apply=apply)
+PHASE = Phase(questions=questions, gather=gather, plan=plan)

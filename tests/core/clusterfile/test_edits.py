@@ -13,6 +13,9 @@ from fabfile.core.services import difference
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.host import Host
 from fabfile.core.spec.service_options import WORDS
+from fabfile.flows.membership import shrink
+from fabfile.flows.phase import steps_of
+from fabfile.flows.postgresql import edits as databases
 
 from .files import KEY, OTHER_KEY, parsed
 
@@ -38,14 +41,13 @@ def outcome(before: Content, after: Content) -> str:
         has_lines = all(problem.startswith("cluster.yaml:") for problem in error.problems)
         return "refused" if has_lines else str(error)
 
-    known = {database.id: database for database in existing.databases}
     present = {service.id: service for service in existing.services}
-    steps = plan.setting_steps(existing, edited.grown) + plan.node_removals(existing, edited.leaving)
-    steps += plan.database_removals(existing, edited.databases)
+    steps = plan.setting_steps(existing, edited.grown)
+    steps += steps_of(shrink.plan(existing, edited.leaving))
+    steps += steps_of(databases.plan(existing, databases.Facts(), entries=edited.databases, added=print))
+    steps += steps_of(databases.plan_removals(existing, edited.databases))
     steps += plan.software_steps("demo", existing.software, file.spec.software)
     steps += difference.plan(file.spec.services, present, existing.services).steps()
-    for database in edited.databases:
-        steps += plan.database_steps(known.get(database.id), database, is_lost=False)
     return "applied" if steps else ""
 
 
@@ -275,7 +277,7 @@ def test_steps_that_delete_or_restart_are_marked() -> None:
     file = parsed(LOCAL | {"services": {"a": "/bin/other"}})
     present = {service.id: service for service in before.services}
     steps = difference.plan(file.spec.services, present, before.services).steps()
-    steps += plan.database_removals(before, file.spec.databases)
-    steps += plan.node_removals(before, edits(before, file).leaving)
+    steps += steps_of(databases.plan_removals(before, file.spec.databases))
+    steps += steps_of(shrink.plan(before, edits(before, file).leaving))
     effects = {step.subject: step.effect for step in steps}
     assert effects == {"a": "restart", "b": "delete", "db": "delete", "node3": "delete"}

@@ -5,6 +5,7 @@ from typing import Any
 
 import pytest
 
+from fabfile.core.clusterfile import edits
 from fabfile.core.postgresql import options
 from fabfile.core.spec.database import Database
 
@@ -39,7 +40,7 @@ def test_a_command_changes_only_what_it_names(
 
 
 def test_a_file_removes_the_options_that_it_lacks_but_no_data() -> None:
-    changed = options.merged(KNOWN, PLAIN, options.absent(KNOWN, PLAIN))
+    changed = options.merged(KNOWN, PLAIN, edits.unset(replace(KNOWN, files=()), PLAIN))
     assert changed == replace(KNOWN, port=5432, clients=(), settings=())
 
 

@@ -13,6 +13,7 @@ from fabfile.core.proxy import address
 from fabfile.core.proxy.acme import Client
 from fabfile.core.proxy.state import State
 from fabfile.core.services import change
+from fabfile.flows.phase import steps_of
 from fabfile.flows.services.routing import Facts, plan
 from tests.builders import nodes, service, spec
 
@@ -37,12 +38,14 @@ WHOLE = Facts(nodes={"node0": GOOD}, bundle="new", published="new", address="add
     ],
 )
 def test_each_difference_is_a_step(changes: dict[str, Any], actions: list[str]) -> None:
-    assert [step.action.partition(":")[0] for step in plan(SERVED, replace(WHOLE, **changes))] == actions
+    assert [
+        step.action.partition(":")[0] for step in steps_of(plan(SERVED, replace(WHOLE, **changes)))
+    ] == actions
 
 
 def test_a_cluster_without_a_domain_has_no_proxy() -> None:
-    assert plan(spec(), Facts()) == []
-    steps = plan(replace(SERVED, services=()), WHOLE)
+    assert steps_of(plan(spec(), Facts())) == []
+    steps = steps_of(plan(replace(SERVED, services=()), WHOLE))
     assert [step.action for step in steps] == ["remove the proxy", "remove the proxy's address"]
 
 

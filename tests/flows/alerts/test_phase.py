@@ -9,6 +9,7 @@ from fabfile.core.spec.alerts import Alert
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.flows.alerts import phase
 from fabfile.flows.alerts.phase import Facts
+from fabfile.flows.phase import steps_of
 from sirikata_node.events.settings import parse
 from tests.builders import spec
 
@@ -31,7 +32,7 @@ UPDATE = ["node0: update the receivers of alerts"]
     ],
 )
 def test_the_nodes_get_the_receivers(wanted: ClusterSpec, facts: Facts, steps: list[str]) -> None:
-    assert Preview(tuple(phase.plan(wanted, facts))).lines() == steps
+    assert Preview(tuple(steps_of(phase.plan(wanted, facts)))).lines() == steps
 
 
 def test_a_missing_secret_is_a_warning_with_the_next_step() -> None:

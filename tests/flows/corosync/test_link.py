@@ -10,7 +10,7 @@ from fabfile.core.errors import UsageError
 from fabfile.core.result import Result
 from fabfile.core.spec.node import Node
 from fabfile.core.spec.request import new_request
-from fabfile.flows import settings
+from fabfile.flows import loop, settings
 from fabfile.flows.corosync import link
 from fabfile.flows.facts import corosync
 from fabfile.flows.puppet import master as puppet_master
@@ -34,7 +34,7 @@ class Cluster(members.Cluster):
 
 
 def choose(session: Session, wanted: str) -> None:
-    settings.phase(settings.requested(session, new_request("demo", {"link": wanted}))).run(session)
+    loop.take(session, settings.phase(settings.requested(session, new_request("demo", {"link": wanted}))))
 
 
 @pytest.fixture(autouse=True)

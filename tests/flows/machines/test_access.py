@@ -6,6 +6,7 @@ from fabfile.core.preview import Step
 from fabfile.core.spec.access import NetworkAccess
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.flows.machines.access import plan
+from fabfile.flows.phase import steps_of
 
 
 @pytest.mark.parametrize(
@@ -23,4 +24,4 @@ from fabfile.flows.machines.access import plan
 )
 def test_each_difference_is_a_step(outbound: bool, access: NetworkAccess | None, steps: list[str]) -> None:
     spec = ClusterSpec(name="demo", uid="3f2a", size=1, outbound=outbound)
-    assert plan(spec, access) == [Step("demo", text) for text in steps]
+    assert steps_of(plan(spec, access)) == [Step("demo", text) for text in steps]

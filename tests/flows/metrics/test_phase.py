@@ -11,6 +11,7 @@ from fabfile.core.metrics.state import State
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.database import Database
 from fabfile.flows.metrics.phase import Facts, plan, require_room
+from fabfile.flows.phase import steps_of
 from tests.builders import spec
 
 ADDRESS = "198.18.0.10"
@@ -53,13 +54,13 @@ def complete(of: ClusterSpec) -> State:
 def test_a_node_gets_what_it_lacks_and_loses_what_is_not_wanted(
     wanted: ClusterSpec, node: State, steps: dict[str, int]
 ) -> None:
-    planned = plan(wanted, Facts(nodes={"node0": node}))
+    planned = steps_of(plan(wanted, Facts(nodes={"node0": node})))
     assert {step.action: len(step.details) for step in planned} == steps
 
 
 def test_a_primary_without_the_exporters_role_gets_it() -> None:
-    facts = Facts(nodes={"node0": complete(WITH_DATABASE)}, roleless={"db": "node0"})
-    assert [(step.subject, step.action) for step in plan(WITH_DATABASE, facts)] == [
+    facts = Facts(nodes={"node0": complete(WITH_DATABASE)}, lacking_role={"db": "node0"})
+    assert [(step.subject, step.action) for step in steps_of(plan(WITH_DATABASE, facts))] == [
         ("db", "create the role prometheus")
     ]
 

@@ -8,9 +8,11 @@ from fabfile.core.postgresql.etcd import State
 from fabfile.core.postgresql.patroni import Server
 from fabfile.core.preview import Step
 from fabfile.core.spec.cluster import ClusterSpec
+from fabfile.core.spec.database import Database
+from fabfile.flows.phase import steps_of
 from fabfile.flows.postgresql.phase import DatabaseFacts, Facts, plan, warnings
 
-SPEC = ClusterSpec(name="demo", uid="3f2a", size=3)
+SPEC = ClusterSpec(databases=(Database(id="db"),), name="demo", uid="3f2a", size=3)
 MEMBERS = dict.fromkeys(SPEC.node_names, State(data=True, members=tuple(SPEC.node_names), keys={}))
 
 
@@ -28,12 +30,12 @@ MEMBERS = dict.fromkeys(SPEC.node_names, State(data=True, members=tuple(SPEC.nod
     ],
 )
 def test_each_difference_is_a_step(database: DatabaseFacts, steps: list[Step]) -> None:
-    assert plan(SPEC, Facts(databases={"db": database}, members=MEMBERS)) == steps
+    assert steps_of(plan(SPEC, Facts(databases={"db": database}, members=MEMBERS))) == steps
 
 
 def test_a_new_machine_joins_etcd_and_gets_a_server() -> None:
     database = DatabaseFacts(uninstalled=["node2"], outdated={"node2": ["/a"]})
-    assert plan(SPEC, Facts(databases={"db": database}, members=MEMBERS | {"node2": State()})) == [
+    assert steps_of(plan(SPEC, Facts(databases={"db": database}, members=MEMBERS | {"node2": State()}))) == [
         Step("node2", "join etcd"),
         Step("node2", "install the packages of db"),
         Step("node2", "configure its server of db", ("/a",)),
@@ -42,14 +44,14 @@ def test_a_new_machine_joins_etcd_and_gets_a_server() -> None:
 
 @pytest.mark.parametrize("facts", [Facts(unconverted=["shop"]), Facts(lost=["shop"])])
 def test_an_unconverted_or_lost_database_is_left_alone_with_a_warning(facts: Facts) -> None:
-    assert plan(SPEC, facts) == []
+    assert steps_of(plan(SPEC, facts)) == []
     [warning] = warnings(SPEC, facts)
     assert "shop" in warning
 
 
 def test_an_etcd_that_refuses_writes_is_compacted() -> None:
     members = {name: replace(state, refusal="no space") for name, state in MEMBERS.items()}
-    assert plan(SPEC, Facts(databases={"db": DatabaseFacts()}, members=members)) == [
+    assert steps_of(plan(SPEC, Facts(databases={"db": DatabaseFacts()}, members=members))) == [
         Step("demo", "compact and defragment etcd, which refuses writes", ("no space",))
     ]
 
@@ -62,11 +64,11 @@ def test_an_extension_that_nodes_lack_is_a_warning() -> None:
 
 def test_a_patroni_of_an_earlier_launcher_is_restarted_or_named() -> None:
     database = DatabaseFacts(servers={"node0": Server(), "node1": Server(outdated=True)})
-    [step] = plan(SPEC, Facts(databases={"db": database}, members=MEMBERS))
+    [step] = steps_of(plan(SPEC, Facts(databases={"db": database}, members=MEMBERS)))
     assert (step.action.partition(",")[0], step.effect) == ("restart Patroni on node1", "restart")
 
     incomplete = Facts(databases={"db": replace(database, restartable=False)}, members=MEMBERS)
-    assert plan(SPEC, incomplete) == []
+    assert steps_of(plan(SPEC, incomplete)) == []
     [warning] = warnings(SPEC, incomplete)
     assert "Patroni on node1 runs without its latest repairs" in warning
 

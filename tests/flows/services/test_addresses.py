@@ -5,6 +5,7 @@ from dataclasses import replace
 import pytest
 
 from fabfile.core.errors import UsageError
+from fabfile.flows import loop
 from fabfile.flows.services import add, apply, network, phase
 from tests.builders import service, spec
 from tests.flows.simulated import Cluster
@@ -78,6 +79,6 @@ def test_a_service_cannot_bind_to_an_address_that_the_network_translates() -> No
 
 def test_after_a_change_of_network_the_last_number_stays() -> None:
     cluster = Cluster(spec=spec(services=(service("web", address="198.18.7.104"),)))
-    network.PHASE.run(cluster.session)
-    phase.PHASE.run(cluster.session)
+    loop.take(cluster.session, network.PHASE)
+    loop.take(cluster.session, phase.PHASE)
     assert cluster.present["web"].address == cluster.spec.services[0].address == "198.18.0.104"

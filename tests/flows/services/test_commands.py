@@ -13,6 +13,7 @@ from fabfile.core.pacemaker import edit
 from fabfile.core.pacemaker.cib import agent_parameters
 from fabfile.core.services import change
 from fabfile.core.spec.service import Service
+from fabfile.flows import loop
 from fabfile.flows.releases import phase as releases
 from fabfile.flows.services import add, apply, deploy, phase, secrets
 from tests.builders import service
@@ -51,8 +52,8 @@ class Shop:
         return secrets.set_secret(self.cluster.session, "KEY", value)
 
     def up(self) -> None:
-        releases.PHASE.run(self.cluster.session)
-        phase.PHASE.run(self.cluster.session)
+        loop.take(self.cluster.session, releases.PHASE)
+        loop.take(self.cluster.session, phase.PHASE)
 
     def statuses(self) -> list[str]:
         return [release.status for release in self.cluster.saved.releases if release.service.id == "web"]

@@ -5,13 +5,14 @@ from typing import Any
 import pytest
 
 from fabfile.core.errors import ClusterError
+from fabfile.flows import loop
 from fabfile.flows.services.phase import PHASE
 from tests.builders import service, spec
 from tests.flows.simulated import CONFIGURE, Cluster
 
 
 def taken(cluster: Cluster) -> list[str]:
-    return [f"{step.subject}: {step.action}" for step in PHASE.run(cluster.session)]
+    return [f"{step.subject}: {step.action}" for step in loop.take(cluster.session, PHASE)]
 
 
 def edited() -> Cluster:
@@ -57,7 +58,7 @@ def test_a_changed_service_gets_its_options_back() -> None:
 def test_a_service_that_the_user_has_stopped_stays_stopped() -> None:
     cluster = edited()
     cluster.stopped.add("web")
-    PHASE.run(cluster.session)
+    loop.take(cluster.session, PHASE)
     assert cluster.present == {"web": service()}
     assert cluster.stopped == {"web"}
 
@@ -66,5 +67,5 @@ def test_a_service_in_maintenance_is_not_changed() -> None:
     cluster = edited()
     cluster.maintenance = True
     with pytest.raises(ClusterError, match="maintenance"):
-        PHASE.run(cluster.session)
+        loop.take(cluster.session, PHASE)
     assert cluster.ran == []

@@ -17,6 +17,7 @@ from fabfile.core.spec.request import new_request
 from fabfile.effects.providers.ec2 import catalog, security_groups
 from fabfile.effects.providers.ec2.api import Api
 from fabfile.effects.store.store import Store
+from fabfile.flows import loop
 from fabfile.flows.session import Session
 from tests.ec2lab.laboratory import Laboratory
 from tests.ec2lab.life import Timing
@@ -89,7 +90,7 @@ def test_an_instance_profile_is_saved_for_a_cluster_that_exists(lab: Laboratory)
     session = opened(a_spec(2))
     for profile, kept in (("", ""), ("web-nodes", "web-nodes"), ("", "web-nodes")):
         request = new_request(session.spec.name, {"ec2.instance_profile": profile})
-        flows.settings.phase(flows.settings.requested(session, request)).run(session)
+        loop.take(session, flows.settings.phase(flows.settings.requested(session, request)))
         assert session.spec.ec2.instance_profile == kept
         assert Store("web").spec() == session.spec
 
