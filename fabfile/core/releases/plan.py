@@ -42,6 +42,7 @@ class Goal:
     contents       the files of those whose source was read, by id
     secrets        new values, by name
     rollback       the earlier release that one of them returns to; no migration runs for it
+    removed        the ids of the services that are removed by name
     remove_others  whether the other services of the specification are removed
     remove_strays  whether also those are removed that only Pacemaker has
     start_stopped  whether those that a command has stopped are started
@@ -52,6 +53,7 @@ class Goal:
     contents: Mapping[str, Content] = field(default_factory=dict)
     secrets: Mapping[str, str] = field(default_factory=dict, repr=False)
     rollback: Release | None = None
+    removed: Sequence[str] = ()
     remove_others: bool = False
     remove_strays: bool = False
     start_stopped: bool = False
@@ -109,7 +111,7 @@ def plan(spec: ClusterSpec, goal: Goal, facts: Facts) -> list[Step]:
         raise UsageError(problems)
 
     steps = [*_secret_steps(goal, facts), *_abandoned(spec, goal, deliveries), *deliveries]
-    steps += _route_steps(transition, facts)
+    steps += _route_steps(transition, goal, facts)
     steps += changes
     steps += _dependent_restarts(transition, changes)
     if goal.rollback:
@@ -136,6 +138,15 @@ def _removal_steps(spec: ClusterSpec, goal: Goal, facts: Facts) -> list[Step]:
         elif is_saved and old_id and new_id in wanted and not goal.remove_others:
             action = f"stop and remove it, since {new_id} has replaced it"
             steps[old_id] = Remove(old_id, action, service=facts.present[old_id], is_configured=True)
+
+    for service_id in goal.removed:
+        present = facts.present.get(service_id)
+        known = present or spec.service(service_id)
+        assert known is not None
+        action = "stop it, remove it from the cluster and delete its definition"
+        steps[service_id] = Remove(
+            service_id, action, service=known, is_configured=present is not None, is_saved_first=True
+        )
     return list(steps.values())
 
 
@@ -165,7 +176,7 @@ def _irreversible(goal: Goal, facts: Facts) -> list[Problem]:
     return problems
 
 
-def _route_steps(transition: Transition, facts: Facts) -> list[Step]:
+def _route_steps(transition: Transition, goal: Goal, facts: Facts) -> list[Step]:
     """A step for each service whose domains change, and one for a proxy that comes or goes with them."""
     spec = transition.spec
     before = {service.id: routes_of([service]) for service in transition.before.values()}
@@ -180,9 +191,8 @@ def _route_steps(transition: Transition, facts: Facts) -> list[Step]:
         routes = after.get(service_id, [])
         if routes != before.get(service_id, []) or (routes and service_id in facts.on_trial):
             urls = ", ".join(f"https://{route}" for route in routes)
-            steps.append(
-                Reroute(service_id, f"serve it by name: {urls}" if urls else "no longer serve it by name")
-            )
+            action = f"serve it by name: {urls}" if urls else "no longer serve it by name"
+            steps.append(Reroute(service_id, action, is_late=service_id in goal.removed))
     if any(before.values()) and not any(after.values()):
         steps.append(Step(spec.name, "remove the proxy"))
     return steps

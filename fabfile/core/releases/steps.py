@@ -1,8 +1,9 @@
 """The steps that change services.  Each holds what flows/services/reconcile.py needs to take it."""
 
+from collections.abc import Iterable
 from dataclasses import dataclass, field
 
-from ..preview import Step
+from ..preview import Step, of_kind
 from ..spec.release import Content, Release
 from ..spec.routes import Route
 from ..spec.service import Service
@@ -104,15 +105,25 @@ class Switch(Save):
 
 @dataclass(frozen=True, kw_only=True)
 class Remove(Step):
-    """Stop and forget a service.  `is_configured`: Pacemaker has it."""
+    """Stop and forget a service.
+
+    is_configured   whether Pacemaker has it
+    is_saved_first  it is forgotten before it stops, so that `up` never starts it after an interruption
+    """
 
     service: Service
     is_configured: bool
+    is_saved_first: bool = False
 
 
-@dataclass(frozen=True)
+@dataclass(frozen=True, kw_only=True)
 class Reroute(Step):
-    """Change the names and paths at which the proxy serves the subject."""
+    """Change the names and paths at which the proxy serves the subject.
+
+    `is_late`: the subject is removed first, which works without the Puppet master.
+    """
+
+    is_late: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -125,6 +136,11 @@ class Handover(Step):
     former: Route
     route: Route
     interrupts: bool = False
+
+
+def needs_routes_first(steps: Iterable[Step]) -> bool:
+    """Whether the proxy has to change before the services do."""
+    return any(not step.is_late for step in of_kind(steps, Reroute))
 
 
 def starts_process(step: Step) -> bool:

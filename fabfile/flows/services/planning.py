@@ -6,7 +6,16 @@ from ...core.errors import ClusterError, UsageError
 from ...core.preview import Step, of_kind
 from ...core.releases import handover, history, plan
 from ...core.releases.plan import Facts, Goal
-from ...core.releases.steps import Add, Change, Remove, Reroute, Restore, Save, Stage, Switch
+from ...core.releases.steps import (
+    Add,
+    Change,
+    Remove,
+    Restore,
+    Save,
+    Stage,
+    Switch,
+    needs_routes_first,
+)
 from ...core.services import change, rolling, trial
 from ...core.services.difference import differing
 from ...core.spec.routes import Route
@@ -85,7 +94,7 @@ def require_possible(session: Session, planned: Sequence[Step]) -> None:
     if touched:
         settling.require_free(session, status, touched)
     require_suppliers(session, [step.service for step in of_kind(planned, Stage)])
-    if of_kind(planned, Reroute):
+    if needs_routes_first(planned):
         host.require(session)
         routing.require_possible(session, routes_meanwhile(session, planned))
 

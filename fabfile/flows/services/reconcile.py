@@ -28,6 +28,7 @@ from ...core.releases.steps import (
     SaveSecret,
     Stage,
     Switch,
+    needs_routes_first,
 )
 from ...core.report import listed
 from ...core.services import advice
@@ -103,10 +104,7 @@ def execute(session: Session, steps: Sequence[Step]) -> Result:
             _save(session, steps, late)
             status = running.put(session, late)
 
-    if of_kind(steps, Reroute):
-        if set(routes_of(session.spec.services)) != set(planning.routes_meanwhile(before, steps)):
-            routing.route(session, routes_of(session.spec.services))
-        routing.warn_of_certificates(session)
+    _drop_former_routes(session, steps, before)
     if status is None or any(isinstance(step, Restore | Switch) for step in steps):
         status = quorum.require(session)
     saved = {step.subject for step in of_kind(steps, Save)}
@@ -211,8 +209,21 @@ def _route(session: Session, steps: Sequence[Step]) -> None:
     """Give the nodes what leads clients to the services.  Former routes stay until the change has worked."""
     services = [step.service for step in of_kind(steps, Save)]
     addresses_in_use = {ip_of(service.address) for service in services if service.address}
-    if of_kind(steps, Reroute):
+    if needs_routes_first(steps):
         routing.route(session, planning.routes_meanwhile(session, steps), addresses_in_use)
+
+
+def _drop_former_routes(session: Session, steps: Sequence[Step], before: Session) -> None:
+    routes = routes_of(session.spec.services)
+    if needs_routes_first(steps):
+        if set(routes) != set(planning.routes_meanwhile(before, steps)):
+            routing.route(session, routes)
+        routing.warn_of_certificates(session)
+    elif of_kind(steps, Reroute):
+        try:
+            routing.route(session, routes)
+        except ClusterError as error:
+            session.report.warn(f"the proxy keeps their names until the next `up`: {error}")
 
 
 def _configure(session: Session, steps: Sequence[Step]) -> ClusterStatus | None:
@@ -231,7 +242,8 @@ def _configure(session: Session, steps: Sequence[Step]) -> ClusterStatus | None:
 
     before = session.spec
     _save_secrets(session, _secrets_for(services, steps))
-    _save(session, steps, [*services, *unrelated])
+    forgotten = [step.subject for step in removals if step.is_saved_first]
+    _save(session, steps, [*services, *unrelated], forgotten)
     status = None
     former = list(before.services)
     if added or changed or leaving:
@@ -239,9 +251,11 @@ def _configure(session: Session, steps: Sequence[Step]) -> ClusterStatus | None:
         try:
             status = running.put(session, [*added, *changed], leaving)
         except ClusterError as error:
-            if _was_refused(session, added, error):
-                session.save_spec(before)
-            raise
+            # Removed services that are gone show that only the answer was lost.
+            if not (forgotten and running.refused(session, forgotten)):
+                if forgotten or _was_refused(session, added, error):
+                    session.save_spec(before)
+                raise
 
     _save(session, steps, (), [step.subject for step in removals])
     addresses.release(session, former)
@@ -374,16 +388,10 @@ def _manifest_differs(session: Session, before: Session) -> bool:
     return is_needed and staging.render(session) != staging.render(before)
 
 
-def prune_removed(session: Session, before: Session, ids: Collection[str]) -> None:
-    """Delete the routes, releases and files of secrets of services that the specification no longer has."""
+def forget(session: Session, ids: Collection[str]) -> None:
+    """Delete services from the specification of a cluster whose nodes do not run."""
+    former = session.spec.services
+    changes.leave_services(session.spec.name, ids)
     _save(session, (), (), ids)
-    if not any(node.running for node in session.members()):
-        return
-    routes = routes_of(session.spec.services)
-    if routes != routes_of(before.spec.services):
-        try:
-            routing.route(session, routes)
-        except ClusterError as error:
-            session.report.warn(f"the proxy keeps their names until the next `up`: {error}")
-    if _manifest_differs(session, before):
-        staging.prune(session)
+    changes.begin(*(Step(service_id, "forget") for service_id in ids))
+    addresses.release(session, former)

@@ -1,20 +1,16 @@
 """Remove services: stop them, remove them from the cluster, delete their definitions."""
 
 from collections.abc import Sequence
-from dataclasses import replace
 
 from ...core.errors import ClusterError, Problem, UsageError, named
 from ...core.pacemaker.constraints import copies_id
-from ...core.preview import Step
+from ...core.releases.plan import Goal
 from ...core.report import listed
 from ...core.spec.node import Node
 from ...core.spec.relations import needed_by
-from ...effects import changes
 from ..facts import pacemaker
-from ..pacemaker import settling
 from ..session import Session
-from . import addresses, reconcile, views
-from . import running as services
+from . import reconcile, views
 
 
 def remove(session: Session, service_id: str) -> None:
@@ -43,11 +39,10 @@ def remove_all(session: Session) -> list[str]:
 
 
 def _require_removable(session: Session, nodes: Sequence[Node], ids: Sequence[str]) -> None:
-    """Raise ClusterError if Pacemaker cannot stop those services, or another tool has grouped them."""
+    """Raise ClusterError if another tool has grouped those services."""
     status = pacemaker.look(session, nodes).found
     if status is None:
         return
-    settling.require_free(session, status, ids)
     grouped = []
     for resource in status.resources:
         if resource.id in ids and resource.within not in ("", copies_id(resource.id)):
@@ -60,26 +55,8 @@ def _require_removable(session: Session, nodes: Sequence[Node], ids: Sequence[st
 
 def _remove(session: Session, ids: Sequence[str]) -> None:
     running = [node for node in session.members() if node.running]
-    present = {}
     if running:
         _require_removable(session, running, ids)
-        present = pacemaker.services(session, running)
-
-    action = "stop it, remove it from the cluster and delete its definition" if running else "forget"
-    steps = [Step(service_id, action) for service_id in ids]
-    changes.leave_services(session.spec.name, ids)
-    # The definition is deleted first, so that no interruption leads to a new start.
-    rest = tuple(service for service in session.spec.services if service.id not in ids)
-    before = session.spec
-    session.save_spec(replace(session.spec, services=rest))
-    changes.begin(*steps)
-    if running:
-        leaving = [present[service_id] for service_id in ids if service_id in present]
-        try:
-            services.put(session, [], leaving)
-        except ClusterError:
-            if not services.refused(session, ids):  # else only the answer was lost
-                session.save_spec(before)
-                raise
-    addresses.release(session, [*before.services, *present.values()])
-    reconcile.prune_removed(session, replace(session, spec=before), ids)
+        reconcile.run(session, Goal(services=(), removed=ids))
+    else:
+        reconcile.forget(session, ids)
