@@ -12,7 +12,7 @@ from ..core.clusterfile.wanted import Wanted
 from ..core.corosync.device import OFF
 from ..core.ec2.account import own_name
 from ..core.errors import UsageError
-from ..core.releases.plan import secret_step
+from ..core.services.plan import secret_step
 from ..core.services.resize import grown, removal_problems, without
 from ..core.spec.capabilities import by_name
 from ..core.spec.cluster import ClusterSpec

@@ -18,9 +18,10 @@ from .pacemaker import capabilities
 from .postgresql import edits as wanted_databases
 from .postgresql import phase as databases
 from .postgresql.edits import Added
+from .proxy import routing
 from .puppet import phase as puppet
 from .releases import phase as releases
-from .services import network, routing
+from .services import network
 from .services import phase as services
 from .session import Session
 from .software import phase as software

@@ -17,8 +17,9 @@ from fabfile.core.spec.service import Service
 from fabfile.effects.changes import DryRun
 from fabfile.effects.store.store import Store
 from fabfile.flows import loop
+from fabfile.flows.proxy import routing
 from fabfile.flows.releases import phase as releases
-from fabfile.flows.services import apply, hosts, phase, routing
+from fabfile.flows.services import apply, hosts, phase
 from fabfile.flows.session import Session
 from tests.builders import service
 

@@ -13,7 +13,7 @@ from fabfile.core.fencing import configuration
 from fabfile.core.fencing.device import Device, Fencing
 from fabfile.core.pacemaker.status import ClusterStatus, MemberState, ResourceState
 from fabfile.core.preview import Preview, Step
-from fabfile.core.releases import plan as planner
+from fabfile.core.services import plan as planner
 from fabfile.core.spec.ec2 import Ec2Options
 from fabfile.core.spec.request import new_request
 from fabfile.flows import settings

@@ -5,7 +5,7 @@ from dataclasses import dataclass, field
 
 from ..errors import Problem, UsageError
 from ..preview import Step
-from ..releases.plan import Goal
+from ..services.plan import Goal
 from ..spec.cluster import ClusterSpec
 from ..spec.database import Database
 from ..spec.software import Software

@@ -17,7 +17,7 @@ from ...core.errors import Problem, UsageError, as_problems
 from ...core.preview import Step
 from ...core.proxy import bundle
 from ...core.releases import history
-from ...core.releases.plan import Goal, with_known_source
+from ...core.services.plan import Goal, with_known_source
 from ...core.spec import software as software_checks
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.routes import routes_of

@@ -11,7 +11,7 @@ from ...effects import changes
 from .. import loop
 from ..nodes import commands
 from ..phase import steps_of
-from ..services import routing
+from ..proxy import routing
 from ..session import Session
 from . import phase
 

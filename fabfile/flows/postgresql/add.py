@@ -26,8 +26,8 @@ from .. import loop
 from ..facts import backups, pacemaker
 from ..facts import postgresql as facts
 from ..metrics.switch import follow_databases
-from ..pacemaker import quorum, settling
-from ..services import addresses, routing
+from ..pacemaker import addresses, quorum, settling
+from ..proxy import routing
 from ..session import Session
 from . import conversion, copies, declared_extensions, recovery, servers, trial
 

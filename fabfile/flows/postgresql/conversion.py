@@ -19,9 +19,8 @@ from ...core.spec.node import Node
 from ...effects import changes
 from ..facts import pacemaker, patroni
 from ..facts import postgresql as facts
-from ..pacemaker import configuration, quorum, settling
+from ..pacemaker import addresses, configuration, quorum, settling
 from ..replicas import etcd
-from ..services import addresses
 from ..session import Session
 from . import servers, trial, views
 

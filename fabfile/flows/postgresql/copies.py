@@ -13,9 +13,8 @@ from ...effects import keys
 from ...effects.store import log
 from ..facts import backups, pacemaker, patroni
 from ..facts import postgresql as facts
-from ..pacemaker import configuration, primaries
+from ..pacemaker import addresses, configuration, primaries
 from ..replicas import etcd
-from ..services import addresses
 from ..session import Session
 from . import conversion, recovery, servers
 

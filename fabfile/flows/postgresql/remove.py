@@ -11,9 +11,9 @@ from .. import loop
 from ..facts import backups, patroni
 from ..facts import postgresql as facts
 from ..metrics.switch import follow_databases
-from ..pacemaker import configuration, quorum, settling
+from ..pacemaker import addresses, configuration, quorum, settling
+from ..proxy import routing
 from ..replicas import etcd
-from ..services import addresses, routing
 from ..session import Session
 from . import views
 

@@ -1,1 +1,1 @@
-"""The proxy on every node: its certificates, their ACME client, and the delivery of its files."""
+"""The proxy on every node: its routes, its certificates, their ACME client, and the delivery of its files."""

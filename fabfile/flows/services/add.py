@@ -10,9 +10,9 @@ from ...core.spec.relations import in_start_order, needed
 from ...core.spec.service import Service
 from ...effects import changes
 from ..facts import pacemaker
-from ..pacemaker import configuration, quorum, settling
+from ..pacemaker import addresses, configuration, quorum, settling
 from ..session import Session
-from . import addresses, deploy, goals, hosts, planning, reconcile, running
+from . import deploy, goals, hosts, planning, reconcile, running
 from .checks import check, with_bases
 
 

@@ -4,15 +4,16 @@ from collections.abc import Callable, Sequence
 from dataclasses import replace
 
 from ...core.preview import Step
-from ...core.releases import plan
-from ...core.releases.steps import Handover
 from ...core.services import file as service_file
+from ...core.services import plan
 from ...core.services.change import foreign, halted
 from ...core.services.difference import Plan
+from ...core.services.steps import Handover
 from ...core.spec.service import Service, shell_problems
 from ..facts import pacemaker
+from ..pacemaker import addresses
 from ..session import Session
-from . import addresses, goals, planning, reconcile
+from . import goals, planning, reconcile
 from .checks import check, with_bases
 
 

@@ -9,8 +9,8 @@ from ...core.pacemaker.status import ClusterStatus
 from ...core.pacemaker.views import ServiceView
 from ...core.preview import Step
 from ...core.releases import history, manifest
-from ...core.releases.plan import Goal, with_known_source
 from ...core.services import change, rolling
+from ...core.services.plan import Goal, with_known_source
 from ...core.spec import family
 from ...core.spec.release import Release
 from ...core.spec.service import Service, release_owner

@@ -7,8 +7,8 @@ from pathlib import Path
 from ...core import limits
 from ...core.errors import Problem, UsageError, named
 from ...core.releases import history, index
-from ...core.releases.plan import Goal
 from ...core.releases.secrets import database_problems
+from ...core.services.plan import Goal
 from ...core.spec import family, references, schedule
 from ...core.spec.release import Content
 from ...core.spec.service import Service, ip_of

@@ -1,21 +1,22 @@
-"""Start the services that take requests over, then switch the routes: core/releases/handover.py."""
+"""Start the services that take requests over, then switch the routes: core/services/handover.py."""
 
 import xml.etree.ElementTree as ET
 from collections.abc import Sequence
 
 from ...core.errors import ClusterError
 from ...core.preview import Step, of_kind
-from ...core.releases.handover import routes_meanwhile
-from ...core.releases.steps import Add, Change, Handover, Save, Switch
 from ...core.report import listed
 from ...core.services import trial
 from ...core.services.attempts import nodes_running
+from ...core.services.handover import routes_meanwhile
+from ...core.services.steps import Add, Change, Handover, Save, Switch
 from ...core.spec.routes import routes_of
 from ...core.spec.service import Service
-from ..pacemaker import quorum
+from ..pacemaker import addresses, quorum
+from ..proxy import routing
 from ..releases import secrets
 from ..session import Session
-from . import addresses, failures, routing, running, switch
+from . import failures, running, switch
 
 
 def execute(session: Session, steps: Sequence[Step], unsaved: secrets.Unsaved) -> None:

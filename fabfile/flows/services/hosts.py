@@ -11,8 +11,9 @@ from ...core.spec.node import Node
 from ...core.spec.service import Service, release_folder
 from ..facts import pacemaker
 from ..facts.requirements import needs_on
+from ..pacemaker import addresses
 from ..session import Session
-from . import addresses, agents
+from . import agents
 
 T = TypeVar("T")
 

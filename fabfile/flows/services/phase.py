@@ -13,20 +13,21 @@ from ...core.pacemaker import edit, influence, readiness
 from ...core.pacemaker.constraints import follow_promotions
 from ...core.postgresql.resources import configured
 from ...core.preview import Step, of_kind
-from ...core.releases import plan as planner
-from ...core.releases.plan import Goal
-from ...core.releases.steps import Add, Change, Reroute, Restore, Switch
 from ...core.services import advice, change
+from ...core.services import plan as planner
+from ...core.services.plan import Goal
+from ...core.services.steps import Add, Change, Reroute, Restore, Switch
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ...core.spec.relations import in_start_order, needed, needed_by
 from ...core.spec.service import Service
 from ...core.spec.service_checks import AUTO
 from ..facts import pacemaker, requirements
-from ..pacemaker import configuration, settling
+from ..pacemaker import addresses, configuration, settling
 from ..phase import Operation, Phase, needs_no_puppet, steps_of
+from ..proxy import routing
 from ..session import Session
-from . import addresses, goals, planning, reconcile, routing, running
+from . import goals, planning, reconcile, running
 
 
 @dataclass(frozen=True)

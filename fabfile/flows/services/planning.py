@@ -4,29 +4,21 @@ from collections.abc import Sequence
 
 from ...core.errors import ClusterError, UsageError
 from ...core.preview import Step, of_kind
-from ...core.releases import handover, history, plan
-from ...core.releases.plan import Facts, Goal
-from ...core.releases.steps import (
-    Add,
-    Change,
-    Remove,
-    Restore,
-    Save,
-    Stage,
-    Switch,
-    needs_routes_first,
-)
-from ...core.services import change, rolling, trial
+from ...core.releases import history
+from ...core.services import change, handover, plan, rolling, trial
 from ...core.services.difference import differing
+from ...core.services.plan import Facts, Goal
+from ...core.services.steps import Add, Change, Remove, Restore, Save, Stage, Switch, needs_routes_first
 from ...core.spec.routes import Route
 from ...core.spec.service import Service, database_of
 from ...effects import changes
 from ..facts import pacemaker
 from ..pacemaker import quorum, settling
+from ..proxy import routing
 from ..puppet import host
 from ..releases import secrets
 from ..session import Session
-from . import goals, hosts, routing, views
+from . import goals, hosts, views
 
 # Fields that require something of the node: a change of them requires a check of the nodes.
 _ON_THE_NODE = {"address", "command", "ready", "health", "user", "cwd", "cpu", "source", "timezone"}

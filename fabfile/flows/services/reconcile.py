@@ -1,6 +1,6 @@
 """The only code that stages, migrates, configures, switches, saves, undoes and prunes services.
 
-A command or a phase states its Goal, core/releases/plan.py turns that into steps, and execute() takes them.
+A command or a phase states its Goal, core/services/plan.py turns that into steps, and execute() takes them.
 """
 
 from collections.abc import Collection, Iterator, Sequence
@@ -13,9 +13,12 @@ from ...core.errors import ClusterError, NodeError, NodeFailures
 from ...core.pacemaker import readiness
 from ...core.pacemaker.status import RUNNING, ClusterStatus
 from ...core.preview import Step, of_kind
-from ...core.releases import history, interim, manifest
-from ...core.releases.plan import Goal
-from ...core.releases.steps import (
+from ...core.releases import history, manifest
+from ...core.report import listed
+from ...core.services import advice, interim
+from ...core.services.attempts import Attempts
+from ...core.services.plan import Goal
+from ...core.services.steps import (
     Activate,
     Add,
     Change,
@@ -30,18 +33,16 @@ from ...core.releases.steps import (
     Switch,
     needs_routes_first,
 )
-from ...core.report import listed
-from ...core.services import advice
-from ...core.services.attempts import Attempts
 from ...core.spec.routes import routes_of
 from ...core.spec.service import Service, ip_of
 from ...effects import changes, keys
 from ..machines import data_restore
-from ..pacemaker import configuration, quorum, settling
+from ..pacemaker import addresses, configuration, quorum, settling
+from ..proxy import routing
 from ..puppet import programs
 from ..releases import secrets, staging
 from ..session import Session
-from . import addresses, failures, handover, hosts, planning, routing, running, switch, views
+from . import failures, handover, hosts, planning, running, switch, views
 
 
 @dataclass(frozen=True)

@@ -4,8 +4,8 @@ from collections.abc import Sequence
 
 from ...core.errors import ClusterError, Problem, UsageError, named
 from ...core.pacemaker.constraints import copies_id
-from ...core.releases.plan import Goal
 from ...core.report import listed
+from ...core.services.plan import Goal
 from ...core.spec.node import Node
 from ...core.spec.relations import needed_by
 from ..facts import pacemaker

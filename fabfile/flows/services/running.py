@@ -18,9 +18,9 @@ from ...core.services.attempts import Attempts, nodes_running, starts_in_progres
 from ...core.spec.service import Service
 from ..facts import failures, pacemaker
 from ..machines import data_restore
-from ..pacemaker import configuration, member, settling
+from ..pacemaker import addresses, configuration, member, settling
 from ..session import Session
-from . import addresses, agents, reach, views
+from . import agents, reach, views
 
 
 def put(

@@ -7,8 +7,8 @@ from ...core import limits
 from ...core.clusterfile.keys import word
 from ...core.errors import NotFound, Problem, UsageError, named, shown
 from ...core.preview import Step
-from ...core.releases.plan import Goal, secret_step
 from ...core.report import listed
+from ...core.services.plan import Goal, secret_step
 from ...core.spec import alerts
 from ...core.spec.service import Service
 from ...core.spec.service_checks import secret_names
@@ -17,10 +17,10 @@ from ...effects.files.text import SECRET, expanded, read_secret
 from ...effects.store import log
 from .. import loop
 from ..alerts import receivers
-from ..proxy import certificates
+from ..proxy import certificates, routing
 from ..releases import secrets
 from ..session import Session
-from . import goals, planning, reconcile, routing
+from . import goals, planning, reconcile
 
 
 @dataclass(frozen=True)

@@ -18,9 +18,9 @@ from ...core.services.rolling import Activity, Parameters
 from ...core.spec.service import Service
 from ...effects.waiting import wait_until
 from ..facts import pacemaker
-from ..pacemaker import configuration, member, settling
+from ..pacemaker import addresses, configuration, member, settling
 from ..session import Session
-from . import addresses, running
+from . import running
 
 T = TypeVar("T")
 

@@ -8,8 +8,8 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from ...core.preview import Step
-from ...core.releases.steps import Remove
 from ...core.services import change
+from ...core.services.steps import Remove
 from ...effects import changes
 from ..facts import pacemaker
 from ..pacemaker import configuration, quorum, settling

@@ -6,7 +6,7 @@ import pytest
 
 from fabfile.core.files.yaml import dump
 from fabfile.core.pacemaker.cib import parse_services, services_xml
-from fabfile.core.releases.plan import Facts, Goal, plan
+from fabfile.core.services.plan import Facts, Goal, plan
 from fabfile.core.spec.previews import preview_ports
 from fabfile.core.spec.routes import during_change, routes_of
 from tests.builders import nodes, service, spec

@@ -7,10 +7,10 @@ import pytest
 
 from fabfile.core.pacemaker.cib import agent_parameters, parse_services
 from fabfile.core.preview import of_kind
-from fabfile.core.releases.plan import Facts, Goal, plan
-from fabfile.core.releases.steps import Add, Change, Save, Switch
 from fabfile.core.services import change, rolling
 from fabfile.core.services.capacity import wish_problems
+from fabfile.core.services.plan import Facts, Goal, plan
+from fabfile.core.services.steps import Add, Change, Save, Switch
 from fabfile.core.spec.service import Service, validate
 from tests.builders import nodes, service, spec
 

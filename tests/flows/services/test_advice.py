@@ -5,7 +5,7 @@ from typing import Any
 
 import pytest
 
-from fabfile.core.releases.plan import Goal
+from fabfile.core.services.plan import Goal
 from fabfile.flows.services import phase
 from tests.flows.sites import SHOP, simulated_site
 

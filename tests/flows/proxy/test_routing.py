@@ -14,7 +14,7 @@ from fabfile.core.proxy.acme import Client
 from fabfile.core.proxy.state import State
 from fabfile.core.services import change
 from fabfile.flows.phase import steps_of
-from fabfile.flows.services.routing import Facts, plan
+from fabfile.flows.proxy.routing import Facts, plan
 from tests.builders import nodes, service, spec
 
 SERVED = spec(services=(service(domains=["a.org"], port=8000),), proxy_ip="198.18.0.100")

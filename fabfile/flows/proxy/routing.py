@@ -22,12 +22,11 @@ from ...core.spec.service import Service
 from ...core.spec.service_checks import AUTO
 from ...effects.providers import is_ec2
 from ..facts import pacemaker
-from ..pacemaker import configuration
+from ..pacemaker import addresses, configuration
 from ..phase import Operation, Phase
-from ..proxy import acme, certificates, delivery
 from ..puppet import host
 from ..session import Session
-from . import addresses
+from . import acme, certificates, delivery
 
 
 def require_ports(session: Session, routes: Sequence[Route]) -> None:

@@ -5,16 +5,16 @@ from dataclasses import dataclass, field, replace
 
 from ..errors import Problem, UsageError
 from ..preview import Step
-from ..services import difference
-from ..services.difference import Changed, described, differing
-from ..services.rolling import is_switched
+from ..releases import history
 from ..spec.agents import visible
 from ..spec.cluster import ClusterSpec
 from ..spec.relations import in_start_order, needed_by
 from ..spec.release import Content, Release
 from ..spec.routes import routes_of
 from ..spec.service import Service, release_owner
-from . import handover, history, interim, ports
+from . import difference, handover, interim, ports
+from .difference import Changed, described, differing
+from .rolling import is_switched
 from .steps import (
     Activate,
     Add,

@@ -8,11 +8,11 @@ from dataclasses import replace
 
 from ..errors import Problem, UsageError
 from ..preview import Step, of_kind
+from ..releases import history
 from ..spec import routes
 from ..spec.relations import set_problems
 from ..spec.service import Service, validate
 from ..spec.service_options import FIELDS
-from . import history
 from .steps import Add, Save, Switch
 from .transition import Transition
 
