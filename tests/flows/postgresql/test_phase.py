@@ -12,7 +12,7 @@ from fabfile.core.spec.database import Database
 from fabfile.flows.phase import steps_of
 from fabfile.flows.postgresql.phase import DatabaseFacts, Facts, plan, warnings
 
-SPEC = ClusterSpec(databases=(Database(id="db"),), name="demo", uid="3f2a", size=3)
+SPEC = ClusterSpec(databases=(Database(id="db", address="198.18.0.100"),), name="demo", uid="3f2a", size=3)
 MEMBERS = dict.fromkeys(SPEC.node_names, State(data=True, members=tuple(SPEC.node_names), keys={}))
 
 
