@@ -33,6 +33,7 @@ class Loop:
     locate: Callable[[Iterable[Problem]], UsageError] | None = None
     steps: list[Step] = field(default_factory=list)
     edits: list[Step] = field(default_factory=list)
+    _warnings: dict[Phase[Any], Sequence[str]] = field(default_factory=dict)
 
     def rehearse(self) -> None:
         """In a dry run, announce the steps of all phases.  Raises the refusals of their operations.
@@ -86,16 +87,20 @@ class Loop:
                 self._take(phase, self.session)
 
     def warn(self) -> None:
-        """Report the warnings of all phases."""
-        session = self._batched()
+        """Report the warnings of all phases, from their last facts."""
         for phase in self.phases:
-            for text in phase.warnings(session.spec, phase.gather(session)) if phase.warnings else ():
-                session.report.warn(text)
+            for text in self._warnings.get(phase, ()):
+                self.session.report.warn(text)
+
+    def _plan(self, phase: Phase[Any], session: Session) -> list[Operation]:
+        facts = phase.gather(session)
+        self._warnings[phase] = phase.warnings(session.spec, facts)
+        return phase.plan(session.spec, facts)
 
     def _take(self, phase: Phase[Any], looking: Session) -> None:
         """Plan a phase, and run its operations.  A step that could not be foreseen needs consent, too."""
         with self._locating(phase):
-            operations = [operation for operation in phase.operations(looking) if operation.steps]
+            operations = [operation for operation in self._plan(phase, looking) if operation.steps]
         self.consent.require(steps_of(operations))
 
         for operation in operations:
@@ -130,7 +135,7 @@ class Loop:
             remaining.clear()
             try:
                 for phase in phases:
-                    remaining.extend(phase.steps(session))
+                    remaining.extend(steps_of(self._plan(phase, session)))
             except ClusterError as error:
                 remaining.append(Step(name, f"check the rest, which failed: {error}"))
             return not remaining

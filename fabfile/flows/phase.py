@@ -57,7 +57,7 @@ class Phase(Generic[Facts]):
     questions: Callable[[Session, Node], Sequence[Question[Any]]] = _nothing
     gather: Callable[[Session], Facts]
     plan: Callable[[ClusterSpec, Facts], list[Operation]]
-    warnings: Callable[[ClusterSpec, Facts], Sequence[str]] | None = None
+    warnings: Callable[[ClusterSpec, Facts], Sequence[str]] = _nothing
     forecast: Callable[[Session], list[Operation]] | None = None
     precedes_puppet: Callable[[Session], bool] = lambda session: False
     runs_once: bool = False
@@ -65,9 +65,6 @@ class Phase(Generic[Facts]):
     def operations(self, session: Session) -> list[Operation]:
         """The plan for the cluster as it is now.  Raises ClusterError if the facts cannot be read."""
         return self.plan(session.spec, self.gather(session))
-
-    def steps(self, session: Session) -> list[Step]:
-        return steps_of(self.operations(session))
 
 
 # For a part of the specification that the user has not stated.

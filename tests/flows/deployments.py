@@ -66,7 +66,7 @@ class Clock:
 
 @dataclass
 class Process:
-    """A start of a service.  `state`: running, starting or failed."""
+    """A start of a service.  `state`: running, starting or failed.  `deadline`: when it fails; 0: never."""
 
     parameters: dict[str, str]
     number: int
@@ -260,7 +260,7 @@ class Deployments(Cluster):
         """Bring the processes in line with the configuration."""
         wanted = self._wanted()
         for place, process in list(self.processes.items()):
-            if process.state == "starting" and process.deadline <= self.clock.now:
+            if process.state != "failed" and 0 < process.deadline <= self.clock.now:
                 process.state = "failed"
                 self.failures[place] = process.number
             if process.state != "starting" and process.parameters != wanted.get(place):

@@ -2,7 +2,8 @@
 
 import time
 import xml.etree.ElementTree as ET
-from collections.abc import Callable, Collection, Sequence
+from collections.abc import Callable, Sequence
+from dataclasses import dataclass, field
 from functools import partial
 from typing import TypeVar
 
@@ -25,6 +26,7 @@ from . import running
 T = TypeVar("T")
 
 _POLL = 0.1  # seconds
+_LONGEST_POLL = 0.2
 # Seconds for the cluster to fence a lost node and to elect a coordinator, or to move an address.
 _RECOVERY_TIMEOUT = 90
 _ATTEMPTS = 3
@@ -53,16 +55,19 @@ def forward(session: Session, target: Service) -> None:
         began = look(session, target)
     if not began.starts:
         began = _pause(session, target)
-    watched: set[str] = set()
+    watch = _Watch(session, target, began)
 
-    def watch(nodes: Sequence[str], before: Activity) -> None:
-        watched.update(nodes)
-        if nodes:
-            place = f" on {nodes[0]}" if len(nodes) == 1 else ""
-            with session.report.step(f"restart {target.id}{place}"):
-                _await_start(session, target, nodes, before, watched, began)
+    def restart(nodes: Sequence[str], before: Activity) -> Activity:
+        if not nodes:
+            return before
+        place = f" on {nodes[0]}" if len(nodes) == 1 else ""
+        with session.report.step(f"restart {target.id}{place}"):
+            return watch.await_start(nodes, before)
 
-    _roll(session, target, began, watch)
+    _roll(session, target, began, restart)
+    if watch.unproven:
+        with session.report.step(f"watch that {target.id} stays up"):
+            watch.await_uptime()
 
 
 def await_uptime(session: Session, service: Service, before: Activity) -> None:
@@ -71,7 +76,7 @@ def await_uptime(session: Session, service: Service, before: Activity) -> None:
     started = [node for node, _ in now.starts.items() - before.starts.items()]
     if started:
         with session.report.step(f"watch that {service.id} stays up"):
-            _await_start(session, service, started, before, started, now)
+            _Watch(session, service, now).await_start(started, before)
 
 
 def _pause(session: Session, service: Service) -> Activity:
@@ -104,13 +109,18 @@ def _was_begun(session: Session, saved: Service, target: Service, now: Activity)
 
 def back(session: Session, target: Service) -> None:
     """Switch to settings that are known to work, from any state.  The caller checks the result."""
-    _roll(session, target, look(session, target), lambda nodes, before: _abort_and_forget(session, target))
+
+    def settle(nodes: Sequence[str], before: Activity) -> Activity:
+        _abort_and_forget(session, target)
+        return look(session, target)
+
+    _roll(session, target, look(session, target), settle)
 
 
 def _roll(
-    session: Session, target: Service, now: Activity, wait: Callable[[Sequence[str], Activity], None]
+    session: Session, target: Service, now: Activity, wait: Callable[[Sequence[str], Activity], Activity]
 ) -> None:
-    """Change the parameters, and call `wait` with the nodes on which a start is due, and the state before."""
+    """Change the parameters.  `wait` gets the nodes on which a start is due, and returns the next state."""
     cib = _surviving(session, lambda: pacemaker.cib(session, session.running()))
     waiting = rolling.outdated(cib, target, now.status.online)
     serving = [node for node in waiting if node in now.starts]
@@ -135,8 +145,7 @@ def _roll(
             now = _move_address(session, target, node)
         del waiting[node]
         _configure(session, target, waiting)
-        wait([node], now)
-        now = look(session, target)
+        now = wait([node], now)
 
 
 def _configure(session: Session, target: Service, waiting: Parameters) -> None:
@@ -160,43 +169,74 @@ def _move_address(session: Session, target: Service, node: str) -> Activity:
         return wait_until(has_moved, timeout=target.monitor + 10, poll=_POLL) or look(session, target)
 
 
-def _await_start(
-    session: Session,
-    target: Service,
-    nodes: Sequence[str],
-    before: Activity,
-    watched: Collection[str],
-    began: Activity,
-) -> None:
-    """Wait until the service has started again on one of those nodes, and has stayed up.
+@dataclass
+class _Watch:
+    """The new processes of a service, each of which has to stay up for its `min_uptime`.
 
-    Raises DidNotStayUp for each failure on a `watched` node since the switch `began`.
+    Each method raises DidNotStayUp for a failure on a restarted node since the switch `began`.
+
+    unproven   when the starts were first seen that have not lasted that long, by node and start
+    proven     those that have
     """
-    first_seen: dict[tuple[str, str], float] = {}
 
-    def has_stayed_up() -> bool:
-        now = look(session, target)
-        for failure in now.failures - began.failures:
-            if failure.node in watched:
+    session: Session
+    target: Service
+    began: Activity
+    restarted: set[str] = field(default_factory=set)
+    unproven: dict[tuple[str, str], float] = field(default_factory=dict)
+    proven: set[tuple[str, str]] = field(default_factory=set)
+
+    def await_start(self, nodes: Sequence[str], before: Activity) -> Activity:
+        """Wait until the service has started again on one of those nodes, or all of them are lost.
+
+        The first start also has to stay up, so that a broken release never reaches a second copy.  Later
+        ones are watched while the next copy restarts.
+        """
+        self.restarted.update(nodes)
+
+        def has_started() -> Activity | None:
+            now = self._look()
+            if not set(nodes).intersection(now.status.online):
+                self.session.report.warn(f"{', '.join(nodes)} was lost. It catches up when it is back")
+                return now
+            starts = [start for start in now.starts.items() - before.starts.items() if start[0] in nodes]
+            for start in set(starts) - self.proven:
+                self.unproven.setdefault(start, time.monotonic())
+            return now if starts and self.proven else None
+
+        seconds = settling.seconds_for([self.target]) + self.target.min_uptime
+        now = wait_until(has_started, timeout=seconds, poll=_POLL, longest=_LONGEST_POLL)
+        if now is None:
+            raise DidNotStayUp("", f"it did not start within {seconds} s")
+        return now
+
+    def await_uptime(self) -> None:
+        """Wait until all starts have lasted long enough, except those on lost nodes."""
+
+        def is_over() -> bool:
+            self._look()
+            return not self.unproven
+
+        seconds = self.target.min_uptime + _RECOVERY_TIMEOUT
+        if not wait_until(is_over, timeout=seconds, poll=_POLL, longest=_LONGEST_POLL):
+            raise DidNotStayUp("", f"it was not seen to stay up within {seconds} s")
+
+    def _look(self) -> Activity:
+        now = look(self.session, self.target)
+        for failure in now.failures - self.began.failures:
+            if failure.node in self.restarted:
                 reason = "it exited" if failure.operation == ENDED else failure.reason
                 raise DidNotStayUp(failure.node, reason)
-        if not set(nodes).intersection(now.status.online):
-            session.report.warn(f"{', '.join(nodes)} was lost. It catches up when it is back")
-            return True
 
-        starts = {
-            (node, start) for node, start in now.starts.items() if node in nodes
-        } - before.starts.items()
-        for node, _ in first_seen.keys() - starts:
-            if node in now.status.online:
+        for (node, start), first_seen in list(self.unproven.items()):
+            if node not in now.status.online:
+                del self.unproven[node, start]
+            elif now.starts.get(node) != start:
                 raise DidNotStayUp(node, "it exited")
-        for start in starts:
-            first_seen.setdefault(start, time.monotonic())
-        return any(time.monotonic() - first_seen[start] >= target.min_uptime for start in starts)
-
-    seconds = settling.seconds_for([target]) + target.min_uptime
-    if not wait_until(has_stayed_up, timeout=seconds, poll=_POLL, longest=0.3):
-        raise DidNotStayUp("", f"it did not start within {seconds} s")
+            elif time.monotonic() - first_seen >= self.target.min_uptime:
+                self.proven.add((node, start))
+                del self.unproven[node, start]
+        return now
 
 
 def look(session: Session, service: Service) -> Activity:

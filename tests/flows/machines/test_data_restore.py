@@ -15,6 +15,7 @@ from fabfile.effects.store import data as stored
 from fabfile.effects.store.store import Store
 from fabfile.flows import cluster
 from fabfile.flows.machines import data_removals, data_restore, terminate
+from fabfile.flows.phase import steps_of
 from fabfile.flows.session import Session
 from tests.builders import node, service, spec
 from tests.flows.fakes import SwitchedProvider, opened
@@ -95,7 +96,7 @@ def test_a_damaged_archive_can_be_given_up_and_stays(session: Session) -> None:
 def test_deleting_data_spares_an_archive_that_waits_in_this_home(session: Session) -> None:
     save_here(session)
     terminate.terminate(session, delete_data=True)
-    assert [step.action for step in data_restore.PHASE.steps(session)] == ["restore its data"]
+    assert [step.action for step in steps_of(data_restore.PHASE.operations(session))] == ["restore its data"]
 
 
 @pytest.mark.parametrize(
@@ -106,7 +107,7 @@ def test_a_cluster_that_an_earlier_version_took_down_comes_up(has_archive: bool,
     if has_archive:
         write_archive(session.store.secret_path("data-files.tar.gz"))
     assert refusal(session) == ""
-    assert [step.action for step in data_restore.PHASE.steps(session)] == [f"{action} data"]
+    assert [step.action for step in steps_of(data_restore.PHASE.operations(session))] == [f"{action} data"]
 
 
 def test_an_archive_of_an_earlier_version_is_no_substitute_for_a_later_one(session: Session) -> None:

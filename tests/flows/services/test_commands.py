@@ -17,7 +17,7 @@ from fabfile.flows import loop
 from fabfile.flows.releases import phase as releases
 from fabfile.flows.services import add, apply, deploy, phase, secrets
 from tests.builders import service
-from tests.flows.deployments import Deployments, deployments
+from tests.flows.deployments import Deployments, Place, Process, deployments
 
 JOB = service("job")
 
@@ -211,3 +211,42 @@ def test_a_stopped_service_gets_a_new_secret_and_stays_stopped(shop: Shop) -> No
     shop.cluster.edit(lambda cib: change.halt(cib, ["web"]))
     assert shop.set_secret("second") == []
     assert (shop.cluster.stopped, shop.cluster.present["web"]) == ({"web"}, shop.cluster.saved.service("web"))
+
+
+def test_only_the_first_copy_has_to_stay_up_before_the_next_one_restarts(
+    shop: Shop, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    cluster = shop.cluster
+    launch = Deployments._launch
+    times = []
+
+    def timed(self: Deployments, place: Place, parameters: dict[str, str]) -> Process:
+        times.append(self.clock.now)
+        return launch(self, place, parameters)
+
+    monkeypatch.setattr(Deployments, "_launch", timed)
+    shop.deploy("next", min_uptime=60)
+    first, second, third = times
+    assert second - first >= 60
+    assert third - second < 60
+    assert cluster.clock.now - third >= 60
+
+
+@pytest.mark.parametrize("node", ["node1", "node2"])
+def test_a_later_copy_that_does_not_stay_up_returns_all_to_the_last_release(
+    shop: Shop, monkeypatch: pytest.MonkeyPatch, node: str
+) -> None:
+    before = shop.state()
+    [release] = {parameters["release"] for parameters in shop.cluster.running("web")}
+    launch = Deployments._launch
+
+    def doomed(self: Deployments, place: Place, parameters: dict[str, str]) -> Process:
+        process = launch(self, place, parameters)
+        if place == ("web", node) and parameters["release"] != release:
+            process.deadline = self.clock.now + 30
+        return process
+
+    monkeypatch.setattr(Deployments, "_launch", doomed)
+    with pytest.raises(ClusterError, match=f"(?s){node}.*has returned"):
+        shop.deploy("next", min_uptime=60)
+    assert shop.state() == before

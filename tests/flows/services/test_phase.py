@@ -6,6 +6,7 @@ import pytest
 
 from fabfile.core.errors import ClusterError
 from fabfile.flows import loop
+from fabfile.flows.phase import steps_of
 from fabfile.flows.services.phase import PHASE
 from tests.builders import service, spec
 from tests.flows.simulated import CONFIGURE, Cluster
@@ -46,7 +47,7 @@ def test_services_that_a_cluster_lost_are_restored_in_one_change() -> None:
 def test_a_restored_service_leaves_no_step(command: str, options: dict[str, Any]) -> None:
     cluster = Cluster(spec=spec(services=(service(command=command, **options),)))
     assert taken(cluster) == ["web: add"]
-    assert PHASE.steps(cluster.session) == []
+    assert steps_of(PHASE.operations(cluster.session)) == []
 
 
 def test_a_changed_service_gets_its_options_back() -> None:
