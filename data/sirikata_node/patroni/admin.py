@@ -12,7 +12,6 @@ from http import HTTPStatus
 from typing import Any, TypeVar
 from urllib.parse import urlsplit
 
-from ..events import spool
 from . import etcd
 from .https import Unavailable
 from .server import Server
@@ -97,6 +96,8 @@ def forget(database: str) -> None:
 
 def switch_over(database: str, candidate: str) -> None:
     """Hand the role of this node, the primary, to a standby.  Patroni requires a synchronous one."""
+    from ..events import spool  # slow to import, and each `up` starts this program
+
     server = Server.load(database)
 
     def require_synchronous() -> None:

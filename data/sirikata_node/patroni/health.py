@@ -80,8 +80,7 @@ def follow(server: Server) -> NoReturn:
         if frozen_patroni.lasts(_silent_patroni(server), time.monotonic()):
             _kill(server, "Patroni")
 
-        titles = _run("ps", "-ww", "--no-headers", "--format=args", f"--ppid={postmaster}").splitlines()
-        segment = replayed_segment(titles)
+        segment = replayed_segment(_titles(postmaster))
         if replay.lasts(segment, time.monotonic()) and segment and not _is_paused(server):
             with suppress(Unavailable):
                 _recreate_if_lost(server, segment)
@@ -91,6 +90,12 @@ def _postmaster(server: Server) -> str:
     """Its process id; empty if there is none.  After a power cut, the file may name any process."""
     pid = _read(server.data / "postmaster.pid").partition("\n")[0]
     return pid if _read(Path("/proc", pid, "comm")) == "postgres\n" else ""
+
+
+def _titles(postmaster: str) -> list[str]:
+    """The titles of its processes, as ps(1) shows them: proc_pid_cmdline(5)."""
+    children = _read(Path("/proc", postmaster, "task", postmaster, "children")).split() if postmaster else []
+    return [_read(Path("/proc", pid, "cmdline")) for pid in children]
 
 
 def _knock(server: Server) -> bool:
