@@ -5,6 +5,7 @@ from ...core.pacemaker.formation import forget_node_script
 from ...core.preview import Step
 from ...core.proxy import bundle
 from ...core.puppet.master import forget_script
+from ...core.releases import manifest
 from ...core.services.resize import removal_problems, without
 from ...core.spec.node import certname, members, node_name
 from ...core.spec.routes import routes_of
@@ -21,6 +22,7 @@ from ..pacemaker import member, quorum, settling
 from ..proxy import delivery
 from ..puppet import host, provision
 from ..puppet import master as puppet_master
+from ..releases import staging
 from ..replicas import databases, etcd
 from ..session import Session
 from . import votes
@@ -74,7 +76,7 @@ def remove(session: Session, index: int) -> None:
 
 
 def _adapt_to_size(session: Session, name: str) -> None:
-    """Update the rest for the new size: Puppet, the names of the nodes, fencing, the proxy, etcd, quorum."""
+    """Update the rest for the new size: Puppet, host names, releases, fencing, the proxy, etcd, quorum."""
     if is_ec2(session.provider):
         session.provider.retag()
     machines = session.machines()
@@ -89,6 +91,8 @@ def _adapt_to_size(session: Session, name: str) -> None:
     changed = puppet_master.configure(session).changed
     if any(not path.endswith("/nodes") for path in changed):  # only the server reads the list of its nodes
         provision.apply(session, machines)
+    if manifest.is_needed(session.spec):  # it names the nodes of each release
+        staging.publish(session)
     fencing.reconcile_fencing(session)
     routes = routes_of(session.spec.services)
     if bundle.is_needed(session.spec, routes):
