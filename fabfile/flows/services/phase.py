@@ -20,12 +20,13 @@ from ...core.services.steps import Add, Change, Reroute, Restore, Switch
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ...core.spec.relations import in_start_order, needed, needed_by
-from ...core.spec.service import Service
+from ...core.spec.service import Service, database_of
 from ...core.spec.service_checks import AUTO
 from ..facts import pacemaker, requirements
 from ..pacemaker import addresses, configuration, settling
 from ..phase import Operation, Phase, needs_no_puppet, steps_of
 from ..proxy import routing
+from ..releases import secrets
 from ..session import Session
 from . import goals, planning, reconcile, running
 
@@ -77,6 +78,7 @@ def gather_wanted(goal: Goal, session: Session) -> Facts:
 def forecast(goal: Goal, session: Session) -> list[Operation]:
     """New addresses stay `auto`, since machines and databases get theirs first."""
     services = [with_known_address(session.spec, service) for service in goal.services]
+    services = [_with_coming_password(session, goal, service) for service in services]
     cib = pacemaker.cib_if_formed(session)
     facts = _facts(session, replace(goal, services=services), cib)
     operations = plan(session.spec, facts, execute=_reach)
@@ -88,6 +90,15 @@ def forecast(goal: Goal, session: Session) -> list[Operation]:
     if of_kind(steps, Reroute):
         routing.require_ports(session, planning.routes_meanwhile(session, steps))
     return operations
+
+
+def _with_coming_password(session: Session, goal: Goal, service: Service) -> Service:
+    """A service gets new secrets if an earlier phase is going to create its database."""
+    server = session.spec.database(database_of(service))
+    if server is None or secrets.variables(session, service, goal.secrets) is not None:
+        return service
+    is_coming = server not in session.store.spec().databases
+    return replace(service, secrets_version="new") if is_coming else service
 
 
 def _warn_of_probes(session: Session, steps: Sequence[Step]) -> None:
