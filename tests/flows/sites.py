@@ -17,6 +17,7 @@ from fabfile.core.spec.service import Service
 from fabfile.effects.changes import DryRun
 from fabfile.effects.store.store import Store
 from fabfile.flows import loop
+from fabfile.flows.phase import Operation, Phase
 from fabfile.flows.proxy import routing
 from fabfile.flows.releases import phase as releases
 from fabfile.flows.services import apply, hosts, phase
@@ -57,8 +58,18 @@ class Site:
 
     def up(self) -> None:
         loop.take(self.cluster.session, releases.PHASE)
-        self.route(self.cluster.session, routes_of(self.cluster.saved.services))
+        loop.take(self.cluster.session, self.phase())
         loop.take(self.cluster.session, phase.PHASE)
+
+    def phase(self) -> Phase[Sequence[Route]]:
+        """The repairs of its proxy."""
+
+        def plan(spec: ClusterSpec, present: Sequence[Route]) -> list[Operation]:
+            routes = routes_of(spec.services)
+            steps = [] if set(present) == set(routes) else [Step(spec.name, "reload the proxy")]
+            return [Operation(steps, lambda session: self.route(session, routes))]
+
+        return Phase(gather=lambda session: self.routes, plan=plan)
 
     def route(self, session: Session, routes: Sequence[Route], *_: object) -> None:
         self.cluster.count_change()
@@ -88,7 +99,8 @@ def simulated_site(folder: Path) -> Iterator[Site]:
     save_spec = Store.save_spec
 
     def save_if_valid(store: Store, spec: ClusterSpec) -> None:
-        assert wish_problems(spec.services, INDEXES) == []
+        problems = wish_problems(spec.services, spec.indexes, databases=spec.database_ids)
+        assert not problems, problems
         save_spec(store, spec)
 
     with deployments(folder / "home") as cluster, pytest.MonkeyPatch.context() as patch:

@@ -17,18 +17,23 @@ from fabfile.core.preview import Step
 from fabfile.core.services import change
 from fabfile.core.spec.alerts import Alert
 from fabfile.core.spec.operators import Operator
+from fabfile.core.spec.routes import routes_of
 from fabfile.core.team.operators import with_operators
 from fabfile.flows import up
 from fabfile.flows.clusterfile import apply, text
 from fabfile.flows.loop import Loop
+from fabfile.flows.proxy import routing
 from fabfile.flows.releases import phase as releases
 from fabfile.flows.services import deploy, secrets
 from fabfile.library.previews import preview
 from tests.core.clusterfile.files import KEY, OTHER_KEY
 
-from .deployments import Deployments, deployments
+from . import stand_ins
+from .deployments import Deployments
+from .sites import Site, simulated_site
 
 SEEDS = range(int(os.environ.get("CAMPAIGN_ROUNDS", "12")))
+CONSENT = {"yes": True, "delete_data": True}
 Content = dict[str, Any]
 
 
@@ -36,8 +41,12 @@ Content = dict[str, Any]
 class Project:
     """A cluster, and the folder with its file."""
 
-    cluster: Deployments
+    site: Site
     folder: Path
+
+    @property
+    def cluster(self) -> Deployments:
+        return self.site.cluster
 
     def write(self, content: Content) -> None:
         """Write the file.  A source is a folder that has its own name as its content."""
@@ -71,27 +80,47 @@ class Project:
         # The versions of secrets depend on a random key.
         services = {replace(service, secrets_version="") for service in saved.services}
         values = {service.id: cluster.secrets_of(service.id) for service in saved.services if service.secrets}
-        return services, values, saved.operators, saved.alerts
+        assert set(self.site.routes) == set(routes_of(saved.services))
+        others = (saved.operators, saved.alerts, saved.indexes, saved.software, set(saved.databases))
+        return services, values, others
 
 
 @pytest.fixture
 def project(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Project]:
     prepare = up.prepare
-
-    def without_machines(*args: Any, **options: Any) -> Loop:
-        """The simulation has no machines to repair."""
-        loop = prepare(*args, **options)
-        loop.phases = [phase for phase in loop.phases if phase.forecast or phase is releases.PHASE]
-        return loop
-
-    monkeypatch.setattr(up, "prepare", without_machines)
     monkeypatch.setenv("TOKEN", "first")
-    with deployments(tmp_path / "home") as cluster:
+    stand_ins.install(monkeypatch)
+    with simulated_site(tmp_path) as site:
+
+        def without_machines(*args: Any, **options: Any) -> Loop:
+            """The simulation has no machines to repair."""
+            loop = prepare(*args, **options)
+            repairs = (releases.PHASE, routing.PHASE)
+            loop.phases = [phase for phase in loop.phases if phase.forecast or phase in repairs]
+            return loop
+
+        monkeypatch.setattr(routing, "PHASE", site.phase())
+        monkeypatch.setattr(up, "prepare", without_machines)
+        cluster = site.cluster
         cluster.session.store.update_state(certified=tuple(node.id for node in cluster.machines))
-        yield Project(cluster, tmp_path)
+        yield Project(site, tmp_path)
+
+
+def random_databases(chance: random.Random) -> Content:
+    databases: Content = {}
+    for name, port in (("db", 5432), ("stats", 5433)):
+        if chance.random() < 0.5:
+            options: Content = {"port": port}
+            options |= chance.choice([{}, {"settings": {"work_mem": "8MB"}}, {"settings": {"jit": "off"}}])
+            options |= chance.choice([{}, {"clients": ["10.0.0.0/8"]}])
+            databases[name] = {"postgresql": options}
+    return databases
 
 
 def random_file(chance: random.Random) -> Content:
+    databases = random_databases(chance)
+    users = chance.sample(["shop", "blog"], chance.randint(0, 2))
+    domains = chance.sample(["one.test", "two.test"], 2)
     services: Content = {}
     for name in ("a", "b", "c"):
         if chance.random() < 0.2:
@@ -105,10 +134,21 @@ def random_file(chance: random.Random) -> Content:
         entry |= chance.choice([{}, {"secret": "TOKEN"}])
         entry |= chance.choice([{}, {"monitor": 7}])
         entry |= {"after": chance.choice(list(services))} if services and chance.random() < 0.3 else {}
+        entry |= {"user": chance.choice(users)} if users and chance.random() < 0.5 else {}
+        entry |= {"database": chance.choice(list(databases))} if databases and chance.random() < 0.5 else {}
+        if name != "c" and chance.random() < 0.6:
+            entry |= {"domain": domains.pop(), "port": 8000 + ord(name)}
         services[name] = entry
     operators = chance.choice([{}, {"al": KEY}, {"al": OTHER_KEY}])
     alerts = chance.choice([{}, {"log": {"command": "logger"}}])
-    return {"services": services, "operators": operators, "alerts": alerts}
+    return {
+        "size": chance.choice([3, 3, 4, 5]),
+        "packages": chance.sample(["hello", "figlet"], chance.randint(0, 2)),
+        "users": users,
+        "services": databases | services,
+        "operators": operators,
+        "alerts": alerts,
+    }
 
 
 def disturb(project: Project, chance: random.Random) -> None:
@@ -118,7 +158,7 @@ def disturb(project: Project, chance: random.Random) -> None:
     kind = chance.choice(["nothing", "killed", "killed", "stopped", "deleted", "edited"])
     if kind == "killed":
         project.write(random_file(chance))
-        cluster.killed(lambda: project.up(yes=True), after=chance.randrange(25))
+        cluster.killed(lambda: project.up(**CONSENT), after=chance.randrange(25))
     elif kind == "stopped":
         cluster.edit(lambda cib: change.halt(cib, [victim]))
     elif kind == "deleted":
@@ -139,7 +179,7 @@ def test_the_planned_steps_are_taken_once_and_an_interruption_changes_no_result(
     chance = random.Random(seed)
     cluster = project.cluster
     project.write(random_file(chance))
-    project.up(yes=True)
+    project.up(**CONSENT)
     disturb(project, chance)
     project.write(random_file(chance))
     monkeypatch.setenv("TOKEN", chance.choice(["first", "second"]))
@@ -149,7 +189,7 @@ def test_the_planned_steps_are_taken_once_and_an_interruption_changes_no_result(
     restore = cluster.snapshot()
 
     planned = project.plan()
-    assert facets(project.up(yes=True)) == facets(planned)
+    assert facets(project.up(**CONSENT)) == facets(planned)
     assert set(cluster.stops) <= {step.subject for step in planned if step.effect}
     assert len(cluster.migrations) <= sum(step.action.startswith("migrate") for step in planned)
     assert project.plan() == []
@@ -158,8 +198,8 @@ def test_the_planned_steps_are_taken_once_and_an_interruption_changes_no_result(
 
     for count in chance.sample(range(changes), min(changes, 3)):
         restore()
-        cluster.killed(lambda: project.up(yes=True), after=count)
-        project.up(yes=True)
+        cluster.killed(lambda: project.up(**CONSENT), after=count)
+        project.up(**CONSENT)
         assert project.state() == end, f"killed after {count} changes"
 
 

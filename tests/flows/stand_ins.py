@@ -1,0 +1,73 @@
+"""Stand-ins for the work of Puppet, PostgreSQL and providers on a simulated cluster.
+
+They save what the real flows save.  tests/campaign/test_random_files.py has the same story on real machines.
+"""
+
+import json
+from collections.abc import Collection
+from dataclasses import replace
+
+import pytest
+
+from fabfile.core.postgresql import options
+from fabfile.core.services.resize import without
+from fabfile.core.spec.database import Database
+from fabfile.core.spec.relations import needed_by
+from fabfile.core.spec.software import Software
+from fabfile.flows.facts import postgresql
+from fabfile.flows.membership import remove as nodes
+from fabfile.flows.pacemaker import addresses
+from fabfile.flows.postgresql import add, edits, remove
+from fabfile.flows.releases import staging
+from fabfile.flows.services import planning
+from fabfile.flows.session import Session
+from fabfile.flows.software import change, needs
+
+
+class _Running:
+    """The view of a database whose servers need no restart."""
+
+    restart = ()
+
+
+def _add_database(session: Session, wanted: Database, *, unset: Collection[str]) -> tuple[_Running, dict]:
+    known = session.spec.database(wanted.id)
+    if known:
+        database = options.merged(known, wanted, unset)
+    else:
+        database = replace(addresses.chosen(session, [wanted])[0], version=17)
+    passwords = dict.fromkeys(database.logins, "password")
+    session.store.save_secret(postgresql.secret(database), json.dumps(passwords).encode())
+    others = tuple(other for other in session.spec.databases if other != known)
+    session.save_spec(replace(session.spec, databases=(*others, database)))
+    return _Running(), {}
+
+
+def _remove_database(session: Session, database_id: str, *, delete_data: bool) -> None:
+    assert not needed_by(database_id, session.spec.services)
+    rest = tuple(other for other in session.spec.databases if other.id != database_id)
+    session.save_spec(replace(session.spec, databases=rest))
+
+
+def _apply_software(session: Session, wanted: Software, steps: object, *, trial: bool) -> None:
+    users = {need.name for need in wanted.needs if need.kind == "user"}
+    assert {service.user for service in session.spec.services} <= {*users, "", "root", "nobody"}
+    session.save_spec(replace(session.spec, software=wanted))
+
+
+def _remove_node(session: Session, index: int) -> None:
+    session.save_spec(without(session.spec, index))
+    staging.publish(session)
+
+
+def install(patch: pytest.MonkeyPatch) -> None:
+    patch.setattr(add, "add", _add_database)
+    patch.setattr(remove, "remove", _remove_database)
+    patch.setattr(edits, "gather", lambda session: edits.Facts())
+    patch.setattr(edits, "questions", lambda session, node: [])
+    patch.setattr(postgresql, "view", lambda session, database: _Running())
+    patch.setattr(planning, "require_suppliers", lambda session, services: None)
+    patch.setattr(change, "apply", _apply_software)
+    patch.setattr(needs, "require_installable", lambda session, packages: None)
+    patch.setattr(needs, "require_unused", lambda session, gone: None)
+    patch.setattr(nodes, "remove", _remove_node)
