@@ -119,7 +119,7 @@ def _look(session: Session, replica: Replica, home: str = "") -> list[Reply]:
     nodes = _targets(session)
     if not nodes:
         return []
-    return lock.replies_among(session.poll(nodes, question).values())
+    return lock.replies_among(session.ask(nodes, question).values())
 
 
 def _rediscover(session: Session, replica: Replica) -> list[Reply]:
