@@ -1,5 +1,6 @@
 """`up --file` on a simulated cluster: the plan that is shown is the plan that runs, and it asks first."""
 
+import itertools
 import os
 import random
 from collections.abc import Iterator, Sequence
@@ -308,3 +309,20 @@ def test_an_earlier_phase_does_not_prune_the_source_of_a_deployment(applied: Pro
     applied.write({"services": {"web": WEB | {"source": "two"}}, "operators": {"al": KEY}})
     applied.up()
     assert [release.status for release in applied.cluster.saved.releases] == ["superseded", "current"]
+
+
+def test_a_new_secret_reaches_a_service_that_was_saved_with_it_before_a_kill(
+    applied: Project, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """The value is saved last, since the switch of `web` could take it back."""
+    applied.write({"services": {"web": WEB, "new": WEB | {"source": "two"}}})
+    monkeypatch.setenv("TOKEN", "second")
+    cluster = applied.cluster
+    restore = cluster.snapshot()
+
+    for count in itertools.count():
+        restore()
+        if not cluster.killed(lambda: applied.up(yes=True), after=count):
+            break
+        applied.up(yes=True)
+        assert cluster.secrets_of("new") == [{"TOKEN": "second"}] * 3, f"killed after {count} changes"

@@ -242,11 +242,13 @@ def _delivery_steps(spec: ClusterSpec, goal: Goal, facts: Facts, service: Servic
     is_new = _is_new_release(spec, goal, facts, service)
     is_migrated = (saved.release, saved.migrate) == (service.release, service.migrate)
     migrates = bool(service.migrate) and not is_migrated and (is_new or not service.release)
+    # An interruption can leave a service saved with the version of a value that was not.
+    delivered_version = "" if service.id in facts.stale else saved.secrets_version
     if service.extends and service.release not in ("", saved.release):
         action = f"share the release of {service.extends}"
     elif is_new or service.release not in ("", saved.release):
         action = f"stage the release {service.release} on its nodes"
-    elif service.secrets_version not in ("", saved.secrets_version):
+    elif service.secrets_version not in ("", delivered_version):
         action = "stage its secrets on its nodes"
     elif migrates:
         action = "prepare its nodes"
