@@ -47,7 +47,7 @@ class Known:
 
     machines  as their provider lists them; None: not queried yet
     answers   the nodes' responses, by name and question, since so many commands `changed` something
-    master    the responses of a Puppet master of the user's, until it is configured
+    master    the responses of a Puppet master of the user's, until a command runs there
     member    the member that last reported on the whole cluster
     """
 

@@ -63,14 +63,6 @@ def content_of(spec: ClusterSpec, service: Service) -> Content | None:
     return release.content if release else None
 
 
-def is_saved(spec: ClusterSpec, service: Service) -> bool:
-    """Whether a specification has a service with that release and those secrets."""
-    saved = spec.service(service.id)
-    if saved is None or (saved.release, saved.secrets_version) != (service.release, service.secrets_version):
-        return False
-    return not service.release or content_of(spec, service) is not None
-
-
 def stored(spec: ClusterSpec) -> list[Release]:
     """The releases whose files are kept.  Of the others, only the record is."""
     return [release for release in spec.releases if release.status in ("pending", "current", *GOOD)]

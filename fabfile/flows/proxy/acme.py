@@ -45,7 +45,6 @@ def configure(session: Session, names: Sequence[str]) -> bool:
     master = host.find(session)
     ordered = certificates.to_order(session, names)
     present = client(session)
-    session.known.master.clear()
     if not ordered:
         if present.installed:
             master.sudo(acme.remove_script(spec))
@@ -74,7 +73,6 @@ def save(session: Session, names: Sequence[str]) -> dict[str, bytes]:
     holdings = list(session.answers(nodes, acme.certificates(spec, of_master=False)).values())
     with suppress(ClusterError):  # the nodes have them, too
         holdings.append(host.ask(session, acme.certificates(spec, of_master=True)))
-    session.known.master.clear()
 
     latest = {}
     for name in names:

@@ -85,7 +85,6 @@ def _send(session: Session, master: MasterHost, sources: Mapping[str, Path]) -> 
     def stream(write: Callable[[bytes], object]) -> None:
         archive.send(list(sources.values()), write, show)
 
-    session.known.master.clear()
     master.sudo(
         archives.receive_script(session.spec, sizes), stdin=stream, timeout=COMMAND_TIMEOUT + total / SLOWEST
     )

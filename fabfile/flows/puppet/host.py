@@ -24,6 +24,7 @@ _ANSWER_TIMEOUT = 120.0  # seconds: a question may start Ruby, or wait for the l
 class MasterHost:
     """The machine that a Puppet master runs on.  `remote`: None if it is this machine."""
 
+    session: Session
     remote: Remote | None
     node: Node
 
@@ -35,6 +36,7 @@ class MasterHost:
         self, script: str, *, stdin: Payload = b"", check: bool = True, timeout: float = 600.0
     ) -> Result:
         """Run a POSIX sh script there as root; `timeout` is in seconds without output.  Raises NodeError."""
+        self.session.known.master.clear()
         if self.remote:
             return self.remote.sudo(self.node, script, stdin=stdin, check=check, timeout=timeout)
         result = host.run(host.as_root(["sh", "-c", script]), stdin=stdin, check=False)
@@ -46,7 +48,7 @@ class MasterHost:
         """Run a script that changes nothing, so that the cached answers of the nodes stay valid."""
         if self.remote:
             return self.remote.look(self.node, [script], timeout=_ANSWER_TIMEOUT)[0]
-        return self.sudo(script, check=False)
+        return host.run(host.as_root(["sh", "-c", script]), check=False)
 
 
 def ask(session: Session, question: Question[T]) -> T:
@@ -74,7 +76,7 @@ def find(session: Session) -> MasterHost:
         return replace(outside(session, Host(host=wanted)), remote=None)
     nodes = session.machines() if is_a_node(session.spec) else []
     node = next((node for node in nodes if node.ssh_host == wanted), None)
-    return MasterHost(session.remote, node) if node else outside(session, Host(host=wanted))
+    return MasterHost(session, session.remote, node) if node else outside(session, Host(host=wanted))
 
 
 def own(session: Session) -> MasterHost:
@@ -82,7 +84,7 @@ def own(session: Session) -> MasterHost:
     machines = session.machines()
     machine = master(machines)
     if machine is not None and machine.running:
-        return MasterHost(session.remote, machine)
+        return MasterHost(session, session.remote, machine)
     absent = absent_master(session.spec, machines)
     why = f": it {described(absent)}" if absent and absent.id else ""
     raise ClusterError(
@@ -114,4 +116,5 @@ def outside(session: Session, host: Host) -> MasterHost:
         role="master",
         user=host.user,
     )
-    return MasterHost(Remote(Access(options=session.remote.access.options), echo=session.report.note), node)
+    remote = Remote(Access(options=session.remote.access.options), echo=session.report.note)
+    return MasterHost(session, remote, node)

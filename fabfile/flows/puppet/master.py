@@ -64,7 +64,6 @@ def prepare(session: Session) -> MasterResult:
     _secrets(session)  # raises an error if there are no keys
     spec = session.spec
     machine = host.find(session)
-    session.known.master.clear()
     with session.report.step("configure the Puppet master"):
         layout, certname, settings = _settings(session, machine)
         session.report.node(machine.name, "configuring the Puppet server")
@@ -143,7 +142,6 @@ def differences(session: Session) -> tuple[str, ...]:
 
 def publish(session: Session, file: str, content: bytes) -> None:
     """Replace a file such as `corosync.conf` on a configured master, which starting nodes get from there."""
-    session.known.master.clear()
     host.find(session).sudo(core.publish_script(session.spec, file, len(content)), stdin=content)
 
 
