@@ -1,12 +1,15 @@
 """The rules of the layers that the import linter cannot check, read from the sources."""
 
 import ast
+import re
 from collections.abc import Iterator
+from dataclasses import fields
 from functools import cache
 from pathlib import Path
 
 import pytest
 
+from fabfile.flows.phase import Phase
 from tests.paths import ROOT
 
 PACKAGE = ROOT / "fabfile"
@@ -202,3 +205,31 @@ def test_text_is_read_in_one_encoding_whatever_the_locale() -> None:
         for call, called in calls(path):
             if called == "write_text" or (called == "read_text" and not call.args):
                 assert any(word.arg == "encoding" for word in call.keywords), f"{name(path)}:{call.lineno}"
+
+
+def does_nothing(action: ast.expr) -> bool:
+    if isinstance(action, ast.Lambda):
+        return not any(isinstance(node, ast.Call) for node in ast.walk(action.body))
+    return ast.unparse(action) in ("None", "_nothing")
+
+
+def test_each_step_of_a_phase_comes_with_its_action() -> None:
+    made = [(path, call) for path in MODULES for call, called in calls(path) if called == "Operation"]
+    assert len(made) > 20
+    for path, call in made:
+        assert len(call.args) == 2, f"{name(path)}:{call.lineno} has steps without an action"
+        assert not does_nothing(call.args[1]), f"{name(path)}:{call.lineno} has an action that does nothing"
+    assert "apply" not in {field.name for field in fields(Phase)}
+
+
+def test_only_the_loop_plans_and_runs_the_operations_of_phases() -> None:
+    for path in [each for each in MODULES if name(each) != "flows/loop.py"]:
+        for call, called in calls(path):
+            is_bypass = called == "operations" or re.search(r"PHASE\.|operation\.", ast.unparse(call.func))
+            assert layer(path) not in ("flows", "library") or not is_bypass, f"{name(path)}:{call.lineno}"
+
+
+def test_no_flow_empties_the_caches_of_its_session() -> None:
+    for path in [each for each in MODULES if name(each) not in ("flows/session.py", "flows/puppet/host.py")]:
+        found = re.search(r"known\.(answers|machines|master)\b|session\._forget", path.read_text())
+        assert not found, f"{name(path)} uses {found}"

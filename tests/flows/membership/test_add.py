@@ -22,13 +22,11 @@ def added(cluster: session.Session, count: int, hosts: Sequence[str] = ()) -> Cl
     return cluster.spec
 
 
-def test_new_nodes_take_the_names_after_the_last() -> None:
+def test_new_nodes_are_saved_with_the_names_after_the_last() -> None:
     store = Store("demo")
     store.save_spec(spec(size=2, removed=(1,)))
     add.enlarge(session.reading("demo", Silent()), 2)
-    wanted = store.spec()
-    assert [*wanted.node_names] == ["node0", "node2", "node3", "node4"]
-    assert store.spec() == wanted, "it is saved: `up` makes the nodes, also after an interruption"
+    assert [*store.spec().node_names] == ["node0", "node2", "node3", "node4"]
 
 
 def test_what_was_requested_before_and_does_not_exist_yet_counts() -> None:
