@@ -47,7 +47,7 @@ class Loop:
                 if phase in foreseen:
                     operations = foreseen[phase]
                 else:
-                    operations = phase.operations(self._batched()) if is_known else []
+                    operations = phase.operations(self.batched()) if is_known else []
                 changes.announce(*steps_of(operations))
                 for operation in operations:
                     if operation.steps and is_known:
@@ -68,7 +68,7 @@ class Loop:
             for phases in (self.phases, *[repeated] * (_PASSES - 1)):
                 taken = len(self.steps)
                 for phase in phases:
-                    self._take(phase, self._batched())
+                    self._take(phase, self.batched())
                 if len(self.steps) == taken:
                     return
             self._require_no_steps(repeated)
@@ -113,7 +113,7 @@ class Loop:
 
     def _forecast(self) -> dict[Phase[Any], list[Operation]]:
         """The way from the saved specification to the wanted one, as far as it is known at the start."""
-        session = self._batched()
+        session = self.batched()
         foreseen = {}
         for phase in self.phases:
             if phase.forecast is None:
@@ -127,7 +127,7 @@ class Loop:
         return foreseen
 
     def _require_no_steps(self, phases: Sequence[Phase[Any]]) -> None:
-        session = self._batched()
+        session = self.batched()
         name = session.spec.name
         remaining: list[Step] = []
 
@@ -147,7 +147,7 @@ class Loop:
         lines.append(f"Check the warnings above and 'fab cluster.status {name}', then: fab up {name}")
         raise ClusterError("\n".join(lines))
 
-    def _batched(self) -> Session:
+    def batched(self) -> Session:
         """The session that asks the questions of all phases as soon as it has to ask one."""
         return replace(self.session, batch=[phase.questions for phase in self.phases])
 

@@ -252,9 +252,7 @@ class Cluster:
         def compare() -> None:
             self._open_for(file)
             with self._change("plan") as session:
-                flows.clusterfile.apply.plan(session, file)
-                # Afterwards, since the plan has asked all questions by one command.
-                unmanaged.extend(flows.clusterfile.apply.unmanaged(session))
+                unmanaged.extend(flows.clusterfile.apply.plan(session, file))
 
         return FilePlan(preview(compare).steps, name=self.name, unmanaged=tuple(unmanaged))
 

@@ -83,14 +83,13 @@ def assert_nodes_match(operator: Checkout, content: Content) -> None:
 
 
 def assert_plan_is_taken(operator: Checkout) -> None:
-    """New machines also need repairs, which no plan can show before they exist."""
+    """After a change of the size, the nodes also need repairs that no plan can show."""
     planned = [Step(step["subject"], step["action"]) for step in operator.steps()]
     lines = operator.up(*CONSENT).err.partition("after these steps:\n")[2].splitlines()
     taken = [line.strip() for line in lines if line.startswith("  ")]
-    if any(step.action == "add it" for step in planned):
-        assert {line.partition(": ")[2] for line in summary(planned)} <= {
-            line.partition(": ")[2] for line in taken
-        }
+    if any(step.action == "add it" or step.action.endswith("terminate its machine") for step in planned):
+        shown = {step.action for step in planned if not step.action.startswith("set up the booted machines")}
+        assert shown <= {line.partition(": ")[2] for line in taken}
     else:
         assert taken == summary(planned)
 

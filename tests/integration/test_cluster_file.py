@@ -267,6 +267,7 @@ def test_a_cluster_without_quorum_is_repaired_from_an_empty_home(alice: Checkout
 @pytest.mark.last
 def test_the_size_follows_the_file_and_a_stale_home_learns_of_it(alice: Checkout, bob: Checkout) -> None:
     bob.edit("size: 3", "size: 4\nquorum-device: own")
+    assert "earlier command" not in bob.fab("plan").out
     bob.up()
     assert "Qdevice" in bob.cluster.machine(3).said("corosync-quorumtool -s")
     assert "4 of 4 nodes online" in alice.cluster.ok("up").out

@@ -32,12 +32,16 @@ def require_new(file: ClusterFile, report: Report) -> None:
         raise file.error(problems)
 
 
-def plan(session: Session, file: ClusterFile) -> None:
-    """In a dry run, announce the steps of apply()."""
+def plan(session: Session, file: ClusterFile) -> list[str]:
+    """In a dry run, announce the steps of apply().  Returns what other tools have configured."""
     stated = wanted.checked(session, file, force=True)
     wanted.save_local_parts(session, stated)
+    loop = up.prepare(session, stated)
+    # First, since steps that boot machines leave them unknown.
+    others = unmanaged(loop.batched())
     with session.store.keeping_archives():
-        up.prepare(session, stated).rehearse()
+        loop.rehearse()
+    return others
 
 
 def apply(session: Session, file: ClusterFile, consent: Consent, added: Added, *, force: bool) -> list[Step]:
