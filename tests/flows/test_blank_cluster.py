@@ -11,7 +11,9 @@ from fabfile.core.result import Result
 from fabfile.core.spec.database import Database
 from fabfile.core.spec.service import Service
 from fabfile.core.spec.software import Need, Software
+from fabfile.flows.phase import steps_of
 from fabfile.flows.postgresql.edits import can_precede_puppet
+from fabfile.flows.session import Session
 from fabfile.flows.software.phase import before_puppet
 from tests.builders import node, spec
 
@@ -22,23 +24,24 @@ WANTED = Software(needs=(Need("package", "jq"), Need("user", "app"), Need("class
 WEB = Service("web", "/bin/true")
 
 
+def actions(session: Session) -> list[str]:
+    return [step.action for step in steps_of(before_puppet(WANTED).operations(session))]
+
+
 def test_packages_and_users_come_first_and_classes_wait() -> None:
-    actions = [step.action for step in before_puppet(WANTED).steps(opened(spec()))]
-    assert actions == ["add the package jq", "add the user app"]
+    assert actions(opened(spec())) == ["add the package jq", "add the user app"]
 
 
 def test_a_package_that_has_failed_the_first_run_goes_before_the_next() -> None:
     failed = spec(software=Software(needs=(Need("package", "broken"),)))
-    assert "remove the package broken" in [
-        step.action for step in before_puppet(WANTED).steps(opened(failed))
-    ]
+    assert "remove the package broken" in actions(opened(failed))
 
 
 def test_the_software_of_a_cluster_in_use_is_saved_only_after_it_has_worked() -> None:
     provisioned = opened(spec())
     provisioned.store.update_state(certified=("node0",))
-    assert before_puppet(WANTED).steps(provisioned) == []
-    assert before_puppet(WANTED).steps(opened(spec(services=(WEB,)))) == []
+    assert actions(provisioned) == []
+    assert actions(opened(spec(services=(WEB,)))) == []
 
 
 def test_a_bare_cluster_needs_no_layer_of_packages() -> None:
