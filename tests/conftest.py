@@ -58,6 +58,8 @@ def _select_part(config: pytest.Config, part: str) -> None:
 def pytest_configure(config: pytest.Config) -> None:
     if part := config.getoption("part"):
         _select_part(config, part)
+    elif config.getoption("debian"):
+        raise pytest.UsageError("--debian applies only to a part: add --part=NAME, and select with -k")
     if _is_worker(config):
         lanes.interrupt_once()
     else:
@@ -71,6 +73,9 @@ def pytest_configure(config: pytest.Config) -> None:
 
 def pytest_ignore_collect(collection_path: Path, config: pytest.Config) -> bool | None:
     """Leave out what takes long, or wants the machine for itself, unless it is named."""
+    is_default = not config.getoption("file_or_dir") and not config.getoption("part")
+    if is_default and collection_path in parts.paths(parts.SLOW):
+        return True
     name = collection_path.name
     if name not in lanes.NAMED:
         return None

@@ -38,10 +38,9 @@ _lock: list[IO[str]] = []
 
 
 def place(item: pytest.Item) -> int:
-    """0 for a fast test, -1 for the tour, which begins first since it waits more than it computes, then the
-    place of the folder."""
+    """0 for a fast test, -1 for the README's application, which takes longest, then the place in NAMED."""
     folders = Path(item.path).parts
-    return -1 if "tour" in folders else next((n + 1 for n, name in enumerate(NAMED) if name in folders), 0)
+    return -1 if "readme" in folders else next((n + 1 for n, name in enumerate(NAMED) if name in folders), 0)
 
 
 def _has_machines(item: pytest.Item) -> bool:
@@ -102,7 +101,7 @@ def _ranks(names: Iterable[str]) -> dict[str, int]:
 
 
 def arrange(items: list[pytest.Item], factory: pytest.TempPathFactory) -> None:
-    """Sort the tests: the tour, fast tests, lane by lane, then what runs alone.  Write their lanes down."""
+    """Sort the tests: the README's, fast ones, lane by lane, then what runs alone.  Write the lanes down."""
     lanes = {item.nodeid: lane(item) for item in items}
     lane_ranks = _ranks([*parts.PARTS, *lanes.values()])
     declared = sorted(items, key=lambda item: parts.position(item.path))
@@ -126,12 +125,14 @@ def arrange(items: list[pytest.Item], factory: pytest.TempPathFactory) -> None:
 
 
 def uncollected() -> str:
-    """A sentence that counts the test functions in the folders that run only where they are named."""
+    """A sentence that counts the test functions that run only where they are named."""
+    places = {f"the part {parts.SLOW}": parts.paths(parts.SLOW)}
+    places |= {f"tests/{name}": [ROOT / "tests" / name] for name in NAMED}
     counts = []
-    for name in NAMED:
-        sources = [module.read_text() for module in (ROOT / "tests" / name).rglob("test_*.py")]
+    for name, paths in places.items():
+        sources = [module.read_text() for path in paths for module in parts.modules(path)]
         functions = sum(source.count("\ndef test_") for source in sources)
-        counts.append(f"{functions} in tests/{name}")
+        counts.append(f"{functions} in {name}")
     return f"test functions that run only on request: {', '.join(counts)} (see CONTRIBUTING.md)"
 
 

@@ -10,6 +10,9 @@ from pathlib import Path
 from .paths import ROOT
 
 FOLDER = ROOT / "tests" / "integration"
+# The part whose modules stay beside the fast tests of their subjects.  They need no machines, but try every
+# task or every interruption, or start real servers.
+SLOW = "slow"
 
 # The modules and folders of each part, in the order in which they run.  The parts that use `trixie` come
 # first, so that one hands it on to the next.
@@ -92,8 +95,29 @@ PARTS: dict[str, tuple[str, ...]] = {
         "test_ec2.py",
         "test_ec2_cluster_file.py",
     ),
-    # It boots no machines, so .ci/run includes it.
+    # These two boot no machines, so .ci/run includes them.
     "ec2-api": ("ec2",),
+    SLOW: (
+        "core/services/test_limits.py",
+        "effects/providers/local/test_archive.py",
+        "effects/providers/local/test_fencing.py",
+        "flows/services/test_commands.py",
+        "flows/services/test_transitions.py",
+        "flows/test_file.py",
+        "library/test_package.py",
+        "node/dbadmin",
+        "node/proxy",
+        "proof",
+        "releases",
+        "sirikata",
+        "tasks/test_cli.py",
+        "tasks/test_door.py",
+        "tasks/test_dry.py",
+        "tasks/test_help.py",
+        "tasks/test_inputs.py",
+        "test_scripts.py",
+    ),
+    "tour": ("test_tour.py",),
     "pages-operations": ("pages/test_operations.py",),
     "pages-services": ("pages/test_services.py",),
     "pages-databases": ("pages/test_databases.py",),
@@ -114,6 +138,7 @@ _OWN_RELEASES = {
     "conversion": "12",
     "debian-12": "12",
     "ec2-api": "none",
+    SLOW: "none",
 }
 
 
@@ -126,7 +151,13 @@ def releases(part: str) -> list[str]:
 
 def paths(part: str) -> list[Path]:
     """The modules and folders of a part.  Raises KeyError."""
-    return [FOLDER / name for name in PARTS[part]]
+    folder = FOLDER.parent if part == SLOW else FOLDER
+    return [folder / name for name in PARTS[part]]
+
+
+def modules(path: Path) -> list[Path]:
+    """The modules of tests in a folder, or that module."""
+    return list(path.rglob("test_*.py")) if path.is_dir() else [path]
 
 
 @cache

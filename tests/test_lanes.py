@@ -63,7 +63,7 @@ def test_a_part_is_one_lane_in_which_modules_share_their_cluster(tmp_path: Path)
         item("integration/test_fencing.py", "g", uses="real_machines trixie"),
         item("integration/test_services.py", "h", uses="real_machines trixie"),
         item("core/test_apply.py", "i", uses=""),
-        item("tour/test_tour.py", "j", group="readme"),
+        item("readme/test_guestbook.py", "j", group="readme"),
     ]
     (tmp_path / "worker").mkdir()
     factory: Any = SimpleNamespace(getbasetemp=lambda: tmp_path / "worker")
@@ -102,7 +102,7 @@ def test_a_test_that_is_marked_last_ends_its_module(tmp_path: Path) -> None:
     [
         ("core/test_apply.py", "", None),
         ("integration/ec2/test_launch.py", "", None),
-        ("tour/test_tour.py", "real_machines", lanes.TIME_LIMIT),
+        ("readme/test_guestbook.py", "real_machines", lanes.TIME_LIMIT),
         ("integration/test_faults.py", "real_machines", lanes.TIME_LIMIT),
         ("campaign/test_fencing.py", "real_machines", 0),
         ("benchmarks/test_times.py", "real_machines", 0),
@@ -122,6 +122,6 @@ def test_after_its_time_limit_a_test_ends_its_command_and_its_fixtures(tmp_path:
 def test_the_last_line_counts_the_tests_that_were_not_collected() -> None:
     done = run_pytest("-o", "testpaths=tests/test_parts.py")
     assert re.fullmatch(
-        r"left out: .* [1-9]\d+ in tests/integration, [1-9]\d+ in tests/campaign, \d+ in tests/benchmarks .*",
+        r"left out: .* [1-9]\d+ in the part slow, [1-9]\d+ in tests/integration, [1-9]\d+ in tests/campaign, .*",
         done.stdout.splitlines()[-1],
     ), done

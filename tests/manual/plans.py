@@ -178,7 +178,7 @@ EC2_PAGES = (
 PLANS = (*OPERATIONS_PAGES, *SERVICES_PAGES, *DATABASES_PAGES, *HOSTS_PAGES, *EC2_PAGES)
 
 # Pages whose `console` blocks other tests type, which also look at the machines in between.
-TYPED_ELSEWHERE = {"tour": "tests/tour/test_tour.py", "scaling": "tests/integration/test_lifecycle.py"}
+TYPED_ELSEWHERE = {"tour": "tests/integration/test_tour.py", "scaling": "tests/integration/test_lifecycle.py"}
 
 # Pages of which no example runs here, each with the reason.
 SKIPPED_PAGES = {

@@ -7,8 +7,9 @@ from pathlib import Path
 
 import pytest
 
-from tests.integration.lab import Cluster, Home, machine, type_in
 from tests.pages import TOUR, shape, typed
+
+from .lab import Cluster, Home, machine, type_in
 
 
 @pytest.fixture

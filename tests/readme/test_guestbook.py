@@ -118,3 +118,9 @@ def test_a_row_survives_a_power_cut_of_the_primary_and_an_alert_arrives(
     finally:
         alice.up()
     eventually(lambda: is_reported("resolved"), within=30, what=f"the alert about {lost} is resolved")
+
+
+@pytest.mark.last
+def test_down_removes_the_machines(alice: Checkout) -> None:
+    alice.cluster.ok("down", "--delete-data")
+    assert alice.cluster.id not in alice.home.ok("local.list").out
