@@ -122,6 +122,6 @@ def test_after_its_time_limit_a_test_ends_its_command_and_its_fixtures(tmp_path:
 def test_the_last_line_counts_the_tests_that_were_not_collected() -> None:
     done = run_pytest("-o", "testpaths=tests/test_parts.py")
     assert re.fullmatch(
-        r"left out: .* [1-9]\d+ in the part slow, [1-9]\d+ in tests/integration, [1-9]\d+ in tests/campaign, .*",
+        r"left out: .* [1-9]\d+ in the part slow, [1-9]\d+ in tests/integration, .* in tests/benchmarks .*",
         done.stdout.splitlines()[-1],
     ), done

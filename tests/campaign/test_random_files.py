@@ -1,4 +1,4 @@
-"""Random cluster files, one after the other, on real machines: tests/flows/test_file.py without its stand-ins."""
+"""Random cluster files, one after the other: tests/flows/test_file.py on real machines."""
 
 import json
 import os
