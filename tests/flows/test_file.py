@@ -326,3 +326,16 @@ def test_a_new_secret_reaches_a_service_that_was_saved_with_it_before_a_kill(
             break
         applied.up(yes=True)
         assert cluster.secrets_of("new") == [{"TOKEN": "second"}] * 3, f"killed after {count} changes"
+
+
+def test_a_confirmation_alone_deletes_no_database(project: Project) -> None:
+    project.write({"services": {"db": {"postgresql": {}}}})
+    project.up()
+    project.write({"services": {}})
+
+    with pytest.raises(UsageError, match="this would delete data: db"):
+        project.up(yes=True)
+    assert project.cluster.saved.database("db")
+
+    project.up(**CONSENT)
+    assert not project.cluster.saved.databases
