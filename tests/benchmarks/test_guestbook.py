@@ -11,7 +11,7 @@ from ..measured import Row
 from ..releases.checkout import Checkout, check_out
 from .processor import idle
 
-COMMIT = os.environ.get("BENCHMARK_COMMIT", "92cf168")
+COMMIT = os.environ.get("BENCHMARK_COMMIT", "53fac68b")
 ROUNDS = int(os.environ.get("BENCHMARK_ROUNDS", "2"))
 TIMES = 3  # for short commands, of which the median counts
 
