@@ -82,14 +82,18 @@ def assert_nodes_match(operator: Checkout, content: Content) -> None:
         eventually(lambda domains=domains: served() == domains, within=10, what=f"it serves {domains}")
 
 
+def actions(lines: list[str]) -> set[str]:
+    return {line.partition(": ")[2] for line in lines}
+
+
 def assert_plan_is_taken(operator: Checkout) -> None:
     """After a change of the size, the nodes also need repairs that no plan can show."""
     planned = [Step(step["subject"], step["action"]) for step in operator.steps()]
     lines = operator.up(*CONSENT).err.partition("after these steps:\n")[2].splitlines()
     taken = [line.strip() for line in lines if line.startswith("  ")]
     if any(step.action == "add it" or step.action.endswith("terminate its machine") for step in planned):
-        shown = {step.action for step in planned if not step.action.startswith("set up the booted machines")}
-        assert shown <= {line.partition(": ")[2] for line in taken}
+        shown = summary(step for step in planned if not step.action.startswith("set up the booted machines"))
+        assert actions(shown) <= actions(taken)
     else:
         assert taken == summary(planned)
 
