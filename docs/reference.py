@@ -61,6 +61,7 @@ GROUPS = {
     "service": "Services",
     "sirikata": "Sirikata",
     "users": "System users",
+    "volume": "Volumes",
 }
 
 

@@ -37,6 +37,7 @@ from .tasks import (
     software,
     task,
     up,
+    volumes,
 )
 from .tasks.show.progress import reporter
 
@@ -94,6 +95,7 @@ ns.add_collection(Collection.from_module(puppet))
 ns.add_collection(Collection.from_module(resources, name="resource"))
 ns.add_collection(Collection.from_module(services, name="service"))
 ns.add_collection(Collection.from_module(secrets))
+ns.add_collection(Collection.from_module(volumes, name="volume"))
 for collection in (sirikata.collection(), *software.collections()):
     ns.add_collection(collection)
 

@@ -76,6 +76,9 @@ PARTS: dict[str, tuple[str, ...]] = {
     "upgrade": ("test_upgrade.py",),
     "conversion": ("test_conversion.py",),
     "data": ("test_data.py",),
+    "volumes": ("test_volumes.py",),
+    "redis": ("test_redis.py",),
+    "storage-nodes": ("test_storage_nodes.py",),
     "incidents": ("test_incidents.py",),
     "debian-12": (
         "test_metrics_bookworm.py",
@@ -128,7 +131,7 @@ PARTS: dict[str, tuple[str, ...]] = {
 SUITES = {"12": "bookworm", "13": "trixie"}
 DEFAULT_RELEASE = "13"
 # These test promises about data.  They run once for each release of Debian, which `--debian` selects.
-ON_EACH_RELEASE = ("postgresql", "postgresql-returns", "backups", "restore", "upgrade")
+ON_EACH_RELEASE = ("postgresql", "postgresql-returns", "backups", "restore", "upgrade", "volumes", "redis")
 # These follow `--debian` too, and run on Debian 12 only on request.
 ON_ANY_RELEASE = ("proxy", "certificates", "handovers")
 # The parts that choose other releases than the default themselves.
@@ -136,6 +139,7 @@ _OWN_RELEASES = {
     "node-programs": "12, 13",
     "postgresql-membership": "12",
     "conversion": "12",
+    "storage-nodes": "12, 13",
     "debian-12": "12",
     "ec2-api": "none",
     SLOW: "none",

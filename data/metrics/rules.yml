@@ -193,3 +193,80 @@ groups:
         annotations:
           summary: "Prometheus cannot scrape {{ $labels.job }} on {{ $labels.instance }} of {{ $labels.cluster }}"
           description: "To repair it: fab up {{ $labels.cluster }}. If its address has changed: fab metrics.config {{ $labels.cluster }}"
+
+  # The monitor of each node writes these metrics for its node exporter.
+  - name: sirikata-storage
+    interval: 15s
+    rules:
+      - alert: VolumeReplicaMissing
+        expr: sirikata_volumes_connected_replicas{job="sirikata-node"} < sirikata_volumes_replicas
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.cluster }} can use only {{ $value }} replicas of the volumes"
+          description: "To see why: fab cluster.status {{ $labels.cluster }}"
+
+      - alert: VolumeHealingStalled
+        expr: sirikata_volumes_healing_stalled_seconds{job="sirikata-node"} >= 600
+        labels: {severity: warning}
+        annotations:
+          summary: "The healing of volumes from {{ $labels.instance }} of {{ $labels.cluster }} makes no progress"
+          description: "See on that node: journalctl -u sirikata-volumes-heal"
+
+      - alert: VolumeSplitBrain
+        expr: max by (cluster) (sirikata_volumes_split_brain_files{job="sirikata-node"}) > 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: "The replicas of the volumes of {{ $labels.cluster }} disagree"
+          description: "To see the files: fab cluster.status {{ $labels.cluster }}"
+
+      - alert: VolumesNearlyFull
+        expr: sirikata_volumes_free_bytes{job="sirikata-node"} / sirikata_volumes_disk_bytes < 0.1
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} of {{ $labels.cluster }} has {{ $value | humanizePercentage }} of its disk left for volumes"
+          description: "Delete files, or enlarge the disk."
+
+      - alert: VolumeBackupLate
+        expr: time() - max by (cluster, volume) (sirikata_volume_backup_timestamp_seconds{job="sirikata-node"}) > 36 * 3600
+        labels: {severity: warning}
+        annotations:
+          summary: "The last backup of the volume {{ $labels.volume }} of {{ $labels.cluster }} is {{ $value | humanizeDuration }} old"
+          description: "To see why: fab volume.backup {{ $labels.cluster }} {{ $labels.volume }}"
+
+      - alert: RedisWithoutPrimary
+        expr: max by (cluster, redis) (sirikata_redis_primary{job="sirikata-node"}) == 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "The Redis {{ $labels.redis }} of {{ $labels.cluster }} has no primary"
+          description: "To see why: fab service.logs {{ $labels.cluster }} {{ $labels.redis }}"
+
+      - alert: RedisReplicaMissing
+        expr: max by (cluster, redis) (sirikata_redis_missing_replicas{job="sirikata-node"}) > 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The Redis {{ $labels.redis }} of {{ $labels.cluster }} lacks {{ $value }} of its replicas"
+          description: "To see why: fab cluster.status {{ $labels.cluster }}"
+
+      - alert: RedisMemoryNearlyFull
+        expr: |
+          max by (cluster, redis) (
+            sirikata_redis_memory_bytes{job="sirikata-node"} / sirikata_redis_memory_limit_bytes
+            unless sirikata_redis_evicts == 1
+          ) >= 0.9
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The Redis {{ $labels.redis }} of {{ $labels.cluster }} uses {{ $value | humanizePercentage }} of its memory"
+          description: "It refuses writes when that is full. Work its queues off, or raise its key 'memory'."
+
+      - alert: RedisPersistenceFailing
+        expr: sirikata_redis_persistence_failing{job="sirikata-node"} == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "The Redis {{ $labels.redis }} of {{ $labels.cluster }} cannot save its data on {{ $labels.instance }}"
+          description: "To see why: fab service.logs {{ $labels.cluster }} {{ $labels.redis }}"

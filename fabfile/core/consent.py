@@ -12,7 +12,7 @@ class Consent:
     """The user's answers.
 
     yes          whether steps may delete something, or undo what a command has changed
-    delete_data  whether they may delete the data of databases
+    delete_data  whether they may delete the data of databases, volumes and Redis
     confirm      without `yes`, it gets the steps in question and returns the answer; None: nobody is there
     """
 
@@ -29,7 +29,7 @@ class Consent:
         problems = []
         destructive = [step for step in pending if step.consent == "delete_data"]
         if destructive and not self.delete_data:
-            remedy = f"Save the data first (pg_dumpall), then add {named('delete_data')}"
+            remedy = f"Save the data first, then add {named('delete_data')}"
             text = f"this would delete data: {_sentences(destructive)}. {remedy}"
             problems.append(Problem("", "delete_data", text))
 

@@ -5,7 +5,9 @@ from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
 from typing import Generic, TypeVar
 
-from .errors import CommandFailed
+import msgspec
+
+from .errors import ClusterError, CommandFailed
 from .result import Result
 from .templates import Script, script
 
@@ -30,6 +32,18 @@ class Question(Generic[T]):
         if self.checked and not done.ok:
             raise CommandFailed(node, done.ending, done.last_words)
         return self.read(done)
+
+
+def json_reader(kind: type[T], subject: str) -> Callable[[Result], T]:
+    """The parser of a question whose response is a dataclass as JSON, about that subject."""
+
+    def read(done: Result) -> T:
+        try:
+            return msgspec.json.decode(done.out, type=kind)
+        except msgspec.DecodeError as error:
+            raise ClusterError(f"the state of {subject} cannot be read: {error}") from error
+
+    return read
 
 
 def together(scripts: Sequence[str], mark: str) -> Script:

@@ -4,6 +4,7 @@ import shlex
 
 from .look import Question
 from .postgresql import patroni
+from .spec import replicas
 from .spec.cluster import ClusterSpec
 from .spec.database import NO_ADDRESS, VERSIONS
 from .templates import script
@@ -18,8 +19,11 @@ def installation(spec: ClusterSpec) -> str:
     databases = [database for database in spec.databases if database.version in (0, version)]
     packages = _users_packages(spec)
     has_domains = any(service.domains for service in spec.services)
-    is_proxied = has_domains or any(database.address == NO_ADDRESS for database in spec.databases)
-    if not (databases or packages or is_proxied):
+    storage = replicas.packages(spec)
+    is_proxied = (
+        has_domains or bool(spec.redis) or any(database.address == NO_ADDRESS for database in spec.databases)
+    )
+    if not (databases or packages or storage or is_proxied):
         return ""
 
     files = ["local/preinstall.sh"]
@@ -32,6 +36,7 @@ def installation(spec: ClusterSpec) -> str:
         backup="yes" if any(database.backup for database in databases) else "",
         proxied="yes" if is_proxied else "",
         packages=",".join(packages),
+        storage=storage,
     )
 
 

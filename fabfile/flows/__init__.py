@@ -39,8 +39,10 @@ if TYPE_CHECKING:
     from . import sirikata as sirikata
     from . import software as software
     from . import status as status
+    from . import storage as storage
     from . import team as team
     from . import up as up
+    from . import volumes as volumes
     from . import watch as watch
 
 

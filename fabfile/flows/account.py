@@ -11,12 +11,12 @@ from typing import Any
 
 from ..core.clusterfile.wanted import Wanted
 from ..core.ec2 import account
+from ..core.ec2.account import BackedUp
 from ..core.ec2.prices import total
 from ..core.ec2.rules import wanted_rules
 from ..core.errors import Preflight
 from ..core.preview import Step
 from ..core.spec.cluster import ClusterSpec
-from ..core.spec.database import Database
 from ..core.spec.node import MASTER_INDEX, Role
 from ..core.spec.routes import HTTP, HTTPS
 from ..effects import changes
@@ -52,12 +52,16 @@ def phase(wanted: Wanted) -> Phase[Any]:
     if wanted.databases is None or wanted.services is None:
         return UNSTATED
     databases = wanted.databases
+    volumes = wanted.volumes or ()
+    owners: list[BackedUp] = [*databases, *volumes]
     services = wanted.services.services
     has_domains = any(service.domains for service in services)
     opened = (f"{HTTP}/tcp", f"{HTTPS}/tcp") if has_domains else ()
 
     def can_do_without_profile(session: Session) -> bool:
-        final = replace(session.spec, databases=tuple(databases), services=tuple(services))
+        final = replace(
+            session.spec, databases=tuple(databases), volumes=tuple(volumes), services=tuple(services)
+        )
         return session.unused and not account.needs_profile(final)
 
     def gather(session: Session) -> Facts:
@@ -66,7 +70,7 @@ def phase(wanted: Wanted) -> Phase[Any]:
         needs_group = session.unused and checks.needs_own_group(session.provider.api, session.spec, opened)
         facts = Facts(ssh_from=security_groups.own_network() if needs_group else "")
         try:
-            facts = replace(facts, profile=_outdated_profile(session, databases))
+            facts = replace(facts, profile=_outdated_profile(session, owners))
         except profiles.Forbidden as error:
             if not can_do_without_profile(session):
                 raise
@@ -78,7 +82,7 @@ def phase(wanted: Wanted) -> Phase[Any]:
 
     def put_profile(session: Session, name: str) -> None:
         try:
-            profiles.ensure(on_ec2(session.provider).api, name, _policy(session, databases))
+            profiles.ensure(on_ec2(session.provider).api, name, _policy(session, owners))
         except profiles.Forbidden as error:
             if not can_do_without_profile(session):
                 raise
@@ -88,7 +92,7 @@ def phase(wanted: Wanted) -> Phase[Any]:
         actions: dict[Step, Callable[[Session], None]] = {}
         # The profile first: IAM has no trial calls, and its permissions are the likeliest to be missing.
         if facts.profile:
-            buckets = [f"use s3://{place}" for place in account.buckets(databases)]
+            buckets = [f"use s3://{place}" for place in account.buckets(owners)]
             uses = ("fence nodes", "move addresses", *buckets)
             step = Step(facts.profile, "let the nodes have this instance profile", uses)
             actions[step] = partial(put_profile, name=facts.profile)
@@ -139,16 +143,16 @@ def _drop_profile(session: Session, refusal: str) -> None:
     session.save_spec(replace(spec, ec2=replace(spec.ec2, instance_profile="")))
 
 
-def _outdated_profile(session: Session, databases: Sequence[Database]) -> str:
+def _outdated_profile(session: Session, owners: Sequence[BackedUp]) -> str:
     """IAM is asked only when something may have changed, since most operators may not use it."""
     spec = session.spec
     name = spec.ec2.instance_profile
     is_own = name == account.own_name(spec)
-    has_new_bucket = not set(account.buckets(spec.databases)).issuperset(account.buckets(databases))
+    has_new_bucket = not set(account.buckets(account.backed_up(spec))).issuperset(account.buckets(owners))
     is_due = is_own and not session.store.state().account
     if not (is_due or (is_own and session.unused) or (has_new_bucket and name in _names_of_ours(spec))):
         return ""
-    has_policy = profiles.has_policy(on_ec2(session.provider).api, name, _policy(session, databases))
+    has_policy = profiles.has_policy(on_ec2(session.provider).api, name, _policy(session, owners))
     return "" if has_policy else name
 
 
@@ -156,18 +160,18 @@ def _names_of_ours(spec: ClusterSpec) -> tuple[str, str]:
     return account.own_name(spec), f"{spec.name}-nodes"
 
 
-def allow_backups(session: Session, database: Database) -> None:
-    """Let a profile of this tool use the place of a database's backups, before that is saved."""
-    databases = [*session.spec.databases, database]
-    if is_ec2(session.provider) and not changes.active() and (name := _outdated_profile(session, databases)):
-        profiles.ensure(session.provider.api, name, _policy(session, databases))
+def allow_backups(session: Session, owner: BackedUp) -> None:
+    """Let a profile of this tool use the repository of a database or a volume, before that is saved."""
+    owners = [*account.backed_up(session.spec), owner]
+    if is_ec2(session.provider) and not changes.active() and (name := _outdated_profile(session, owners)):
+        profiles.ensure(session.provider.api, name, _policy(session, owners))
 
 
-def _policy(session: Session, databases: Sequence[Database]) -> str:
-    """The policy of the nodes, with the buckets of the saved databases and of those."""
+def _policy(session: Session, owners: Sequence[BackedUp]) -> str:
+    """The policy of the nodes, with the buckets of what is saved and of those."""
     spec = session.spec
     policy = json.loads(ec2.node_policy(spec.name))
-    places = set(account.buckets(databases)).difference(account.buckets(spec.databases))
+    places = set(account.buckets(owners)).difference(account.buckets(account.backed_up(spec)))
     policy["Statement"] += account.bucket_statements(sorted(places), partition(spec.ec2.region))
     return json.dumps(policy)
 

@@ -12,6 +12,11 @@ from .session import Session
 from .status import Status
 
 _HELD = ("standby", "maintenance")
+# The kinds of dangers that the status has, too.
+_IN_THE_STATUS = (
+    *("proxy", "certificate", "job", "redis", "memory", "persistence"),
+    *("mount", "replica", "healing", "split-brain", "volume-space", "volume-backup"),
+)
 
 
 @dataclass(frozen=True)
@@ -61,8 +66,10 @@ def danger_problems(
         for danger in answer:
             if danger.kind == "disk":
                 problems.append(danger.text)
-            elif danger.kind in ("proxy", "certificate", "job"):
-                continue  # the status has them
+            elif danger.kind in _IN_THE_STATUS:
+                continue
+            elif danger.kind == "redis-failover":
+                continue  # it is over
             elif danger.kind == "master":
                 problems.append(f"{danger.text}. If it has stopped, start it: fab up {spec.name}")
             elif danger.kind != "standby" or danger.node in active:

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from string import Template
 
-from ..core.ec2.account import bucket_statements, buckets
+from ..core.ec2.account import backed_up, bucket_statements, buckets
 from ..core.ec2.launch import PlannedLaunch, loss
 from ..core.ec2.rules import group_problems
 from ..core.ec2.tags import TAG_ID
@@ -156,10 +156,10 @@ def node_policy(name: str, region: str = "") -> str:
         notices.tell(f"warning: the policy covers the route tables of every VPC: {error}")
         vpc = ""
     policy = limited_policy(name, cluster_id=spec.id, region=region, vpc=vpc)
-    if not buckets(spec.databases):
+    if not buckets(backed_up(spec)):
         return policy
     document = json.loads(policy)
-    document["Statement"] += bucket_statements(buckets(spec.databases), partition(region))
+    document["Statement"] += bucket_statements(buckets(backed_up(spec)), partition(region))
     return json.dumps(document, indent=2) + "\n"
 
 

@@ -31,7 +31,7 @@ _TIMEOUT = 20  # seconds for a node to answer
 _BATCH_TIMEOUT = 40
 # The fields of a specification on which the provider and the connections do not depend.
 _INDEPENDENT = (
-    *("services", "databases", "types", "software", "releases", "quorum_device", "link"),
+    *("services", "databases", "volumes", "redis", "types", "software", "releases", "quorum_device", "link"),
     *("sirikata_url", "sirikata_sha256", "sirikata_before_url", "sirikata_before_sha256"),
     *("proxy_ip", "proxy_address", "acme", "acme_root", "certificates"),
 )

@@ -13,10 +13,12 @@ from ..core.pacemaker import readiness, views
 from ..core.pacemaker.foreign import foreign
 from ..core.pacemaker.reasons import holds, sentences
 from ..core.pacemaker.views import NodeView, ServiceView
+from ..core.redis.state import RedisView
 from ..core.spec.absence import absent_master, described
 from ..core.spec.node import Node, master, members
+from ..core.volumes.state import VolumeView
 from . import inventory
-from .facts import failures, pacemaker, requirements, sirikata
+from .facts import failures, pacemaker, requirements, sirikata, storage
 from .facts.corosync import links, quorum_device
 from .nodes import elsewhere, updates
 from .proxy import status as proxy
@@ -64,6 +66,8 @@ class Status:
     objects: dict[str, int | None] = field(default_factory=dict)
     updates: dict[str, list[str]] = field(default_factory=dict)
     warnings: list[str] = field(default_factory=list)
+    volumes: list[VolumeView] = field(default_factory=list)
+    redis: list[RedisView] = field(default_factory=list)
 
     @property
     def missing(self) -> list[str]:
@@ -86,6 +90,8 @@ class Status:
         for service in self.services:
             if not (service.running or service.halted):
                 missing.append(f"{service.id} is {service.state}")
+        missing += [f"the volume {view.name} is {view.state}" for view in self.volumes if not view.usable]
+        missing += [f"{view.id} is {view.state}" for view in self.redis if not view.usable]
         return missing
 
     @property
@@ -136,6 +142,8 @@ def status(session: Session) -> Status:
     problems += _deployment_problems(session)
     problems += [] if session.key_problem() else proxy.problems(session, running)
     problems += world.problems
+    stores = storage.look(session)
+    problems += stores.problems
 
     online = []
     device = None
@@ -172,6 +180,8 @@ def status(session: Session) -> Status:
         ends=ends,
         links=link_views,
         objects=world.objects,
+        volumes=stores.volumes,
+        redis=stores.redis,
     )
     if cluster is None:
         return basics
@@ -189,7 +199,7 @@ def status(session: Session) -> Status:
         holds=holds(spec.name, cluster),
         foreign=foreign(cib),
         updates=updates.waiting(session, online),
-        warnings=readiness.doubts(cluster, [service.id for service in spec.services]),
+        warnings=[*readiness.doubts(cluster, [service.id for service in spec.services]), *stores.warnings],
     )
 
 

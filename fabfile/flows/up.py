@@ -20,12 +20,16 @@ from .postgresql import phase as databases
 from .postgresql.edits import Added
 from .proxy import routing
 from .puppet import phase as puppet
+from .redis import edits as wanted_redis
+from .redis import phase as redis
 from .releases import phase as releases
 from .services import network
 from .services import phase as services
 from .session import Session
 from .software import phase as software
 from .team import operators
+from .volumes import edits as wanted_volumes
+from .volumes import phase as volumes
 
 SAVED = Wanted()
 
@@ -65,10 +69,16 @@ def prepare(
         databases.PHASE,
         software.additions(wanted.software),
         wanted_databases.additions(wanted, added),
+        wanted_volumes.changes(wanted.volumes),
+        volumes.PHASE,
+        wanted_redis.changes(wanted.redis),
+        redis.PHASE,
         releases.PHASE,
         routing.PHASE,
         services.phase(wanted.services),
         wanted_databases.removals(wanted.databases),
+        wanted_volumes.removals(wanted.volumes),
+        wanted_redis.removals(wanted.redis),
         software.removals(wanted.software),
         shrink.after_services(wanted),
         metrics.PHASE,

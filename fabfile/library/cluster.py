@@ -54,6 +54,7 @@ if TYPE_CHECKING:
     from ..core.spec.operators import Operator
     from ..core.spec.software import Kind as NeedKind
     from ..core.spec.software import Need
+    from ..core.volumes.backups import VolumeBackup
     from ..effects.ssh.connection import Connection
     from ..effects.web import Site
     from ..flows.alerts.views import ReceiverView, Trial
@@ -236,7 +237,7 @@ class Cluster:
         """Make the cluster match the result of read_cluster_file(); create or adopt it if this home lacks it.
 
         `yes`: allow the steps that delete something or undo a command; otherwise `confirm` is asked,
-        also before a secret is replaced.  `delete_data`: allow the removal of databases.  `added` receives
+        also before a secret is replaced.  `delete_data`: allow the removal of data.  `added` receives
         each new database with its passwords.  Raises UsageError with every edit that cannot be applied.
         """
         consent = Consent(yes=yes, delete_data=delete_data, confirm=confirm)
@@ -510,7 +511,7 @@ class Cluster:
 
         Returns the services that it ran, in their state after the move.
         """
-        return self._do("cluster.nodes.standby", flows.pacemaker.standby.switch, index, on=on)
+        return self._do("cluster.nodes.standby", flows.storage.switch_standby, index, on=on)
 
     def maintenance(self, *, on: bool, node: int | None = None, service: str = "") -> str:
         """Switch Pacemaker's maintenance mode on or off: services keep running, but unmonitored.
@@ -905,6 +906,34 @@ class Cluster:
         """Stop a database, and delete its copies.  Raises UsageError without `delete_data`."""
         remove = flows.postgresql.remove.remove
         self._do("postgresql.remove", remove, database_id, delete_data=delete_data)
+
+    # Volumes, which a cluster file declares
+
+    def back_up_volume(self, volume: str) -> "list[VolumeBackup]":
+        """Make and check a backup of a volume.  Returns all of its backups, oldest first."""
+        return self._do("volume.backup", flows.volumes.backups.back_up_now, volume)
+
+    def volume_backups(self, volume: str) -> "list[VolumeBackup]":
+        """The backups of a volume, oldest first.  Raises UsageError if it has no place for them."""
+        return flows.volumes.backups.listed_backups(self._look(), volume)
+
+    def restore_volume(
+        self,
+        volume: str,
+        moment: "datetime | None" = None,
+        *,
+        path: str = "",
+        source: str = "",
+        delete_data: bool = False,
+    ) -> "VolumeBackup":
+        """Replace the files of a volume, or those at one `path`, by its last backup up to a moment.
+
+        `source`: the place of another cluster's backups.  `delete_data`: even if the volume has no backups
+        of its own, which would keep what is replaced.  Returns the backup.
+        """
+        with self._change("volume.restore") as session:
+            restore = flows.volumes.restore.restore
+            return restore(session, volume, moment, path=path, source=source, delete_data=delete_data)
 
     # Metrics and the dashboard
 

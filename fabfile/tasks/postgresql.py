@@ -1,10 +1,7 @@
 """PostgreSQL: a database with a copy on every node and an address that follows the primary."""
 
-from contextlib import suppress
-from datetime import datetime
 from typing import Any
 
-from ..core.errors import shown
 from ..core.spec.database import PORT, Database
 from . import accepts, cluster_named, node_named, options, show, task
 from .options import database as flags
@@ -93,22 +90,9 @@ def check_backup(c: Any, name: str, id: str, time: str = "", json: bool = False)
     """
     typed = options.parse.Typed()
     cluster = cluster_named(c, name)
-    moment = _moment(typed, time)
+    moment = options.parse.moment(typed, time)
     typed.refuse(cluster.spec)
     show.postgresql.checked(cluster.check_database_backup(id, moment), as_json=json)
-
-
-def _moment(typed: "options.parse.Typed", time: str) -> datetime | None:
-    """The value of --time, which is in this host's time zone unless it names another."""
-    if not time:
-        return None
-    now = datetime.now().astimezone()
-    with suppress(ValueError, OverflowError):
-        moment = datetime.fromisoformat(time).astimezone()
-        if moment <= now:
-            return moment
-    typed.problem("time", f"must be a moment in the past such as '{now:%Y-%m-%d %H:%M}', got {shown(time)}")
-    return None
 
 
 @task(
@@ -137,7 +121,7 @@ def restore(
     What it has now stays in the backups, so that this can be undone by another restore.
     """
     typed, cluster = options.parse.Typed(), cluster_named(c, name)
-    moment = _moment(typed, time)
+    moment = options.parse.moment(typed, time)
     wanted = Database(
         id=id, address=address, port=typed.number(port, "port", instead=PORT), backup=source.rstrip("/")
     )

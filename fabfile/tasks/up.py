@@ -20,7 +20,7 @@ if TYPE_CHECKING:
         **flags.helps("up"),
         "file": "make the cluster match this cluster file, which also has its name",
         "yes": "confirm the steps of --size or --file that delete something, or undo a command",
-        "delete_data": "confirm that databases which --file lacks are deleted, or that saved data are lost",
+        "delete_data": "confirm that the data of what --file lacks is deleted, or that saved data is lost",
     },
     iterable=flags.repeatable("up"),
 )
@@ -66,7 +66,10 @@ def _read(file: str, arguments: Mapping[str, Any]) -> "ClusterFile":
     return library.read_cluster_file(file)
 
 
-@task(changes=True, help={"delete_data": "delete its databases and the data of its services, too"})
+@task(
+    changes=True,
+    help={"delete_data": "delete its databases, volumes, Redis and the data of its services, too"},
+)
 def down(c: Any, name: str, delete_data: bool = False) -> None:
     """Delete all machines and their files; 'up' boots new ones.
 

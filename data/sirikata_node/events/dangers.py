@@ -15,10 +15,18 @@ _GRACE = {
     "archive": 120,  # archives are retried
     "etcd": 120,  # a member joins after its node
     "failover": 30,  # an election refuses writes
+    "mount": 60,  # it connects after a boot
+    "replica": 120,
+    "split-brain": 30,
+    "redis": 30,  # an election takes seconds
 }
 # The other kinds are those of a resource: a database or a job.
-_OF_A_NODE = ("disk", "proxy")
-_OF_THE_CLUSTER = ("master", "certificate")
+_OF_A_NODE = ("disk", "proxy", "mount", "volume-space", "healing", "split-brain")
+_OF_THE_CLUSTER = (
+    *("master", "certificate", "replica", "volume-backup"),
+    *("redis", "redis-failover", "memory", "persistence"),
+)
+_CRITICAL = ("split-brain", "redis")
 # The seconds for which it has to be gone, longer than the pause between two checks.
 _CALM = 30
 _RESOLUTIONS = {
@@ -34,6 +42,16 @@ _RESOLUTIONS = {
     "etcd": "etcd on {1} works again",
     "failover": "etcd takes writes again, so {0} can fail over",
     "extension": "{1} has all extensions of {0} again",
+    "mount": "{0} can use the volumes again",
+    "volume-space": "the disk of {0} has room for volumes again",
+    "healing": "the healing of volumes from {0} is no longer stuck",
+    "split-brain": "the replica of volumes on {0} has no split brain any more",
+    "replica": "the replica of {0} on {1} is no longer missed",
+    "volume-backup": "the volume {0} has a recent backup again",
+    "redis": "{0} has a primary again",
+    "redis-failover": "{0} has had no failover for five minutes",
+    "memory": "{0} has free memory again",
+    "persistence": "{0} saves its data on {1} again",
 }
 
 
@@ -45,7 +63,8 @@ def report(review: Review) -> None:
             key = f"{danger.kind} {danger.subject}"
             present.add(key)
             if _counts(review, danger) and review.persists(key, _GRACE.get(danger.kind, 0)):
-                review.announce(danger.kind, danger.subject, "warning", danger.text)
+                severity = "critical" if danger.kind in _CRITICAL else "warning"
+                review.announce(danger.kind, danger.subject, severity, danger.text)
 
     for key, incident in list(review.state.incidents.items()):
         if incident.kind not in _RESOLUTIONS or key in present:

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 
 from ..commands import run
 from ..files import read_text
+from ..volumes import layout
 
 _TIMEOUT = 3  # seconds for each; a file server may hang
 # These belong to the kernel, a login or a container.  Corosync and Pacemaker need /dev/shm and /run.
@@ -30,6 +31,7 @@ def mount_points(mountinfo: str) -> list[str]:
         folder = re.sub(r"\\([0-7]{3})", lambda match: chr(int(match[1], 8)), escaped)
         # A look at an automount point would mount it.
         is_skipped = _FOREIGN.fullmatch(folder) or filesystem.startswith("autofs ")
+        is_skipped = is_skipped or folder == layout.MOUNT  # the disks of its replicas count
         if "rw" in options.split(",") and not is_skipped:
             by_device.setdefault(device, folder)
     return list(by_device.values())

@@ -1,4 +1,4 @@
-"""Finds the quiet dangers of this node: full disks, a dead Puppet master, its proxy, jobs and databases.
+"""Finds the quiet dangers of this node: full disks, a dead Puppet master, its proxy, jobs and stores.
 
 events.probes   prints them as JSON
 """
@@ -17,7 +17,7 @@ from .. import corosync
 from ..commands import one_line, run
 from ..dbadmin.server import Failure, Server, installed
 from ..files import read_text
-from . import filesystems, proxy, puppet
+from . import filesystems, proxy, puppet, storage
 from .databases import SlowChecks, etcd_dangers
 from .filesystems import Usage
 from .jobs import Jobs
@@ -98,7 +98,7 @@ class Probes:
             if "version" in values and "port" in values:
                 server = installed(database, int(values["version"]), int(values["port"]))
                 dangers += self._of_database(replace(server, patience=_TIMEOUT), node)
-        dangers += proxy.dangers(node) + self._jobs.dangers(node)
+        dangers += proxy.dangers(node) + self._jobs.dangers(node) + storage.dangers()
         return disk_dangers(node, filesystems.usages()) + puppet.dangers(node) + dangers
 
     def _of_database(self, server: Server, node: str) -> list[Danger]:

@@ -11,7 +11,7 @@ import sys
 from typing import Any
 
 from .. import files, locks, ocf
-from ..service import once
+from ..service import folders, once
 from ..service.parameters import Service, parameter
 from . import jobs, layout
 
@@ -41,11 +41,13 @@ def _migrate(service: Service, request: dict[str, Any]) -> int:
 
     try:
         variables = request.get("defaults", {}) | service.variables()
+        folders.prepare(service)
     except ocf.Failed as error:
         print(error)
         return 1
     job = jobs.Job(f"migrate-{service.name}", request["script"], service.user, service.cwd or "/", variables)
-    result = jobs.run_job(job, {"ReadOnlyPaths": service.release_folder} if service.release_folder else {})
+    properties = {"ReadOnlyPaths": service.release_folder} if service.release_folder else {}
+    result = jobs.run_job(job, properties | folders.properties(service))
     if result.ok:
         files.replace(done, deployment)
     print(result.out)

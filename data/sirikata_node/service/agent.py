@@ -6,7 +6,7 @@ from contextlib import suppress
 
 from .. import files, ocf
 from ..commands import run
-from . import doubts, interpreters, logs, processes, readiness, routing, startup
+from . import doubts, folders, interpreters, logs, processes, readiness, routing, startup
 from .parameters import Service, megabytes, parameter
 from .probes import Probe
 from .state import State, verdict
@@ -100,6 +100,7 @@ def _check_running(service: Service, deadline: Deadline) -> State:
         raise ocf.Failed(reason, code)
 
     logs.shorten(service)
+    folders.check(service, state)
     _check_memory(state)
     _check_health(service, deadline)
     return state

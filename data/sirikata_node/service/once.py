@@ -10,7 +10,7 @@ from contextlib import contextmanager, suppress
 
 from .. import files
 from ..commands import run
-from . import environment, startup
+from . import environment, folders, startup
 from .parameters import Service
 
 # systemd counts an end by these signals as a success.  A shell that stays reports them in its exit code.
@@ -45,6 +45,7 @@ def execute(service: Service, unit: str, command: list[str], *, attached: bool) 
 
     `attached`: it has the input and the output of this process, and ends when nobody reads that any more.
     """
+    folders.prepare(service)
     variables_file = f"{service.state_folder}/{unit}.env"
     os.makedirs(service.state_folder, exist_ok=True)
     environment.write(variables_file, service.variables())

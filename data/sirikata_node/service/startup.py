@@ -5,7 +5,7 @@ import time
 
 from .. import ocf
 from ..commands import one_line, run
-from . import environment, logs, processes
+from . import environment, folders, logs, processes
 from .parameters import Service, cpu_quota, parameter
 from .probes import Probe, start_probe
 from .state import State
@@ -44,7 +44,9 @@ def execution_properties(service: Service) -> dict[str, str]:
     if service.release_folder:
         # Releases share their files, and root could change them.
         properties["ReadOnlyPaths"] = service.release_folder
-    return properties | environment.restrictions(service.user, service.variables())
+    return (
+        properties | folders.properties(service) | environment.restrictions(service.user, service.variables())
+    )
 
 
 def program_properties(service: Service) -> dict[str, str]:
@@ -87,7 +89,8 @@ def with_log(service: Service, command: list[str]) -> tuple[list[str], dict[str,
 
 
 def launch(service: Service, unit: Unit, deadline: Deadline) -> None:
-    """Have systemd start the unit.  Raises NotStarted."""
+    """Have systemd start the unit.  Raises NotStarted, Failed."""
+    folders.prepare(service, min(folders.PATIENCE, deadline.remaining() / 2))
     _create_pid_folder(service)
     if variables := service.variables():
         environment.write(service.environment_file, variables)

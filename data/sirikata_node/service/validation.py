@@ -6,7 +6,7 @@ import signal
 
 from ..commands import run
 from ..releases import layout
-from . import logs
+from . import folders, logs
 from .parameters import Invalid, Missing, Service, cpu_quota, megabytes, parameter
 from .probes import Probe
 
@@ -82,7 +82,7 @@ def _check_node(service: Service) -> None:
         raise Missing(f"command: no such program on this node: {service.program}")
     if not service.account:
         raise Missing(f"user: no such user on this node: {service.user}")
-    if service.cwd and not os.path.isdir(service.cwd):
+    if service.cwd and not os.path.isdir(service.cwd) and not folders.covers(service, service.cwd):
         raise Missing(f"cwd: no such directory on this node: {service.cwd}")
 
     log = service.log

@@ -17,7 +17,6 @@ _NO_CONTAINER = "A service is a program on the nodes, not in a container"
 _AT_THE_TOP = {
     "version": "The format has no versions: leave it out",
     "secrets": "Name a secret in the service that needs it, as 'secret: API_KEY'",
-    "volumes": "Services use the folders of their nodes: leave it out, and see 'data' of a service",
     "networks": "Services use the network of their nodes: leave it out",
     "configs": "To keep a file on all nodes, write 'files: {/etc/app.conf: ./app.conf}' in a cluster file",
 }
@@ -27,7 +26,7 @@ _IN_A_SERVICE = {
     "ports": "A service listens on its node. For HTTPS, write 'domain' and 'port'; else see 'address'",
     "expose": "A service listens on its node, so leave it out",
     "networks": _AT_THE_TOP["networks"],
-    "volumes": "A service uses the folders of its node: leave it out, and see 'data'",
+    "tmpfs": "Write its paths in 'scratch'",
     "healthcheck": "Write the probe in 'ready' or 'health', as 'health: http://localhost:8000/'",
     "deploy": "Use 'copies', 'memory' and 'cpu'",
     "container-name": f"{_NO_CONTAINER}: leave it out",

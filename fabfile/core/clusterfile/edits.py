@@ -13,7 +13,7 @@ from ..services.capacity import wish_problems
 from ..services.resize import grown, removal_problems, without
 from ..spec import service as services
 from ..spec.capabilities import holders
-from ..spec.cluster import CLUSTER_OPTIONS, ClusterSpec, validate
+from ..spec.cluster import CLUSTER_OPTIONS, ClusterSpec, storage_problems, validate
 from ..spec.database import LEAST_NODES, LOCALE, NO_ADDRESS, Database
 from ..spec.ec2 import NEVER
 from ..spec.host import AdhocOptions
@@ -22,6 +22,7 @@ from ..spec.request import fixed_problem, with_options
 from ..spec.service_checks import AUTO
 from ..spec.types import DEFAULT, spanned
 from ..team.operators import with_operators
+from . import storage
 from .read import ClusterFile
 
 # Options without a flag of `up` that a file changes all the same.
@@ -32,11 +33,11 @@ _CHANGED_BY_FILE = ("fencing", "quorum_device", "ec2.pem")
 class Edits:
     """What a file changes in a specification, apart from its software and its services.
 
-    grown      the specification with the file's options, new nodes, node types, operators, alerts and
-               settings of hosts
+    grown      the specification with the file's options, new nodes, node types, operators, alerts,
+               settings of hosts, and its new volumes and Redis servers
     leaving    the indexes of the nodes to remove, in that order
     databases  those of the file, as the cluster will have them
-    final      `grown` with the file's services and databases, and without the nodes that leave
+    final      `grown` with the file's entries and volumes, and without the nodes that leave
     """
 
     grown: ClusterSpec
@@ -66,14 +67,19 @@ def edits(existing: ClusterSpec, file: ClusterFile, *, is_new: bool = False) -> 
     for entry in wanted.databases:
         problems += _database_problems(existing, entry)
 
-    final = replace(spec, services=(), databases=tuple(databases))
+    volumes = storage.completed_volumes(existing, wanted.volumes)
+    redis = storage.completed_redis(existing, wanted.redis)
+    spec = storage.with_new(spec, volumes, redis)
+    problems += storage_problems(spec)
+
+    final = replace(spec, services=(), databases=tuple(databases), volumes=volumes, redis=redis)
     for index in leaving:
         problems += [replace(problem, field="size") for problem in removal_problems(final, index)]
         final = without(final, index)
     final = replace(final, services=wanted.services, software=wanted.software)
     problems += _final_problems(existing, final)
     if problems:
-        raise file.error(problems)
+        raise file.error(dict.fromkeys(problems))
     # A cluster that has run without a profile keeps working for operators without rights in IAM.
     spec = account.with_profile(spec, final, to_fence=is_new)
     final = account.with_profile(final, final, to_fence=is_new)
@@ -217,6 +223,9 @@ def _final_problems(existing: ClusterSpec, final: ClusterSpec) -> list[Problem]:
             problems.append(Problem(database.id, "", text))
         problems += _fencing_problems(existing, final, database)
         problems += account.backup_problems(existing, database)
+    for volume in final.volumes:
+        problems += account.volume_backup_problems(existing, volume)
+
     for service in final.services:
         known = existing.service(service.id)
         if final.provider == "adhoc" and service.address == AUTO and not (known and known.address):

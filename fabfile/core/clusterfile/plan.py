@@ -14,7 +14,7 @@ from .keys import word
 
 
 def setting_steps(existing: ClusterSpec, wanted: ClusterSpec, *, renew_lifetime: bool = False) -> list[Step]:
-    """The steps to other options, more nodes, and other types, operators and receivers."""
+    """The steps to other options, more nodes, volumes and Redis, and other types, operators and receivers."""
     steps = []
     for key, option in CLUSTER_OPTIONS.items():
         before = option.value_in(existing)
@@ -38,6 +38,8 @@ def setting_steps(existing: ClusterSpec, wanted: ClusterSpec, *, renew_lifetime:
             types = f"{node_type(existing, index)} -> {node_type(wanted, index)}"
             steps.append(Step(name, f"change its type: {types}"))
 
+    steps += [Step(new.subject, "add this volume") for new in wanted.volumes if not existing.volume(new.name)]
+    steps += [Step(new.id, "add this Redis") for new in wanted.redis if not existing.redis_server(new.id)]
     steps += _by_name("operator", _operators(existing), _operators(wanted))
     for operator in wanted.operators:
         if operator.key in existing.revoked:

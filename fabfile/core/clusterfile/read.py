@@ -11,11 +11,12 @@ from ..services.capacity import wish_problems
 from ..spec import family
 from ..spec import service as services
 from ..spec.capabilities import holders
-from ..spec.cluster import MAX_INDEX, ClusterSpec, validate
+from ..spec.cluster import MAX_INDEX, ClusterSpec, storage_problems, validate
 from ..spec.database import problems as database_problems
 from ..spec.service import Service
 from ..spec.service_options import WORDS
 from ..spec.software import Software
+from ..spec.volume import owner_problems
 from . import keys, variables
 from .sections import Reader
 from .services_file import as_cluster_file
@@ -64,6 +65,11 @@ class ClusterFile:
         if ("services", subject, DATABASE) in self.lines:
             words = _DATABASE_WORDS
             path = ("services", subject, DATABASE, words.get(name, name), *inner)
+        elif self.spec.redis_server(subject):
+            words = {}
+            path = ("services", subject, keys.REDIS, name, *inner)
+        elif subject in [volume.subject for volume in self.spec.volumes]:
+            path = ("volumes", subject.removeprefix("volume "), name)
         elif ("services", subject) in self.lines:
             items = [int(item) if item.isdecimal() else item for item in inner]
             path = ("services", subject, words.get(name, name), *items)
@@ -93,9 +99,9 @@ def read(path: str, text: str, surroundings: Surroundings) -> ClusterFile:
     unset = variables.substitute(document, surroundings.variable)
     reader = Reader(document, surroundings)
     request = reader.options()
-    described, databases = reader.services()
-    reader.problems += family.source_problems(described)
-    described = family.resolved(described)
+    entries = reader.services()
+    reader.problems += family.source_problems(entries.services)
+    described = family.resolved(entries.services)
     spec = replace(
         request,
         types=reader.types(),
@@ -104,7 +110,9 @@ def read(path: str, text: str, surroundings: Surroundings) -> ClusterFile:
         alerts=reader.alerts(),
         heartbeat=reader.values.text(("heartbeat",), reader.top.get("heartbeat")),
         services=tuple(sorted(described, key=lambda service: service.id)),
-        databases=tuple(sorted(databases, key=lambda database: database.id)),
+        databases=tuple(sorted(entries.databases, key=lambda database: database.id)),
+        volumes=reader.volumes(),
+        redis=tuple(sorted(entries.redis, key=lambda redis: redis.id)),
     )
     file = ClusterFile(path=path, spec=spec, stated=frozenset(reader.stated), lines=document.lines)
     _require_valid(file, reader, unset, [*_cluster_problems(spec), *_entry_problems(spec)])
@@ -121,12 +129,16 @@ def read_services(
     document = as_cluster_file(load(text))
     unset = variables.substitute(document, surroundings.variable)
     reader = Reader(document, surroundings)
-    described, databases = reader.services()
+    entries = reader.services()
+    for redis in entries.redis:
+        text = f"{redis.id}: a Redis belongs in a cluster file. To apply one: fab up --file=FILE"
+        reader.values.refuse(("services", redis.id), text)
+    described = entries.services
     ids = {service.id for service in described}
     kept = [service for service in cluster.services if keep and service.id not in ids]
     reader.problems += family.source_problems(described, kept)
     described = family.resolved(described, kept)
-    spec = replace(cluster, services=tuple(described), databases=tuple(databases))
+    spec = replace(cluster, services=tuple(described), databases=tuple(entries.databases))
     file = ClusterFile(path=path, spec=spec, lines=document.lines)
     _require_valid(file, reader, unset, [*_entry_problems(spec, cluster, kept), *_unapplied_options(spec)])
     return file
@@ -150,7 +162,7 @@ def _error(path: str, found: Iterable[tuple[int, str]]) -> UsageError:
 
 
 def _cluster_problems(spec: ClusterSpec) -> list[Problem]:
-    options = replace(spec, types=(), services=(), databases=(), software=Software())
+    options = replace(spec, types=(), services=(), databases=(), volumes=(), redis=(), software=Software())
     problems = validate(options)
     if spec.sirikata_sha256 and not spec.sirikata_url:
         problems.append(Problem("", "sirikata_sha256", f"a checksum needs its {named('sirikata_url')}"))
@@ -172,6 +184,8 @@ def _entry_problems(
         problems += services.shell_problems(service, saved.get(service.id))
     problems += wish_problems([*kept, *spec.services], indexes, capable_nodes, database_ids)
     problems += database_problems(spec.databases, {service.id for service in spec.services})
+    problems += storage_problems(spec)
+    problems += owner_problems([*kept, *spec.services], spec.volumes)
     for database in spec.databases:
         problems += settings.problems(database)
     return problems

@@ -42,6 +42,7 @@ def schema() -> Schema:
             "items": _object(file, required=("path", "source")),
             "additionalProperties": _object(file, required=("source",)) | {"type": ["object", "string"]},
         },
+        "volumes": {"type": ["object", "null"], "additionalProperties": _options(keys.VOLUME_OPTIONS)},
         "services": {"type": ["object", "null"], "additionalProperties": _service()},
         "alerts": {"type": "object", "additionalProperties": _object(alert | {"format": _choice(FORMATS)})},
         "heartbeat": _TEXT,
@@ -63,6 +64,11 @@ def _object(properties: Mapping[str, Schema], required: tuple[str, ...] = ()) ->
         "additionalProperties": False,
         **({"required": list(required)} if required else {}),
     }
+
+
+def _options(options: Mapping[str, Option]) -> Schema:
+    """A mapping of declared options, which may be empty."""
+    return _object({key: _option(option) for key, option in options.items()}) | {"type": ["object", "null"]}
 
 
 def _choice(choices: tuple[str, ...]) -> Schema:
@@ -99,14 +105,17 @@ def _service() -> Schema:
         "items": _object({"path": _TEXT, "required": _SWITCH}, required=("path",))
         | {"type": ["object", "string"]},
     }
-    database = {key: _option(option) for key, option in keys.DATABASE_OPTIONS.items()}
-    options[DATABASE] = _object(database) | {
-        "type": ["object", "null"],
+    options[DATABASE] = _options(keys.DATABASE_OPTIONS) | {
         "description": "makes this entry a PostgreSQL server with a copy on every node",
     }
+    options[keys.REDIS] = _options(keys.REDIS_OPTIONS) | {
+        "type": ["object", "null", "string"],
+        "description": "with options, makes this entry a Redis; in a service, the id of its Redis",
+    }
+    is_redis = {"required": [keys.REDIS], "properties": {keys.REDIS: {"type": ["object", "null"]}}}
     return _object(options) | {
         "type": ["object", "string"],
-        "anyOf": [{"required": ["command"]}, {"required": [DATABASE]}],
+        "anyOf": [{"required": ["command"]}, {"required": [DATABASE]}, is_redis],
     }
 
 

@@ -9,18 +9,17 @@ from ..errors import Problem, UsageError, named, shown
 from ..files.yaml import Document, Path
 from ..spec.alerts import Alert
 from ..spec.cluster import CLUSTER_OPTIONS, MAX_INDEX, PROVIDERS, ClusterSpec
-from ..spec.database import Database
 from ..spec.ec2 import KEEP_QUORUM
 from ..spec.host import Host
 from ..spec.operators import Operator, public_key
 from ..spec.options import Option
 from ..spec.request import new_request, with_hosts
-from ..spec.service import Service
 from ..spec.software import KeptFile, Need, Software
 from ..spec.software import problems as software_problems
 from ..spec.types import DEFAULT, type_name_problems
+from ..spec.volume import Volume
 from . import keys
-from .services import ServicesReader
+from .services import Entries, ServicesReader
 from .surroundings import Surroundings
 from .values import Values
 
@@ -207,8 +206,15 @@ class Reader:
             alerts.append(Alert(id=alert_id, **given))
         return tuple(sorted(alerts, key=lambda alert: alert.id))
 
-    def services(self) -> tuple[list[Service], list[Database]]:
-        """The services and the databases, in the order of the file."""
+    def volumes(self) -> tuple[Volume, ...]:
+        volumes = []
+        for name, value in self.values.mapping(("volumes",), self.top.get("volumes"), "media:").items():
+            given = self.values.options(("volumes", name), value, keys.VOLUME_OPTIONS, "backup: /mnt/backups")
+            volume = Volume(name=name, **given)
+            volumes.append(replace(volume, backup=volume.backup.rstrip("/")))
+        return tuple(sorted(volumes, key=lambda volume: volume.name))
+
+    def services(self) -> Entries:
         reader = ServicesReader(self.values, self._surroundings)
         entries = reader.read(self.top.get("services"))
         self.problems += reader.problems

@@ -1,7 +1,8 @@
 """The section `services`: its services and databases, with the options that their classes declare."""
 
 import re
-from dataclasses import replace
+from dataclasses import dataclass, replace
+from dataclasses import field as dataclass_field
 from typing import Any
 
 from .. import words
@@ -10,7 +11,8 @@ from ..files.yaml import Path
 from ..postgresql.file import DATABASE
 from ..services import typed
 from ..spec.database import Database
-from ..spec.service import DATABASE_URL, Service, Variables
+from ..spec.redis import Redis
+from ..spec.service import DATABASE_URL, REDIS_URL, Service, Variables
 from ..spec.service_checks import AUTO, is_url
 from ..spec.service_options import OPTIONS, Field
 from . import advice, dotenv, keys
@@ -25,6 +27,15 @@ _NEXT_VARIABLE = re.compile(r"\s[A-Za-z_]\w*=")
 _NEXT_CAPITALS = re.compile(r"\s[A-Z_][A-Z0-9_]*=")
 
 
+@dataclass(frozen=True)
+class Entries:
+    """The entries of the section, each kind in the order of the file."""
+
+    services: list[Service] = dataclass_field(default_factory=list)
+    databases: list[Database] = dataclass_field(default_factory=list)
+    redis: list[Redis] = dataclass_field(default_factory=list)
+
+
 class ServicesReader:
     """Reads the entries of the section.  Problems of their form go to the document, others to `problems`."""
 
@@ -34,22 +45,33 @@ class ServicesReader:
         self._document = values.document
         self._surroundings = surroundings
 
-    def read(self, value: Any) -> tuple[list[Service], list[Database]]:
-        """The unchecked services and databases, in the order of the file."""
+    def read(self, value: Any) -> Entries:
+        """The unchecked entries."""
         section = self._values.mapping(("services",), value, "web: /usr/bin/app")
         if len(section) > MOST_SERVICES:
             text = f"the file has {len(section):,} entries, but the limit is {MOST_SERVICES:,} services"
             self._values.refuse(("services",), text)
-            return [], []
+            return Entries()
 
-        services = []
-        databases = []
+        entries = Entries()
         for entry_id, entry in section.items():
             if is_database(entry):
-                databases.append(self._database(entry_id, entry))
+                entries.databases.append(self._database(entry_id, entry))
+            elif is_redis(entry):
+                entries.redis.append(self._redis(entry_id, entry))
             elif not is_shared(entry_id, entry):
-                services.append(self._service(entry_id, entry))
-        return services, databases
+                entries.services.append(self._service(entry_id, entry))
+        return entries
+
+    def _redis(self, redis_id: str, entry: dict[str, Any]) -> Redis:
+        for key in entry:
+            if key != keys.REDIS and not key.startswith("x-"):
+                self._refuse(redis_id, (key,), f"is a Redis, which has no {shown(key)} beside {keys.REDIS}")
+        path = ("services", redis_id, keys.REDIS)
+        given = self._values.options(path, entry[keys.REDIS], keys.REDIS_OPTIONS, "memory: 512M")
+        if "memory" in given:
+            given["memory"] = typed.spelled("memory", given["memory"])
+        return Redis(id=redis_id, **given)
 
     def _database(self, database_id: str, entry: dict[str, Any]) -> Database:
         for key in entry:
@@ -57,14 +79,8 @@ class ServicesReader:
                 self._refuse(database_id, (key,), f"is a database, which has no {shown(key)}")
 
         path = ("services", database_id, DATABASE)
-        section = self._values.section(path, entry[DATABASE], keys.DATABASE_OPTIONS, "databases: [shop]")
-        given: dict[str, Any] = {"address": AUTO}
-        for key, value in section.items():
-            option = keys.DATABASE_OPTIONS[key]
-            converted = self._values.option((*path, key), option, value)
-            if converted not in (None, "", ()):
-                given[option.name] = converted
-        database = Database(id=database_id, **given)
+        given = self._values.options(path, entry[DATABASE], keys.DATABASE_OPTIONS, "databases: [shop]")
+        database = Database(id=database_id, **{"address": AUTO, **given})
 
         # Problems name a setting in lower case.
         for name, _ in database.settings:
@@ -146,6 +162,9 @@ class ServicesReader:
             return self._unfolded(("services", service_id, key), value)
         if field.type == Variables:
             return self._variables(service_id, key, value)
+        if field.name == "volumes" and isinstance(value, (list, dict)):
+            items = value if isinstance(value, list) else [{name: path} for name, path in value.items()]
+            return [_short_mount(item) for item in items if not is_empty(item)]
         if isinstance(value, list):
             return [item for item in value if not is_empty(item)]
         return value
@@ -212,12 +231,31 @@ def _with_defaults(service: Service, variables: dict[str, str]) -> Service:
     own = {*dict(service.env), *dict(service.env_from), *service.secrets}
     if service.database:
         own.add(DATABASE_URL)
+    if service.redis:
+        own.add(REDIS_URL)
     defaults = [(name, value) for name, value in variables.items() if name not in own]
     return replace(service, env=(*defaults, *service.env))
 
 
 def is_database(entry: Any) -> bool:
     return isinstance(entry, dict) and DATABASE in entry
+
+
+def is_redis(entry: Any) -> bool:
+    """Whether an entry has the options of a Redis; a service has the id of one under that key."""
+    if not isinstance(entry, dict) or keys.REDIS not in entry:
+        return False
+    return isinstance(entry[keys.REDIS], dict) or (len(entry) == 1 and is_empty(entry[keys.REDIS]))
+
+
+def _short_mount(item: Any) -> Any:
+    """An item of `volumes` as VOLUME:PATH, also from Compose's long syntax and from `VOLUME: PATH`."""
+    if not isinstance(item, dict) or not all(isinstance(value, str) for value in item.values()):
+        return item
+    if {"source", "target"} <= item.keys() <= {"type", "source", "target", "read_only"}:
+        mode = "" if typed.TRUTH.get(item.get("read_only", "no").lower()) is False else ":ro"
+        return f"{item['source']}:{item['target']}{mode}"
+    return ":".join(*item.items()) if len(item) == 1 else item
 
 
 def is_shared(entry_id: str, entry: Any) -> bool:

@@ -13,7 +13,7 @@ from ..files.yaml import Document, Path
 from ..postgresql.file import DATABASE
 from ..services import typed
 from . import advice, keys
-from .services import is_database, is_shared
+from .services import is_database, is_redis, is_shared
 from .values import Values, is_empty
 from .variables import escape
 
@@ -48,7 +48,7 @@ def as_cluster_file(document: Document) -> Document:
     for entry in entries:
         if entry.id in services:
             values.refuse(entry.path, f"{entry.id}: the id is used twice. Give each service its own")
-        if isinstance(entry.value, dict) and not is_shared(entry.id, entry.value):
+        if isinstance(entry.value, dict) and not (is_shared(entry.id, entry.value) or is_redis(entry.value)):
             _refuse_empty_options(values, entry)
             _keep_empty_variables(document, entry)
         services[entry.id] = _with_literal_parts(entry) if has_section else escape(entry.value)

@@ -1,7 +1,7 @@
 """Typed values from a YAML document, whose `problems` get a sentence for each value of another type."""
 
 import re
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 from typing import Any
 
 from ..errors import shown
@@ -88,6 +88,15 @@ class Values:
         if option.type is int:
             return self.integer(path, value)
         return self.text(path, value)
+
+    def options(self, path: Path, value: Any, known: Mapping[str, Option], example: str) -> dict[str, Any]:
+        """The values of a mapping of declared options that are not empty, by their fields."""
+        given = {}
+        for key, item in self.section(path, value, known, example).items():
+            converted = self.option((*path, key), known[key], item)
+            if converted not in (None, "", ()):
+                given[known[key].name] = converted
+        return given
 
     def section(self, path: Path, value: Any, known: Collection[str], example: str) -> dict[str, Any]:
         """A mapping by its documented keys, which may also be spelled with capitals and underscores."""

@@ -8,7 +8,9 @@ from ..preview import Step
 from ..services.plan import Goal
 from ..spec.cluster import ClusterSpec
 from ..spec.database import Database
+from ..spec.redis import Redis
 from ..spec.software import Software
+from ..spec.volume import Volume
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -22,6 +24,7 @@ class Wanted:
     secrets         new values of those that the receivers and the proxy need, by name
     leaving         the indexes of the nodes to remove, in that order
     databases       as the file has them; the cluster adds what it has chosen, such as addresses
+    volumes, redis  as the cluster will have them; `settings` already has the new ones
     undone          a step for each subject whose change by a command the file takes back
     error           gives problems of these parts the lines of their file
     """
@@ -32,6 +35,8 @@ class Wanted:
     leaving: Sequence[int] = ()
     software: Software | None = None
     databases: Sequence[Database] | None = None
+    volumes: Sequence[Volume] | None = None
+    redis: Sequence[Redis] | None = None
     services: Goal | None = None
     undone: Sequence[Step] = ()
     error: Callable[[Iterable[Problem]], UsageError] | None = None

@@ -1,6 +1,6 @@
 """Write a specification as a cluster file, without defaults, state and secrets."""
 
-from collections.abc import Callable, Iterable, Sequence
+from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import fields, replace
 from typing import Any
 
@@ -42,6 +42,7 @@ def write(spec: ClusterSpec, relative: Relative = str, comments: Sequence[str] =
         **_needs(spec),
         "puppet-code": spec.software.code and relative(spec.software.code),
         "files": [_file(kept, relative) for kept in spec.software.files],
+        "volumes": {volume.name: _stated(volume, keys.VOLUME_OPTIONS) for volume in spec.volumes},
         "services": _services(spec, relative),
         "alerts": {alert.id: _set_fields(alert, without="id") for alert in spec.alerts},
         "heartbeat": spec.heartbeat,
@@ -61,6 +62,16 @@ def _options(spec: ClusterSpec, options: Iterable[Option]) -> dict[str, Any]:
             is_set = spec.provider != "adhoc"
         if is_set and option.applies_to(spec.provider):
             values[keys.word(option.name)] = list(value) if option.is_list else value
+    return values
+
+
+def _stated(owner: object, options: Mapping[str, Option]) -> dict[str, Any]:
+    """The options of a volume or a Redis that differ from their defaults, by their keys."""
+    values = {}
+    for key, option in options.items():
+        value = option.value_in(owner)
+        if value != option.default:
+            values[key] = dict(value) if option.is_mapping else value
     return values
 
 
@@ -100,6 +111,8 @@ def _services(spec: ClusterSpec, relative: Relative) -> dict[str, Any]:
     section = {}
     for database in spec.databases:
         section[database.id] = database_file.entry(database)
+    for redis in spec.redis:
+        section[redis.id] = {keys.REDIS: _stated(redis, keys.REDIS_OPTIONS)}
     for service in sorted(all_as_written(spec.services), key=lambda service: service.id):
         if service.source and not is_url(service.source):
             service = replace(service, source=relative(service.source))

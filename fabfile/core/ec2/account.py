@@ -7,9 +7,12 @@ from ..errors import Problem, named
 from ..spec.cluster import ClusterSpec
 from ..spec.database import Database
 from ..spec.proxy import NONE
+from ..spec.volume import Volume
 
-# pgBackRest's region for a place without one.
-_DEFAULT_REGION = "us-east-1"
+# The region of a repository without one.
+DEFAULT_REGION = "us-east-1"
+
+BackedUp = Database | Volume
 
 
 def own_name(spec: ClusterSpec) -> str:
@@ -20,7 +23,7 @@ def own_name(spec: ClusterSpec) -> str:
 def needs_profile(spec: ClusterSpec) -> bool:
     """Whether its nodes call AWS: to move an address, or for backups."""
     has_address = any(service.address for service in spec.services) or spec.proxy_address not in ("", NONE)
-    return has_address or any(database.ip for database in spec.databases) or bool(buckets(spec.databases))
+    return has_address or any(database.ip for database in spec.databases) or bool(buckets(backed_up(spec)))
 
 
 def with_profile(spec: ClusterSpec, final: ClusterSpec, *, to_fence: bool) -> ClusterSpec:
@@ -34,18 +37,23 @@ def with_profile(spec: ClusterSpec, final: ClusterSpec, *, to_fence: bool) -> Cl
     return replace(spec, ec2=replace(spec.ec2, instance_profile=own_name(spec)))
 
 
-def buckets(databases: Iterable[Database]) -> list[str]:
+def backed_up(spec: ClusterSpec) -> list[BackedUp]:
+    """All that may have backups."""
+    return [*spec.databases, *spec.volumes]
+
+
+def buckets(owners: Iterable[BackedUp]) -> list[str]:
     """The places of backups in Amazon's S3, each as BUCKET or BUCKET/FOLDER."""
     places = set()
-    for database in databases:
-        place, _, query = database.backup.partition("?")
+    for owner in owners:
+        place, _, query = owner.backup.partition("?")
         if place.startswith("s3://") and "endpoint=" not in query:
             places.add(place.removeprefix("s3://"))
     return sorted(places)
 
 
 def bucket_statements(places: Iterable[str], partition: str) -> list[dict[str, object]]:
-    """The statements of IAM with which pgBackRest can use those places (its user guide, "S3 policy")."""
+    """The statements of IAM for those places (pgBackRest's user guide, "S3 policy"), also for restic."""
     statements: list[dict[str, object]] = []
     for place in places:
         bucket = f"arn:{partition}:s3:::{place.partition('/')[0]}"
@@ -57,15 +65,23 @@ def bucket_statements(places: Iterable[str], partition: str) -> list[dict[str, o
 
 
 def backup_problems(spec: ClusterSpec, database: Database) -> list[Problem]:
-    """Why the nodes could not use a new place for backups."""
-    known = spec.database(database.id)
-    is_new = database.backup != (known.backup if known else "")
-    if spec.provider != "ec2" or not (is_new and database.backup.startswith("s3://")):
-        return []
-    if not buckets([database]):
-        text = "nodes on EC2 log in with their role, which only AWS knows: use a bucket of AWS"
-    elif "region=" not in database.backup and spec.ec2.region != _DEFAULT_REGION:
-        text = f"name the region of the bucket, as in {database.backup}?region={spec.ec2.region}"
-    else:
-        return []
-    return [Problem(database.id, "to", f"{named('to')}: {text}")]
+    """Why the nodes could not use a new place for the backups of a database."""
+    text = _place_problem(spec, spec.database(database.id), database)
+    return [Problem(database.id, "to", f"{named('to')}: {text}")] if text else []
+
+
+def volume_backup_problems(spec: ClusterSpec, volume: Volume) -> list[Problem]:
+    """The same for a volume."""
+    text = _place_problem(spec, spec.volume(volume.name), volume)
+    return [Problem(volume.subject, "backup", f"{named('backup')}: {text}")] if text else []
+
+
+def _place_problem(spec: ClusterSpec, known: BackedUp | None, wanted: BackedUp) -> str:
+    is_new = wanted.backup != (known.backup if known else "")
+    if spec.provider != "ec2" or not (is_new and wanted.backup.startswith("s3://")):
+        return ""
+    if not buckets([wanted]):
+        return "nodes on EC2 log in with their role, which only AWS knows: use a bucket of AWS"
+    if "region=" not in wanted.backup and spec.ec2.region != DEFAULT_REGION:
+        return f"name the region of the bucket, as in {wanted.backup}?region={spec.ec2.region}"
+    return ""

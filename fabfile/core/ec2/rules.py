@@ -10,7 +10,8 @@ from dataclasses import dataclass
 from typing import TYPE_CHECKING, cast
 
 from ..errors import Problem, named, shown
-from ..spec import routes
+from ..spec import redis, routes
+from ..spec.replicas import GLUSTER_PORT
 
 if TYPE_CHECKING:
     from types_boto3_ec2.type_defs import IpPermissionOutputTypeDef, IpPermissionTypeDef
@@ -26,6 +27,8 @@ POSTGRESQL = ("tcp", 5432, 5439)
 PATRONI = ("tcp", 25432, 25439)
 ETCD = ("tcp", 12379, 12380)
 PROXIES = ("tcp", routes.PEERS, routes.DATABASE_PEERS)
+GLUSTER = ("tcp", GLUSTER_PORT, GLUSTER_PORT)
+REDIS = ("tcp", redis.FIRST_SERVER_PORT, redis.FIRST_SENTINEL_PORT + redis.MOST - 1)
 HTTP = ("tcp", routes.HTTP, routes.HTTP)
 HTTPS = ("tcp", routes.HTTPS, routes.HTTPS)
 SSH = ("tcp", 22, 22)
@@ -39,6 +42,8 @@ _PURPOSES = {
     PATRONI: "Patroni",
     ETCD: "etcd",
     PROXIES: "proxies",
+    GLUSTER: "volumes",
+    REDIS: "Redis",
     HTTP: "HTTP",
     HTTPS: "HTTPS",
     SSH: "SSH",
@@ -126,7 +131,10 @@ def permission(rule: Rule) -> "IpPermissionTypeDef":
 def wanted_rules(group: str, ssh_from: Iterable[str], opened: Iterable[str]) -> tuple[Rule, ...]:
     """The rules of a cluster: between members, SSH from networks, ports such as 6667/tcp from anywhere."""
     # No ICMP: knet probes the path's MTU by its own packets, and no router within a VPC reduces it.
-    own = [Rule(*ports, group) for ports in (KNET, PUPPET, QNETD, POSTGRESQL, PATRONI, ETCD, PROXIES)]
+    own = [
+        Rule(*ports, group)
+        for ports in (KNET, PUPPET, QNETD, POSTGRESQL, PATRONI, ETCD, PROXIES, GLUSTER, REDIS)
+    ]
     ssh = [Rule(*SSH, str(ipaddress.ip_network(text))) for text in ssh_from]
     return tuple(sorted({*own, *ssh, *(_opening(word) for word in opened)}))
 
@@ -140,6 +148,14 @@ def closed_web_ports(group: str, rules: Collection[Rule]) -> tuple[Rule, ...]:
     if not any(rule.covers(Rule(*PROXIES, rule.source)) for rule in rules):
         closed.append(Rule(*PROXIES, group))
     return tuple(closed)
+
+
+def closed_member_ports(group: str, rules: Collection[Rule], ports: Collection[int]) -> tuple[Rule, ...]:
+    """The rules that a group lacks for those ports of volumes and Redis, and for the proxies' own."""
+    needed = [Rule(*ranged, group) for ranged in (GLUSTER, REDIS)]
+    needed = [rule for rule in needed if any(rule.admits("tcp", port, group) for port in ports)]
+    needed.append(Rule(*PROXIES, group))
+    return tuple(rule for rule in needed if not any(present.covers(rule) for present in rules))
 
 
 def difference(

@@ -34,11 +34,15 @@ def targets(spec: Specification, nodes: Sequence[Node]) -> list[Target]:
             if exporter.database:
                 labels["database"] = exporter.database.id
             found.append(Target([exporter.endpoint(node.address)], labels))
-    if spec.metrics and (routes.routes_of(spec.services) or any(not server.ip for server in spec.databases)):
+    if spec.metrics and (routes.routes_of(spec.services) or _has_proxied_servers(spec)):
         for node in nodes:
             labels = {"job": "sirikata-proxy", "cluster": spec.name, "instance": node.name}
             found.append(Target([f"{bracketed(node.address)}:{routes.METRICS}"], labels))
     return found
+
+
+def _has_proxied_servers(spec: Specification) -> bool:
+    return bool(spec.redis) or any(not database.ip for database in spec.databases)
 
 
 def configuration(name: str, scraped: Sequence[Target]) -> str:

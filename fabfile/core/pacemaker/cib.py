@@ -12,7 +12,7 @@ from ..printable import is_printable
 from ..spec import schedule
 from ..spec.agents import agent_of, parameters, written
 from ..spec.node import Node
-from ..spec.service import Service, Variables, drain_seconds
+from ..spec.service import Ids, Service, Variables, drain_seconds
 from ..spec.service_options import FIELDS
 from . import addresses, edit
 from .addresses import IPADDR2, Agent
@@ -35,6 +35,7 @@ _PARAMETERS = [field for field in FIELDS.values() if field.option.parameter]
 _TEXTS = [field.name for field in _PARAMETERS if field.type is str]
 _NUMBERS = [field.name for field in _PARAMETERS if field.type is int]
 _SWITCHES = [field.name for field in _PARAMETERS if field.type is bool]
+_LISTS = [field.name for field in _PARAMETERS if field.type == Ids]
 _COMMANDS = [field.name for field in _PARAMETERS if field.option.split]
 # The fields that are meta attributes, by their names there.
 META = {f"sirikata-{field.word}": field for field in FIELDS.values() if field.option.meta}
@@ -92,6 +93,7 @@ def agent_parameters(service: Service) -> dict[str, str]:
     values = {name: str(value) for name, value in given.items() if value != FIELDS[name].default}
     values |= {name: encode(values[name]) for name in _COMMANDS if name in values}
     values |= {name: "true" for name in _SWITCHES if getattr(service, name)}
+    values |= {name: " ".join(getattr(service, name)) for name in _LISTS if getattr(service, name)}
     if service.env:
         values["env"] = variables(service.env)
     if service.schedule and not schedule.problems(service.schedule):
@@ -174,6 +176,7 @@ def _service(primitive: ET.Element, root: ET.Element, places: Mapping[str, int])
     given |= _meta_options(primitive)
     given |= {name: values[name] for name in _TEXTS if name in values}
     given |= {name: values.get(name) == "true" for name in _SWITCHES}
+    given |= {name: tuple(values.get(name, "").split()) for name in _LISTS}
     given |= {name: decode(given[name]) for name in _COMMANDS if name in values}
     given |= {
         name: int(values[name]) for name in _NUMBERS if values.get(name, "").removeprefix("-").isdecimal()

@@ -120,7 +120,11 @@ def configuration(
             "peers": ports.PEERS,
             "databases": ports.DATABASE_PEERS,
         },
-        databases=spec.proxied_databases,
+        databases=spec.proxied_servers,
+        local_servers={
+            **{database.id: f"127.0.0.1:{database.port}" for database in spec.proxied_databases},
+            **{redis.id: f"unix@{redis.socket}" for redis in spec.redis},
+        },
         database_peers={peer.name: f"{bracketed(peer.address)}:{ports.DATABASE_PEERS}" for peer in nodes},
         previews=[(_example_of(name), port) for name, port in preview_ports(spec, routes).items()],
         health_path=HEALTH_PATH,
@@ -142,8 +146,8 @@ def listening_ports(spec: ClusterSpec, routes: Sequence[Route]) -> list[int]:
     listening = [ports.PEERS]
     if routes:
         listening += [ports.HTTP, ports.HTTPS, *preview_ports(spec, routes).values()]
-    if spec.proxied_databases:
-        listening += [ports.DATABASE_PEERS, *(database.endpoint[1] for database in spec.proxied_databases)]
+    if spec.proxied_servers:
+        listening += [ports.DATABASE_PEERS, *(server.endpoint[1] for server in spec.proxied_servers)]
     if spec.metrics:
         listening.append(ports.METRICS)
     return listening
@@ -151,4 +155,4 @@ def listening_ports(spec: ClusterSpec, routes: Sequence[Route]) -> list[int]:
 
 def is_needed(spec: ClusterSpec, routes: Sequence[Route]) -> bool:
     """Whether a cluster with those routes has a proxy."""
-    return bool(routes or spec.proxied_databases)
+    return bool(routes or spec.proxied_servers)

@@ -4,10 +4,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
-import msgspec
-
-from ..errors import ClusterError
-from ..look import Question
+from ..look import Question, json_reader
 from ..result import Result
 from ..templates import Script, script
 
@@ -30,14 +27,7 @@ class State:
     expiries: tuple[str, ...] = ()
 
 
-def _parse(result: Result) -> State:
-    try:
-        return msgspec.json.decode(result.out, type=State)
-    except msgspec.DecodeError as error:
-        raise ClusterError(f"the state of the proxy cannot be read: {error}") from error
-
-
-STATE: Final = Question(script("proxy/look.sh"), _parse)
+STATE: Final = Question(script("proxy/look.sh"), json_reader(State, "the proxy"))
 
 
 def taken_ports(ports: Sequence[int]) -> Question[Mapping[int, str]]:

@@ -14,6 +14,7 @@ from ..corosync.config import members
 from ..fencing.metadata import packages
 from ..files.transfer import Placed, place_input
 from ..look import Question
+from ..spec import replicas
 from ..spec.cluster import ClusterSpec
 from ..spec.node import MASTER_NAME, certname, node_name
 from ..spec.types import DEFAULT
@@ -121,6 +122,7 @@ def hiera_data(spec: ClusterSpec, corosync_conf: str = "") -> str:
         "software": software.by_node(spec),
         "software_digest": software.digest(spec),
         "needed_packages": software.needed_packages(spec) if spec.software else [],
+        "storage_packages": replicas.packages(spec),
     }
     text = yaml.safe_dump({f"{MODULE}::{key}": value for key, value in values.items() if value}, width=1000)
     return f"---\n# {MARK}.\n{text}"

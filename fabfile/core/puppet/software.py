@@ -5,6 +5,7 @@ import json
 import posixpath
 from typing import Any, Final
 
+from ..spec import replicas
 from ..spec.capabilities import capabilities
 from ..spec.cluster import ClusterSpec
 from ..spec.node import node_name
@@ -78,5 +79,6 @@ def digest(spec: ClusterSpec) -> str:
 
 
 def needed_packages(spec: ClusterSpec) -> list[str]:
-    """The packages of types, which the user may name, too.  Nodes know those of databases and the proxy."""
-    return sorted({TYPES[kind].unit.removesuffix(".service") for kind in spec.types if kind in TYPES})
+    """The packages of types, volumes and Redis, which the user may name, too.  Nodes know the others."""
+    of_types = {TYPES[kind].unit.removesuffix(".service") for kind in spec.types if kind in TYPES}
+    return sorted(of_types.union(replicas.packages(spec)))

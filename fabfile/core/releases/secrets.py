@@ -1,4 +1,4 @@
-"""The secret variables of a service: its named secrets, and the URL of its database."""
+"""The secret variables of a service: its named secrets, and the URLs of its database and its Redis."""
 
 import hashlib
 import hmac
@@ -9,6 +9,7 @@ from collections.abc import Mapping, Sequence
 from ..errors import Problem, named
 from ..pacemaker.addresses import bracketed
 from ..spec.database import Database
+from ..spec.redis import Redis
 from ..spec.service import Service, database_of
 
 
@@ -34,13 +35,27 @@ def database_parts(service: Service, server: Database, password: str) -> dict[st
     """What the references to a service's database stand for."""
     name = database_name(service, server)
     host, port = server.endpoint
+    url = database_url(service, server, password)
     return {
         "database.host": host,
         "database.port": str(port),
         "database.name": name,
         "database.user": name,
         "database.password": password,
-        "database.url": database_url(service, server, password),
+        "database.url": url,
+        "database.postgres_url": url.replace("postgresql://", "postgres://", 1),
+    }
+
+
+def redis_parts(server: Redis, password: str) -> dict[str, str]:
+    """What the references to a service's Redis stand for.  Its URL has no number, so one can be appended."""
+    host, port = server.endpoint
+    return {
+        "redis.host": host,
+        "redis.port": str(port),
+        "redis.user": "default",
+        "redis.password": password,
+        "redis.url": f"redis://default:{password}@{host}:{port}",
     }
 
 

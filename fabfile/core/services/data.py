@@ -10,8 +10,10 @@ from dataclasses import dataclass
 from datetime import datetime
 
 from ..errors import Problem, named
+from ..spec import mounts
 from ..spec.cluster import ClusterSpec
 from ..spec.node import node_name
+from ..spec.relations import pin
 from ..spec.service import Service
 
 
@@ -80,6 +82,12 @@ def latest(removals: Iterable[Removal]) -> dict[Folder, Removal]:
     return {removal.folder: removal for removal in in_order}
 
 
+def _becomes_volume(service: Service, folder: Folder) -> bool:
+    """Whether a service stays on the node of its folder and mounts a volume there, which the folder fills."""
+    paths = [mounts.parse(text).path for text in service.volumes]
+    return not service.data and pin(service) == folder.index and folder.path in paths
+
+
 def change_problems(spec: ClusterSpec, wanted: Sequence[Service]) -> list[Problem]:
     """The changes of a cluster's services that would leave their data behind, or no longer save them."""
     problems = []
@@ -87,6 +95,8 @@ def change_problems(spec: ClusterSpec, wanted: Sequence[Service]) -> list[Proble
         known = spec.service(service.id)
         folder = folder_of(known) if known else None
         if folder is None or folder_of(service) == folder:
+            continue
+        if _becomes_volume(service, folder):
             continue
         field = "data" if service.on == folder.index else "on"
         text = (

@@ -1,12 +1,14 @@
 """Requirements of services on a node, and missing ones as sentences."""
 
+import posixpath
 from collections.abc import Collection, Mapping
 
 from .. import words
 from ..look import Question
+from ..spec import mounts
 from ..spec.agents import agent_of
 from ..spec.placeholders import fill
-from ..spec.service import Service, release_folder, release_owner, with_absolute_paths
+from ..spec.service import Service, release_folder, release_owner, with_absolute_paths, writable_paths
 from ..templates import script
 
 _MISSING = {
@@ -44,10 +46,16 @@ def needs(service: Service, filled: Mapping[str, str]) -> dict[str, str]:
     if not (service.schedule or service.log):
         programs[f"bom {program}"] = "command"
     others = {"user": service.user, "cwd": fill(service.cwd, filled), "cpu": service.cpu}
+    if any(mounts.contains(path, others["cwd"]) for path in _mounted_paths(service)):
+        del others["cwd"]  # only the service sees it
     others["timezone"] = service.timezone if service.timezone != "UTC" else ""
     return (
         staged(service) | programs | {f"{field} {value}": field for field, value in others.items() if value}
     )
+
+
+def _mounted_paths(service: Service) -> list[str]:
+    return [posixpath.join(release_folder(service), path) for _, path in writable_paths(service)]
 
 
 def staged(service: Service) -> dict[str, str]:

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from ..errors import Problem
 from ..spec.capabilities import holders, with_type
-from ..spec.cluster import ClusterSpec
+from ..spec.cluster import ClusterSpec, storage_problems
 from ..spec.host import AdhocOptions, Host
 from ..spec.service import validate
 from ..spec.types import DEFAULT
@@ -30,7 +30,16 @@ def without(spec: ClusterSpec, index: int) -> ClusterSpec:
         removed=tuple(sorted({*spec.removed, index})),
         adhoc=AdhocOptions(hosts=hosts),
         services=services,
+        replica_indexes=_holders_without(spec, index),
     )
+
+
+def _holders_without(spec: ClusterSpec, index: int) -> tuple[int, ...]:
+    """A spare node takes the replica of the one that leaves; the other replicas stay where they are."""
+    spare = [other for other in spec.indexes if other not in spec.holders]
+    if not spare:
+        return ()
+    return tuple(spare[0] if holder == index else holder for holder in spec.holders)
 
 
 def removal_problems(spec: ClusterSpec, index: int) -> list[Problem]:
@@ -49,4 +58,5 @@ def removal_problems(spec: ClusterSpec, index: int) -> list[Problem]:
     less = without(spec, index)
     has = holders(less)
     problems = [problem for service in less.services for problem in validate(service, less.indexes, has)]
+    problems += storage_problems(less)
     return problems or wish_problems(less.services, less.indexes, has, less.database_ids)

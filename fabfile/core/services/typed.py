@@ -132,7 +132,9 @@ def _value(field: Field, given: Any, problems: list[Problem]) -> Any:
             return _single(field, given)
         text = empty_option(field)
     except (AttributeError, KeyError, TypeError, ValueError):
-        text = f"must be {_MUST_BE.get(field.type, _PLACE)}"
+        is_path_list = field.type == Ids and "PATH" in field.option.metavar
+        wanted = f"a list of {field.option.metavar}" if is_path_list else _MUST_BE.get(field.type, _PLACE)
+        text = f"must be {wanted}"
         text += f", got {shown(given)}" if isinstance(given, str) else ""
     problems.append(Problem("", field.name, f"{named(field.name)} {text}"))
     return COMMAND if field.required else field.default
@@ -157,7 +159,7 @@ def _single(field: Field, given: Any) -> Any:
         return read.get(field.type, place)(text)
     if text == field.option.unset and field.option.check(text):
         return field.default  # `the journal`, as the documentation has it
-    return _spelled(field.name, given if field.option.split else text)
+    return spelled(field.name, given if field.option.split else text)
 
 
 def _seconds(text: str) -> int:
@@ -173,7 +175,8 @@ def _seconds(text: str) -> int:
     return int(found)
 
 
-def _spelled(option: str, text: str) -> str:
+def spelled(option: str, text: str) -> str:
+    """A text as the option of that name stores it."""
     if option == "memory" and (size := _SIZE.fullmatch(text)) and not re.fullmatch("[0-9]+[MGT]", text):
         # `512m`, `512 MiB`, `1.5G`, or a number of bytes
         count = float(size[1]) * 1024 ** " KMGT".index(size[2].upper() or " ")

@@ -10,7 +10,7 @@ from typing import Any, Final, Literal, get_args
 
 from .. import limits
 from ..errors import Problem, UsageError, named, shown
-from . import database, proxy
+from . import database, proxy, redis, volume
 from . import link as links
 from . import quorum_device as devices
 from .alerts import Alert
@@ -23,6 +23,7 @@ from .node import node_name
 from .operators import Operator, public_key
 from .operators import problems as operator_problems
 from .options import Option, declared, option, value_problems
+from .redis import Redis
 from .relations import set_problems
 from .release import Release
 from .service import Service, ip_of
@@ -30,6 +31,7 @@ from .service_checks import AUTO
 from .software import Software
 from .software import problems as software_problems
 from .types import type_problems
+from .volume import Volume
 
 ProviderName = Literal["local", "ec2", "adhoc"]
 PROVIDERS: tuple[ProviderName, ...] = get_args(ProviderName)
@@ -44,6 +46,8 @@ _NAME = re.compile(r"[a-z]([a-z0-9-]{0,29}[a-z0-9])?")
 # votequorum and Pacemaker are not tested by their makers above 32 full members.
 MAX_SIZE = 32
 DEFAULT_SIZE = 3
+# The nodes with a replica of the volumes and of each Redis: a majority outlasts the loss of one.
+REPLICAS = 3
 # The limit of nodes: local ones have addresses in a network of 254.
 MAX_INDEX = 239
 
@@ -67,6 +71,8 @@ class Specification:
     adhoc      the hosts of a cluster of existing hosts
     types      the nodes' types, by index; missing ones are `default`
     databases  its PostgreSQL servers
+    volumes    the folders that its services share
+    redis      its Redis servers
     software   the packages, users, files and Puppet code of its nodes
     operators  whose keys its machines accept
     alerts     the receivers of its alerts
@@ -236,6 +242,8 @@ class Specification:
     types: tuple[str, ...] = ()
     services: tuple[Service, ...] = ()
     databases: tuple[Database, ...] = ()
+    volumes: tuple[Volume, ...] = ()
+    redis: tuple[Redis, ...] = ()
     software: Software = field(default_factory=Software)
     operators: tuple[Operator, ...] = ()
     alerts: tuple[Alert, ...] = ()
@@ -259,6 +267,7 @@ class DurableState:
     releases  those of all services with a source, oldest first
     revoked  the public keys of former operators, which no machine may accept
     proxy_ip  the address that the proxy has; empty if it has none
+    replica_indexes  the nodes that have the replicas of volumes and Redis, unless those are the first ones
     """
 
     uid: str
@@ -268,6 +277,7 @@ class DurableState:
     releases: tuple[Release, ...] = ()
     revoked: tuple[str, ...] = ()
     proxy_ip: str = ""
+    replica_indexes: tuple[int, ...] = ()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -324,6 +334,30 @@ class ClusterSpec(DurableState, Specification):
     def proxied_databases(self) -> list[Database]:
         """The databases without an address, whose primary each node's proxy finds."""
         return [server for server in self.databases if not server.ip]
+
+    @property
+    def proxied_servers(self) -> list[Database | Redis]:
+        """Those databases and each Redis."""
+        return [*self.proxied_databases, *self.redis]
+
+    @property
+    def holders(self) -> tuple[int, ...]:
+        """The index of the node with each replica of volumes and Redis, in the order of the replicas."""
+        if not (self.volumes or self.redis):
+            return ()
+        return self.replica_indexes or self.indexes[:REPLICAS]
+
+    @property
+    def holder_names(self) -> list[str]:
+        return [node_name(index) for index in self.holders]
+
+    def volume(self, name: str) -> Volume | None:
+        """The volume of that name, or None."""
+        return next((volume for volume in self.volumes if volume.name == name), None)
+
+    def redis_server(self, redis_id: str) -> Redis | None:
+        """The Redis of that id, or None."""
+        return next((server for server in self.redis if server.id == redis_id), None)
 
     def database(self, database_id: str) -> Database | None:
         """The database of that id, or None."""
@@ -393,6 +427,7 @@ def validate(spec: ClusterSpec) -> list[Problem]:
     problems += type_problems(spec.types, spec.indexes)
     problems += set_problems(spec.services, spec.indexes, databases=spec.database_ids)
     problems += database.problems(spec.databases, {service.id for service in spec.services})
+    problems += storage_problems(spec)
     problems += software_problems(spec.software)
     problems += operator_problems(spec.operators)
     problems += alert_problems(spec.alerts, spec.heartbeat)
@@ -402,6 +437,23 @@ def validate(spec: ClusterSpec) -> list[Problem]:
         problems += own_master_problems(spec)
     if spec.provider == "ec2":
         problems += ec2_problems(spec.ec2)
+    return problems
+
+
+def storage_problems(spec: ClusterSpec) -> list[Problem]:
+    """The problems of volumes and Redis, and of the services that name them."""
+    other_ids = [*(service.id for service in spec.services), *spec.database_ids]
+    problems = [*volume.problems(spec.volumes), *redis.problems(spec.redis, other_ids)]
+    problems += volume.unknown_problems(spec.services, spec.volumes)
+    problems += redis.unknown_problems(spec.services, spec.redis)
+    if len(spec.holders) == REPLICAS - 1:
+        text = (
+            f"{'volumes' if spec.volumes else 'Redis'} cannot run on 2 nodes: when they lose each other,"
+            " neither has a majority, so writes would stop or diverge. Use 3 nodes, or 1 without protection"
+        )
+        problems.append(Problem("", "size", text))
+    if not set(spec.holders) <= set(spec.indexes):
+        problems.append(_expected("replica_indexes", "indexes of its nodes", spec.replica_indexes))
     return problems
 
 

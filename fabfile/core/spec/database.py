@@ -24,6 +24,12 @@ _SETTING = re.compile(r"[A-Za-z_][A-Za-z0-9_]*(\.[A-Za-z_][A-Za-z0-9_]*)*")
 _FOLDER = r"(/[A-Za-z0-9._-]+)+"
 _PARAMETER = r"(region|endpoint)=[A-Za-z0-9.:-]+"
 _BUCKET = rf"s3://[a-z0-9][a-z0-9.-]+(/[A-Za-z0-9._-]+)*(\?{_PARAMETER}(&{_PARAMETER})?)?"
+# The check of an option that names a repository of backups.
+BACKUP_PLACE: Final[dict[str, Any]] = {
+    "pattern": f"{_FOLDER}|{_BUCKET}",
+    "expected": "the path of a folder, or s3://BUCKET/FOLDER, to which ?region=REGION and &endpoint=HOST"
+    " may be added",
+}
 
 
 def _is_name(name: str) -> bool:
@@ -95,9 +101,7 @@ class Database:
         "the place of its backups: a folder that all nodes have, or s3://BUCKET/FOLDER",
         flag="to",
         command="fab postgresql.backup {name} ID --to=PLACE",
-        pattern=f"{_FOLDER}|{_BUCKET}",
-        expected="the path of a folder, or s3://BUCKET/FOLDER, to which ?region=REGION and &endpoint=HOST"
-        " may be added",
+        **BACKUP_PLACE,
     )
     locale: str = option(
         "",

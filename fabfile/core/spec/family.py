@@ -1,14 +1,16 @@
 """Services that extend another one, their base.  Each is saved with all that it has taken from there."""
 
+import posixpath
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import Any
 
 from ..errors import Problem, named, shown
-from .service import DATABASE_URL, Service
+from . import mounts
+from .service import DATABASE_URL, REDIS_URL, Service, writable_paths
 
 # A service takes these unless it has its own.  Its source and release are always those of its base.
-_SINGLE = ("user", "cwd", "database")
+_SINGLE = ("user", "cwd", "database", "redis")
 
 
 def resolved(services: Sequence[Service], known: Iterable[Service] = ()) -> list[Service]:
@@ -21,13 +23,20 @@ def resolved(services: Sequence[Service], known: Iterable[Service] = ()) -> list
 
 
 def _inherit(service: Service, base: Service) -> Service:
-    """Each of its own variables replaces one of that name, from wherever the base has it."""
+    """Each of its own variables replaces one of that name, from wherever the base has it.
+
+    Likewise each of its own folders replaces the one at that path.
+    """
     own = {*service.secrets, *dict(service.env), *dict(service.env_from)}
     taken: dict[str, Any] = {name: getattr(service, name) or getattr(base, name) for name in _SINGLE}
-    if DATABASE_URL in own:
-        taken["database"] = service.database
-    if service.database:
-        own.add(DATABASE_URL)
+    for name, variable in (("database", DATABASE_URL), ("redis", REDIS_URL)):
+        if variable in own:
+            taken[name] = getattr(service, name)
+        if getattr(service, name):
+            own.add(variable)
+    own_paths = {path for _, path in writable_paths(service)}
+    volumes = [text for text in base.volumes if mounts.parse(text).path not in own_paths]
+    scratch = [path for path in base.scratch if posixpath.normpath(path) not in own_paths]
     return replace(
         service,
         **taken,
@@ -35,6 +44,8 @@ def _inherit(service: Service, base: Service) -> Service:
         env=(*(pair for pair in base.env if pair[0] not in own), *service.env),
         env_from=(*(pair for pair in base.env_from if pair[0] not in own), *service.env_from),
         secrets=(*(name for name in base.secrets if name not in own), *service.secrets),
+        volumes=tuple(dict.fromkeys((*volumes, *service.volumes))),
+        scratch=tuple(dict.fromkeys((*scratch, *service.scratch))),
     )
 
 
@@ -48,6 +59,8 @@ def as_written(service: Service, base: Service) -> Service:
         env=tuple(pair for pair in service.env if pair not in base.env),
         env_from=tuple(pair for pair in service.env_from if pair not in base.env_from),
         secrets=tuple(name for name in service.secrets if name not in base.secrets),
+        volumes=tuple(text for text in service.volumes if text not in base.volumes),
+        scratch=tuple(path for path in service.scratch if path not in base.scratch),
     )
 
 

@@ -6,7 +6,11 @@ from typing import Final
 
 from ..errors import shown
 
-DATABASE_PARTS: Final = ("host", "port", "name", "user", "password", "url")
+# What a service may refer to of its own database and its own Redis.
+PARTS: Final = {
+    "database": ("host", "port", "name", "user", "password", "url", "postgres_url"),
+    "redis": ("host", "port", "user", "password", "url"),
+}
 _REFERENCE = r"[A-Za-z][\w-]*\.\w+"
 _ADDRESS = ".address"
 
@@ -33,13 +37,15 @@ def addressed(variables: tuple[tuple[str, str], ...]) -> list[str]:
     )
 
 
-def needs_database(variables: tuple[tuple[str, str], ...]) -> bool:
-    return any(not reference.endswith(_ADDRESS) for _, value in variables for reference in used(value))
+def needs(owner: str, variables: tuple[tuple[str, str], ...]) -> bool:
+    """Whether those variables have a part of the `database` or of the `redis`."""
+    parts = {f"{owner}.{part}" for part in PARTS[owner]}
+    return any(parts.intersection(used(value)) for _, value in variables)
 
 
 def problems(variables: tuple[tuple[str, str], ...]) -> list[str]:
     """The problems of the values, as predicates."""
-    valid = [f"database.{part}" for part in DATABASE_PARTS]
+    valid = [f"{owner}.{part}" for owner, parts in PARTS.items() for part in parts]
     forms = f"{', '.join(valid)}, or ID.address; within a text, in braces"
     found = []
     for name, value in variables:

@@ -3,13 +3,14 @@
 # ruff: noqa: RUF009  # _option() is a field()
 
 import posixpath
+from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field, fields, replace
 from typing import TYPE_CHECKING, Any, Final
 
 from .. import words
 from ..errors import Problem, named
-from . import references
+from . import mounts, references
 from . import schedule as schedules
 from . import service_checks as checks
 from .agents import agent_of
@@ -31,8 +32,9 @@ else:
     Ids = tuple[str, ...]
     Variables = tuple[tuple[str, str], ...]
 
-# The variable in which a service gets its database.
+# The variables in which a service gets its database and its Redis.
 DATABASE_URL: Final = "DATABASE_URL"
+REDIS_URL: Final = "REDIS_URL"
 # Seconds.  A single instance answers no new request meanwhile.  As in sirikata_node/service/routing.py.
 _DRAIN_COPY: Final = 30
 _DRAIN_SINGLE: Final = 5
@@ -140,7 +142,7 @@ class Service:
     env: Variables = _option((), "environment variables", metavar="KEY=VALUE", check=checks.environment)
     env_from: Variables = _option(
         (),
-        "variables with database.host, .port, .name, .user, .password or .url, or a service's ID.address",
+        "variables with a part of its database or Redis, such as database.host, or a service's ID.address",
         metavar="KEY=REFERENCE",
         check=checks.references,
         **_META,
@@ -200,6 +202,18 @@ class Service:
         "the folder of its data, which `down` saves and `up` restores; for a service bound to a node",
         metavar="PATH",
         check=checks.folder,
+    )
+    volumes: Ids = _option(
+        (),
+        "a volume and its path, in the release or absolute; read-only with :ro",
+        metavar="VOLUME:PATH",
+        check=mounts.volume_problems,
+    )
+    scratch: Ids = _option(
+        (),
+        "a writable folder in memory, private to one copy and empty at each start",
+        metavar="PATH",
+        check=mounts.path_problems,
     )
     pidfile: str = _option("", "the PID file of a command that runs in the background", **_PATH)
     ready: str = _option(
@@ -264,6 +278,7 @@ class Service:
         check=checks.database,
         **_META,
     )
+    redis: str = _option("", "the Redis in its REDIS_URL", metavar="ID", check=checks.identifier, **_META)
     secrets: Ids = _option(
         (),
         "a secret that it gets as an environment variable",
@@ -315,6 +330,16 @@ def release_folder(service: Service) -> str:
     return f"/opt/sirikata-cluster/releases/{release_owner(service)}/{service.release}"
 
 
+def writable_paths(service: Service) -> list[tuple[str, str]]:
+    """The field and the path of each valid volume and scratch folder of a service."""
+    valid = [text for text in service.volumes if not mounts.volume_problems((text,))]
+    paths = [("volumes", mounts.parse(text).path) for text in valid]
+    for path in service.scratch:
+        if not mounts.path_problems((path,)):
+            paths.append(("scratch", posixpath.normpath(path)))
+    return paths
+
+
 def with_absolute_paths(service: Service) -> Service:
     """The service as a node runs it: relative programs and its working directory are in its release."""
     if not service.source:
@@ -364,6 +389,7 @@ def validate(service: Service, nodes: Collection[int], holders: Holders | None =
     texts += _deployment_problems(service)
     texts += _variable_problems(service)
     texts += _job_problems(service)
+    texts += _folder_problems(service)
     has_http_probe = (
         service.port or service.ready.startswith("http://") or service.health.startswith("http://")
     )
@@ -418,8 +444,34 @@ def _variable_problems(service: Service) -> Iterator[tuple[str, str]]:
             yield "env_from", f"{name} is in both {named('env_from')} and {other}: keep one of them"
     if service.database and (DATABASE_URL in variables or DATABASE_URL in service.secrets):
         yield "database", f"{named('database')} sets {DATABASE_URL}, which it has already: keep one of them"
-    if references.needs_database(service.env_from) and not service.database:
+    if service.redis and (REDIS_URL in variables or REDIS_URL in service.secrets):
+        yield "redis", f"{named('redis')} sets {REDIS_URL}, which it has already: keep one of them"
+    if references.needs("database", service.env_from) and not service.database:
         yield "env_from", f"{named('env_from')} refers to its database: add {named('database')}"
+    if references.needs("redis", service.env_from) and not service.redis:
+        yield "env_from", f"{named('env_from')} refers to its Redis: add {named('redis')}"
+
+
+def _folder_problems(service: Service) -> Iterator[tuple[str, str]]:
+    """The conflicts of its volumes and scratch folders: each field, and a sentence."""
+    paths = writable_paths(service)
+    for field_name, path in paths:
+        if not (path.startswith("/") or service.source):
+            yield field_name, f"{named(field_name)} needs an absolute path for {path}, or {named('source')}"
+    if not paths:
+        return
+    fields_by_path = {path: field_name for field_name, path in paths}
+    others = [service.data] if service.data else []
+    for one, other in mounts.overlaps([*fields_by_path.keys(), *others]):
+        yield fields_by_path[one], f"the folders {one} and {other} overlap: choose separate ones"
+    for path, count in Counter(path for _, path in paths).items():
+        if count > 1:
+            yield fields_by_path[path], f"the folder {path} is named {count} times: keep one of them"
+    # The resource agent reads these from outside.
+    for name in ("pidfile", "log"):
+        file = getattr(service, name)
+        if file and any(mounts.contains(path, file) for path in fields_by_path):
+            yield name, f"{named(name)} cannot be in a volume or a scratch folder: choose another path"
 
 
 def _job_problems(service: Service) -> Iterator[tuple[str, str]]:

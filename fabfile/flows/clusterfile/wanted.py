@@ -42,7 +42,17 @@ _APPLIED = "applied.json"
 def without_contents(file: ClusterFile) -> ClusterSpec:
     """The cluster that is created for a file: its options and hosts.  The rest is checked on its nodes."""
     empty = ClusterSpec(name=file.spec.name, uid=file.spec.uid, size=file.spec.size)
-    later = ("types", "services", "databases", "software", "operators", "alerts", "heartbeat")
+    later = (
+        "types",
+        "services",
+        "databases",
+        "volumes",
+        "redis",
+        "software",
+        "operators",
+        "alerts",
+        "heartbeat",
+    )
     return replace(file.spec, **{name: getattr(empty, name) for name in later})
 
 
@@ -86,7 +96,8 @@ def read(session: Session, file: ClusterFile) -> Wanted:
         software = read_software(session, file.spec.software)
     goal = Goal(services=())
     with _collecting(problems):
-        planned = replace(session, spec=replace(existing, databases=tuple(edited.databases)))
+        suppliers = replace(existing, databases=tuple(edited.databases), redis=edited.final.redis)
+        planned = replace(session, spec=suppliers)
         goal = goals.read(planned, file.spec.services, renew_secrets=True, keep_others=False)
     if problems:
         raise file.error(problems)
@@ -100,6 +111,8 @@ def read(session: Session, file: ClusterFile) -> Wanted:
         leaving=edited.leaving,
         software=software,
         databases=file.spec.databases,
+        volumes=edited.final.volumes,
+        redis=edited.final.redis,
         services=replace(goal, remove_others=True, remove_strays=True, start_stopped=True),
         undone=_undone(session, final, {**cluster_secrets, **goal.secrets}),
         error=file.error,

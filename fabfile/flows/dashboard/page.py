@@ -23,6 +23,7 @@ _SECTIONS = (
     "nodes",
     "services",
     "databases",
+    "storage",
     "releases",
     "timeline",
     "logs",
@@ -34,7 +35,7 @@ _BACKUPS_STALE_AFTER = 120.0
 
 # The colour of each state of a node, a service, a database, a release or an event; any other is a warning.
 _TONES = {
-    "good": ("online", "running", "primary", "streaming", "current"),
+    "good": ("online", "running", "primary", "streaming", "current", "protected", "replica"),
     "bad": (
         "lost",
         "unclean",
@@ -45,6 +46,7 @@ _TONES = {
         "stopped",
         "not ready",
         "read-only",
+        "unavailable",
         "critical",
     ),
     "plain": ("superseded", "rolled back", "info"),
@@ -111,7 +113,8 @@ def _verdict(snapshot: Snapshot) -> str:
     backups = (snapshot.backups.value or {}).values()
     if status.missing or status.problems or status.holds or snapshot.dangers.value:
         return "degraded"
-    if any(service.degraded for service in status.services):
+    is_healing = any(view.state == "healing" for view in status.volumes)
+    if is_healing or any(service.degraded for service in status.services):
         return "degraded"
     if any(view.behind or not view.complete for view in servers) or any(view.warnings for view in backups):
         return "degraded"

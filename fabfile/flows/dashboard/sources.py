@@ -65,7 +65,11 @@ class Snapshot:
 
 
 def log_ids(spec: ClusterSpec) -> list[str]:
-    return [*(service.id for service in spec.services), *spec.database_ids]
+    return [
+        *(service.id for service in spec.services),
+        *spec.database_ids,
+        *(redis.id for redis in spec.redis),
+    ]
 
 
 class Sources:

@@ -143,3 +143,12 @@ def _with_runs(session: Session, nodes: Sequence[Node], found: list[ServiceView]
         else view
         for view in found
     ]
+
+
+def responsive(session: Session) -> list[Node]:
+    """The running nodes, without those that are frozen."""
+    nodes = session.running()
+    if session.batch:
+        return nodes
+    statuses = session.ask(nodes, STATUS, CIB)
+    return [node for node in nodes if not isinstance(statuses[node.name], NodeError)]

@@ -4,7 +4,7 @@ import json
 from collections.abc import Sequence
 from typing import Any, TypeVar
 
-from ...core.errors import ClusterError, NodeError
+from ...core.errors import ClusterError
 from ...core.look import Question
 from ...core.postgresql import etcd, handover, patroni, resources
 from ...core.postgresql.files import REPLICATOR, Files
@@ -12,11 +12,10 @@ from ...core.spec.database import Database
 from ...core.spec.node import Node
 from ...effects import certificates
 from ..session import Session
-from . import pacemaker, postgresql
+from . import authorities, pacemaker, postgresql
 
 T = TypeVar("T")
 
-_AUTHORITY = "postgresql-ca.pem"
 # By this, clients verify the servers.
 _PUBLIC = "postgresql-ca.crt"
 _TIMEOUT = 900  # seconds; each request has a shorter limit on the node
@@ -38,16 +37,7 @@ def _await_answers(session: Session, question: Question[T]) -> dict[str, T]:
     A node without etcd or a server answers at once, which must not make the others count as late.
     So Pacemaker's status tells which nodes respond, and these are asked as a batch, which waits for each.
     """
-    return session.patient().answers(responsive(session), question)
-
-
-def responsive(session: Session) -> list[Node]:
-    """The running nodes, without those that are frozen."""
-    nodes = session.running()
-    if session.batch:
-        return nodes
-    statuses = session.ask(nodes, pacemaker.STATUS, pacemaker.CIB)
-    return [node for node in nodes if not isinstance(statuses[node.name], NodeError)]
+    return session.patient().answers(pacemaker.responsive(session), question)
 
 
 def silent(session: Session) -> list[str]:
@@ -146,11 +136,8 @@ def server_secret(database: Database) -> str:
 
 
 def _authority(session: Session) -> bytes:
-    """The cluster's certificate authority, created at its first use.  Its key stays on this host."""
-    pem = session.store.secret(_AUTHORITY)
-    if pem is None:
-        pem = certificates.authority(session.spec.id)
-        session.store.save_secret(_AUTHORITY, pem)
+    """The authority of databases, whose public part is saved for their clients."""
+    pem = authorities.authority(session, "postgresql")
     if session.store.secret(_PUBLIC) != certificates.public(pem):
         session.store.save_secret(_PUBLIC, certificates.public(pem))
     return pem
@@ -161,10 +148,4 @@ def _node_certificate(session: Session, node: str) -> str:
 
 
 def _certificate(session: Session, secret: str, hosts: Sequence[str], *, client: bool) -> str:
-    """A stored certificate, issued at its first use and when its hosts change."""
-    authority = _authority(session)
-    pem = session.store.secret(secret)
-    if pem is None or not certificates.matches(pem, authority, hosts):
-        pem = certificates.issue(authority, hosts, client=client)
-        session.store.save_secret(secret, pem)
-    return pem.decode()
+    return authorities.certificate(session, _authority(session), secret, hosts, client=client)

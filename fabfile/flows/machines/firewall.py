@@ -8,6 +8,7 @@ from collections.abc import Mapping, Sequence
 
 from ...core.postgresql import etcd, patroni
 from ...core.report import listed
+from ...core.spec import replicas
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.names import is_loopback, is_private
 from ...core.spec.routes import DATABASE_PEERS, PEERS
@@ -41,9 +42,9 @@ def _internal_ports(spec: ClusterSpec) -> list[int]:
         ports += etcd.PORTS
     if any(service.domains for service in spec.services):
         ports.append(PEERS)
-    if spec.proxied_databases:
+    if spec.proxied_servers:
         ports.append(DATABASE_PEERS)
-    return ports
+    return ports + replicas.ports(spec)
 
 
 def _public_addresses(session: Session) -> dict[str, str]:

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 from ...core.adhoc.membership import HOME, join_script, names_script
 from ...core.errors import NodeError
 from ...core.puppet.runs import agent_setup, install_script
+from ...core.spec import replicas
 from ...core.spec.node import Node, master
 from ...effects.ssh.runner import Remote
 from ..puppet import master as puppet_master
@@ -57,6 +58,10 @@ def write_names(session: Session, nodes: Sequence[Node], machines: Sequence[Node
 def lines(session: Session, machines: Sequence[Node]) -> str:
     """Lines of /etc/hosts for all machines: a broken name server would cost 10 to 20 s per name."""
     entries = [f"{node.address} {node.certname(session.spec.name)} {node.name}" for node in machines]
+    addresses = {node.name: node.address for node in machines}
+    for host, holder in replicas.hosts(session.spec).items():
+        if addresses.get(holder):
+            entries.append(f"{addresses[holder]} {host}")
     if master(machines) is None:
         address = session.provider.master_address()
         if address:

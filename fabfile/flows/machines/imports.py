@@ -18,11 +18,11 @@ from ...effects import changes
 from ...effects.providers import on_ec2
 from ...effects.providers.adhoc.survey import Surveyed, survey
 from ...effects.ssh.runner import Remote
+from .. import storage
 from ..nodes import credentials
 from ..pacemaker import quorum
 from ..puppet import host
 from ..puppet import master as puppet_master
-from ..replicas import databases
 from ..session import Session
 from . import contact, data_restore, data_save, hosts
 
@@ -169,7 +169,7 @@ def release(session: Session, index: int, *, user: str = "", pem: str = "") -> N
             f"{about} is {node.state}, but its release needs SSH. Switch it on first: fab"
             f" cluster.nodes.power-on {name} {node.index}"
         )
-    if problem := quorum.loss(session, node) or databases.loss(session, node, for_good=True):
+    if problem := quorum.loss(session, node) or storage.loss(session, node, for_good=True):
         raise UsageError(problem)
 
     # Whether it can be logged in to, and has a record of its earlier state.

@@ -7,12 +7,14 @@ from ...core.preview import Step
 from ...core.spec.absence import absent, described
 from ...core.spec.node import Node
 from ...effects import changes
+from .. import storage
 from ..fencing import setup as fencing
 from ..nodes import charges
 from ..pacemaker import quorum, settling
 from ..proxy import acme
 from ..puppet import cleanup
-from ..replicas import backups, databases
+from ..redis import servers as redis
+from ..replicas import backups
 from ..session import Session
 from . import data_removals, data_save
 
@@ -33,6 +35,8 @@ def terminate(session: Session, *, delete_data: bool = False) -> list[Node]:
             data_save.check(session, machines) if keep else data_save.deletion_steps(session, given_up)
         )
 
+        if keep:
+            data_steps += storage.saving_steps(session)
         changes.leave(session.spec.name, ())
         stored = session.spec.databases if keep else ()
         storing = [
@@ -41,11 +45,14 @@ def terminate(session: Session, *, delete_data: bool = False) -> list[Node]:
         ]
         changes.begin(*storing, *data_steps, lambda: _steps(session, machines))
         if keep:
+            storage.save(session)
             backups.store(session, stored)
             data_save.save(session, machines)
         if machines:
             acme.save_before_removal(session)
         data_save.give_up(session, given_up)
+        if delete_data:
+            storage.give_up(session)
         data_removals.remember(session)
 
         cleanup.forget_nodes(session)
@@ -112,7 +119,7 @@ def terminate_node(session: Session, index: int, *, force: bool = False, delete_
     if not force and (problem := quorum.loss(session, node)):
         text = f"{problem}; or add {named('force')}: then no service runs until they are back"
         raise UsageError([Problem("", "force", text)])
-    if not delete_data and (problem := databases.loss(session, node)):
+    if not delete_data and (problem := storage.loss(session, node)):
         text = f"{problem}. If this copy is not needed: fab cluster.nodes.terminate {name} --index={index}"
         raise UsageError([Problem("", "delete_data", f"{text} {named('delete_data')}")])
     data_steps = (
@@ -127,6 +134,8 @@ def terminate_node(session: Session, index: int, *, force: bool = False, delete_
         data_save.give_up(session, given_up)
     else:
         data_save.save(session, [node])
+    if delete_data and session.spec.holders == (index,):
+        storage.give_up(session)
     end_node(session, node)
     return replace(node, state="terminated")
 
@@ -138,6 +147,7 @@ def end_node(session: Session, node: Node) -> None:
             try:
                 with session.report.step(f"move the services of {node.name}"):
                     settling.leave(session, node)
+                redis.hand_over(session, node)
             except NodeError as error:  # the others fence it instead
                 session.report.warn(f"{error}. Its services start elsewhere once it is terminated")
         session.remote.forget(node)

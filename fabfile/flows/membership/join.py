@@ -5,9 +5,11 @@ from copy import copy
 
 from ...core.spec.node import Node
 from ...effects.ssh.fan_out import Milestone, at_once
+from .. import loop, storage
 from ..corosync import distribute, form, key, link, timing
 from ..facts import corosync
 from ..fencing import setup as fencing
+from ..machines import names
 from ..proxy import delivery
 from ..puppet import provision
 from ..releases import phase as releases
@@ -45,6 +47,9 @@ def _prepare(session: Session) -> list[str]:
     """Give all nodes what services need: Pacemaker starts a copy on a node as soon as that has joined."""
     changed = provision.provision(session) + releases.stage_before_joining(session)
     delivery.deliver_before_joining(session)
+    if session.spec.volumes:
+        loop.take(session, names.PHASE)
+        storage.prepare_joining(session)
     return changed
 
 

@@ -12,7 +12,7 @@ from ...core.spec.routes import routes_of
 from ...core.spec.types import spanned
 from ...effects import changes
 from ...effects.providers import is_ec2
-from .. import loop
+from .. import loop, storage
 from ..corosync import distribute, key
 from ..facts import patroni
 from ..fencing import setup as fencing
@@ -23,7 +23,7 @@ from ..proxy import delivery
 from ..puppet import host, provision
 from ..puppet import master as puppet_master
 from ..releases import staging
-from ..replicas import databases, etcd
+from ..replicas import etcd
 from ..session import Session
 from . import votes
 
@@ -50,7 +50,7 @@ def remove(session: Session, index: int) -> None:
     problems = removal_problems(spec, index)
     steps = [Step(spec.name, f"remove {name}, and never use its name again")]
     if node is not None:
-        losses = (quorum.loss(session, node), databases.loss(session, node, for_good=True))
+        losses = (quorum.loss(session, node), storage.loss(session, node, for_good=True))
         problems += [Problem("", "", loss) for loss in losses if loss]
         action = f"move its services away, then terminate its machine ({node.id}, {node.state})"
         steps.insert(0, Step(name, action))
@@ -76,7 +76,7 @@ def remove(session: Session, index: int) -> None:
 
 
 def _adapt_to_size(session: Session, name: str) -> None:
-    """Update the rest for the new size: Puppet, host names, releases, fencing, the proxy, etcd, quorum."""
+    """Update the rest for the new size: Puppet, names, releases, fencing, the proxy, quorums, replicas."""
     if is_ec2(session.provider):
         session.provider.retag()
     machines = session.machines()
@@ -100,3 +100,4 @@ def _adapt_to_size(session: Session, name: str) -> None:
     if patroni.running(session):
         etcd.reconcile_etcd(session)
     loop.take(session, votes.PHASE)
+    storage.replace_replicas(session)

@@ -4,10 +4,9 @@ from dataclasses import replace
 
 from ...core.errors import Problem, UsageError, named
 from ...core.spec.ec2 import LARGEST_DISK, SMALLEST_DISK
-from .. import adhoc
+from .. import adhoc, storage
 from ..machines import data_restore, data_save, terminate
 from ..pacemaker import quorum, settling
-from ..replicas import databases
 from ..session import Session
 from . import add
 
@@ -48,7 +47,7 @@ def clear(session: Session, index: int, *, host: str = "", instance_type: str = 
 
     node = next((member for member in session.members() if member.index == index), None)
     if node is not None and node.running:
-        if problem := quorum.loss(session, node) or databases.loss(session, node):
+        if problem := quorum.loss(session, node) or storage.loss(session, node):
             raise UsageError(problem)
         data_save.check(session, [node])
         settling.require_leave(session, node)

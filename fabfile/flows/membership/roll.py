@@ -11,11 +11,13 @@ from ...core.preview import Step
 from ...core.report import listed
 from ...core.spec.node import Node
 from ...effects import changes
+from .. import storage
 from ..corosync import distribute, form
 from ..facts import pacemaker
 from ..facts.corosync import known_statuses
 from ..nodes import commands, updates
 from ..pacemaker import member, quorum, settling, standby
+from ..redis import servers as redis
 from ..replicas import databases
 from ..session import Session
 
@@ -37,6 +39,7 @@ def roll(session: Session, work: Work, *, on: int | None = None, hear: Hear | No
     if completed:
         session.report.note(f"{listed(sorted(completed))}: already done by the interrupted command")
     nodes = order([node for node in chosen.nodes if node.name not in completed], status, work)
+    storage.wait(session)
     for node in nodes[:1]:
         _require_quorum(session, node)
         settling.require_leave(session, node)
@@ -103,7 +106,7 @@ def restart_outdated_corosync(session: Session) -> list[str]:
 
 
 def _require_quorum(session: Session, node: Node) -> None:
-    if problem := quorum.loss(session, node) or databases.loss(session, node):
+    if problem := quorum.loss(session, node) or storage.loss(session, node, keeps_disk=True):
         raise ClusterError(problem)
 
 
@@ -119,6 +122,7 @@ def _roll_node(session: Session, node: Node, work: Work, hear: Hear | None, agai
                 _rejoin(session, node)
         if not held_by_user:
             standby.hold(session, node, roll=work.mark)
+        redis.hand_over(session, node)
         with session.report.step(f"{node.name}: {work.title}"):
             if work.kind == "run":
                 result = commands.run(session, work.command, on=node.index, hear=hear)[node.name]
@@ -130,7 +134,11 @@ def _roll_node(session: Session, node: Node, work: Work, hear: Hear | None, agai
                 updates.restart(session, node)
             if work.kind == "upgrade":
                 updates.take(session, node)
+            if work.kind in ("restart", "upgrade"):
+                storage.restart(session, node)
             _rejoin(session, node)
+        # Its copies need the volumes.
+        storage.wait(session)
     except ClusterError as error:
         free = f"fab cluster.nodes.standby {session.spec.name} {node.index} --off"
         remedy = f"Stopped at {node.name}. To resume there: {again}; to end its standby: {free}"

@@ -1,20 +1,18 @@
 """Start a database: one node gets its data, Patroni adopts that, and the other nodes clone it."""
 
-import json
 from functools import partial
 
-from ...core.errors import ClusterError, Problem, UsageError
+from ...core.errors import ClusterError
 from ...core.postgresql import files, resources
 from ...core.postgresql.status import DatabaseView
 from ...core.report import listed
 from ...core.spec.database import LOCALE, Database
 from ...core.spec.node import Node
 from ...effects import keys
-from ...effects.store import log
 from ..facts import backups, pacemaker, patroni
 from ..facts import postgresql as facts
 from ..pacemaker import addresses, configuration, primaries
-from ..replicas import etcd
+from ..replicas import etcd, s3
 from ..session import Session
 from . import conversion, recovery, servers
 
@@ -95,20 +93,8 @@ def s3_key(session: Session, database: Database, *, anew: bool = True) -> tuple[
 
     It is that of the environment; unless `anew`, the one that was stored.
     """
-    if not database.backup.startswith("s3://") or session.spec.provider == "ec2":
-        return None
-    if not anew and (stored := session.store.secret(facts.key_of(database))):
-        found: tuple[str, str] | None = tuple(json.loads(stored))
-    elif keys.has_session_token():
-        text = "AWS_SESSION_TOKEN is set, so that access key expires: backups need a lasting one"
-        raise UsageError(Problem(database.id, "to", text))
-    else:
-        found = keys.of_s3()
-    if found is None:
-        text = f"{database.backup} needs an access key: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
-        raise UsageError(Problem(database.id, "to", text))
-    log.conceal(found[1:])
-    return found
+    stored = "" if anew else facts.key_of(database)
+    return s3.access_key(session, database.backup, database.id, "to", stored=stored)
 
 
 def statements(session: Session, database: Database) -> bytes:

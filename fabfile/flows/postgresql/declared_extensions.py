@@ -6,7 +6,7 @@ from ...core.errors import Problem, UsageError, named
 from ...core.postgresql import extensions
 from ...core.report import listed
 from ...core.spec.database import Database
-from ..facts import patroni, postgresql
+from ..facts import pacemaker, postgresql
 from ..session import Session
 from . import views
 
@@ -45,4 +45,4 @@ def create(session: Session, database: Database) -> None:
 def _look(session: Session, database: Database) -> dict[str, extensions.Declared]:
     if not database.extensions:
         return {}
-    return session.patient().answers(patroni.responsive(session), extensions.declared_question(database))
+    return session.patient().answers(pacemaker.responsive(session), extensions.declared_question(database))

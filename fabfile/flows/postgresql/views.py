@@ -11,7 +11,7 @@ from ...core.postgresql.repository import Repository
 from ...core.postgresql.status import DatabaseView
 from ...core.spec.database import Database
 from ...core.spec.node import Node
-from ..facts import backups, patroni
+from ..facts import backups, pacemaker, patroni
 from ..facts import postgresql as facts
 from ..pacemaker import primaries
 from ..session import Session
@@ -69,7 +69,7 @@ def status(session: Session, database_id: str) -> DatabaseView:
 def _with_election(session: Session, database: Database) -> DatabaseView:
     """The state of the servers, with what keeps Patroni from electing a primary now or after a loss."""
     # A node whose server hangs answers late, and is not frozen for that.
-    facts.look(session.patient(), database, patroni.responsive(session))
+    facts.look(session.patient(), database, pacemaker.responsive(session))
     view = facts.view(session, database)
     try:
         if database not in patroni.running(session):
@@ -84,7 +84,7 @@ def _with_election(session: Session, database: Database) -> DatabaseView:
     view = facts.view(session, database, etcd_members=[node for node in states if states[node].writable])
     problems = etcd.problems(session.spec.node_names, states)
     warnings = [f"{problem}. To repair it: fab up {name}" for problem in problems]
-    missing = session.patient().answers(patroni.responsive(session), extensions.question(database))
+    missing = session.patient().answers(pacemaker.responsive(session), extensions.question(database))
     warnings += extensions.warnings(name, database.id, missing)
     warnings += version_warnings(patroni.servers(session, database))
     return replace(view, warnings=(*view.warnings, *warnings))

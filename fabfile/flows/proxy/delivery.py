@@ -43,7 +43,9 @@ def require_ports(session: Session, routes: Sequence[Route]) -> None:
         for port, program in taken.items():
             holders.setdefault((port, program), []).append(name)
 
-    subject, field = (routes[0].service, "domains") if routes else (session.spec.databases[-1].id, "port")
+    subject, field = (
+        (routes[0].service, "domains") if routes else (session.spec.proxied_servers[-1].id, "port")
+    )
     problems = []
     for (port, program), names in sorted(holders.items()):
         text = f"the proxy needs port {port}, which {program} has on {listed(names)}"

@@ -10,9 +10,9 @@ _UNIT = "/etc/systemd/system/sirikata-job@.service"
 _AGENT = "/usr/lib/ocf/resource.d/sirikata/address"
 _HAS_PROGRAMS = f"test -x {LAUNCH} && test -e {_UNIT} && test -x {_AGENT}"
 INSTALLED = Question(_HAS_PROGRAMS, lambda done: done.ok, checked=False)
-# The proxy's configuration relies on this unit, the latest of them.
-_WATCH_UNIT = "/etc/systemd/system/sirikata-proxy-watch.service"
-_COMPLETE = Question(f"{_HAS_PROGRAMS} && test -e {_WATCH_UNIT}", lambda done: done.ok, checked=False)
+# The latest of them: an earlier agent would ignore this parameter.
+_HAS_LATEST = "grep -qs 'name=\"scratch\"' /usr/lib/ocf/resource.d/sirikata/service"
+_COMPLETE = Question(f"{_HAS_PROGRAMS} && {_HAS_LATEST}", lambda done: done.ok, checked=False)
 
 
 def install_programs(session: Session) -> list[str]:

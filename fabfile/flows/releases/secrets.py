@@ -5,10 +5,11 @@ from dataclasses import replace
 
 from ...core.releases import secrets
 from ...core.spec import references
-from ...core.spec.service import DATABASE_URL, Service, database_of
+from ...core.spec.service import DATABASE_URL, REDIS_URL, Service, database_of
 from ...effects import keys
 from ...effects.store import log
 from ..facts import postgresql
+from ..facts import redis as redis_facts
 from ..session import Session
 
 _PREFIX = "secret-"
@@ -57,6 +58,9 @@ def variables(session: Session, service: Service, unsaved: Unsaved | None = None
         referenced |= secrets.database_parts(service, server, password)
         values[DATABASE_URL] = referenced["database.url"]
         log.conceal([password])
+    if redis := session.spec.redis_server(service.redis):
+        referenced |= secrets.redis_parts(redis, redis_facts.passwords(session, redis)["services"])
+        values[REDIS_URL] = referenced["redis.url"]
     log.conceal(values.values())
 
     for name, text in service.env_from:
@@ -99,6 +103,8 @@ def masked(session: Session, text: str, services: Iterable[Service], unsaved: Un
                 hidden.update(text_of_secret.splitlines())
     for server in session.spec.databases:
         hidden.update(postgresql.passwords(session, server).values())
+    for redis in session.spec.redis:
+        hidden.update(redis_facts.passwords(session, redis).values())
     for line in sorted(hidden, key=len, reverse=True):
         if len(line) >= _SHORTEST:
             text = text.replace(line, "…")

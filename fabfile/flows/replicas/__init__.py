@@ -1,1 +1,1 @@
-"""The servers of databases while nodes come and go: their data, their backups, and the members of etcd."""
+"""Replicated data while nodes come and go: databases, and what volumes and Redis share."""

@@ -1,12 +1,15 @@
 """The checks of services that come before those of what their nodes offer."""
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from ...core.errors import UsageError
 from ...core.services.capacity import wish_problems
 from ...core.spec import family
 from ...core.spec.capabilities import holders
+from ...core.spec.cluster import storage_problems
 from ...core.spec.service import Service, shell_problems, validate
+from ...core.spec.volume import owner_problems
 from ...effects.store import log
 from ..machines import data_restore
 from ..session import Session
@@ -34,6 +37,8 @@ def check(session: Session, *wanted: Service, keep_others: bool = True) -> list[
     for service in wanted:
         problems += shell_problems(service, session.spec.service(service.id))
     problems += wish_problems([*others, *wanted], indexes, capable_nodes, session.spec.database_ids)
+    problems += storage_problems(replace(session.spec, services=wanted))
+    problems += owner_problems([*others, *wanted], session.spec.volumes)
     problems += data_restore.change_problems(session, wanted)
     if problems:
         raise UsageError(problems)

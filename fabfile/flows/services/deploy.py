@@ -151,7 +151,8 @@ def _as_released(session: Session, base: Service, release: Release) -> list[Serv
 
 
 def _with_settings(saved: Service, earlier: Service) -> Service:
-    wanted = history.with_settings(saved, earlier)
+    # The files that it has written since stay in sight.
+    wanted = replace(history.with_settings(saved, earlier), volumes=saved.volumes)
     if bool(wanted.port) != bool(saved.port):  # it has got or lost its domain since
         return replace(wanted, port=saved.port, drain_timeout=saved.drain_timeout)
     return wanted

@@ -5,6 +5,7 @@ from dataclasses import dataclass
 
 from ...core.errors import ClusterError, NodeFailures, Problem, UsageError, named
 from ...core.look import Question
+from ...core.redis.files import journal_units
 from ...core.services.logs import (
     LogLine,
     Place,
@@ -20,6 +21,7 @@ from ...core.spec.capabilities import workdir
 from ...core.spec.database import Database
 from ...core.spec.node import Node
 from ...core.spec.placeholders import fill, values
+from ...core.spec.redis import Redis
 from ...core.spec.service import Service
 from ..nodes import commands
 from ..session import Session
@@ -37,10 +39,10 @@ class Requests:
     id: str
 
 
-Source = Service | Database | Requests
+Source = Service | Database | Redis | Requests
 
 
-def source(owner: Service | Database, *, access: bool) -> Source:
+def source(owner: Service | Database | Redis, *, access: bool) -> Source:
     """The log of a service or a database, or its access log.  Raises UsageError if it has none."""
     if not access:
         return owner
@@ -142,6 +144,8 @@ def _fetch(
             script = access_script(service.id, lines, places.get(node.name))
         elif isinstance(service, Database):
             script = log_script(database_units(service.id), "", lines, places.get(node.name))
+        elif isinstance(service, Redis):
+            script = log_script(journal_units(service), "", lines, places.get(node.name))
         else:
             log = _log_file(session, service, node)
             script = log_script(unit(service.id), log, lines, places.get(node.name))

@@ -165,9 +165,8 @@ def _giving_up_on_error(session: Session, steps: Sequence[Step]) -> Iterator[Non
 
 def _needs_latest_programs(service: Service) -> bool:
     """Whether a node of an earlier version would lack an agent for a service, or ignore an option."""
-    return bool(
-        service.address or service.schedule or service.extends or service.open_files or service.low_ports
-    )
+    has_limits = service.open_files or service.low_ports
+    return bool(service.address or service.schedule or service.extends or has_limits or service.scratch)
 
 
 def _record(session: Session, steps: Sequence[Step]) -> None:

@@ -10,12 +10,14 @@ from ...core.services import requirements
 from ...core.spec.agents import agent_of
 from ...core.spec.capabilities import may_run
 from ...core.spec.node import Node
+from ...core.spec.redis import Redis
 from ...core.spec.service import Service
 from ...core.templates import script
 from ...effects import changes, host, keys
 from ...effects.ssh import openssh
 from ..alerts import history
 from ..facts import pacemaker
+from ..facts import redis as redis_facts
 from ..puppet import programs
 from ..session import Session
 from . import views
@@ -24,12 +26,17 @@ _LAUNCH = "/usr/lib/sirikata-cluster/launch service.run"
 
 
 def run(session: Session, service_id: str, command: str) -> int:
-    """Run a shell command; without one a shell, or a job's own command.  Returns the exit code.
+    """Run a shell command; without one a shell, a job's own command, or redis-cli.  Returns the exit code.
 
     It takes no lock, so that deployments go on meanwhile.  Raises NotFound, UsageError, and ClusterError if
     no node has what the service needs.
     """
-    service = views.definition(session, service_id)
+    if redis := session.spec.redis_server(service_id):
+        service = _client_of(session, redis)
+        # An alias takes effect in the next line.
+        command = f"alias redis-cli='redis-cli -p {redis.endpoint[1]}'\n{command or 'redis-cli'}"
+    else:
+        service = views.definition(session, service_id)
     if agent := agent_of(service.command):
         text = f"{agent} has no user and no variables here. For a shell: fab cluster.nodes.ssh"
         raise UsageError(Problem(service_id, "", f"{text} {session.spec.name} INDEX"))
@@ -58,6 +65,13 @@ def run(session: Session, service_id: str, command: str) -> int:
     terminal = "-t" if host.has_terminal() else "-T"
     remote = f'if [ "$(id -u)" = 0 ]; then {_LAUNCH} start {token}; else sudo -n {_LAUNCH} start {token}; fi'
     return host.attend([client[0], terminal, "-o", "LogLevel=ERROR", *client[1:], remote], interrupt)
+
+
+def _client_of(session: Session, redis: Redis) -> Service:
+    """A service in whose environment redis-cli finds the password."""
+    password = redis_facts.passwords(session, redis)["services"]
+    variables = {"REDISCLI_AUTH": password, "REDISCLI_HISTFILE": "/dev/null"}
+    return Service(redis.id, "/usr/bin/redis-cli", user="nobody", env=variables)
 
 
 def _choose_node(session: Session, service: Service) -> Node:

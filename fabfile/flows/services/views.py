@@ -6,6 +6,7 @@ from dataclasses import replace
 from ...core.errors import NotFound
 from ...core.pacemaker.views import ServiceView
 from ...core.spec.database import Database
+from ...core.spec.redis import Redis
 from ...core.spec.service import Service
 from ..facts import failures, pacemaker
 from ..releases import secrets
@@ -74,6 +75,8 @@ def definition(session: Session, service_id: str) -> Service:
     """The service as it is defined here, or else as the cluster has it.  Raises NotFound."""
     if service_id in session.spec.database_ids:
         raise NotFound(f"{service_id} is a database, which has its own tasks: fab --list postgresql")
+    if session.spec.redis_server(service_id):
+        raise NotFound(f"{service_id} is a Redis, which the cluster file changes and cluster.status shows")
     service = session.spec.service(service_id)
     if service is None:
         running = [node for node in session.members() if node.running]
@@ -84,8 +87,10 @@ def definition(session: Session, service_id: str) -> Service:
     return service
 
 
-def service_or_database(session: Session, resource_id: str) -> Service | Database:
-    """The database of that id, or else the service.  Raises NotFound."""
+def service_or_database(session: Session, resource_id: str) -> Service | Database | Redis:
+    """The database or the Redis of that id, or else the service.  Raises NotFound."""
+    if redis := session.spec.redis_server(resource_id):
+        return redis
     for database in session.spec.databases:
         if database.id == resource_id:
             return database

@@ -78,4 +78,6 @@ def recovered(spec: ClusterSpec) -> list[str]:
     """What a home has got with a record, beside the specification."""
     parts = ["its keys and corosync.conf"]
     parts += [f"the database {database.id}" for database in spec.databases]
+    parts += [f"the {volume.subject}" for volume in spec.volumes]
+    parts += [f"the Redis {redis.id}" for redis in spec.redis]
     return parts + [f"the service {service.id}" for service in spec.services]

@@ -2,6 +2,8 @@
 
 import os
 from collections.abc import Callable, Iterable, Mapping
+from contextlib import suppress
+from datetime import datetime
 from typing import TYPE_CHECKING, Any, TypeVar
 
 from ...core.errors import ClusterError, Problem, UsageError, as_problems, named, shown
@@ -161,3 +163,16 @@ def _with_values(words: Iterable[str], field: str, typed: Typed) -> list[str]:
             text = f"expects KEY=VALUE, got {shown(word)}, and no environment variable has that name"
             typed.problem(field, text)
     return variables
+
+
+def moment(typed: Typed, time: str) -> datetime | None:
+    """The value of --time, which is in this host's time zone unless it names another."""
+    if not time:
+        return None
+    now = datetime.now().astimezone()
+    with suppress(ValueError, OverflowError):
+        parsed = datetime.fromisoformat(time).astimezone()
+        if parsed <= now:
+            return parsed
+    typed.problem("time", f"must be a moment in the past such as '{now:%Y-%m-%d %H:%M}', got {shown(time)}")
+    return None

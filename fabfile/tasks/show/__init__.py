@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from . import postgresql as postgresql
     from . import puppet as puppet
     from . import services as services
+    from . import storage as storage
 
 
 __getattr__ = loader(__name__)

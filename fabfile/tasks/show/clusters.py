@@ -19,7 +19,7 @@ from ...core.spec.cluster import CLUSTER_OPTIONS
 from ...core.spec.node import node_name
 from ...core.spec.options import as_text
 from ...core.spec.types import DEFAULT
-from . import output
+from . import output, storage
 from .corosync import device_text
 from .output import document, line, present, table
 from .services import listed
@@ -159,6 +159,10 @@ def status_parts(found: "Status") -> "list[RenderableType]":
         parts += ["", listed(found.services)]
     if jobs := [f"{view.id}: {view.runs}" for view in found.services if view.runs]:
         parts += ["", *jobs]
+    if found.volumes:
+        parts += ["", storage.volumes(found.volumes)]
+    if found.redis:
+        parts += ["", storage.redis(found.redis)]
     if found.objects:
         counts = [f"{'unknown' if n is None else n} in {space}" for space, n in found.objects.items()]
         parts += ["", f"objects: {', '.join(counts)}"]

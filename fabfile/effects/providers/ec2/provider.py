@@ -440,6 +440,10 @@ class Ec2Provider:
         """Let the security group admit clients of the proxy."""
         security_groups.open_web_ports(self.api, self.spec)
 
+    def open_member_ports(self, ports: Sequence[int]) -> tuple[Rule, ...]:
+        """Let the security group admit those ports of volumes and Redis.  Returns its new rules."""
+        return security_groups.open_member_ports(self.api, self.spec, ports)
+
     def notes(self) -> dict[str, str]:
         return notes.read(self.api, self.spec.name)
 

@@ -150,6 +150,16 @@ def open_web_ports(api: Api, spec: ClusterSpec) -> None:
         api.ec2.authorize_security_group_ingress(GroupId=present.id, IpPermissions=admitted)
 
 
+def open_member_ports(api: Api, spec: ClusterSpec, ports: Sequence[int]) -> tuple[Rule, ...]:
+    """Add the rules for those ports of volumes and Redis to a group that this tool has created."""
+    present, _ = closed_web_ports(api, spec)
+    closed = rules.closed_member_ports(present.id, present.rules, ports) if present.ours else ()
+    if closed:
+        admitted = [permission(rule) for rule in closed]
+        api.ec2.authorize_security_group_ingress(GroupId=present.id, IpPermissions=admitted)
+    return closed
+
+
 def own_network() -> str:
     """The network that holds this machine's public address alone, a /32 or a /128.  Raises ClusterError."""
     service = os.environ.get(CHECKIP_VARIABLE) or CHECKIP

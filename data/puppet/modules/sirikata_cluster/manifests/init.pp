@@ -24,7 +24,9 @@
 # @param software_digest
 #   Identifies all of that; undef if there is none.
 # @param needed_packages
-#   The packages of databases and types, which stay when the user no longer wants them.
+#   The packages of types, volumes and Redis, which stay when the user no longer wants them.
+# @param storage_packages
+#   The packages of volumes and Redis.
 class sirikata_cluster (
   Array[String[1]] $packages,
   String[1] $provider = 'adhoc',
@@ -37,6 +39,7 @@ class sirikata_cluster (
   Hash[String[1], Hash] $software = {},
   Optional[String[1]] $software_digest = undef,
   Array[String[1]] $needed_packages = [],
+  Array[String[1]] $storage_packages = [],
 ) {
   # For all resources of the module.  Of a folder, who may read it may search it, too.
   File {
@@ -55,6 +58,7 @@ class sirikata_cluster (
   contain sirikata_cluster::python
   contain sirikata_cluster::services
   contain sirikata_cluster::software
+  contain sirikata_cluster::storage
   contain sirikata_cluster::types
 
   # Configuration before packages: apt keeps ours, so that Debian's default never forms a cluster of one.
@@ -64,5 +68,5 @@ class sirikata_cluster (
   -> Class['sirikata_cluster::programs']
   -> Class['sirikata_cluster::services', 'sirikata_cluster::types']
 
-  Class['sirikata_cluster::types'] -> Class['sirikata_cluster::software']
+  Class['sirikata_cluster::types'] -> Class['sirikata_cluster::software'] -> Class['sirikata_cluster::storage']
 }

@@ -5,7 +5,8 @@ class sirikata_cluster::software {
   $wanted = $sirikata_cluster::software[$trusted['hostname']].lest || { {} }
 
   # Backups in a shared folder belong to the id of this user, which the users of other packages would take.
-  if $sirikata_cluster::provider == 'local' or ($sirikata_cluster::software_digest and $sirikata_cluster::provider != 'adhoc') {
+  $adds_users = $sirikata_cluster::software_digest or !$sirikata_cluster::storage_packages.empty
+  if $sirikata_cluster::provider == 'local' or ($adds_users and $sirikata_cluster::provider != 'adhoc') {
     exec { 'sirikata_cluster: make the user postgres':
       command => 'adduser --system --group --home /var/lib/postgresql --no-create-home --shell /bin/bash postgres',
       unless  => 'getent passwd postgres',
@@ -25,8 +26,11 @@ class sirikata_cluster::software {
   # An existing account is used as it is; Puppet's own type would give it another home and shell.
   $wanted.get('users', []).each |String $name| {
     $group = "$(getent group ${name} >/dev/null && echo --gid ${name} || echo --user-group)"
+    # Files in volumes need the same id on each node.  systemd's "Users, Groups, UIDs and GIDs" leaves these unused.
+    $id = 60706 + Integer("0x${name.sha256[0, 6]}") % 478
+    $ids = "$(getent passwd ${id} >/dev/null || echo --uid ${id}) ${group}"
     exec { "sirikata_cluster: make the system user ${name}":
-      command  => "useradd --system ${group} --create-home --home-dir /var/lib/${name} --shell /usr/sbin/nologin ${name}",
+      command  => "useradd --system ${ids} --create-home --home-dir /var/lib/${name} --shell /usr/sbin/nologin ${name}",
       provider => shell,
       unless   => "getent passwd ${name}",
       require  => Exec['sirikata_cluster: packages of the user'],

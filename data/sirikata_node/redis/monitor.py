@@ -1,0 +1,115 @@
+"""redis.monitor ID: tells the proxy whether this node has the primary, and Sentinel whether it may get it."""
+
+import os
+import threading
+import time
+from contextlib import suppress
+
+from .. import files
+from ..proxy import copies
+from . import client, rules
+from .client import Unavailable
+from .member import Member
+from .rules import Currency, Info, Opinion
+
+# All in seconds.
+_INTERVAL = 0.25
+# An older answer does not count: a primary that is cut off loses its clients before another one is elected.
+_FRESH = 2.0
+_SYNCED_INTERVAL = 1
+_PLANNED = 60
+
+
+class Sentinels:
+    """The latest answer of each Sentinel.  Each has a thread, since a lost one answers late."""
+
+    def __init__(self, member: Member) -> None:
+        self._member = member
+        self._answers: dict[str, tuple[float, Opinion | None]] = dict.fromkeys(member.hosts, (0, None))
+        for host in member.hosts:
+            threading.Thread(target=self._follow, args=(host,), daemon=True).start()
+
+    def elected(self) -> Opinion | None:
+        oldest = time.monotonic() - _FRESH
+        return rules.majority(
+            [opinion if asked > oldest else None for asked, opinion in self._answers.values()]
+        )
+
+    def _follow(self, host: str) -> None:
+        sentinel = client.sentinel(self._member, host)
+        while True:
+            asked = time.monotonic()
+            if opinion := client.opinion(self._member, sentinel):
+                self._answers[host] = (asked, opinion)
+            time.sleep(_INTERVAL)
+
+
+class Monitor:
+    def __init__(self, member: Member) -> None:
+        self._member = member
+        self._server = client.server(member, member.host)
+        self._sentinels = Sentinels(member)
+        self._last: Info = {}
+        self._currency = Currency(member.host)
+        self._priority = ""
+        self._leads = False
+        self._synced = 0.0
+
+    def review(self) -> None:
+        info = client.info(self._server)
+        elected = self._sentinels.elected()
+        # A primary may be busy with one command; Sentinel decides when that is too long.
+        if info or not (elected and elected.primary == self._member.host and not elected.is_down):
+            self._route(leads=rules.leads(self._member.host, info, elected))
+        if not info:
+            return
+
+        if info["run_id"] != self._last.get("run_id"):
+            self._currency = Currency(self._member.host)
+            self._priority = ""
+        elif self._last["role"] == "slave" and info["role"] == "master":
+            self._note_promotion()
+        self._last = info
+
+        is_current = self._currency.review(info, elected, time.monotonic())
+        if is_current and (self._leads or rules.follows(info, elected)):
+            self._note_synced()
+        with suppress(Unavailable):
+            self._offer("100" if is_current else "0")
+
+    def _route(self, *, leads: bool) -> None:
+        if leads:
+            copies.serve(self._member.id, str(self._member.port))
+        elif self._leads:
+            copies.end(self._member.id)
+            with suppress(Unavailable):
+                self._server.call("CLIENT", "KILL", "USER", "default")
+        if leads != self._leads:
+            print("this server gets the clients" if leads else "this server gets no clients", flush=True)
+        self._leads = leads
+
+    def _offer(self, priority: str) -> None:
+        if priority != self._priority:
+            self._server.call("CONFIG", "SET", "replica-priority", priority)
+            self._priority = priority
+
+    def _note_promotion(self) -> None:
+        planned = self._member.planned_file
+        if not (os.path.exists(planned) and time.time() - os.path.getmtime(planned) < _PLANNED):
+            with suppress(OSError):
+                files.replace(self._member.promoted_file, str(time.time()).encode())
+
+    def _note_synced(self) -> None:
+        if time.monotonic() - self._synced < _SYNCED_INTERVAL:
+            return
+        self._synced = time.monotonic()
+        with suppress(OSError):  # a full disk must not end the route
+            files.replace(self._member.synced_file, b"")
+            os.utime(self._member.synced_file, follow_symlinks=False)
+
+
+def main(arguments: list[str]) -> int:
+    monitor = Monitor(Member.load(arguments[0]))
+    while True:
+        monitor.review()
+        time.sleep(_INTERVAL)

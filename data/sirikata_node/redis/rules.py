@@ -1,0 +1,80 @@
+"""Which server gets clients, which may be promoted, and which may start as the primary.  No side effects.
+
+Sentinel compares replicas by their offsets, which a restart resets, and accepts one that has been cut off
+for half a minute.  So a server has `replica-priority 0`, which excludes it, unless it is known to be current.
+"""
+
+from collections import Counter
+from collections.abc import Iterable, Mapping, Sequence
+from typing import NamedTuple
+
+# The fields of INFO; empty for a server that does not answer.
+Info = Mapping[str, str]
+
+# Seconds for which a replica stays eligible without its primary: Sentinels take 3 to miss that.
+GRACE = 7
+# Seconds for which a restarted primary waits for its successor.  Sentinel's TILT mode takes 30.
+PATIENCE = 45
+# The primary pings each second.
+_LONGEST_SILENCE = 2
+
+
+class Opinion(NamedTuple):
+    """The host of the primary, and whether that does not answer."""
+
+    primary: str
+    is_down: bool = False
+
+
+def majority(opinions: Sequence[Opinion | None]) -> Opinion | None:
+    """What more than half of all Sentinels say; None if they name different servers, or do not answer."""
+    known = [opinion for opinion in opinions if opinion]
+    for primary, votes in Counter(opinion.primary for opinion in known).items():
+        if 2 * votes > len(opinions):
+            return Opinion(primary, is_down=2 * known.count(Opinion(primary, is_down=True)) > len(opinions))
+    return None
+
+
+def leads(host: str, info: Info, elected: Opinion | None) -> bool:
+    """Whether the server of that host gets the clients."""
+    return elected is not None and elected.primary == host and info.get("role") == "master"
+
+
+def follows(info: Info, elected: Opinion | None) -> bool:
+    """Whether a server gets the writes of the elected primary."""
+    if elected is None or info.get("master_host") != elected.primary or info["master_link_status"] != "up":
+        return False
+    return int(info["master_last_io_seconds_ago"]) <= _LONGEST_SILENCE
+
+
+def is_eligible(info: Info) -> bool:
+    """Whether Sentinel may promote a server."""
+    return info.get("slave_priority", "0") != "0"
+
+
+class Currency:
+    """Whether one run of a server has the latest writes, apart from those of a few seconds."""
+
+    def __init__(self, host: str) -> None:
+        self._host = host
+        self._confirmed: float | None = None
+
+    def review(self, info: Info, elected: Opinion | None, now: float) -> bool:
+        """`now` is monotonic, in seconds."""
+        was_current = self._confirmed is not None and now - self._confirmed <= GRACE
+        # After a full synchronization, the data is on the disk only when that has been rewritten.
+        is_saved = was_current or info["aof_rewrite_in_progress"] == info["aof_rewrite_scheduled"] == "0"
+        misses_nothing = was_current and elected is not None and elected.is_down
+        if leads(self._host, info, elected) or (follows(info, elected) and is_saved) or misses_nothing:
+            self._confirmed = now
+            return True
+        return was_current
+
+
+def may_resume(others: Iterable[Info], *, has_data: bool, waited: float) -> bool:
+    """Whether a server that is still the elected one may start as the primary, which the others then copy.
+
+    Its disk may lack the last second, so a replica that has kept running is the better one.
+    """
+    has_successor = any(is_eligible(info) or info.get("role") == "master" for info in others)
+    return has_data and (not has_successor or waited >= PATIENCE)

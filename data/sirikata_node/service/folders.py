@@ -1,0 +1,117 @@
+"""The volumes and scratch folders of a service, which systemd mounts for its unit alone: systemd.exec(5).
+
+The modules of volumes are loaded only for services that have one.
+"""
+
+import os
+from typing import NamedTuple
+
+from .. import ocf
+from ..volumes import layout
+from . import processes
+from .parameters import Invalid, Missing, Service, parameter
+from .state import State
+
+# Seconds for which a start waits for the volumes, as after a boot.
+PATIENCE = 20.0
+
+
+class Mount(NamedTuple):
+    volume: str
+    path: str
+    is_read_only: bool
+
+
+def mounts(service: Service) -> list[Mount]:
+    found = []
+    for word in parameter("volumes").split():
+        volume, _, rest = word.partition(":")
+        path, _, mode = rest.partition(":")
+        found.append(Mount(volume, _absolute(service, "volumes", path), mode == "ro"))
+    return found
+
+
+def scratch(service: Service) -> list[str]:
+    return [_absolute(service, "scratch", path) for path in parameter("scratch").split()]
+
+
+def covers(service: Service, path: str) -> bool:
+    """Whether only the service sees a path."""
+    folders = [*(mount.path for mount in mounts(service)), *scratch(service)]
+    return any(f"{path}/".startswith(f"{folder}/") for folder in folders)
+
+
+def _absolute(service: Service, name: str, path: str) -> str:
+    """Without links, which systemd would follow."""
+    if os.path.isabs(path):
+        return os.path.realpath(path)
+    if not service.release_folder:
+        raise Invalid(f"{name}: not an absolute path: {path}")
+    release = os.path.realpath(service.release_folder)
+    resolved = os.path.realpath(f"{release}/{path}")
+    if not resolved.startswith(f"{release}/"):
+        raise Invalid(f"{name}: {path} leads out of the release")
+    return resolved
+
+
+def prepare(service: Service, seconds: float = PATIENCE) -> None:
+    """Make the mount points, and the volumes fit for the service.  Raises Missing, Invalid."""
+    volumes = mounts(service)
+    for path in [*(mount.path for mount in volumes), *scratch(service)]:
+        if os.path.lexists(path) and not os.path.isdir(path):
+            raise Missing(f"a volume or a scratch folder cannot replace the file {path}")
+        _make_mount_point(path)
+    if volumes:
+        _prepare_volumes(service, volumes, seconds)
+
+
+def _make_mount_point(path: str) -> None:
+    umask = os.umask(0o022)
+    try:
+        os.makedirs(path, exist_ok=True)
+    finally:
+        os.umask(umask)
+
+
+def _prepare_volumes(service: Service, volumes: list[Mount], seconds: float) -> None:
+    from ..actions import Failure
+    from ..volumes import contents, mount
+
+    if not mount.await_working(seconds):
+        raise Missing("volumes: this node reaches no majority of their replicas")
+    account = service.unprivileged_account
+    for volume, path, is_read_only in volumes:
+        if not os.path.isdir(layout.files_of(volume)):
+            raise Missing(f"volumes: the nodes do not have {volume}")
+        try:
+            contents.fill_once(volume, path)
+            if account and account.pw_uid and not is_read_only:
+                contents.claim(volume, account)
+        except Failure as error:
+            raise Missing(f"volumes: {error}") from error
+
+
+def properties(service: Service) -> dict[str, str]:
+    """The settings of a unit.  It cannot start if the mount has gone since, which then lacks the sources."""
+    words: dict[str, list[str]] = {}
+    for volume, path, is_read_only in mounts(service):
+        setting = "BindReadOnlyPaths" if is_read_only else "BindPaths"
+        words.setdefault(setting, []).append(f"{layout.files_of(volume)}:{path}")
+    account = service.account
+    owner = f",uid={account.pw_uid},gid={account.pw_gid}" if account else ""
+    for path in scratch(service):
+        words.setdefault("TemporaryFileSystem", []).append(f"{path}:mode=0700{owner}")
+    return {setting: " ".join(values) for setting, values in words.items()}
+
+
+def check(service: Service, state: State) -> None:
+    """Raise Failed if the service has a mount whose program has ended: only a start gets the new one."""
+    if not parameter("volumes"):
+        return
+    from ..volumes import mount
+
+    present = mount.device()
+    for pid in sorted(processes.pids(state))[:1]:
+        devices = mount.devices(pid)
+        if any(devices.get(volume.path, present) != present for volume in mounts(service)):
+            raise ocf.Failed("volumes: their mount has ended since the service has started")

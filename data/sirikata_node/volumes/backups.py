@@ -1,0 +1,78 @@
+"""volumes.backups: each node's timer runs it every hour.  The first that finds a backup due makes it."""
+
+import json
+import sys
+import time
+from datetime import datetime, timedelta
+from typing import TypedDict
+
+from .. import files, locks
+from ..actions import Failure
+from . import brick, layout, mount, restic, settings, sizes
+from .settings import Repository
+
+_HOUR = 2  # of the night, as for databases
+
+
+class Record(TypedDict):
+    """The `place` of a volume's backups, the `time` of the last good one, and the `error` of a later one."""
+
+    place: str
+    time: float
+    error: str
+
+
+def record(volume: str, repository: Repository) -> Record:
+    """Backups in an earlier place do not count."""
+    content = files.read_bytes(_record_file(volume))
+    known: Record | None = json.loads(content) if content else None
+    if known and known["place"] == repository["place"]:
+        return known
+    return Record(place=repository["place"], time=0, error="")
+
+
+def is_due(last: float, now: datetime) -> bool:
+    """Whether a night has begun since the last backup."""
+    night = now.replace(hour=_HOUR, minute=0, second=0, microsecond=0)
+    if night > now:
+        night -= timedelta(days=1)
+    return last < night.timestamp()
+
+
+def back_up(volume: str, repository: Repository, *, tag: str = "", only_if_due: bool = False) -> None:
+    """Make and check a backup, after any that another node is making.  Raises Failure, OSError."""
+    with locks.held(f"{layout.home(volume)}/backup.lock"):
+        known = record(volume, repository)
+        if only_if_due and not is_due(known["time"], datetime.now().astimezone()):
+            return
+        try:
+            restic.back_up(repository, volume, tag)
+        except Failure as error:
+            known["error"] = str(error)
+            raise
+        else:
+            known["time"] = time.time()
+            known["error"] = ""
+        finally:
+            files.replace(_record_file(volume), json.dumps(known).encode())
+
+
+def _record_file(volume: str) -> str:
+    return f"{layout.home(volume)}/backup.json"
+
+
+def main(_arguments: list[str]) -> int:
+    known = settings.read()
+    if known is None or not mount.await_working(60):
+        return 0
+    code = 0
+    for volume, repository in known["volumes"].items():
+        if brick.has_data():
+            sizes.measure(volume)
+        try:
+            if repository:
+                back_up(volume, repository, only_if_due=True)
+        except (Failure, OSError) as error:
+            print(f"{volume}: {error}", file=sys.stderr)
+            code = 1
+    return code

@@ -1,0 +1,33 @@
+"""Where volumes are on a node.  fabfile/core/volumes/files.py has the same paths.
+
+MOUNT/volumes/NAME/files        what services see; a volume exists once this folder does
+                  /owner        the name and the id of the user who writes there
+                  /filled       `done` once nothing may fill it any more
+                  /backup.json  the last backup
+                  /incoming     files on their way into the volume
+                  /outgoing     files on their way out
+"""
+
+ETC = "/etc/sirikata-cluster/volumes"
+SETTINGS = f"{ETC}/settings.json"
+MOUNT_VOLFILE = f"{ETC}/mount.vol"
+# Only root may enter it.
+ROOT = "/var/lib/sirikata-volumes"
+BRICK = f"{ROOT}/brick"
+MOUNT = f"{ROOT}/mount"
+RUNTIME = "/run/sirikata-volumes"
+
+BRICK_UNIT = "sirikata-volumes-brick.service"
+HEAL_UNIT = "sirikata-volumes-heal.service"
+MOUNT_UNIT = "sirikata-volumes.service"
+BACKUP_UNIT = "sirikata-volumes-backup.service"
+BACKUP_TIMER = "sirikata-volumes-backup.timer"
+UNITS = (MOUNT_UNIT, HEAL_UNIT, BRICK_UNIT, BACKUP_TIMER, BACKUP_UNIT)
+
+
+def home(volume: str, root: str = MOUNT) -> str:
+    return f"{root}/volumes/{volume}"
+
+
+def files_of(volume: str, root: str = MOUNT) -> str:
+    return f"{home(volume, root)}/files"

@@ -1,0 +1,118 @@
+"""volumes.look [MAX_AGE]: prints the state of this node's volumes as JSON: fabfile/core/volumes/state.py.
+
+MAX_AGE: seconds for which a size that was counted earlier is good enough.
+"""
+
+import glob
+import json
+import os
+import pwd
+import shutil
+import sys
+import time
+from dataclasses import asdict, replace
+
+from .. import actions, files
+from ..commands import run
+from . import backups, brick, contents, health, layout, mount, settings, sizes
+from .health import State, VolumeState
+from .settings import Repository, Settings
+
+# The most files that are tested for a split brain.  Those stay in the index when all others are healed.
+_SAMPLE = 20
+# The ids that Debian gives to people.
+_LOGIN_IDS = range(1000, 60000)
+
+
+def state(known: Settings, max_age: float) -> State:
+    count = len(known["holders"])
+    pending = brick.pending()
+    works = mount.works()
+    found = State(
+        is_formatted=brick.is_formatted(),
+        has_data=brick.has_data(),
+        works=works,
+        connected=mount.connected(count) if works else [],
+        pending=len(pending),
+        blamed=brick.blamed(pending, count),
+    )
+    if found.is_formatted:
+        disk = shutil.disk_usage(layout.BRICK)
+        found = replace(found, disk=disk.total, free=_free(known["reserve"]))
+    if not works:
+        return found
+
+    can_heal = not set(found.blamed).isdisjoint(found.connected)
+    paths = filter(None, map(brick.path_of, pending[:_SAMPLE])) if can_heal else ()
+    volumes = {}
+    for name, repository in known["volumes"].items():
+        if _exists(name):
+            volumes[name] = _volume(name, repository, max_age if found.has_data else None)
+    return replace(
+        found,
+        stalled=_stalled(pending if can_heal else []),
+        split=[path for path in paths if mount.is_split(path)],
+        volumes=volumes,
+    )
+
+
+def _exists(name: str) -> bool:
+    """Raises OSError if that is unknown: an absent volume is restored."""
+    try:
+        os.stat(layout.files_of(name))
+    except FileNotFoundError:
+        return False
+    return True
+
+
+def _free(reserve: int) -> int:
+    """The bytes that volumes can still use, as the replica counts them."""
+    disk = os.statvfs(layout.BRICK)
+    return max(disk.f_bfree - disk.f_blocks * reserve // 100, 0) * disk.f_frsize
+
+
+def _stalled(pending: list[str]) -> float:
+    """The seconds since a file has last left the index, while others wait there."""
+    path = f"{layout.RUNTIME}/pending"
+    if not pending:
+        files.remove(path)
+        return 0
+    before = files.read_text(path).split()
+    if before and set(before).issubset(pending):
+        return time.time() - os.path.getmtime(path)
+    os.makedirs(layout.RUNTIME, exist_ok=True)
+    files.replace(path, " ".join(pending).encode())
+    return 0
+
+
+def _volume(name: str, repository: Repository | None, max_age: float | None) -> VolumeState:
+    found = VolumeState(size=None if max_age is None else sizes.known(name, max_age=max_age))
+    if repository:
+        record = backups.record(name, repository)
+        found = replace(found, backed_up=record["time"], backup_error=record["error"])
+    owner = contents.owner(name)
+    own_ids = {account.pw_name: account.pw_uid for account in pwd.getpwall()}
+    if owner is None or own_ids.get(owner.name, owner.uid) == owner.uid:
+        return found
+
+    own_id = own_ids[owner.name]
+    is_idle = run("pgrep", "--uid", str(own_id)).code == 1
+    can_renumber = is_idle and own_id not in _LOGIN_IDS and owner.uid not in own_ids.values()
+    return replace(found, misnumbered=owner.name, owner_id=owner.uid, can_renumber=can_renumber)
+
+
+def main(arguments: list[str]) -> int:
+    known = settings.read()
+    paths = [*glob.glob(f"{layout.ETC}/*"), *(f"/etc/systemd/system/{unit}" for unit in layout.UNITS)]
+    answer: dict[str, object] = {
+        "files": actions.checksums(paths),
+        "active": actions.active_units(layout.UNITS),
+    }
+    if known:
+        found = state(known, float(arguments[0]))
+        answer |= asdict(found)
+        answer["problems"] = [danger.text for danger in health.dangers(known, found, time.time())]
+    else:
+        answer |= {"is_formatted": brick.is_formatted(), "has_data": brick.has_data()}
+    json.dump(answer, sys.stdout)
+    return 0

@@ -1,0 +1,31 @@
+"""What the cluster has told this node about its volumes: fabfile/core/volumes/files.py."""
+
+import json
+from typing import TypedDict
+
+from .. import files
+from . import layout
+
+
+class Repository(TypedDict):
+    """The backups of a volume.  `variables` are those of restic; `cluster` is the only one that may write."""
+
+    place: str
+    cluster: str
+    variables: dict[str, str]
+
+
+class Settings(TypedDict):
+    """`holders`: the node of each replica; `reserve`: the percent of its disk that volumes cannot use."""
+
+    node: str
+    holders: list[str]
+    reserve: int
+    volumes: dict[str, Repository | None]
+
+
+def read() -> Settings | None:
+    """None on a node without volumes."""
+    content = files.read_bytes(layout.SETTINGS)
+    settings: Settings | None = json.loads(content) if content else None
+    return settings

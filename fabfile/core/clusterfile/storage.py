@@ -1,0 +1,35 @@
+"""The volumes and Redis servers of a file, with what an existing cluster knows of them."""
+
+from collections.abc import Sequence
+from dataclasses import replace
+from itertools import count
+
+from ..spec.cluster import ClusterSpec
+from ..spec.redis import Redis
+from ..spec.volume import Volume
+
+
+def completed_volumes(existing: ClusterSpec, entries: Sequence[Volume]) -> tuple[Volume, ...]:
+    created = {volume.name for volume in existing.volumes if volume.created}
+    return tuple(replace(entry, created=entry.name in created) for entry in entries)
+
+
+def completed_redis(existing: ClusterSpec, entries: Sequence[Redis]) -> tuple[Redis, ...]:
+    """Known ones keep their ports.  New ones get none of those that leave, which run until the end."""
+    taken = {redis.number for redis in existing.redis}
+    free = (number for number in count() if number not in taken)
+    completed = []
+    for entry in entries:
+        known = existing.redis_server(entry.id)
+        if known is None:
+            completed.append(replace(entry, number=next(free)))
+        else:
+            completed.append(replace(entry, number=known.number, created=known.created))
+    return tuple(completed)
+
+
+def with_new(spec: ClusterSpec, volumes: Sequence[Volume], servers: Sequence[Redis]) -> ClusterSpec:
+    """The specification with those that it lacks.  Their backups and settings are saved after a trial."""
+    new_volumes = [Volume(name=volume.name) for volume in volumes if not spec.volume(volume.name)]
+    new_servers = [replace(redis, settings=()) for redis in servers if not spec.redis_server(redis.id)]
+    return replace(spec, volumes=(*spec.volumes, *new_volumes), redis=(*spec.redis, *new_servers))

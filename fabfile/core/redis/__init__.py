@@ -1,0 +1,1 @@
+"""Redis: the files of its servers and Sentinels, and their state."""

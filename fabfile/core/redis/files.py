@@ -1,0 +1,80 @@
+"""The files of a Redis on a node.  sirikata_node/redis/member.py has the same paths."""
+
+import hashlib
+import json
+from collections.abc import Mapping, Sequence
+
+from ..postgresql.files import Files
+from ..spec import replicas
+from ..spec.cluster import ClusterSpec
+from ..spec.node import Node
+from ..spec.redis import Redis
+from ..templates import render, text
+
+_UNITS = "/etc/systemd/system"
+# Sentinels, servers and monitors.
+UNITS_OF_A_NODE = 3
+
+
+def files(
+    spec: ClusterSpec,
+    redis: Redis,
+    node: str,
+    nodes: Sequence[Node],
+    tls: Mapping[str, str],
+    passwords: Mapping[str, str],
+) -> Files:
+    """`tls`: the texts of ca.crt and node.pem.  `passwords`: those of the `services` and the `cluster`."""
+    etc = f"/etc/sirikata-cluster/redis/{redis.id}"
+    hosts = list(replicas.hosts(spec))
+    host = hosts[spec.holder_names.index(node)]
+    values = {
+        "redis": redis,
+        "etc": etc,
+        "home": f"/var/lib/sirikata-redis/{redis.id}",
+        "host": host,
+        "hosts": hosts,
+        "passwords": passwords,
+        "settings": settings_text(redis),
+        "addresses": [other.address for other in nodes if other.index in spec.holders],
+        # A Sentinel with a new id would count as a further voter for ever.
+        "sentinels": {
+            other: hashlib.sha256(f"{redis.id} {other}".encode()).hexdigest()[:40] for other in hosts
+        },
+    }
+    settings = {
+        "id": redis.id,
+        "host": host,
+        "hosts": hosts,
+        "port": redis.port,
+        "sentinel_port": redis.sentinel_port,
+        "password": passwords["cluster"],
+    }
+    private = {
+        **tls,
+        "server.conf": render("redis/server.conf.j2", **values),
+        "sentinel.conf": render("redis/sentinel.conf.j2", **values),
+        "settings.json": json.dumps(settings),
+    }
+    public = {
+        f"{etc}/holders": "\n".join(spec.holder_names),
+        f"{_UNITS}/sirikata-redis-server@.service": render("redis/program.service.j2", program="server"),
+        f"{_UNITS}/sirikata-redis-sentinel@.service": render("redis/program.service.j2", program="sentinel"),
+        f"{_UNITS}/sirikata-redis-monitor@.service": text("redis/monitor.service"),
+    }
+    # The settings come last: with them, the node counts as a member.
+    return {
+        **{path: (content, 0o644) for path, content in public.items()},
+        **{f"{etc}/{name}": (content, 0o600) for name, content in private.items()},
+    }
+
+
+def settings_text(redis: Redis) -> str:
+    """The user's lines of redis.conf."""
+    empty = '""'
+    return "".join(f"{name} {value or empty}\n" for name, value in redis.settings)
+
+
+def journal_units(redis: Redis) -> str:
+    """A pattern for the units of a Redis."""
+    return f"sirikata-redis-*@{redis.id}.service"

@@ -1,0 +1,97 @@
+"""The writable folders of a service: `VOLUME:PATH[:ro]` as in Compose, and the paths of `scratch`.
+
+The checks return problems as predicates of their option, like those in service_checks.py.
+"""
+
+import posixpath
+import re
+from collections.abc import Iterable, Iterator
+from dataclasses import dataclass
+from itertools import combinations
+from typing import Final
+
+from ..errors import shown
+
+VOLUME_NAME: Final = r"[a-z][a-z0-9_-]{0,30}"
+# systemd separates paths by spaces and colons.
+_PATH = re.compile(r"[A-Za-z0-9._@+/-]{1,200}")
+# No mount may hide these folders.
+_SYSTEM = ("/etc", "/home", "/root", "/usr/local", "/usr/share", "/var/cache", "/var/log")
+# Nor anything in these.
+_CLOSED = (
+    *("/bin", "/boot", "/dev", "/lib", "/lib64", "/proc", "/run", "/sbin", "/sys", "/var/run"),
+    *("/usr/bin", "/usr/lib", "/usr/lib64", "/usr/sbin", "/etc/sirikata-cluster", "/opt/sirikata-cluster"),
+    *("/var/lib/sirikata-volumes", "/var/lib/sirikata-redis", "/var/lib/sirikata-etcd"),
+)
+
+
+@dataclass(frozen=True)
+class Mount:
+    """A volume in a service.  `path` is absolute, or relative to its release."""
+
+    volume: str
+    path: str
+    is_read_only: bool = False
+
+
+def parse(text: str) -> Mount:
+    """The parts of an item of `volumes`, which need not be valid."""
+    volume, _, rest = text.partition(":")
+    path, _, mode = rest.partition(":")
+    return Mount(volume, posixpath.normpath(path), mode == "ro")
+
+
+def volume_problems(texts: tuple[str, ...]) -> list[str]:
+    """The problems of the items of `volumes`, each by itself."""
+    problems = []
+    for text in texts:
+        volume, _, rest = text.partition(":")
+        path, _, mode = rest.partition(":")
+        if volume.startswith((".", "/", "~")):
+            problems.append(_host_folder_problem(text, path or volume, is_read_only=mode == "ro"))
+        elif not re.fullmatch(VOLUME_NAME, volume) or not path or mode not in ("", "ro", "rw"):
+            problems.append(f"must be VOLUME:PATH or VOLUME:PATH:ro, as in media:./media, got {shown(text)}")
+        else:
+            problems += path_problems((path,))
+    return problems
+
+
+def _host_folder_problem(text: str, path: str, *, is_read_only: bool) -> str:
+    """For a bind mount or an anonymous volume of Compose."""
+    if is_read_only:
+        remedy = "Put the files into the service's source, or keep them on all nodes by 'files:'"
+    else:
+        remedy = f"Declare a volume at the top of the file, as 'volumes: {{data: }}', and write data:{path}"
+    return f"must start with the name of a volume, since a service moves, got {shown(text)}. {remedy}"
+
+
+def path_problems(paths: tuple[str, ...]) -> list[str]:
+    """Why something cannot be mounted at these paths."""
+    problems = []
+    for text in paths:
+        path = posixpath.normpath(re.sub("/+", "/", text))
+        if not _PATH.fullmatch(text) or text.startswith("WORKDIR"):
+            wanted = "a path of letters, digits and . _ @ + - /, without placeholders"
+            problems.append(f"must have {wanted}, got {shown(text)}")
+        elif path == "." or path.split("/")[0] == "..":
+            problems.append(f"must have a folder inside the release, such as ./media, got {shown(text)}")
+        elif _hides_system(path):
+            problems.append(f"would hide a system folder at {text}: choose one such as /srv/media")
+    return problems
+
+
+def _hides_system(path: str) -> bool:
+    covers = any(contains(path, folder) for folder in (*_SYSTEM, *_CLOSED))
+    return covers or any(contains(folder, path) for folder in _CLOSED)
+
+
+def contains(folder: str, path: str) -> bool:
+    """Whether a path is that folder, or below it."""
+    return f"{posixpath.normpath(path)}/".startswith(posixpath.normpath(folder).rstrip("/") + "/")
+
+
+def overlaps(paths: Iterable[str]) -> Iterator[tuple[str, str]]:
+    """The pairs of paths of which one contains the other."""
+    for one, other in combinations(paths, 2):
+        if contains(one, other) or contains(other, one):
+            yield one, other

@@ -1,0 +1,28 @@
+"""What volumes and Redis need of the nodes with their replicas: host names, packages and ports."""
+
+from typing import Final
+
+from .cluster import ClusterSpec
+
+# That of glusterd: after a lost connection, a client of GlusterFS tries no other one.
+GLUSTER_PORT: Final = 24007
+
+
+def hosts(spec: ClusterSpec) -> dict[str, str]:
+    """The node of each replica, by a host name that stays when another node takes that replica.
+
+    So no client has to be told: each looks the name up in /etc/hosts when it connects again.
+    """
+    return {f"replica{number}.sirikata.invalid": node for number, node in enumerate(spec.holder_names)}
+
+
+def packages(spec: ClusterSpec) -> list[str]:
+    """The Debian packages that every node needs."""
+    of_volumes = ["glusterfs-client", "restic"] if spec.volumes else []
+    return [*of_volumes, "redis-server"] if spec.redis else of_volumes
+
+
+def ports(spec: ClusterSpec) -> list[int]:
+    """The TCP ports at which the nodes reach the replicas."""
+    of_redis = [port for redis in spec.redis for port in (redis.port, redis.sentinel_port)]
+    return [GLUSTER_PORT, *of_redis] if spec.volumes else of_redis

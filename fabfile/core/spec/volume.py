@@ -1,0 +1,90 @@
+"""A folder that all nodes share (Volume), and its checks."""
+
+import re
+from collections.abc import Iterator, Sequence
+from dataclasses import dataclass, replace
+from typing import Final
+
+from ..errors import Problem, named, shown
+from . import mounts
+from .database import BACKUP_PLACE
+from .options import declared, option, value_problems
+from .service import Service
+
+
+@dataclass(frozen=True, kw_only=True)
+class Volume:
+    """A folder with a replica on three nodes.
+
+    created  whether the nodes have had it, so that its absence is a loss
+    """
+
+    name: str
+    backup: str = option(
+        "",
+        "the repository of its backups: a folder that all nodes have, or s3://BUCKET/FOLDER",
+        **BACKUP_PLACE,
+    )
+    created: bool = False
+
+    @property
+    def subject(self) -> str:
+        """Its name in steps and problems, since a service may have the same one."""
+        return f"volume {self.name}"
+
+
+VOLUME_OPTIONS: Final = tuple(declared(Volume))
+
+
+def problems(volumes: Sequence[Volume]) -> Iterator[Problem]:
+    """Every problem of volumes by themselves."""
+    for volume in volumes:
+        if not re.fullmatch(mounts.VOLUME_NAME, volume.name):
+            wanted = "a lower-case letter, then letters, digits, _ and -, at most 31 together"
+            yield Problem(volume.subject, "", f"its name must be {wanted}, got {shown(volume.name)}")
+        for problem in value_problems(volume, VOLUME_OPTIONS):
+            yield replace(problem, subject=volume.subject)
+
+
+def users(name: str, services: Sequence[Service]) -> list[Service]:
+    """The services that mount a volume."""
+    return [
+        service for service in services if any(mounts.parse(text).volume == name for text in service.volumes)
+    ]
+
+
+def writers(name: str, services: Sequence[Service]) -> dict[str, Service]:
+    """A service for each user who may write to a volume, apart from root."""
+    by_user: dict[str, Service] = {}
+    for service in services:
+        own = [mount for mount in map(mounts.parse, service.volumes) if mount.volume == name]
+        if service.user not in ("", "root", "0") and not all(mount.is_read_only for mount in own):
+            by_user.setdefault(service.user, service)
+    return by_user
+
+
+def unknown_problems(services: Sequence[Service], volumes: Sequence[Volume]) -> Iterator[Problem]:
+    """The problems of services that name other volumes."""
+    names = [volume.name for volume in volumes]
+    for service in services:
+        for name in dict.fromkeys(mounts.parse(text).volume for text in service.volumes):
+            if name not in names and re.fullmatch(mounts.VOLUME_NAME, name):
+                text = (
+                    f"{named('volumes')} names {shown(name)}, which is not a volume (known:"
+                    f" {', '.join(names) or 'none'}). Declare it at the top of the cluster file, as"
+                    f" 'volumes: {{{name}: }}'"
+                )
+                yield Problem(service.id, "volumes", text)
+
+
+def owner_problems(services: Sequence[Service], volumes: Sequence[Volume]) -> Iterator[Problem]:
+    """The problems of volumes to which several users would write."""
+    for volume in volumes:
+        by_user = writers(volume.name, services)
+        if len(by_user) > 1:
+            who = " and ".join(f"{service.id} as {user}" for user, service in by_user.items())
+            text = (
+                f"the files of the volume {volume.name} belong to one user, but {who} would write there. Give"
+                f" them the same {named('user')}, or add :ro"
+            )
+            yield Problem(list(by_user.values())[-1].id, "volumes", text)

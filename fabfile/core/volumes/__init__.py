@@ -1,0 +1,1 @@
+"""Volumes: the files of GlusterFS on a node, its state, and backups."""

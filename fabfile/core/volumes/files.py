@@ -1,0 +1,96 @@
+"""The files of volumes on a node.  sirikata_node/volumes/layout.py has the same paths.
+
+All volumes are folders of one GlusterFS file system.  Its volume files are those that glusterd would write,
+without the translators of features that are not used.
+"""
+
+import json
+import uuid
+from collections.abc import Collection, Mapping
+from typing import Final
+
+from ..postgresql.files import Files
+from ..spec import replicas
+from ..spec.cluster import ClusterSpec
+from ..spec.node import Node
+from ..templates import render, text
+from .backups import Repository
+
+ETC: Final = "/etc/sirikata-cluster/volumes"
+MOUNT: Final = "/var/lib/sirikata-volumes/mount"
+_BRICK = "/var/lib/sirikata-volumes/brick"
+_UNITS = "/etc/systemd/system"
+
+MOUNT_UNIT: Final = "sirikata-volumes.service"
+BRICK_UNIT: Final = "sirikata-volumes-brick.service"
+_HEAL_UNIT = "sirikata-volumes-heal.service"
+_TIMER = "sirikata-volumes-backup.timer"
+# The volume file that each unit reads when it starts.
+_VOLFILES = {MOUNT_UNIT: "mount.vol", BRICK_UNIT: "brick.vol", _HEAL_UNIT: "heal.vol"}
+
+# The percent of a replica's disk that volumes cannot fill.
+_RESERVE = 10
+
+
+def volume_id(spec: ClusterSpec) -> str:
+    """The UUID of the file system, which each replica has on its disk."""
+    return str(uuid.uuid5(uuid.NAMESPACE_DNS, f"{spec.id}.sirikata.invalid"))
+
+
+def files(
+    spec: ClusterSpec, node: Node, tls: Mapping[str, str], repositories: Mapping[str, Repository]
+) -> Files:
+    """`tls`: the texts of ca.crt and node.pem.  `repositories`: of the volumes that have backups, by name."""
+    values = {
+        "id": volume_id(spec),
+        "folder": ETC,
+        "brick": _BRICK,
+        "port": replicas.GLUSTER_PORT,
+        "family": "inet6" if ":" in node.address else "inet",
+        "reserve": _RESERVE,
+        "holders": {f"replica-{number}": host for number, host in enumerate(replicas.hosts(spec))},
+    }
+    settings = {
+        "node": node.name,
+        "holders": spec.holder_names,
+        "reserve": _RESERVE,
+        "volumes": {volume.name: repositories.get(volume.name) for volume in spec.volumes},
+    }
+    public = {
+        f"{ETC}/mount.vol": render("volumes/client.vol.j2", is_healer=False, **values),
+        f"{_UNITS}/{MOUNT_UNIT}": text("volumes/mount.service"),
+        f"{_UNITS}/{_TIMER}": text("volumes/backup.timer"),
+        f"{_UNITS}/sirikata-volumes-backup.service": text("volumes/backup.service"),
+    }
+    if node.index in spec.holders:
+        public |= {
+            f"{ETC}/brick.vol": render("volumes/brick.vol.j2", **values),
+            f"{ETC}/heal.vol": render("volumes/client.vol.j2", is_healer=True, **values),
+            f"{_UNITS}/{BRICK_UNIT}": text("volumes/brick.service"),
+            f"{_UNITS}/{_HEAL_UNIT}": text("volumes/heal.service"),
+        }
+    private = {f"{ETC}/{name}": content for name, content in tls.items()}
+    private[f"{ETC}/settings.json"] = json.dumps(settings, sort_keys=True)
+    return {
+        **{path: (content, 0o644) for path, content in public.items()},
+        **{path: (content, 0o600) for path, content in private.items()},
+    }
+
+
+def units(*, is_holder: bool) -> list[str]:
+    """The units that run on a node."""
+    return [BRICK_UNIT, _HEAL_UNIT, MOUNT_UNIT, _TIMER] if is_holder else [MOUNT_UNIT, _TIMER]
+
+
+def readers(paths: Collection[str]) -> list[str]:
+    """The units that have to restart for a change of those files."""
+    return [
+        unit
+        for unit, volfile in _VOLFILES.items()
+        if any(f"{ETC}/{name}" in paths for name in (volfile, "ca.crt", "node.pem"))
+    ]
+
+
+def home(volume: str) -> str:
+    """The folder in which a volume is the folder `files`."""
+    return f"{MOUNT}/volumes/{volume}"

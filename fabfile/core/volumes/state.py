@@ -1,0 +1,162 @@
+"""What the nodes say of the volumes, and what follows from all their answers."""
+
+from collections.abc import Mapping
+from dataclasses import dataclass, field
+
+from ..look import Question, json_reader
+from ..spec.cluster import ClusterSpec
+from ..templates import script
+from .backups import iso_time
+
+
+@dataclass(frozen=True, kw_only=True)
+class VolumeState:
+    """A volume, as one node sees it.
+
+    size          bytes in the node's replica; None if it has none, or has not counted them
+    backed_up     the time of its last backup, in seconds since 1970; `backup_error`: of a later attempt
+    misnumbered   its owner's name, if that user has another id on this node than `owner_id`
+    can_renumber  whether that user can get the id without harm
+    """
+
+    size: int | None = None
+    backed_up: float = 0
+    backup_error: str = ""
+    misnumbered: str = ""
+    owner_id: int = 0
+    can_renumber: bool = False
+
+
+@dataclass(frozen=True, kw_only=True)
+class State:
+    """The volumes on a node.  Replicas are named by their numbers.
+
+    files         the checksums of its files, by path
+    active        its units that run
+    is_formatted  whether it has a replica; `has_data`: that has ever had a volume
+    works         whether its mount reaches a majority of the replicas; `connected`: which ones
+    pending       how many files and folders of its replica others lack; `blamed`: which replicas
+    free          the bytes that volumes can still use on its disk
+    volumes       those that exist, by name, if its mount works
+    """
+
+    files: Mapping[str, str] = field(default_factory=dict)
+    active: tuple[str, ...] = ()
+    is_formatted: bool = False
+    has_data: bool = False
+    works: bool = False
+    connected: tuple[int, ...] = ()
+    pending: int = 0
+    blamed: tuple[int, ...] = ()
+    free: int = 0
+    volumes: Mapping[str, VolumeState] = field(default_factory=dict)
+    problems: tuple[str, ...] = ()
+
+
+# Those of the nodes that answer, by name.
+States = Mapping[str, State]
+
+
+def question() -> Question[State]:
+    return Question(script("volumes/look.sh", max_age=0), json_reader(State, "the volumes"))
+
+
+def replica_states(spec: ClusterSpec, states: States) -> dict[str, str]:
+    """For each node with a replica: current, healing, empty, unreachable or unknown."""
+    working = [state for state in states.values() if state.works]
+    by_node = {}
+    for number, node in enumerate(spec.holder_names):
+        if node not in states:
+            by_node[node] = "unknown"
+        elif not states[node].is_formatted:
+            by_node[node] = "empty"
+        elif not working or any(number not in state.connected for state in working):
+            by_node[node] = "unreachable"
+        elif any(number in state.blamed for state in states.values()):
+            by_node[node] = "healing"
+        else:
+            by_node[node] = "current"
+    return by_node
+
+
+def present(states: States) -> dict[str, VolumeState] | None:
+    """The volumes that exist, as a node with a replica sees them; None if no node can tell."""
+    working = [state for state in states.values() if state.works]
+    if not working:
+        return None
+    # Only a replica with all files blames others.
+    return dict(max(working, key=lambda state: (state.has_data, bool(state.blamed))).volumes)
+
+
+@dataclass(frozen=True, kw_only=True)
+class VolumeView:
+    """A volume.
+
+    state      protected, healing, degraded (it lacks a replica), unprotected (one node), missing, or
+               unavailable
+    size       bytes on the disk of a replica
+    free       bytes that all volumes together can still use
+    replicas   the state of each, by its node: current, healing, empty, unreachable or unknown
+    healing    how many files and folders wait to be healed, of all volumes; a folder counts as one
+    backup     the repository of its backups; `backed_up`: the time of the last one, in ISO 8601
+    """
+
+    name: str
+    state: str
+    size: int | None = None
+    free: int | None = None
+    replicas: dict[str, str] = field(default_factory=dict)
+    healing: int = 0
+    backup: str = ""
+    backed_up: str = ""
+
+    @property
+    def usable(self) -> bool:
+        return self.state not in ("missing", "unavailable")
+
+
+def views(spec: ClusterSpec, states: States) -> list[VolumeView]:
+    replicas = replica_states(spec, states)
+    existing = present(states)
+    found = []
+    for volume in spec.volumes:
+        own = (existing or {}).get(volume.name)
+        view = VolumeView(
+            name=volume.name,
+            state="unavailable" if existing is None else _protection(replicas) if own else "missing",
+            size=own.size if own else None,
+            free=min((state.free for state in states.values() if state.is_formatted), default=None),
+            replicas=replicas,
+            healing=max((state.pending for state in states.values()), default=0),
+            backup=volume.backup,
+            backed_up=iso_time(own.backed_up) if own and own.backed_up else "",
+        )
+        found.append(view)
+    return found
+
+
+def _protection(replicas: Mapping[str, str]) -> str:
+    if len(replicas) == 1:
+        return "unprotected"
+    if set(replicas.values()) == {"current"}:
+        return "protected"
+    return "healing" if set(replicas.values()) <= {"current", "healing"} else "degraded"
+
+
+def misnumbered(cluster: str, states: States) -> list[str]:
+    """A sentence for each node on which the owner of a volume has another id."""
+    sentences = []
+    for node, state in states.items():
+        for name, volume in state.volumes.items():
+            if not volume.misnumbered:
+                continue
+            remedy = f"To renumber the user: fab up {cluster}"
+            if not volume.can_renumber:
+                remedy = (
+                    "Give its services a new user of 'users', who has one id everywhere and gets the files"
+                )
+            sentences.append(
+                f"the user {volume.misnumbered} has another id on {node} than the files of the volume {name}"
+                f" ({volume.owner_id}), so its services cannot run there. {remedy}"
+            )
+    return sentences

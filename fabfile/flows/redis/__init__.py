@@ -1,0 +1,1 @@
+"""Redis: a primary with replicas, which Sentinel elects."""

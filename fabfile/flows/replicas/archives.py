@@ -1,0 +1,74 @@
+"""The archives in which this home keeps volumes and Redis between `down` and `up`.
+
+They are named like those of services' data, so they are not shared, and `cluster.destroy` keeps them.
+"""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from datetime import UTC, datetime
+from functools import partial
+from pathlib import Path
+
+from ...core.errors import NodeError, UsageError
+from ...core.templates import script
+from ...effects.files import archive
+from ...effects.files.saved import damage
+from ...effects.files.text import writing
+from ..session import Session
+from .actions import running_node
+
+_PIECE = 1 << 20  # bytes
+
+
+@dataclass(frozen=True)
+class Archive:
+    """That of a `volume` or a `redis`, by its name.  It has one folder, `files`."""
+
+    kind: str
+    name: str
+
+    def path(self, session: Session) -> Path:
+        return session.store.secret_path(f"data-{self.kind}.{self.name}.tar.gz")
+
+    def exists(self, session: Session) -> bool:
+        return self.path(session).exists()
+
+    def download(self, session: Session, node: str, folder: str) -> None:
+        """Save FOLDER/files of a node.  The archive gets its name only after a check."""
+        unfinished = f"data-{self.kind}.{self.name}.part"
+
+        def receive(read: Callable[[int], bytes]) -> None:
+            pieces = iter(lambda: read(_PIECE), b"")
+            session.store.save_secret(unfinished, lambda target: target.writelines(pieces))
+
+        try:
+            pack = script("replicas/save.sh", folder=folder)
+            session.remote.receive(running_node(session, node), pack, receive, sudo=True)
+            received = session.store.secret_path(unfinished)
+            if reason := damage(received):
+                raise NodeError(node, f"{self.name} arrived damaged ({reason}). Run the same command again")
+            with writing(self.path(session)):
+                received.replace(self.path(session))
+        finally:
+            session.store.forget_secret(unfinished)
+
+    def upload(self, session: Session, node: str, folder: str) -> None:
+        """Unpack it as FOLDER/files on a node."""
+        path = self.path(session)
+        if reason := damage(path):
+            raise UsageError(f"{path} is damaged ({reason}). Replace it by a good copy")
+        send = partial(archive.send, [path], progress=lambda percent: None)
+        session.remote.sudo(
+            running_node(session, node), script("replicas/load.sh", folder=folder), stdin=send
+        )
+
+    def delete(self, session: Session) -> None:
+        session.store.forget_secret(self.path(session).name)
+
+    def set_aside(self, session: Session) -> None:
+        """Keep an archive that the nodes' data has overtaken from being restored.  `up` warns of it."""
+        path = self.path(session)
+        with writing(path):
+            path.replace(
+                path.with_name(f"data-{self.kind}.{self.name}.{datetime.now(UTC):%Y%m%d-%H%M%S}.tar.gz")
+            )

@@ -1,0 +1,212 @@
+"""The replicas and mounts of the volumes: configure the nodes, fill empty replicas, wait for healing."""
+
+import time
+from collections.abc import Callable, Collection, Mapping, Sequence
+
+from ...core.errors import ClusterError
+from ...core.postgresql import answers
+from ...core.report import listed
+from ...core.spec.node import Node
+from ...core.spec.replicas import GLUSTER_PORT
+from ...core.volumes import files, state
+from ...core.volumes.state import States
+from ...effects.providers import is_local
+from ..facts import volumes as facts
+from ..replicas import ports
+from ..replicas.actions import VOLUMES
+from ..session import Session
+
+# All in seconds.
+_CONNECT_TIMEOUT = 45
+# Healing may take any time while it makes progress.  A large file shows none until it is complete.
+_PATIENCE = 600
+
+
+def outdated(session: Session, states: States) -> dict[str, list[str]]:
+    """The nodes that must be configured, with the paths of the files that differ."""
+    differences = {}
+    for node in session.running():
+        present = states.get(node.name)
+        if present is None:
+            continue
+        paths = answers.outdated(present.files, facts.wanted_files(session, node))
+        # An empty replica is started when it is filled.
+        needed = files.units(is_holder=node.index in session.spec.holders and present.is_formatted)
+        if paths or not set(needed).issubset(present.active):
+            differences[node.name] = paths
+    return differences
+
+
+def configure(session: Session, differences: Mapping[str, Sequence[str]]) -> None:
+    """Write the files on the nodes of those names, and restart the units that read those paths."""
+    spec = session.spec
+    newcomers = [name for name, paths in differences.items() if f"{files.ETC}/brick.vol" in paths]
+    idle = [name for name in newcomers if files.BRICK_UNIT not in facts.states(session)[name].active]
+    if idle:
+        ports.require_free(session, idle, [GLUSTER_PORT], "volumes")
+        ports.open_in_group(session, [GLUSTER_PORT])
+    for volume in spec.volumes:
+        share(session, volume.backup)
+
+    nodes = [node for node in session.running() if node.name in differences]
+    wanted = {node.name: facts.wanted_files(session, node) for node in nodes}
+
+    def write(node: Node) -> None:
+        stop = files.readers(differences[node.name])
+        start = files.units(is_holder=node.index in spec.holders)
+        VOLUMES.call(session, node.name, "configure", wanted=wanted[node.name], stop=stop, start=start)
+
+    with session.report.step("configure the volumes"):
+        session.remote.fan_out(nodes, "configure the volumes", write)
+
+
+def share(session: Session, place: str) -> None:
+    """Give local machines the folder of this host that holds backups."""
+    if place.startswith("/") and is_local(session.provider):
+        session.provider.share(place)
+
+
+def fill(session: Session, empty: Sequence[str]) -> None:
+    """Give those nodes a replica.  If no other has data, this creates the file system."""
+    spec = session.spec
+    states = facts.states(session)
+    if silent := [name for name in spec.holder_names if name not in states]:
+        raise ClusterError(f"no replica of the volumes is added without {listed(silent)}: fab up {spec.name}")
+    if not any(states[name].has_data for name in spec.holder_names):
+        with session.report.step("create the replicas of the volumes"):
+            VOLUMES.call_on(session, empty, "format_replica", volume_id=files.volume_id(spec))
+            await_connections(session, spec.holder_names)
+        return
+
+    formatted = [name for name in spec.holder_names if name not in empty]
+    # One at a time: two replicas that lack files would be a majority.
+    for name in empty:
+        with session.report.step(f"copy the volumes to {name}"):
+            if len(formatted) > 1:
+                _require_current(session, formatted)
+            _announce(session, formatted, name)
+            VOLUMES.call(session, name, "format_replica", volume_id=files.volume_id(spec))
+            formatted.append(name)
+            await_connections(session, formatted)
+    wait(session)
+
+
+def _announce(session: Session, formatted: Sequence[str], empty: str) -> None:
+    """Let each replica know that a new one lacks everything."""
+    replicas = [session.spec.holder_names.index(empty)]
+
+    def is_known() -> bool:
+        VOLUMES.call(session, formatted[0], "announce_empty", replicas=replicas)
+        return all(VOLUMES.call_on(session, formatted, "blames_for_everything", replicas=replicas).values())
+
+    if not session.wait_until(is_known, timeout=_CONNECT_TIMEOUT, poll=1, longest=3):
+        raise _unreachable(session, formatted)
+
+
+def await_connections(session: Session, holders: Collection[str]) -> None:
+    """Wait until every node that answers reaches those replicas.  Raises ClusterError."""
+    numbers = {session.spec.holder_names.index(name) for name in holders}
+
+    def is_connected() -> bool:
+        return all(numbers.issubset(found.connected) for found in facts.states(session).values())
+
+    if not session.wait_until(is_connected, timeout=_CONNECT_TIMEOUT, poll=0.5, longest=2):
+        raise _unreachable(session, holders)
+
+
+def _unreachable(session: Session, holders: Collection[str]) -> ClusterError:
+    return ClusterError(
+        f"not all nodes reach the replicas of the volumes on {listed(sorted(holders))}."
+        f" {ports.advice(session, [GLUSTER_PORT])}, and see there: journalctl -u 'sirikata-volumes*'"
+    )
+
+
+def _require_current(session: Session, holders: Collection[str]) -> None:
+    if not _await_healing(session, lambda replicas: all(replicas[name] == "current" for name in holders)):
+        name = session.spec.name
+        raise ClusterError(
+            f"the volumes do not heal. To see why: fab cluster.status {name}; then: fab up {name}"
+        )
+
+
+def wait(session: Session) -> None:
+    """Wait until the replicas that run are current; warns if healing makes no progress."""
+
+    def is_settled(replicas: Mapping[str, str]) -> bool:
+        return "healing" not in replicas.values()
+
+    if not session.spec.volumes:
+        return
+    replicas = state.replica_states(session.spec, facts.states(session))
+    if set(replicas.values()) == {"current"}:
+        return
+    with session.report.step("wait for the healing of the volumes"):
+        # Clients try a replica every three seconds.
+        session.wait_until(lambda: _are_reached(session), timeout=_CONNECT_TIMEOUT, poll=0.5, longest=2)
+        if not _await_healing(session, is_settled):
+            session.report.warn(f"the volumes do not heal: fab cluster.status {session.spec.name}")
+
+
+def _are_reached(session: Session) -> bool:
+    states = facts.states(session)
+    replicas = state.replica_states(session.spec, states)
+    return "unreachable" not in replicas.values() and all(found.works for found in states.values())
+
+
+def _await_healing(session: Session, is_done: Callable[[Mapping[str, str]], bool]) -> bool:
+    """Wait until the states of the replicas satisfy a condition, or nothing changes for long."""
+    last_pending = -1
+    deadline = 0.0
+    done = False
+
+    def has_ended() -> bool:
+        nonlocal last_pending, deadline, done
+        states = facts.states(session)
+        done = is_done(state.replica_states(session.spec, states))
+        pending = sum(found.pending for found in states.values())
+        if pending != last_pending:
+            last_pending = pending
+            deadline = time.monotonic() + _PATIENCE
+        return done or time.monotonic() >= deadline
+
+    session.wait_until(has_ended, timeout=24 * 3600, poll=0.5, longest=5)
+    return done
+
+
+def loss(session: Session, node: Node) -> str:
+    """Why the volumes could not be written to without that one of several replicas; empty if they could."""
+    spec = session.spec
+    if not spec.volumes or node.index not in spec.holders:
+        return ""
+    states = facts.states(session)
+    if states and not any(found.has_data for found in states.values()) and len(states) >= len(spec.holders):
+        return ""
+    replicas = state.replica_states(spec, states)
+    lacking = [
+        f"{name} is {word}" for name, word in replicas.items() if name != node.name and word != "current"
+    ]
+    if not lacking:
+        return ""
+    return (
+        f"without {node.name}, too few current replicas of the volumes would be left (that on"
+        f" {' and that on '.join(lacking)}). Wait for their healing, or repair them: fab up {spec.name}"
+    )
+
+
+def restart(session: Session, node: Node) -> None:
+    """Restart the programs of volumes on a node that runs no services."""
+    if session.spec.volumes:
+        units = files.units(is_holder=node.index in session.spec.holders)
+        VOLUMES.call(session, node.name, "configure", wanted={}, stop=units, start=units)
+
+
+def working_node(session: Session) -> str:
+    """A node whose mount works; first one with a replica.  Raises ClusterError."""
+    states = facts.states(session)
+    working = [name for name, found in states.items() if found.works]
+    if not working:
+        name = session.spec.name
+        raise ClusterError(
+            f"no node of {name} reaches a majority of the volumes' replicas. To repair: fab up {name}"
+        )
+    return max(working, key=lambda name: states[name].has_data)

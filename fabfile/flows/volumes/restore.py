@@ -1,0 +1,154 @@
+"""Give a volume the files of a backup, or of this home's archive."""
+
+import posixpath
+import xml.etree.ElementTree as ET
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import replace
+from datetime import datetime
+from functools import partial
+
+from ...core.errors import Problem, UsageError, named, shown
+from ...core.preview import Step
+from ...core.services import change
+from ...core.spec import volume as volumes
+from ...core.spec.volume import Volume
+from ...core.volumes import backups as repositories
+from ...core.volumes.backups import BEFORE_RESTORE, Repository, VolumeBackup
+from ...effects import changes
+from ..facts import pacemaker
+from ..facts import volumes as facts
+from ..pacemaker import configuration, quorum, settling
+from ..replicas import s3
+from ..replicas.actions import VOLUMES
+from ..replicas.archives import Archive
+from ..session import Session
+from . import backups, replicas
+
+
+def restore(
+    session: Session,
+    name: str,
+    moment: datetime | None = None,
+    *,
+    path: str = "",
+    source: str = "",
+    delete_data: bool = False,
+) -> VolumeBackup:
+    """Replace the files of a volume, or those at one `path`, by its last backup up to a moment.
+
+    `source`: the place of other backups than its own.  What is replaced is backed up first; a volume without
+    backups needs `delete_data`.  May be interrupted and repeated.  Returns the backup.
+    """
+    volume = backups.find(session, name)
+    path = _checked_path(volume, path, source)
+    repository = _repository(session, volume, source.rstrip("/"))
+    node = replicas.working_node(session)
+    users = [] if path else [service.id for service in volumes.users(name, session.spec.services)]
+    if users:
+        settling.require_free(session, quorum.require(session), users)
+
+    action = f"replace {path or 'all of its files'} by a backup in {repository['place']}"
+    stops = [Step(user, "stop it meanwhile", effect="restart") for user in users]
+    changes.begin(Step(volume.subject, action, effect="delete"), *stops)
+
+    replicas.share(session, repository["place"])
+    backup = _choose(session, volume, repository, moment)
+    is_occupied = VOLUMES.call(session, node, "is_occupied", volume=name, path=path)
+    if is_occupied and not (volume.backup or delete_data):
+        text = f"this replaces files of which there is no backup. To lose them, add {named('delete_data')}"
+        raise UsageError(Problem(volume.subject, "delete_data", text))
+
+    _fetch(session, volume, repository, backup, path)
+    with _halted(session, users):
+        if is_occupied and volume.backup:
+            backups.back_up(session, volume, BEFORE_RESTORE)
+        _commit(session, volume, path)
+    VOLUMES.call(session, node, "clean", volume=name)
+    return backup
+
+
+def _checked_path(volume: Volume, path: str, source: str) -> str:
+    """A path below the top of a volume.  Raises UsageError with its problem and that of a source."""
+    problems = [
+        Problem(volume.subject, "source", problem.text.replace(named("backup"), named("source")))
+        for problem in volumes.problems([replace(volume, backup=source.rstrip("/"))])
+    ]
+    inner = posixpath.normpath(path) if path else ""
+    if inner.split("/")[0] in (".", "..") or inner.startswith("/"):
+        text = (
+            f"{named('path')} must be below the top of the volume, such as images/logo.png, got {shown(path)}"
+        )
+        problems.append(Problem(volume.subject, "path", text))
+    if problems:
+        raise UsageError(problems)
+    return inner
+
+
+def _repository(session: Session, volume: Volume, source: str) -> Repository:
+    if source in ("", volume.backup):
+        backups.require_backups(volume)
+        return facts.repository(session, volume)
+    key = s3.access_key(session, source, volume.subject, "source")
+    return repositories.repository(source, volume.name, session.spec.id, key)
+
+
+def _choose(
+    session: Session, volume: Volume, repository: Repository, moment: datetime | None
+) -> VolumeBackup:
+    listed = backups.listing(session, repository)
+    backup = repositories.choose(listed, moment)
+    if backup is None:
+        text = f"{repository['place']} has no backup of it"
+        if listed:
+            text += f" from that time. Its first one is from {listed[0].time}"
+        raise UsageError(Problem(volume.subject, "", text))
+    return backup
+
+
+def _fetch(session: Session, volume: Volume, repository: Repository, backup: VolumeBackup, path: str) -> None:
+    node = replicas.working_node(session)
+    arguments = {"volume": volume.name, "repository": repository, "snapshot": backup.id, "path": path}
+    with session.report.step(f"restore the backup of {backup.time} beside the {volume.subject}"):
+        if not VOLUMES.call(session, node, "fetch", **arguments):
+            text = f"the backup of {backup.time} has no {path}. To choose an earlier one, add {named('time')}"
+            raise UsageError(Problem(volume.subject, "path", text))
+
+
+def _commit(session: Session, volume: Volume, path: str = "") -> None:
+    user = next(iter(volumes.writers(volume.name, session.spec.services)), "")
+    VOLUMES.call(session, replicas.working_node(session), "commit", volume=volume.name, user=user, path=path)
+
+
+@contextmanager
+def _halted(session: Session, ids: list[str]) -> Iterator[None]:
+    """Stop services for a block, and let those run again that were supposed to."""
+    if not ids:
+        yield
+        return
+    before = ET.fromstring(pacemaker.cib(session, session.running()))
+    seconds = settling.seconds_for(session.spec.services)
+    try:
+        with session.report.step(f"stop {', '.join(ids)}"):
+            configuration.change(session, partial(change.halt, ids=ids), stopped=ids, seconds=seconds)
+        yield
+    finally:
+        with session.report.step(f"start {', '.join(ids)}"):
+            configuration.change(session, partial(change.resume, before=before, ids=ids), seconds=seconds)
+
+
+def from_last_backup(session: Session, volume: Volume) -> None:
+    """Create a volume that the nodes lack."""
+    repository = facts.repository(session, volume)
+    _fetch(session, volume, repository, _choose(session, volume, repository, None), "")
+    _commit(session, volume)
+
+
+def from_archive(session: Session, volume: Volume) -> None:
+    """Create a volume that the nodes lack, and delete its archive."""
+    archive = Archive("volume", volume.name)
+    node = replicas.working_node(session)
+    with session.report.step(f"restore the {volume.subject}"):
+        archive.upload(session, node, VOLUMES.call(session, node, "clear_incoming", volume=volume.name))
+        _commit(session, volume)
+    archive.delete(session)

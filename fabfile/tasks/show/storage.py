@@ -1,0 +1,51 @@
+"""The output about volumes and Redis."""
+
+from collections.abc import Sequence
+from typing import TYPE_CHECKING
+
+from .output import document, present, table
+
+if TYPE_CHECKING:
+    from rich.console import RenderableType
+
+    from ...core.redis.state import RedisView
+    from ...core.volumes.backups import VolumeBackup
+    from ...core.volumes.state import VolumeView
+
+
+def volumes(views: "Sequence[VolumeView]") -> "RenderableType":
+    rows = []
+    for view in views:
+        state = f"{view.state}, {view.healing} files behind" if view.healing else view.state
+        replicas = [node if word == "current" else f"{node} ({word})" for node, word in view.replicas.items()]
+        rows.append((view.name, state, _size(view.size), _size(view.free), " ".join(replicas)))
+    backed_up = [view.backed_up[:16] or ("none yet" if view.backup else "") for view in views]
+    return table(("volume", "state", "size", "free", "replicas"), rows, {"backup (UTC)": backed_up})
+
+
+def redis(views: "Sequence[RedisView]") -> "RenderableType":
+    rows = []
+    for view in views:
+        replicas = []
+        for node, role in view.roles.items():
+            if role == "replica":
+                replicas.append(f"{node} (lag {_size(view.lag.get(node))})" if view.lag.get(node) else node)
+            elif role != "primary":
+                replicas.append(f"{node} ({role})")
+        memory = "" if view.memory is None else f"{view.memory >> 20} of {(view.limit or 0) >> 20} MiB"
+        rows.append((view.id, view.state, view.primary, " ".join(replicas), memory))
+    return table(("redis", "state", "primary", "replicas", "memory"), rows)
+
+
+def backups(listed: "Sequence[VolumeBackup]", *, as_json: bool = False) -> None:
+    if as_json:
+        document(listed)
+        return
+    notes = ["before a restore" if backup.before_restore else "" for backup in listed]
+    present(table(("backup", "time"), [(backup.id, backup.time) for backup in listed], {"made": notes}))
+
+
+def _size(count: int | None) -> str:
+    from rich.filesize import decimal
+
+    return "unknown" if count is None else decimal(count)

@@ -1,0 +1,3 @@
+# shellcheck shell=sh
+# Calls an $action of a $program of the nodes' package, with JSON on standard input: sirikata_node/actions.py.
+/usr/lib/sirikata-cluster/launch "$program" "$action"

@@ -1,0 +1,48 @@
+"""files.py FOLDER LOGS: writes files to a shared folder, reads the other nodes' counters, and logs both.
+
+LOGS/files  NAME SHA256 TIME, after fsync
+LOGS/counts TIME COUNT: this node's counter had that value, after fsync
+LOGS/reads  TIME NODE COUNT: a read that began then has seen that value
+"""
+
+import hashlib
+import os
+import socket
+import sys
+import time
+from contextlib import suppress
+from pathlib import Path
+
+folder, logs = map(Path, sys.argv[1:])
+node = socket.gethostname()
+
+
+def log(name: str, line: str) -> None:
+    with (logs / name).open("a") as file:
+        file.write(f"{line}\n")
+
+
+def write(path: Path, content: bytes) -> None:
+    """In place, so a replica that misses it has a stale file."""
+    with open(os.open(path, os.O_WRONLY | os.O_CREAT, 0o644), "wb") as file:
+        file.write(content)
+        file.flush()
+        os.fsync(file.fileno())
+
+
+while True:
+    with suppress(OSError):
+        name = f"{node}-{time.time_ns()}"
+        content = os.urandom(1 + time.time_ns() % 20_000)
+        write(folder / name, content)
+        log("files", f"{name} {hashlib.sha256(content).hexdigest()} {time.time()}")
+
+        count = time.time_ns()
+        write(folder / f"counter.{node}", b"%d" % count)
+        log("counts", f"{time.time()} {count}")
+    for other in ("node0", "node1", "node2"):
+        with suppress(OSError):
+            began = time.time()
+            seen = (folder / f"counter.{other}").read_text()
+            log("reads", f"{began} {other} {seen or 0}")
+    time.sleep(0.4)

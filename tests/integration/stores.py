@@ -1,0 +1,205 @@
+"""A cluster with a volume or a Redis, and services on every node that log what these have acknowledged."""
+
+import json
+import os
+import shlex
+import shutil
+import time
+from bisect import bisect_left
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass, field
+from itertools import pairwise
+from pathlib import Path
+from typing import Any
+
+import yaml
+
+from ..campaign.faults import KINDS, Victim
+from .lab import Cluster, Done, Home, Machine, eventually
+
+FAULTS = {kind.name: kind for kind in KINDS if kind.name in ("machine frozen", "cable pulled", "power cut")}
+MEDIA = "/var/lib/sirikata-volumes/mount/volumes/media/files"
+BRICK = "/var/lib/sirikata-volumes/brick"
+# The seconds before a failure of its primary in which docs/redis.md allows a write to be lost, and after it.
+WINDOW = (2, 3)
+
+_LOGS = "/var/lib/sirikata-cluster/work"
+_LEDGERS = {"source": "./ledgers", "user": "shop", "copies": "all"}
+FILES = {**_LEDGERS, "command": "/usr/bin/python3 files.py media WORKDIR", "volumes": ["media:./media"]}
+KEYS = {**_LEDGERS, "command": "/usr/bin/python3 keys.py WORKDIR", "redis": "queue"}
+
+
+@dataclass
+class Stores:
+    """`document` is the cluster file.  `kept` has the logs of machines that have been removed."""
+
+    cluster: Cluster
+    folder: Path
+    document: dict[str, Any]
+    machines: dict[str, Machine] = field(default_factory=dict)
+    kept: dict[str, set[str]] = field(default_factory=dict)
+
+    def fab(self, task: str, *options: str, home: Home | None = None) -> Done:
+        file = self.folder / "cluster.yaml"
+        file.write_text(yaml.safe_dump(self.document))
+        return (home or self.cluster.home).fab(task, f"--file={file}", *options, timeout=1800)
+
+    def up(self, *options: str, home: Home | None = None) -> Done:
+        done = self.fab("up", *options, home=home)
+        assert done.exit == 0, done
+        return done
+
+    def steps(self) -> list[Any]:
+        done = self.fab("plan", "--json")
+        assert done.exit == 0, done
+        return json.loads(done.out)["steps"]
+
+    @property
+    def nodes(self) -> list[str]:
+        spec = self.cluster.spec()
+        indexes = [
+            index for index in range(spec["size"] + len(spec["removed"])) if index not in spec["removed"]
+        ]
+        return [f"node{index}" for index in indexes]
+
+    def machine(self, node: str) -> Machine:
+        return self.machines.get(node) or self.cluster.machine(node)
+
+    def others(self, node: str) -> list[str]:
+        return [other for other in self.nodes if other != node]
+
+    def victim(self, node: str) -> Victim:
+        return Victim(self.machine(node).cluster_id, self.machine(node).name, ())
+
+    def run(self, service: str, command: str) -> Done:
+        return self.cluster.fab("service.run", service, command)
+
+    def log(self, node: str, name: str) -> list[list[str]]:
+        """The words of each line; a power cut may have left half of the last one."""
+        rows = [line.split() for line in self.machine(node).sudo(f"cat {_LOGS}/{name}").out.splitlines()]
+        return [row for row in rows if len(row) == len(rows[0])]
+
+    def all_logs(self, name: str) -> list[list[str]]:
+        """The lines that the nodes have now, and those that an earlier call has read."""
+        lines = self.kept.setdefault(name, set())
+        lines.update(" ".join(row) for node in self.nodes for row in self.log(node, name))
+        return [line.split() for line in lines]
+
+    @property
+    def log_names(self) -> list[str]:
+        return [name for name in ("files", "keys") if name in self.document["services"]]
+
+    def await_writes(self, nodes: Sequence[str]) -> None:
+        """Wait until the services of those nodes have written again."""
+        since = time.time()
+
+        def have_written() -> bool:
+            logs = [f"{_LOGS}/{name}" for name in self.log_names]
+            lasts = [
+                self.machine(node).sudo(f"tail -qn1 {' '.join(logs)}").out.splitlines() for node in nodes
+            ]
+            times = [float(line.split()[-1]) for lines in lasts for line in lines]
+            return len(times) == len(nodes) * len(logs) and min(times) > since + 0.5
+
+        eventually(have_written, within=40, what=f"the services on {', '.join(nodes)} write")
+
+    def pause(self, name: str, nodes: Sequence[str], since: float) -> float:
+        """The most seconds between two acknowledgements of a log on one of those nodes."""
+        pauses = []
+        for node in nodes:
+            times = [float(row[-1]) for row in self.log(node, name)]
+            pauses += [later - earlier for earlier, later in pairwise(times) if later > since]
+        return max(pauses)
+
+    def await_whole(self) -> Any:
+        """Wait until all replicas are current, and every node writes.  Returns the status."""
+        statuses = []
+
+        def is_whole() -> bool:
+            statuses.append(self.cluster.status())
+            stores = [*statuses[-1]["volumes"], *statuses[-1]["redis"]]
+            return all(store["state"] in ("protected", "unprotected") for store in stores)
+
+        try:
+            eventually(is_whole, within=30, what="all replicas are current")
+        except AssertionError as error:
+            raise AssertionError(f"{error}\n{self.cluster.fab('cluster.status')}") from error
+        self.await_writes(self.nodes)
+        return statuses[-1]
+
+    def require_all_files(self) -> int:
+        """Assert that each replica has every acknowledged file on its disk.  Returns their number."""
+        acknowledged = {(name, checksum) for name, checksum, _ in self.all_logs("files")}
+        for node in self.await_whole()["volumes"][0]["replicas"]:
+            listing = self.machine(node).said(
+                f"cd {BRICK}/volumes/media/files && ls | grep ^node | xargs sha256sum"
+            )
+            present = {(line[66:], line[:64]) for line in listing.splitlines()}
+            assert not acknowledged - present, f"{node} lacks {sorted(acknowledged - present)[:5]}"
+        return len(acknowledged)
+
+    def require_no_stale_read(self) -> int:
+        """Assert that each read has seen the last acknowledged write.  Returns the number of reads."""
+        counts = {node: self.log(node, "counts") for node in self.nodes}
+        times = {node: [float(moment) for moment, _ in rows] for node, rows in counts.items()}
+        reads = [(reader, *row) for reader in self.nodes for row in self.log(reader, "reads")]
+        for reader, began, writer, seen in reads:
+            if earlier := bisect_left(times.get(writer, []), float(began)):
+                latest = counts[writer][earlier - 1][1]
+                assert int(seen) >= int(latest), (
+                    f"{reader} has read {seen} of {writer} at {began}, not {latest}"
+                )
+        return len(reads)
+
+    def primary(self) -> str:
+        return self.await_whole()["redis"][0]["primary"]
+
+    def lost_keys(self, since: float = 0) -> list[float]:
+        """When each acknowledged write was sent that Redis lacks."""
+        acknowledged = self.all_logs("keys")
+        members = self.run("queue", "redis-cli smembers ledger")
+        assert members.exit == 0, members
+        present = set(members.out.split())
+        assert present, members
+        return sorted(
+            float(sent) for entry, sent, _ in acknowledged if entry not in present and float(sent) > since
+        )
+
+    def require_keys_outside_window(self, since: float, *failures: float) -> list[float]:
+        """Assert that only writes around those moments are lost.  Returns their distances in seconds."""
+        distances = [min((sent - moment for moment in failures), key=abs) for sent in self.lost_keys(since)]
+        assert all(-WINDOW[0] <= distance <= WINDOW[1] for distance in distances), distances
+        return distances
+
+    def redis_cli(self, node: str, *words: str) -> Done:
+        """A command for the server of a node itself, with the rights of the cluster."""
+        password = "$(sed -n 's/^masterauth //p' /etc/sirikata-cluster/redis/queue/server.conf)"
+        client = f"REDISCLI_AUTH={password} redis-cli --user cluster -s /run/sirikata-redis-queue/redis.sock"
+        return self.machine(node).sudo(f"{client} {shlex.join(words)}")
+
+
+def described(home: Home, folder: Path, *, volume: bool = False, redis: bool = False, **keys: Any) -> Stores:
+    """The file of such a cluster, with more `keys`."""
+    shutil.copytree(Path(__file__).with_name("ledgers"), folder / "ledgers")
+    name = f"stores-{os.getpid()}"
+    document: dict[str, Any] = {
+        "name": name,
+        "users": ["shop"],
+        "packages": ["python3-redis"],
+        "services": {},
+    }
+    if volume:
+        document["volumes"] = {"media": {}}
+        document["services"]["files"] = dict(FILES)
+    if redis:
+        document["services"] |= {"queue": {"redis": {}}, "keys": dict(KEYS)}
+    return Stores(Cluster(home, name), folder, document | keys)
+
+
+@contextmanager
+def stores(home: Home, folder: Path, **options: Any) -> Iterator[Stores]:
+    made = described(home, folder, **options)
+    made.up()
+    yield made
+    made.cluster.ok("down", "--delete-data")

@@ -1,0 +1,182 @@
+"""A Redis on a cluster without fencing: who reaches it, and what faults do to its writes."""
+
+import time
+from collections.abc import Iterator
+
+import pytest
+
+from .lab import Home, eventually
+from .prometheus import fetch
+from .stores import FAULTS, Stores, stores
+
+pytestmark = pytest.mark.usefixtures("real_machines")
+
+HOME = "/var/lib/sirikata-redis/queue"
+UNITS = "sirikata-redis-server@queue sirikata-redis-sentinel@queue"
+
+
+@pytest.fixture(scope="module")
+def site(home: Home, suite: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stores]:
+    folder = tmp_path_factory.mktemp("redis")
+    with stores(home, folder, redis=True, suite=suite, fencing=False, metrics=True) as made:
+        yield made
+
+
+def problems(site: Stores) -> str:
+    return "\n".join(site.cluster.status()["problems"])
+
+
+def test_any_client_reaches_it_by_its_url_and_the_plan_is_empty(site: Stores) -> None:
+    assert site.run("keys", 'redis-cli --no-auth-warning -u "$REDIS_URL/3" set greeting hello').out == "OK\n"
+    assert site.run("queue", "redis-cli -n 3 get greeting").out == "hello\n"
+    assert "Ready to accept connections" in site.cluster.ok("service.logs", "queue", "--lines=500").out
+    assert site.steps() == []
+
+
+def test_it_is_closed_to_strangers_and_a_service_cannot_reconfigure_it(site: Stores) -> None:
+    node = site.machine("node1")
+    assert "NOAUTH" in node.said("redis-cli -p 16379 get greeting")
+    for port in (12450, 12460):
+        assert node.sudo(f"redis-cli -h node0 -p {port} ping").exit == 1
+        assert "certificate required" in node.sudo(f"redis-cli -h node0 -p {port} --tls --insecure ping").err
+    readable = node.said(f"find /etc/sirikata-cluster/redis {HOME} -type f -perm /044 -printf '%f\\n'")
+    assert set(readable.split()) <= {"holders", "synced", "server.loaded", "sentinel.loaded"}
+    for command in ("replicaof no one", "config set appendonly no", "shutdown", "acl list"):
+        assert "NOPERM" in site.run("queue", f"redis-cli {command}").out
+
+
+def test_the_node_exporter_has_its_role_and_its_memory(site: Stores) -> None:
+    status = site.await_whole()
+    [address] = [node["address"] for node in status["nodes"] if node["name"] == status["redis"][0]["primary"]]
+    wanted = ('sirikata_redis_primary{redis="queue"} 1', 'sirikata_redis_memory_bytes{redis="queue"} ')
+    url = f"http://{address}:9100/metrics"
+    eventually(lambda: all(line in fetch(url) for line in wanted), within=30, what="the metrics are there")
+
+
+def test_a_planned_switch_loses_nothing_and_raises_no_alert(site: Stores) -> None:
+    former = site.primary()
+    began = time.time()
+    site.cluster.ok("cluster.nodes.standby", former.removeprefix("node"))
+    site.cluster.ok("cluster.nodes.standby", former.removeprefix("node"), "--off")
+    successor = site.primary()
+    assert successor != former
+    print(f"a planned switch: writes paused for {site.pause('keys', site.others(former), began):.1f} s")
+    assert site.lost_keys(began) == []
+    assert site.machine(successor).sudo("test -e /run/sirikata-redis-queue/promoted").exit == 1
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+def test_a_lost_primary_is_replaced_and_only_its_last_writes_are_lost(site: Stores, fault: str) -> None:
+    former = site.primary()
+    began = time.time()
+    assert FAULTS[fault].make(site.victim(former))
+    site.await_writes(site.others(former))
+    pause = site.pause("keys", site.others(former), began)
+    if fault == "cable pulled":
+        assert "NOREPLICAS" in site.redis_cli(former, "set", "cut", "off").out
+    assert f"queue lacks its replica on {former}" in problems(site)
+    failover = "queue has failed over to node"
+    eventually(
+        lambda: failover in site.cluster.ok("cluster.events").out, within=30, what="an alert is raised"
+    )
+
+    FAULTS[fault].lift(site.victim(former))
+    assert site.primary() != former
+    lost = site.require_keys_outside_window(began - 10, began)
+    print(f"{fault}: writes paused for {pause:.1f} s; lost, by seconds after the fault: {lost}")
+
+
+@pytest.mark.parametrize("damage", ["truncate -s 0 appendonlydir/*.aof", "rm -r appendonlydir"])
+def test_a_primary_that_restarts_at_once_with_less_data_replaces_nothing(site: Stores, damage: str) -> None:
+    former = site.primary()
+    began = time.time()
+    site.machine(former).said(
+        f"cd {HOME}; systemctl kill --signal=KILL sirikata-redis-server@queue; {damage}"
+    )
+    site.await_writes(site.nodes)
+    assert site.primary() != former
+    site.require_keys_outside_window(began - 10, began)
+
+
+def test_a_restarted_replica_with_old_data_is_not_promoted(site: Stores) -> None:
+    primary = site.primary()
+    stale, current = site.others(primary)
+    site.machine(stale).said("systemctl stop sirikata-redis-server@queue")
+    began = time.time()
+    site.await_writes(site.nodes)
+    for node in (primary, current):
+        site.machine(node).said("systemctl stop sirikata-redis-server@queue")
+        if node == primary:
+            site.machine(current).said("systemctl stop sirikata-redis-sentinel@queue")
+            site.machine(stale).said("systemctl stop sirikata-redis-sentinel@queue")
+    site.machine(stale).said(f"systemctl start {UNITS}")
+    site.machine(current).said("systemctl start sirikata-redis-sentinel@queue")
+
+    refusals = "journalctl -q --since=@{:.0f} -u sirikata-redis-sentinel@queue | grep no-good-slave".format(
+        began
+    )
+    eventually(
+        lambda: any(site.machine(node).sudo(refusals).exit == 0 for node in site.nodes),
+        within=30,
+        what="Sentinel finds no replica to promote",
+    )
+    assert "queue has no primary" in problems(site)
+    site.cluster.ok("up")
+    assert site.primary() == primary
+    assert site.lost_keys(began - 5) == []
+
+
+def test_after_a_blackout_in_which_the_primary_lost_its_disk_up_takes_the_latest_data(site: Stores) -> None:
+    primary = site.primary()
+    stale, current = site.others(primary)
+    site.machine(stale).said(f"systemctl stop {UNITS}")
+    since = time.time()
+    eventually(lambda: float(site.log(current, "keys")[-1][-1]) > since + 4, within=5, what="more is written")
+    began = time.time()
+    site.machine(current).said(f"systemctl stop {UNITS}")
+    site.machine(primary).said(f"systemctl stop {UNITS}; rm -r {HOME}")
+    for node in site.nodes:
+        site.machine(node).said(f"systemctl start {UNITS}")
+
+    assert "make the server with the latest data its primary" in site.cluster.ok("up").err
+    assert site.primary() == current
+    site.require_keys_outside_window(since - 5, began)
+
+
+def test_a_failing_disk_is_a_problem(site: Stores) -> None:
+    replica = site.others(site.primary())[0]
+    site.machine(replica).said(f"chmod 500 {HOME}")
+    site.redis_cli(replica, "bgrewriteaof")
+    eventually(
+        lambda: f"queue cannot save its data on {replica}" in problems(site), within=10, what="it is named"
+    )
+    site.machine(replica).said(f"chmod 700 {HOME}")
+    site.redis_cli(replica, "bgrewriteaof")
+    eventually(lambda: "cannot save" not in problems(site), within=10, what="it is over")
+
+
+def test_options_change_without_a_loss_and_a_second_redis_comes_and_goes(site: Stores) -> None:
+    services = site.document["services"]
+    site.await_whole()
+    began = time.time()
+    services["queue"] = {"redis": {"settings": {"databases": "many"}}}
+    refused = site.fab("up")
+    assert (refused.exit, "Redis refuses its settings: 'databases many'" in refused.err) == (2, True), refused
+
+    services["queue"] = {"redis": {"memory": "300M", "settings": {"notify-keyspace-events": "Ex"}}}
+    services["cache"] = {"redis": {"memory": "8M"}}
+    site.up()
+    assert site.steps() == []
+    assert site.run("queue", "redis-cli config get maxmemory").out.split() == ["maxmemory", str(300 << 20)]
+    assert site.lost_keys(began) == []
+
+    fill = "for n in $(seq 100); do head -c 100000 /dev/zero | redis-cli -x set $n; done"
+    assert "OOM" in site.run("cache", fill).out
+    assert "MiB, and then refuses writes" in problems(site)
+    assert site.run("queue", "redis-cli exists 1").out == "0\n"
+
+    del services["cache"]
+    assert site.fab("up", "--yes").exit == 2
+    site.up("--yes", "--delete-data")
+    assert site.machine("node0").said("ls /var/lib/sirikata-redis") == "queue"
+    assert site.steps() == []
