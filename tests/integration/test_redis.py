@@ -77,7 +77,7 @@ def test_a_lost_primary_is_replaced_and_only_its_last_writes_are_lost(site: Stor
     assert f"queue lacks its replica on {former}" in problems(site)
     failover = "queue has failed over to node"
     eventually(
-        lambda: failover in site.cluster.ok("cluster.events").out, within=30, what="an alert is raised"
+        lambda: failover in site.cluster.ok("cluster.timeline").out, within=30, what="an alert is raised"
     )
 
     FAULTS[fault].lift(site.victim(former))
@@ -112,9 +112,7 @@ def test_a_restarted_replica_with_old_data_is_not_promoted(site: Stores) -> None
     site.machine(stale).said(f"systemctl start {UNITS}")
     site.machine(current).said("systemctl start sirikata-redis-sentinel@queue")
 
-    refusals = "journalctl -q --since=@{:.0f} -u sirikata-redis-sentinel@queue | grep no-good-slave".format(
-        began
-    )
+    refusals = f"journalctl -q --since=@{began:.0f} -u sirikata-redis-sentinel@queue | grep no-good-slave"
     eventually(
         lambda: any(site.machine(node).sudo(refusals).exit == 0 for node in site.nodes),
         within=30,

@@ -2,6 +2,7 @@
 
 import json
 import time
+import uuid
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -76,7 +77,7 @@ def test_a_scratch_folder_is_writable_private_and_empty(site: Stores) -> None:
 def test_a_replica_answers_nobody_without_the_clusters_certificate(site: Stores) -> None:
     node = site.machine("node0")
     node.said(
-        "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=node0 -keyout /tmp/own.pem -out /tmp/own.pem 2>&1"
+        "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=node0 -keyout /tmp/own.pem -out /tmp/own.pem"
     )
 
     def mounts(edit: str, options: str = "--secure-mgmt") -> bool:
@@ -179,7 +180,8 @@ def test_a_split_brain_is_named_and_the_pages_remedy_ends_it(site: Stores) -> No
     for number, node in enumerate(site.nodes):
         blame = f"-n trusted.afr.replica-{(number + 1) % 3} -v 0x000000010000000000000000"
         file = f"{BRICK}/volumes/media/files/split"
-        gfid = f"$(python3 -c \"import os, uuid; print(uuid.UUID(bytes=os.getxattr('{file}', 'trusted.gfid')))\")"
+        digits = site.machine(node).said(f"getfattr -e hex -n trusted.gfid {file}").partition("=0x")[2]
+        gfid = uuid.UUID(digits)
         site.machine(node).said(f"systemctl stop sirikata-volumes-heal; setfattr {blame} {file}")
         site.machine(node).said(f"touch {BRICK}/.glusterfs/indices/xattrop/{gfid}")
     for node in site.nodes:
@@ -281,7 +283,7 @@ def test_a_full_volume_leaves_a_tenth_of_a_small_disk_free(site: Stores) -> None
     site.await_whole()
     site.machine("node1").said("systemctl stop sirikata-volumes-brick")
 
-    fill = "for n in $(seq 80); do dd if=/dev/zero of=media/big$n bs=1M count=5 conv=fsync || exit; sleep 1; done"
+    fill = "while dd if=/dev/zero of=$(mktemp media/bigXXXX) bs=1M count=5 conv=fsync; do sleep 1; done"
     assert "No space left on device" in site.run("files", fill).err
     assert int(node.said(f"df --output=avail -m {BRICK} | tail -1")) >= 10
     assert "the disk of node0 has only 0 MiB left for volumes" in problems(site)
