@@ -79,6 +79,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     "volumes": ("test_volumes.py",),
     "redis": ("test_redis.py",),
     "storage-nodes": ("test_storage_nodes.py",),
+    "storage-hosts": ("test_storage_hosts.py",),
     "incidents": ("test_incidents.py",),
     "debian-12": (
         "test_metrics_bookworm.py",
@@ -124,6 +125,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     "pages-operations": ("pages/test_operations.py",),
     "pages-services": ("pages/test_services.py",),
     "pages-databases": ("pages/test_databases.py",),
+    "pages-storage": ("pages/test_storage.py",),
     "pages-hosts": ("pages/test_hosts.py",),
     "pages-ec2": ("pages/test_ec2.py",),
 }

@@ -137,6 +137,14 @@ DATABASES_PAGES = (
     Plan("postgresql", undo="true"),
     Plan("backups"),
 )
+STORAGE_PAGES = (
+    Plan(
+        "volumes",
+        skipped={"Wagtail": "tests/campaign/test_wagtail.py runs it"},
+        undo="echo 'name: demo' >empty.yaml && fab up --file=empty.yaml --yes --delete-data",
+    ),
+    Plan("redis"),
+)
 HOSTS_PAGES = (
     Plan(
         "upgrades",
@@ -175,7 +183,7 @@ EC2_PAGES = (
         },
     ),
 )
-PLANS = (*OPERATIONS_PAGES, *SERVICES_PAGES, *DATABASES_PAGES, *HOSTS_PAGES, *EC2_PAGES)
+PLANS = (*OPERATIONS_PAGES, *SERVICES_PAGES, *DATABASES_PAGES, *STORAGE_PAGES, *HOSTS_PAGES, *EC2_PAGES)
 
 # Pages whose `console` blocks other tests type, which also look at the machines in between.
 TYPED_ELSEWHERE = {"tour": "tests/integration/test_tour.py", "scaling": "tests/integration/test_lifecycle.py"}

@@ -1,0 +1,120 @@
+"""A volume beside the local disk, and Redis through the proxies beside a direct connection.
+
+`BENCHMARK_FILES` (100000) is the number of files that are healed.
+"""
+
+import os
+import re
+import statistics
+import time
+from collections.abc import Iterator
+
+import pytest
+
+from ..integration.lab import Home, Machine, eventually
+from ..integration.stores import BRICK, MEDIA, Stores, stores
+from ..measured import Row
+
+FILES = int(os.environ.get("BENCHMARK_FILES", "100000"))
+# Prints the seconds for each of MEASURES.
+MEASURE = """
+import os, sys, time
+os.chdir(sys.argv[1])
+def write(name, piece, count):
+    with open(name, "wb") as file:
+        for _ in range(count):
+            file.write(piece)
+        file.flush()
+        os.fsync(file.fileno())
+def read(name):
+    with open(name, "rb") as file:
+        os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+        while file.read(1 << 20):
+            pass
+def seconds(work):
+    began = time.monotonic()
+    work()
+    return time.monotonic() - began
+names = [f"small{number}" for number in range(1000)]
+print(seconds(lambda: [write(name, os.urandom(10_000), 1) for name in names]))
+print(seconds(lambda: [read(name) for name in names]))
+print(seconds(lambda: write("large", os.urandom(1_000_000), 500)))
+print(seconds(lambda: read("large")))
+for name in (*names, "large"):
+    os.remove(name)
+"""
+MEASURES = ("write 1,000 files of 10 kB with fsync", "read them", "write 500 MB with fsync", "read that")
+FILL = """
+import os, sys
+from concurrent.futures import ThreadPoolExecutor
+def fill(number):
+    folder = os.open(f"{sys.argv[1]}", os.O_RDONLY)
+    os.mkdir(str(number), dir_fd=folder)
+    for name in range(1000):
+        file = os.open(f"{number}/{name}", os.O_CREAT | os.O_WRONLY, dir_fd=folder)
+        os.write(file, b"x" * 1000)
+        os.close(file)
+list(ThreadPoolExecutor(8).map(fill, range(int(sys.argv[2]) // 1000)))
+"""
+
+
+@pytest.fixture(scope="module")
+def site(home: Home, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stores]:
+    services = {"queue": {"redis": {}}}
+    with stores(home, tmp_path_factory.mktemp("bench"), volume=True, services=services) as made:
+        yield made
+
+
+def megabytes(node: Machine, programs: str) -> str:
+    """The highest resident memory that those programs have had, together."""
+    peaks = node.said(f"for pid in $(pgrep '{programs}'); do grep VmHWM /proc/$pid/status || :; done")
+    return f"{sum(map(int, re.findall('[0-9]+', peaks))) / 1000:.0f} MB"
+
+
+def test_redis_beside_a_direct_connection(site: Stores, table: list[Row]) -> None:
+    primary = site.cluster.status()["redis"][0]["primary"]
+    tls = "/etc/sirikata-cluster/redis/queue"
+    certificates = f"--cacert {tls}/ca.crt --cert {tls}/node.pem --key {tls}/node.pem"
+    ways = {
+        "through the proxies": "-p 16379",
+        "directly, by TLS": f"-h {primary} -p 12450 --tls {certificates}",
+    }
+    password = f"$(sed -n 's/^user default on >\\([^ ]*\\).*/\\1/p' {tls}/server.conf)"
+    node = site.machine(site.others(primary)[0])
+    rates: dict[tuple[str, str], list[float]] = {}
+    for _ in range(3):
+        for way, options in ways.items():
+            output = node.said(f"redis-benchmark {options} -a {password} -t set,get -n 50000 --csv")
+            for command, rate in re.findall(r'"(SET|GET)","([0-9.]+)"', output):
+                rates.setdefault((command, way), []).append(float(rate))
+    for (command, way), measured in sorted(rates.items()):
+        rate = statistics.median(measured)
+        table.append((f"50,000 {command}, {way}", 50_000 / rate, f"{rate:.0f} a second"))
+    assert len(rates) == 4
+
+
+def test_a_volume_beside_the_local_disk(site: Stores, table: list[Row]) -> None:
+    node = site.machine("node0")
+    local, shared = (
+        node.sudo(f"python3 - {folder}", MEASURE.encode()).out.split() for folder in ("/srv", MEDIA)
+    )
+    memory = f"GlusterFS has had {megabytes(node, 'gluster')}"
+    for measure, on_disk, in_volume in zip(MEASURES, local, shared, strict=True):
+        table.append((measure, float(in_volume), f"local disk: {float(on_disk):.2f} s; {memory}"))
+
+
+def test_healing_an_empty_replica(site: Stores, table: list[Row]) -> None:
+    site.machine("node2").said(f"systemctl stop sirikata-volumes-brick; rm -r {BRICK}; mkdir {BRICK}")
+    node = site.machine("node0")
+    node.sudo("cat >/root/fill.py", FILL.encode())
+    node.said(f"systemd-run --unit=fill python3 /root/fill.py {MEDIA} {FILES}")
+    eventually(lambda: node.sudo("systemctl is-active fill").exit, within=1200, what="the files are written")
+
+    began = time.monotonic()
+    site.cluster.ok("up", timeout=7200)
+    seconds = time.monotonic() - began
+    assert (
+        int(site.machine("node2").said(f"find {BRICK}/volumes/media/files -size +1 -type f | wc -l")) == FILES
+    )
+    memory = ", ".join(megabytes(site.machine(name), "gluster") for name in site.nodes)
+    table.append((f"up, until {FILES} files are healed", seconds, f"GlusterFS has had {memory}"))

@@ -1,0 +1,64 @@
+"""A volume and a Redis on rented hosts, behind the firewall of docs/production.md, and on EC2."""
+
+import os
+import time
+from pathlib import Path
+
+import pytest
+
+from . import test_ec2
+from .rig import rig
+from .stores import FAULTS, described
+from .test_rented import HOSTS, documented_ports
+
+pytestmark = pytest.mark.usefixtures("real_machines")
+
+laboratory = test_ec2.laboratory
+
+
+def test_rented_hosts_keep_the_data_through_a_power_cut_of_each_and_are_released_clean(
+    tmp_path: Path,
+) -> None:
+    wanted = [{"name": host, "rented": True} for host in HOSTS]
+    with rig(f"rented-{os.getpid()}", tmp_path / "person", *wanted) as hosts:
+        hosts.route(*(f"{protocol} dport {port}" for protocol, port in documented_ports()))
+        hosts.know(*HOSTS)
+        logins = [f"debian@{host}" for host in HOSTS]
+        site = described(hosts.owner(tmp_path / "home"), tmp_path, volume=True, redis=True, hosts=logins)
+        site.machines = {f"node{index}": hosts[host] for index, host in enumerate(HOSTS)}
+        assert "12450, 12460, 24007" in site.up().err
+        assert site.steps() == []
+
+        cuts = []
+        for node in site.nodes:
+            site.await_whole()
+            cuts.append(time.time())
+            assert FAULTS["power cut"].make(site.victim(node))
+            site.await_writes(site.others(node))
+            FAULTS["power cut"].lift(site.victim(node))
+        site.require_all_files()
+        site.require_no_stale_read()
+        site.require_keys_outside_window(0, *cuts)
+
+        site.cluster.ok("down")
+        leftovers = "ls -d /var/lib/sirikata-* /etc/systemd/system/*/sirikata-*; pgrep -l 'gluster|redis'"
+        assert [hosts[host].sudo(leftovers).out for host in HOSTS] == [""] * 3
+
+
+def test_instances_of_ec2_keep_the_data_through_a_replacement(
+    laboratory: test_ec2.Cloud, tmp_path: Path
+) -> None:
+    region = laboratory.environment["AWS_DEFAULT_REGION"]
+    site = described(laboratory.home, tmp_path, volume=True, redis=True, ec2={"region": region})
+    site.up()
+    assert site.steps() == []
+    assert site.run("keys", 'redis-cli -u "$REDIS_URL" set kept yes').exit == 0
+    assert site.run("files", "echo yes | dd of=media/kept conv=fsync").exit == 0
+
+    site.cluster.ok("cluster.nodes.replace", "0", timeout=3000)
+    status = site.cluster.status()
+    assert [store["state"] for store in (*status["volumes"], *status["redis"])] == ["protected"] * 2
+    read = "--command=sudo cat /var/lib/sirikata-volumes/brick/volumes/media/files/kept"
+    assert site.cluster.ok("cluster.nodes.ssh", "0", read).out == "yes\n"
+    assert site.run("queue", "redis-cli get kept").out == "yes\n"
+    site.cluster.ok("down", "--delete-data")
