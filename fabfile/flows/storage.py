@@ -66,8 +66,10 @@ def switch_standby(session: Session, index: int, *, on: bool) -> list[ServiceVie
 
 def prepare_joining(session: Session) -> None:
     """Give new nodes what their copies need at once.  The phases report failures."""
+    if not any(volume.created for volume in session.spec.volumes):
+        return
     try:
-        volumes_phase.mount_before_joining(session)
+        Loop(session, volumes_phase.BEFORE_JOINING).take_once()
     except (ClusterError, UsageError) as error:
         session.report.warn(str(error))
 

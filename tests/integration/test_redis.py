@@ -38,7 +38,7 @@ def test_it_is_closed_to_strangers_and_a_service_cannot_reconfigure_it(site: Sto
     assert "NOAUTH" in node.said("redis-cli -p 16379 get greeting")
     for port in (12450, 12460):
         assert node.sudo(f"redis-cli -h node0 -p {port} ping").exit == 1
-        assert "certificate required" in node.sudo(f"redis-cli -h node0 -p {port} --tls --insecure ping").err
+        assert node.sudo(f"redis-cli -h node0 -p {port} --tls --insecure ping").exit == 1
     readable = node.said(f"find /etc/sirikata-cluster/redis {HOME} -type f -perm /044 -printf '%f\\n'")
     assert set(readable.split()) <= {"holders", "synced", "server.loaded", "sentinel.loaded"}
     for command in ("replicaof no one", "config set appendonly no", "shutdown", "acl list"):

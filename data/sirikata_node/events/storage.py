@@ -26,7 +26,7 @@ def dangers() -> list[Danger]:
     found: list[Danger] = []
     gauges: list[Gauge] = []
     if known := settings.read():
-        with suppress(OSError):  # the mount has just lost its quorum, which the next look finds
+        with suppress(OSError):  # the mount has just ended, which the next look finds
             state = volumes.state(known, _SIZE_INTERVAL)
             found += health.dangers(known, state, time.time())
             gauges += volume_gauges(len(known["holders"]), state)

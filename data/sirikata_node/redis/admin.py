@@ -3,7 +3,6 @@
 import glob
 import os
 import tempfile
-import time
 from collections.abc import Mapping, Sequence
 from typing import Any
 
@@ -94,9 +93,9 @@ def restart(redis_id: str, program: str) -> None:
     must("systemctl", "restart", "--", member.unit(program, redis_id))
 
 
-def expect_switch(redis_id: str) -> None:
-    """Let a promotion in the next minute raise no alert."""
-    files.replace(Member.load(redis_id).planned_file, str(time.time()).encode())
+def expect_switch(redis_id: str, former: str) -> None:
+    """For a minute, a promotion in the place of that host raises no alert."""
+    files.replace(Member.load(redis_id).planned_file, former.encode())
 
 
 def delete(redis_id: str) -> None:

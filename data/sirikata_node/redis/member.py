@@ -87,7 +87,7 @@ class Member:
 
     @property
     def planned_file(self) -> str:
-        """Its time is that of the last switch which a command has announced."""
+        """Has the host of the last server whose restart a command has announced."""
         return f"{self.runtime}.planned"
 
     @property

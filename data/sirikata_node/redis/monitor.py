@@ -68,7 +68,7 @@ class Monitor:
             self._currency = Currency(self._member.host)
             self._priority = ""
         elif self._last["role"] == "slave" and info["role"] == "master":
-            self._note_promotion()
+            self._note_promotion(self._last["master_host"])
         self._last = info
 
         is_current = self._currency.review(info, elected, time.monotonic())
@@ -93,9 +93,9 @@ class Monitor:
             self._server.call("CONFIG", "SET", "replica-priority", priority)
             self._priority = priority
 
-    def _note_promotion(self) -> None:
+    def _note_promotion(self, former: str) -> None:
         planned = self._member.planned_file
-        if not (os.path.exists(planned) and time.time() - os.path.getmtime(planned) < _PLANNED):
+        if files.read_text(planned) != former or time.time() - os.path.getmtime(planned) > _PLANNED:
             with suppress(OSError):
                 files.replace(self._member.promoted_file, str(time.time()).encode())
 

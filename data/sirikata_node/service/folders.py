@@ -82,7 +82,7 @@ def _prepare_volumes(service: Service, volumes: list[Mount], seconds: float) -> 
     account = service.unprivileged_account
     for volume, path, is_read_only in volumes:
         if not os.path.isdir(layout.files_of(volume)):
-            raise Missing(f"volumes: the nodes do not have {volume}")
+            raise Missing(f"volumes: this node reaches no current replica of {volume}")
         try:
             contents.fill_once(volume, path)
             if account and account.pw_uid and not is_read_only:

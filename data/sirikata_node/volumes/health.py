@@ -53,7 +53,7 @@ def dangers(known: Settings, state: State, now: float) -> Iterator[Danger]:
         text = f"the disk of {node} has only {state.free >> 20} MiB left for volumes"
         yield Danger("volume-space", node, node, text)
     if not state.works:
-        text = f"{node} cannot use the volumes, since it reaches no majority of their replicas"
+        text = f"{node} cannot use the volumes, since it reaches too few current replicas"
         yield Danger("mount", node, node, text)
         return
 

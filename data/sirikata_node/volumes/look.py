@@ -45,9 +45,13 @@ def state(known: Settings, max_age: float) -> State:
     can_heal = not set(found.blamed).isdisjoint(found.connected)
     paths = filter(None, map(brick.path_of, pending[:_SAMPLE])) if can_heal else ()
     volumes = {}
-    for name, repository in known["volumes"].items():
-        if _exists(name):
-            volumes[name] = _volume(name, repository, max_age if found.has_data else None)
+    try:
+        for name, repository in known["volumes"].items():
+            if _exists(name):
+                volumes[name] = _volume(name, repository, max_age if found.has_data else None)
+    except OSError:
+        # Each replica that it reaches lacks changes which the other one has.
+        return replace(found, works=False)
     return replace(
         found,
         stalled=_stalled(pending if can_heal else []),

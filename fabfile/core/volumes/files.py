@@ -4,8 +4,8 @@ All volumes are folders of one GlusterFS file system.  Its volume files are thos
 without the translators of features that are not used.
 """
 
+import hashlib
 import json
-import uuid
 from collections.abc import Collection, Mapping
 from typing import Final
 
@@ -34,7 +34,8 @@ _RESERVE = 10
 
 def volume_id(spec: ClusterSpec) -> str:
     """The UUID of the file system, which each replica has on its disk."""
-    return str(uuid.uuid5(uuid.NAMESPACE_DNS, f"{spec.id}.sirikata.invalid"))
+    digits = hashlib.sha256(spec.id.encode()).hexdigest()
+    return "-".join([digits[:8], digits[8:12], digits[12:16], digits[16:20], digits[20:32]])
 
 
 def files(

@@ -34,7 +34,8 @@ class State:
     files         the checksums of its files, by path
     active        its units that run
     is_formatted  whether it has a replica; `has_data`: that has ever had a volume
-    works         whether its mount reaches a majority of the replicas; `connected`: which ones
+    connected     the replicas that its mount reaches, if they are a majority
+    works         whether it can use the volumes: one of those replicas has all that the others have
     pending       how many files and folders of its replica others lack; `blamed`: which replicas
     free          the bytes that volumes can still use on its disk
     volumes       those that exist, by name, if its mount works
@@ -63,14 +64,14 @@ def question() -> Question[State]:
 
 def replica_states(spec: ClusterSpec, states: States) -> dict[str, str]:
     """For each node with a replica: current, healing, empty, unreachable or unknown."""
-    working = [state for state in states.values() if state.works]
+    quorate = [state for state in states.values() if state.connected]
     by_node = {}
     for number, node in enumerate(spec.holder_names):
         if node not in states:
             by_node[node] = "unknown"
         elif not states[node].is_formatted:
             by_node[node] = "empty"
-        elif not working or any(number not in state.connected for state in working):
+        elif not quorate or any(number not in state.connected for state in quorate):
             by_node[node] = "unreachable"
         elif any(number in state.blamed for state in states.values()):
             by_node[node] = "healing"

@@ -77,9 +77,13 @@ def elect(session: Session, redis: Redis) -> None:
 def _appoint(session: Session, redis: Redis, node: str) -> None:
     """Let all Sentinels, which have stopped, name that node in a new epoch."""
     epoch = max(found.current_epoch for found in facts.states(session, redis).values()) + 1
-    [host] = [host for host, holder in replicas.hosts(session.spec).items() if holder == node]
-    record = {"primary": host, "epoch": epoch, "current_epoch": epoch}
+    record = {"primary": _host(session, node), "epoch": epoch, "current_epoch": epoch}
     REDIS.call_on(session, session.spec.holder_names, "name_primary", redis_id=redis.id, **record)
+
+
+def _host(session: Session, node: str) -> str:
+    [host] = [host for host, holder in replicas.hosts(session.spec).items() if holder == node]
+    return host
 
 
 def start(session: Session, redis: Redis) -> None:
@@ -114,7 +118,8 @@ def _has_sentinel(session: Session, states: States, node: str) -> bool:
 
 def restart_server(session: Session, redis: Redis, node: str) -> None:
     """A primary ends once its replicas have every write, and Sentinel promotes one of them."""
-    REDIS.call_on(session, list(facts.states(session, redis)), "expect_switch", redis_id=redis.id)
+    nodes = list(facts.states(session, redis))
+    REDIS.call_on(session, nodes, "expect_switch", redis_id=redis.id, former=_host(session, node))
     REDIS.call(session, node, "restart", redis_id=redis.id, program="server")
     _require(session, redis, lambda now: node in state.current(session.spec, now) and not now[node].outdated)
 

@@ -14,7 +14,7 @@ from ...core.spec.volume import Volume
 from ...core.volumes import files, state
 from ...core.volumes.state import States, VolumeState
 from ..facts import volumes as facts
-from ..phase import Operation, Phase
+from ..phase import Operation, Phase, steps_of
 from ..replicas.actions import VOLUMES
 from ..replicas.archives import Archive
 from ..session import Session
@@ -83,7 +83,7 @@ def plan_replicas(spec: ClusterSpec, found: Facts) -> list[Operation]:
     elif steps or "unreachable" in words.values() or not all(node.works for node in found.states.values()):
         reached = [name for name, word in words.items() if word not in ("empty", "unknown")]
         step = Step(spec.name, "wait until its nodes reach the volumes")
-        operations.append(Operation([step], partial(replicas.await_connections, holders=reached)))
+        operations.append(Operation([step], partial(replicas.await_use, holders=reached)))
     return operations
 
 
@@ -160,17 +160,15 @@ def _renumber(session: Session, node: str, user: str, uid: int) -> None:
     VOLUMES.call(session, node, "renumber", user=user, uid=uid)
 
 
-def mount_before_joining(session: Session) -> None:
-    """Give new nodes the volumes: their copies start as soon as they join.  The phase reports the rest."""
-    if not any(volume.created for volume in session.spec.volumes):
-        return
-    operations = [operation for operation in plan_replicas(session.spec, gather(session)) if operation.steps]
-    if any(step.consent for operation in operations for step in operation.steps):
-        return
-    for operation in operations:
-        operation.run(session)
-    for operation in _plan_users(facts.states(session)):
-        operation.run(session)
+def _plan_mounts(spec: ClusterSpec, found: Facts) -> list[Operation]:
+    """None where that needs consent, which is left to PHASE."""
+    operations = plan_replicas(spec, found)
+    return [] if any(step.consent for step in steps_of(operations)) else operations
 
 
 PHASE = Phase(questions=questions, gather=gather, plan=plan)
+# What a new node needs before it joins, since its copies then start at once.
+BEFORE_JOINING = (
+    Phase(questions=questions, gather=gather, plan=_plan_mounts),
+    Phase(questions=questions, gather=gather, plan=lambda _, found: _plan_users(found.states)),
+)

@@ -114,6 +114,13 @@ def await_connections(session: Session, holders: Collection[str]) -> None:
         raise _unreachable(session, holders)
 
 
+def await_use(session: Session, holders: Collection[str]) -> None:
+    """Like await_connections().  After losses in turn, no replica may be complete before they have healed."""
+    await_connections(session, holders)
+    if not all(found.works for found in facts.states(session).values()):
+        wait(session)
+
+
 def _unreachable(session: Session, holders: Collection[str]) -> ClusterError:
     return ClusterError(
         f"not all nodes reach the replicas of the volumes on {listed(sorted(holders))}."
@@ -150,7 +157,7 @@ def wait(session: Session) -> None:
 def _are_reached(session: Session) -> bool:
     states = facts.states(session)
     replicas = state.replica_states(session.spec, states)
-    return "unreachable" not in replicas.values() and all(found.works for found in states.values())
+    return "unreachable" not in replicas.values() and all(found.connected for found in states.values())
 
 
 def _await_healing(session: Session, is_done: Callable[[Mapping[str, str]], bool]) -> bool:
