@@ -14,7 +14,7 @@ from fabfile.flows.sirikata import packages
 from fabfile.tasks.show import dry_run
 
 # Each task as it is typed for the cluster {name}.  Those before it in its row make what it needs, in the same
-# dry run.  Some rows name a service `job` or a database `db` that runs.
+# dry run.  Some rows name a service `job`, a database `db` or a volume `media` that exists.
 _SERVICE = "service.add {name} web /bin/sleep&1d"
 _KEY = "ssh-ed25519&AAAAC3NzaC1lZDI1NTE5AAAAIGz0Qe3S8oYc0m3yVq1P0lq9b7Jm3b5cO8mP1rT2uV4w"
 _FENCING = "hosts: [{host: db0, fence: {agent: fence_ipmilan, ip: 192.0.2.9}}]\n"
@@ -156,6 +156,9 @@ ROWS: dict[str, str] = {
     "users.add": "users.add {name} app",
     "users.list": "users.list {name}",
     "users.remove": "users.add {name} app users.remove {name} app",
+    "volume.backup": "volume.backup {name} media",
+    "volume.backups": "volume.backups {name} media",
+    "volume.restore": "volume.restore {name} media",
 }
 
 

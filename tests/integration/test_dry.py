@@ -13,7 +13,7 @@ from tests.tasks.previews import ON_EC2
 from .lab import Cluster, machine
 
 # Tasks that need something that this cluster lacks.  tests/tasks/test_dry.py checks what they print.
-REFUSED = {task for task in dry.ROWS if task.startswith(("adhoc.", "postgresql.", "sirikata."))}
+REFUSED = {task for task in dry.ROWS if task.startswith(("adhoc.", "postgresql.", "sirikata.", "volume."))}
 REFUSED |= {"fencing.confirm", "quorum.device", "service.rollback"}
 # Of a node: its configuration of the cluster with the number of its changes, but not that of Pacemaker's own
 # notes; and every file that this tool puts there, with times.  The monitor writes its events at any time.

@@ -143,4 +143,7 @@ PRINTED = {
     "users.add": "all nodes: add the user app",
     "users.list": "no system users yet",
     "users.remove": "all nodes: remove the user app",
+    "volume.backup": "volume media: back it up to /srv/backups",
+    "volume.backups": "1970-01-01",
+    "volume.restore": "volume media: replace all of its files by a backup in /srv/backups",
 }

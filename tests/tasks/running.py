@@ -16,6 +16,7 @@ from fabfile.core.result import Result
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.database import Database
 from fabfile.core.spec.node import Node
+from fabfile.core.spec.volume import Volume
 from fabfile.core.ssh.answer import Call
 from fabfile.effects import keys
 from fabfile.effects.ssh.runner import Remote
@@ -38,6 +39,8 @@ _ANSWERS = {
     "patroni/look.sh": "installed=yes\nport=5432\ndata=yes\n",
     "postgresql/backups.sh": '[{"db": []}]',
     "puppet/master-differing.sh": "/etc/puppet/auth.conf\n",
+    "replicas/action.sh": '[{"id": "a1", "time": 1, "cluster": "demo-3f2a", "tags": []}]',
+    "volumes/look.sh": '{"works": true, "volumes": {"media": {}}}',
     "services/agents.sh": f"=== agent ocf:pacemaker:Dummy\n{_DUMMY}\n",
     "services/log.sh": '{"MESSAGE": "a line of the log"}\n',
 }
@@ -113,6 +116,8 @@ def cluster_for(task: str) -> tuple[ClusterSpec, Nodes]:
         nodes.pacemaker.unreachable = {"node0"}
     if task.startswith("postgresql."):
         spec = replace(spec, databases=(_DATABASE,))
+    if task.startswith("volume."):
+        spec = replace(spec, volumes=(Volume(name="media", backup="/srv/backups", created=True),))
 
     match task:
         case "cluster.members.address-list":

@@ -116,6 +116,7 @@ def test_a_file_has_every_option() -> None:
         build_env={"B": "2"},
         open_files=4096,
         low_ports=True,
+        scratch=["./tmp"],
     )
     job = Service("job", "/bin/d", extends="db", schedule="@daily", timezone="Asia/Tokyo", time_limit=1)
     text = file.write([whole, job, Service("db", "/bin/b"), Service("oh", "/bin/c")])
@@ -123,6 +124,8 @@ def test_a_file_has_every_option() -> None:
     assert {*file.plain(whole), *file.plain(job)} == {each.word for each in OPTIONS.values()} - {
         "id",
         "copies",
+        "redis",
+        "volumes",
     }
 
 

@@ -84,7 +84,7 @@ def problems(servers: Sequence[Redis], other_ids: Collection[str]) -> Iterator[P
     for position, redis in enumerate(servers):
         if not re.fullmatch(r"[a-z][a-z0-9]{0,30}", redis.id):
             text = f"its id must be lower-case letters and digits, at most 31, got {shown(redis.id)}"
-            yield Problem(redis.id, "", text)
+            yield Problem(redis.id, "id", text)
         if redis.id in other_ids:
             text = "a service or a database has this id: choose another one, or remove that first"
             yield Problem(redis.id, "", text)

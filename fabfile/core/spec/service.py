@@ -205,13 +205,13 @@ class Service:
     )
     volumes: Ids = _option(
         (),
-        "a volume and its path, in the release or absolute; read-only with :ro",
+        "one volume and its path, in the release or absolute; read-only with :ro",
         metavar="VOLUME:PATH",
         check=mounts.volume_problems,
     )
     scratch: Ids = _option(
         (),
-        "a writable folder in memory, private to one copy and empty at each start",
+        "one writable folder in memory, private to one copy and empty at each start",
         metavar="PATH",
         check=mounts.path_problems,
     )

@@ -48,11 +48,13 @@ def removals(entries: Sequence[Volume] | None) -> Phase[Any]:
         has_leaving = any(volume.name not in staying for volume in session.spec.volumes)
         return facts.states(session) if has_leaving and not session.unused else {}
 
-    def plan(spec: ClusterSpec, states: States) -> list[Operation]:
-        return [_removal(volume, states) for volume in spec.volumes if volume.name not in staying]
-
-    phase = Phase(gather=gather, plan=plan)
+    phase = Phase(gather=gather, plan=partial(plan_removals, entries=entries))
     return replace(phase, forecast=phase.operations)
+
+
+def plan_removals(spec: ClusterSpec, states: States, entries: Sequence[Volume]) -> list[Operation]:
+    staying = {entry.name for entry in entries}
+    return [_removal(volume, states) for volume in spec.volumes if volume.name not in staying]
 
 
 def _removal(volume: Volume, states: States) -> Operation:

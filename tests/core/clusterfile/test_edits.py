@@ -12,10 +12,13 @@ from fabfile.core.errors import UsageError
 from fabfile.core.services import difference
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.host import Host
+from fabfile.core.spec.redis import REDIS_OPTIONS
 from fabfile.core.spec.service_options import WORDS
 from fabfile.flows.membership import shrink
 from fabfile.flows.phase import steps_of
 from fabfile.flows.postgresql import edits as databases
+from fabfile.flows.redis import edits as redis
+from fabfile.flows.volumes import edits as volumes
 
 from .files import KEY, OTHER_KEY, parsed
 
@@ -46,6 +49,10 @@ def outcome(before: Content, after: Content) -> str:
     steps += steps_of(shrink.plan(existing, edited.leaving))
     steps += steps_of(databases.plan(existing, databases.Facts(), entries=edited.databases, added=print))
     steps += steps_of(databases.plan_removals(existing, edited.databases))
+    steps += steps_of(volumes.plan_changes(existing, file.spec.volumes))
+    steps += steps_of(volumes.plan_removals(existing, {}, entries=file.spec.volumes))
+    steps += steps_of(redis.plan_changes(existing, file.spec.redis))
+    steps += steps_of(redis.plan_removals(existing, file.spec.redis))
     steps += plan.software_steps("demo", existing.software, file.spec.software)
     steps += difference.plan(file.spec.services, present, existing.services).steps()
     return "applied" if steps else ""
@@ -166,6 +173,7 @@ SECTIONS: dict[str, Any] = {
     "classes": ["motd"],
     "files": {"/etc/motd": "motd"},
     "services": {"web": "/bin/true"},
+    "volumes": {"media": {}},
     "alerts": {"ops": {"webhook": "URL"}},
     "heartbeat": "URL",
 }
@@ -211,6 +219,9 @@ SERVICE: dict[str, Any] = {
     "build-env": {"B": "c"},
     "open-files": 4096,
     "low-ports": True,
+    "volumes": ["media:./media"],
+    "scratch": ["./tmp"],
+    "redis": "queue",
 }
 _NEEDED: dict[str, dict[str, Any]] = {
     **{key: {"schedule": "@hourly"} for key in ("timezone", "time-limit")},
@@ -227,10 +238,24 @@ _NEEDED: dict[str, dict[str, Any]] = {
 @pytest.mark.parametrize("key", WORDS.values())
 def test_an_option_of_a_service(key: str) -> None:
     others = {"other": "/bin/true", "db": {"postgresql": {}}, "base": {"command": "./a", "source": "app"}}
+    others["queue"] = {"redis": {}}
     web = {"command": "/bin/true", "source": "app", **_NEEDED.get(key, {})}
     before, after = (
-        LOCAL | {"services": others | {"web": entry}} for entry in (web, web | {key: SERVICE[key]})
+        LOCAL | {"volumes": {"media": {}}, "services": others | {"web": entry}}
+        for entry in (web, web | {key: SERVICE[key]})
     )
+    assert_edit(before, after, "applied")
+
+
+def test_the_backups_of_a_volume() -> None:
+    before, after = (LOCAL | {"volumes": {"media": entry}} for entry in ({}, {"backup": "/srv/backups"}))
+    assert_edit(before, after, "applied")
+
+
+@pytest.mark.parametrize("key", [option.name for option in REDIS_OPTIONS])
+def test_an_option_of_a_redis(key: str) -> None:
+    values = {"memory": "1G", "eviction": "allkeys-lru", "settings": {"databases": "32"}}
+    before, after = (LOCAL | {"services": {"queue": {"redis": entry}}} for entry in ({}, {key: values[key]}))
     assert_edit(before, after, "applied")
 
 

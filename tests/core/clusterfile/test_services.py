@@ -102,7 +102,6 @@ def test_an_option_whose_variable_is_empty_counts_as_left_out(described: Read) -
         ("    packages: [curl]", "It belongs at the top of a cluster file"),
         ("    colour: red", "fab --help service.add"),
         ("secrets: {}", "as 'secret: API_KEY'"),
-        ("volumes: {}", "see 'data' of a service"),
         ("memory: 1G", "indent it below its service"),
     ],
 )

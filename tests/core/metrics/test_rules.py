@@ -13,11 +13,12 @@ from tests.integration.lab import call
 # Series of node0, without the labels of its target, and their values at each minute: "Unit testing for rules"
 # in the manual of Prometheus.
 Series = Mapping[str, str]
-JOBS = {"ha_": "cluster", "pg_": "postgresql", "node_": "node", "up": "cluster"}
+JOBS = {"ha_": "cluster", "pg_": "postgresql", "node_": "node", "sirikata_": "node", "up": "cluster"}
 QUORATE = {"up{}": "1x20", "ha_cluster_corosync_quorate{}": "1x20"}
 PATRONI = 'agent="ocf:sirikata:patroni",resource="db"'
 STANDBY = 'pg_stat_replication_pg_wal_lsn_diff{application_name="node1",state="streaming"}'
 SERVERS = {f'up{{job="sirikata-postgresql",instance="node{index}"}}': "1x20" for index in range(2)}
+FULL_REDIS = {"sirikata_redis_memory_bytes{}": "95x20", "sirikata_redis_memory_limit_bytes{}": "100x20"}
 
 
 def member(status: str) -> str:
@@ -102,6 +103,23 @@ CASES: dict[str, tuple[Series, list[str]]] = {
         {"node_memory_MemAvailable_bytes{}": "1x20", "node_memory_MemTotal_bytes{}": "100x20"},
         ["MemoryNearlyFull"],
     ),
+    "a volume lacks a replica": (
+        {"sirikata_volumes_connected_replicas{}": "2x20", "sirikata_volumes_replicas{}": "3x20"},
+        ["VolumeReplicaMissing"],
+    ),
+    "healing stalls": ({"sirikata_volumes_healing_stalled_seconds{}": "0+60x20"}, ["VolumeHealingStalled"]),
+    "replicas disagree": ({"sirikata_volumes_split_brain_files{}": "1x20"}, ["VolumeSplitBrain"]),
+    "volumes fill their disk": (
+        {"sirikata_volumes_free_bytes{}": "5x20", "sirikata_volumes_disk_bytes{}": "100x20"},
+        ["VolumesNearlyFull"],
+    ),
+    "a backup is late": ({"sirikata_volume_backup_timestamp_seconds{}": "-130000x20"}, ["VolumeBackupLate"]),
+    "a backup is from yesterday": ({"sirikata_volume_backup_timestamp_seconds{}": "-86400x20"}, []),
+    "a Redis has no primary": ({"sirikata_redis_primary{}": "0x20"}, ["RedisWithoutPrimary"]),
+    "a Redis lacks a replica": ({"sirikata_redis_missing_replicas{}": "1x20"}, ["RedisReplicaMissing"]),
+    "a queue is full": (FULL_REDIS, ["RedisMemoryNearlyFull"]),
+    "a cache is full": ({**FULL_REDIS, "sirikata_redis_evicts{}": "1x20"}, []),
+    "a Redis cannot save": ({"sirikata_redis_persistence_failing{}": "1x20"}, ["RedisPersistenceFailing"]),
     "an exporter is down": (
         {member("online"): "1x20", 'up{job="sirikata-node",instance="node1"}': "0x20"},
         ["ExporterDown"],

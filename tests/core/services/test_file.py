@@ -369,7 +369,7 @@ volumes: {data: }
         "s.yaml:4: web: 'image' is not an option of a service",
         "s.yaml:5: the variable TAG is not set",
         "s.yaml:6: web: 'deploy' is not an option of a service",
-        "s.yaml:7: unknown key 'volumes'",
+        "s.yaml:7: volumes belongs in a cluster file",
     ]
     (web,) = services_of("services: {web: {command: /bin/sh -c 'echo $$HOME'}}")
     assert web.command == "/bin/sh -c 'echo $HOME'"

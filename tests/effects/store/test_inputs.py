@@ -14,8 +14,10 @@ from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.database import Database
 from fabfile.core.spec.ec2 import Ec2Options
 from fabfile.core.spec.host import AdhocOptions, Host
+from fabfile.core.spec.redis import Redis
 from fabfile.core.spec.service import Ids, Variables
 from fabfile.core.spec.service_options import OPTIONS
+from fabfile.core.spec.volume import Volume
 from fabfile.effects.store.home import HOME_VARIABLE, names
 from fabfile.effects.store.store import Store
 from tests.builders import service, spec
@@ -72,8 +74,8 @@ ec2 = mostly(st.just(Ec2Options()), {each.name: values(each.type) for each in fi
 own = {
     each.name: values(each.type)
     for each in fields(ClusterSpec)
-    if each.name
-    not in ("services", "databases", "ec2", "adhoc", "software", "releases", "operators", "alerts")
+    if each.name not in ("services", "databases", "volumes", "redis", "ec2", "adhoc", "software")
+    and each.name not in ("releases", "operators", "alerts")
 }
 pairs = st.lists(st.tuples(text, text), max_size=2).map(tuple)
 databases = mostly(
@@ -87,6 +89,11 @@ databases = mostly(
 alerts = mostly(
     st.just(Alert(id="ops", command="true")), {each.name: values(each.type) for each in fields(Alert)}
 )
+volumes = mostly(st.just(Volume(name="media")), {each.name: values(each.type) for each in fields(Volume)})
+redis = mostly(
+    st.just(Redis(id="queue")),
+    {each.name: pairs if each.name == "settings" else values(each.type) for each in fields(Redis)},
+)
 whole_specs = st.sampled_from(
     [
         spec(),
@@ -98,6 +105,8 @@ specs = st.one_of(
     mostly(whole_specs, own),
     st.lists(services, max_size=2).map(lambda some: spec(services=tuple(some))),
     st.lists(databases, max_size=2).map(lambda some: spec(databases=tuple(some))),
+    volumes.map(lambda volume: spec(volumes=(volume,))),
+    redis.map(lambda server: spec(redis=(server,))),
     st.lists(alerts, max_size=2).map(lambda some: spec(alerts=tuple(some))),
     ec2.map(lambda options: spec(provider="ec2", ec2=options)),
     hosts.map(

@@ -9,9 +9,11 @@ from fabfile.core.alerts.monitor import Incident
 from fabfile.core.alerts.timeline import TimelineEvent
 from fabfile.core.postgresql.repository import Backup
 from fabfile.core.postgresql.status import CopyView, DatabaseView
+from fabfile.core.redis.state import RedisView
 from fabfile.core.services.logs import LogLine
 from fabfile.core.spec.database import Database
 from fabfile.core.spec.release import Content, Release
+from fabfile.core.volumes.state import VolumeView
 from fabfile.effects.feed import Reading
 from fabfile.flows.dashboard.page import update
 from fabfile.flows.dashboard.sources import Snapshot
@@ -58,6 +60,8 @@ def with_database(view: DatabaseView) -> Snapshot:
         (with_database(replace(DATABASE, copies=(CopyView(node="node0", state="stopped"),))), "degraded"),
         (with_database(replace(DATABASE, warnings=("the last backup is 40 hours old",))), "degraded"),
         (replace(HEALTHY, dangers=Reading(["/ on node0 is 95 % full"], NOW)), "degraded"),
+        (with_status(volumes=[VolumeView(name="media", state="protected")]), "healthy"),
+        (with_status(volumes=[VolumeView(name="media", state="healing")]), "degraded"),
         (with_status(quorate=False), "down"),
         (with_status(quorate=None, online=None), "unknown"),
     ],
@@ -128,6 +132,8 @@ def test_every_text_from_a_node_stays_text() -> None:
         nodes=[replace(node(0, text), name=text, reason=text)],
         services=[replace(service(text, text, reasons=(text,)), node=text, command=text)],
         problems=[text],
+        volumes=[VolumeView(name=text, state=text, replicas={text: text}, backup=text)],
+        redis=[RedisView(id=text, state=text, address=text, roles={text: text})],
     )
     snapshot = with_database(replace(DATABASE, copies=(copy,), risk=text, warnings=(text,)))
     snapshot = replace(

@@ -1,0 +1,85 @@
+"""The plan and the status of volumes, for what the nodes say."""
+
+from dataclasses import replace
+from datetime import datetime
+
+import pytest
+
+from fabfile.core.preview import Step
+from fabfile.core.spec.volume import Volume
+from fabfile.core.volumes import backups, state
+from fabfile.core.volumes.state import State, VolumeState
+from fabfile.flows.phase import steps_of
+from fabfile.flows.volumes import phase
+from tests import builders
+
+MEDIA = Volume(name="media", created=True)
+SPEC = builders.spec(volumes=(MEDIA,))
+CURRENT = State(
+    is_formatted=True, has_data=True, works=True, connected=(0, 1, 2), volumes={"media": VolumeState(size=1)}
+)
+WITHOUT_LAST = replace(CURRENT, connected=(0, 1), blamed=(2,))
+
+
+def by_node(*states: State) -> dict[str, State]:
+    return {f"node{index}": found for index, found in enumerate(states)}
+
+
+def steps(*states: State, volume: Volume = MEDIA, archived: tuple[str, ...] = ()) -> list[Step]:
+    facts = phase.Facts(states=by_node(*states), archived=archived)
+    return steps_of(phase.plan(replace(SPEC, volumes=(volume,)), facts))
+
+
+@pytest.mark.parametrize(
+    ("states", "word", "last"),
+    [
+        ([CURRENT] * 3, "protected", "current"),
+        ([replace(CURRENT, blamed=(2,)), CURRENT, CURRENT], "healing", "healing"),
+        ([WITHOUT_LAST] * 2, "degraded", "unknown"),
+        ([WITHOUT_LAST] * 3, "degraded", "unreachable"),
+        ([WITHOUT_LAST, WITHOUT_LAST, State()], "degraded", "empty"),
+        ([replace(CURRENT, volumes={})] * 3, "missing", "current"),
+        ([State(is_formatted=True)] * 3, "unavailable", "unreachable"),
+        ([replace(CURRENT, works=False, blamed=(0, 1, 2))] * 3, "unavailable", "healing"),
+    ],
+)
+def test_a_volume_is_protected_only_by_three_current_replicas(
+    states: list[State], word: str, last: str
+) -> None:
+    [view] = state.views(SPEC, by_node(*states))
+    assert (view.state, view.replicas["node2"]) == (word, last)
+
+
+def test_current_replicas_need_no_step() -> None:
+    assert steps(CURRENT, CURRENT, CURRENT) == []
+
+
+def test_no_replica_is_formatted_while_a_node_that_may_have_the_files_is_silent() -> None:
+    assert [step.action for step in steps(State(), State())] == ["wait until its nodes reach the volumes"]
+
+
+def test_a_single_surviving_replica_is_copied_only_with_consent() -> None:
+    first, *_ = steps(State(is_formatted=True, has_data=True), State(), State())
+    assert (first.subject, first.consent) == ("node0", "yes")
+
+
+def test_a_lost_volume_returns_from_its_archive_or_its_backups_and_empty_only_with_consent() -> None:
+    blank = [State()] * 3
+    assert steps(*blank, archived=("media",))[-1].action == "restore its files"
+    assert "restore its last backup" in steps(*blank, volume=replace(MEDIA, backup="/srv/b"))[-2].action
+    assert steps(*blank)[-1].consent == "delete_data"
+    assert steps(*blank, volume=replace(MEDIA, created=False))[-1] == Step("volume media", "create it")
+
+
+def test_a_restore_takes_no_backup_of_an_earlier_restore_unless_it_is_asked_to() -> None:
+    tags = {100: [], 200: [], 300: [backups.BEFORE_RESTORE]}
+    listed = backups.parse(
+        [{"id": str(time), "time": time, "cluster": "c", "tags": tags[time]} for time in tags]
+    )
+
+    def chosen(seconds: int | None) -> str:
+        moment = None if seconds is None else datetime.fromisoformat(backups.iso_time(seconds))
+        backup = backups.choose(listed, moment)
+        return backup.id if backup else ""
+
+    assert [chosen(seconds) for seconds in (None, 99, 100, 199, 300)] == ["200", "", "100", "100", "300"]

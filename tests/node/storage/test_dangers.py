@@ -1,0 +1,66 @@
+"""What a node's monitor reports of volumes and Redis."""
+
+from dataclasses import replace
+from datetime import UTC, datetime
+from typing import Any
+
+import pytest
+
+from sirikata_node.redis import health as redis
+from sirikata_node.volumes import backups
+from sirikata_node.volumes import health as volumes
+from sirikata_node.volumes.settings import Repository, Settings
+
+NOW = 1_800_000_000
+HOLDERS = {"a": "node0", "b": "node1", "c": "node2"}
+REPOSITORY = Repository(place="/srv/backups", cluster="demo", variables={})
+SETTINGS = Settings(node="node0", holders=list(HOLDERS.values()), reserve=10, volumes={"media": REPOSITORY})
+WHOLE = volumes.State(is_formatted=True, works=True, connected=[0, 1, 2], disk=100, free=50)
+PRIMARY = redis.State(
+    elected="a", role="primary", behind={"b": 0, "c": 0}, sentinels=list(HOLDERS), limit=100
+)
+
+
+@pytest.mark.parametrize(
+    ("fields", "kinds"),
+    [
+        ({}, []),
+        ({"works": False, "connected": []}, ["mount"]),
+        ({"connected": [0, 1]}, ["replica"]),
+        ({"pending": 9, "stalled": 60}, []),
+        ({"pending": 9, "stalled": 600}, ["healing"]),
+        ({"stalled": 600, "split": ["volumes/media/files/a"]}, ["split-brain"]),
+        ({"free": 9}, ["volume-space"]),
+        ({"volumes": {"media": volumes.VolumeState(backed_up=NOW - 25 * 3600)}}, []),
+        ({"volumes": {"media": volumes.VolumeState(backed_up=NOW - 40 * 3600)}}, ["volume-backup"]),
+        ({"volumes": {"media": volumes.VolumeState(backup_error="no room")}}, ["volume-backup"]),
+    ],
+)
+def test_each_fault_of_volumes_is_one_danger(fields: dict[str, Any], kinds: list[str]) -> None:
+    assert [danger.kind for danger in volumes.dangers(SETTINGS, replace(WHOLE, **fields), NOW)] == kinds
+
+
+@pytest.mark.parametrize(
+    ("fields", "kinds"),
+    [
+        ({}, []),
+        ({"role": "syncing", "elected": ""}, ["redis"]),
+        ({"role": "syncing", "is_down": True}, ["redis"]),
+        ({"behind": {"b": 0}}, ["replica"]),
+        ({"sentinels": ["a", "b"]}, ["replica"]),
+        ({"memory": 95}, ["memory"]),
+        ({"memory": 95, "evicts": True}, []),
+        ({"unsaved": True}, ["persistence"]),
+        ({"promoted": 5}, ["redis-failover"]),
+        ({"promoted": redis.RECENT}, []),
+    ],
+)
+def test_each_fault_of_a_redis_is_one_danger(fields: dict[str, Any], kinds: list[str]) -> None:
+    found = redis.dangers("queue", "node0", HOLDERS, replace(PRIMARY, **fields))
+    assert [danger.kind for danger in found] == kinds
+
+
+def test_a_backup_is_due_once_each_night() -> None:
+    last = datetime(2027, 1, 15, 2, 3, tzinfo=UTC).timestamp()
+    assert not backups.is_due(last, datetime(2027, 1, 16, 1, 59, tzinfo=UTC))
+    assert backups.is_due(last, datetime(2027, 1, 16, 2, 1, tzinfo=UTC))

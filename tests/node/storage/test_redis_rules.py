@@ -1,0 +1,92 @@
+"""Which server of a Redis gets the clients, and which may be promoted."""
+
+import io
+
+import pytest
+
+from sirikata_node.redis import client, record, rules
+from sirikata_node.redis.record import Record
+from sirikata_node.redis.rules import Currency, Opinion
+
+UP = Opinion("a")
+DOWN = Opinion("a", is_down=True)
+FOLLOWING = {
+    "role": "slave",
+    "master_host": "a",
+    "master_link_status": "up",
+    "master_last_io_seconds_ago": "0",
+    "aof_rewrite_in_progress": "0",
+    "aof_rewrite_scheduled": "0",
+}
+CUT_OFF = FOLLOWING | {"master_link_status": "down"}
+
+
+@pytest.mark.parametrize(
+    ("opinions", "elected"),
+    [
+        ([UP], UP),
+        ([UP, UP, Opinion("b")], UP),
+        ([UP, DOWN, None], UP),
+        ([UP, DOWN, DOWN], DOWN),
+        ([UP, None, None], None),
+        ([UP, Opinion("b"), None], None),
+    ],
+)
+def test_only_a_majority_of_all_sentinels_elects(
+    opinions: list[Opinion | None], elected: Opinion | None
+) -> None:
+    assert rules.majority(opinions) == elected
+
+
+def test_a_server_gets_clients_only_if_it_is_a_master_and_elected() -> None:
+    assert rules.leads("a", {"role": "master"}, UP)
+    assert not rules.leads("b", {"role": "master"}, UP)
+    assert not rules.leads("a", {"role": "master"}, None)
+    assert not rules.leads("a", FOLLOWING, UP)
+
+
+def test_a_replica_that_misses_writes_of_a_living_primary_loses_its_eligibility_for_good() -> None:
+    currency = Currency("b")
+    assert currency.review(FOLLOWING, UP, 0)
+    assert currency.review(CUT_OFF, UP, rules.GRACE)
+    assert not currency.review(CUT_OFF, UP, rules.GRACE + 1)
+    assert not currency.review(CUT_OFF, DOWN, rules.GRACE + 2)
+
+
+def test_a_replica_stays_eligible_while_its_primary_is_down() -> None:
+    currency = Currency("b")
+    currency.review(FOLLOWING, UP, 0)
+    assert all(currency.review(CUT_OFF, DOWN, second) for second in range(4, 600))
+
+
+def test_a_restarted_replica_is_eligible_once_it_follows_and_has_saved_the_data() -> None:
+    currency = Currency("b")
+    assert not currency.review(CUT_OFF, DOWN, 0)
+    assert not currency.review(FOLLOWING | {"aof_rewrite_in_progress": "1"}, UP, 1)
+    assert currency.review(FOLLOWING, UP, 2)
+
+
+def test_a_restarted_primary_waits_for_a_successor_and_never_resumes_without_data() -> None:
+    eligible = [{"slave_priority": "100"}, {}]
+    assert not rules.may_resume(eligible, has_data=True, waited=0)
+    assert rules.may_resume(eligible, has_data=True, waited=rules.PATIENCE)
+    assert rules.may_resume([{"slave_priority": "0"}, {}], has_data=True, waited=0)
+    assert not rules.may_resume([{}, {}], has_data=False, waited=rules.PATIENCE)
+
+
+def test_a_sentinel_reads_its_record_again() -> None:
+    known = Record("b", 3, 5)
+    assert record.parse(record.lines(known, "queue", ["a", "b", "c"], 12450)) == known
+    assert record.parse("") is None
+
+
+def test_a_response_is_read_and_an_error_or_the_end_raises() -> None:
+    assert client.read_response(io.BytesIO(b"*4\r\n+OK\r\n:7\r\n$4\r\na\r\nb\r\n$-1\r\n")) == [
+        "OK",
+        7,
+        "a\r\nb",
+        None,
+    ]
+    for stream in (b"-LOADING\r\n", b""):
+        with pytest.raises(client.Unavailable):
+            client.read_response(io.BytesIO(stream))
