@@ -100,7 +100,7 @@ def test_sqlite_keeps_every_committed_row_through_failovers(home: Home, tmp_path
             fault.lift(site.victim(node))
             site.cluster.ok("up")
 
-        site.cluster.ok("service.stop", "rows")
+        site.cluster.ok("service.remove", "rows")
         answers = site.machine("node0").sudo(f"python3 - {MEDIA}/rows.db", CHECK_ROWS.encode())
         integrity, *entries = answers.out.split()
         committed = {entry for entry, _ in site.all_logs("rows")}

@@ -242,7 +242,7 @@ def _delivery_steps(spec: ClusterSpec, goal: Goal, facts: Facts, service: Servic
     is_new = _is_new_release(spec, goal, facts, service)
     is_migrated = (saved.release, saved.migrate) == (service.release, service.migrate)
     migrates = bool(service.migrate) and not is_migrated and (is_new or not service.release)
-    # An interruption can leave a service saved with the version of a value that was not.
+    # After an interruption between the save of a service and that of its secret, the nodes lack the secret.
     delivered_version = "" if service.id in facts.stale else saved.secrets_version
     if service.extends and service.release not in ("", saved.release):
         action = f"share the release of {service.extends}"
