@@ -3,11 +3,13 @@
 import io
 import re
 import sys
+from dataclasses import replace
 
 import pytest
 
 from fabfile.core.pacemaker.views import ServiceView
-from fabfile.tasks.show import output, services
+from fabfile.tasks.show import clusters, output, services
+from tests.flows.test_status import WHOLE
 
 WEB = ServiceView(
     id="web",
@@ -40,3 +42,10 @@ def test_a_wide_terminal_has_the_command_in_the_row_of_its_service() -> None:
 
 def test_at_80_columns_neither_the_address_nor_the_command_is_folded() -> None:
     assert rows_at(80) == [["web", "running", WEB.node, WEB.address], [""], [f"web: {WEB.command}"]]
+
+
+def test_the_summary_of_up_fits_80_columns_in_a_log(capsys: pytest.CaptureFixture[str]) -> None:
+    clusters.brought_up(replace(WHOLE, services=[WEB]))
+    printed = capsys.readouterr().out
+    assert f"curl -k {WEB.address}" in printed
+    assert max(map(len, printed.splitlines())) <= 80

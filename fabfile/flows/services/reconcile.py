@@ -90,6 +90,10 @@ def execute(session: Session, steps: Sequence[Step]) -> Result:
     changed stay, whether they run or not: see require_running().
     """
     before = copy(session)
+    first = [step.service for step in of_kind(steps, Stage) if not session.spec.service(step.subject)]
+    for line in advice.of_files(first):
+        session.report.note(line)
+
     with _giving_up_on_error(session, steps):
         if any(_needs_latest_programs(step.service) for step in of_kind(steps, Save)):
             programs.install_programs(session)

@@ -127,7 +127,7 @@ def status(found: "Status", *, as_json: bool = False, verdict: bool = False) -> 
 
 def brought_up(found: "Status") -> None:
     """The status after `up`, the URL of each service with a domain, and the next command."""
-    status(found)
+    present(*status_parts(found, is_brief=True))
     named = [service for service in found.services if service.address.startswith("https://")]
     if named:
         line("")
@@ -138,14 +138,15 @@ def brought_up(found: "Status") -> None:
         elif entrances := [node.public_address or node.address for node in found.nodes]:
             name = service.address.split("/")[2]
             line(f"  let DNS lead {name} to {', '.join(entrances)}")
-            line(f"  until then: curl -k --resolve {name}:443:{bracketed(entrances[0])} {service.address}")
+            line(f"  until then: curl -k {service.address} \\")
+            line(f"    --resolve {name}:443:{bracketed(entrances[0])}")
     if found.services:
         streams.err(f"To watch it: fab cluster.dashboard {found.name}")
     else:
         streams.err(f"To run a service: fab service.add {found.name} ID COMMAND")
 
 
-def status_parts(found: "Status") -> "list[RenderableType]":
+def status_parts(found: "Status", *, is_brief: bool = False) -> "list[RenderableType]":
     """A cluster's status as lines and tables."""
     parts: list[RenderableType] = [
         f"{found.name}: {_summary(found)}",
@@ -156,7 +157,7 @@ def status_parts(found: "Status") -> "list[RenderableType]":
         ),
     ]
     if found.services:
-        parts += ["", listed(found.services)]
+        parts += ["", listed(found.services, is_brief=is_brief)]
     if jobs := [f"{view.id}: {view.runs}" for view in found.services if view.runs]:
         parts += ["", *jobs]
     if found.volumes:

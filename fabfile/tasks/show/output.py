@@ -75,11 +75,11 @@ def table(
     return drawn
 
 
-def fits(part: "RenderableType") -> bool:
-    """Whether a table is narrow enough for stdout without folding a cell."""
+def fits(part: "RenderableType", columns: int = _UNLIMITED) -> bool:
+    """Whether a table is narrow enough for stdout, and for that many columns, without folding a cell."""
     drawn = console()
     unlimited = drawn.options.update_width(_UNLIMITED)
-    return drawn.measure(part, options=unlimited).maximum <= drawn.width
+    return drawn.measure(part, options=unlimited).maximum <= min(drawn.width, columns)
 
 
 def present(*parts: "RenderableType") -> None:

@@ -19,7 +19,8 @@ def added(found: "DatabaseView", passwords: Mapping[str, str]) -> None:
     _warnings(found)
     place, first = f"{bracketed(found.address)}:{found.port}", next(iter(found.databases), "postgres")
     if not passwords:
-        line(f"To connect: postgresql://ROLE@{place}/{first}")
+        # Each database has a role of its name.
+        line(f"To connect: postgresql://{first}@{place}/{first}")
         return
     line("To connect, with a password that is shown only now:")
     for role, password in passwords.items():

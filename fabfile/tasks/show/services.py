@@ -19,15 +19,22 @@ if TYPE_CHECKING:
     from ...core.services.logs import LogLine
     from ...flows.services.deploy import Deployed, ReleaseView
 
+_LOG_COLUMNS = 80
 
-def listed(found: "Sequence[ServiceView]") -> "RenderableType":
-    """A table of services.  If it is wider than the terminal, their commands stand below it."""
+
+def listed(found: "Sequence[ServiceView]", *, is_brief: bool = False) -> "RenderableType":
+    """A table of services.  If it is wider than the terminal, their commands stand below it.
+
+    `is_brief`: they are left out instead, also where the table would be too wide for a log.
+    """
     from rich.console import Group
 
     columns = ("service", "state", "node")
     rows = [(view.id, view.condition, view.node or "-") for view in found]
     addresses = {"address": [view.address for view in found]}
     whole = table(columns, rows, addresses | {"command": [view.command for view in found]})
+    if is_brief:
+        return whole if fits(whole, _LOG_COLUMNS) else table(columns, rows, addresses)
     if fits(whole):
         return whole
 

@@ -26,15 +26,12 @@ def volumes(views: "Sequence[VolumeView]") -> "RenderableType":
 def redis(views: "Sequence[RedisView]") -> "RenderableType":
     rows = []
     for view in views:
-        replicas = []
-        for node, role in view.roles.items():
-            if role == "replica":
-                replicas.append(f"{node} (lag {_size(view.lag.get(node))})" if view.lag.get(node) else node)
-            elif role != "primary":
-                replicas.append(f"{node} ({role})")
+        others = {node: role for node, role in view.roles.items() if role != "primary"}
+        replicas = [node if role == "replica" else f"{node} ({role})" for node, role in others.items()]
+        lag = _size(max(view.lag.values())) if view.lag else ""
         memory = "" if view.memory is None else f"{view.memory >> 20} of {(view.limit or 0) >> 20} MiB"
-        rows.append((view.id, view.state, view.primary, " ".join(replicas), memory))
-    return table(("redis", "state", "primary", "replicas", "memory"), rows)
+        rows.append((view.id, view.state, view.primary, " ".join(replicas), lag, memory))
+    return table(("redis", "state", "primary", "replicas", "lag", "memory"), rows)
 
 
 def backups(listed: "Sequence[VolumeBackup]", *, as_json: bool = False) -> None:
