@@ -22,11 +22,9 @@ BEGIN, END = "<!-- options: written by `python -m docs.reference` -->\n", "<!-- 
 HEAD = """\
 # Reference
 
-All tasks and their options. `fab --help TASK` shows the same in a terminal. Arguments in capitals are
-required, in this order. Options with `…` can be repeated.
-
-This page is generated from the code by `python -m docs.reference`. To change a text, change the help of its
-task.
+All tasks and their options, as `fab --help TASK` shows them. Arguments in capitals are required, in this
+order; `NAME` is the cluster's name. Options with `…` can be repeated. `python -m docs.reference` writes this
+page from the help of the tasks.
 """
 KEYWORDS_HEAD = '''\
 """Keywords for type checkers and editors.  Generated from Specification by `python -m docs.reference`."""
@@ -136,10 +134,11 @@ def reference() -> str:
             elif argument.kind is not bool:
                 spelled += "=…" if argument.kind is list else "="
             meaning = argument.help.replace("|", "\\|").replace("<", "&lt;").replace("*", "\\*")
-            rows.append(f"| `{spelled}` | {meaning} |\n")
+            if (spelled, meaning) != ("NAME", "the cluster's name"):
+                rows.append(f"| `{spelled}` | {meaning} |\n")
         summary, _, more = (inspect.getdoc(ns[name]) or "").partition("\n")
         about = "\n".join([summary, *more.strip().splitlines()])
-        text += f"\n### {name}\n\n`{' '.join(words)}`\n\n{about}\n"
+        text += f"\n### {name}\n\n`{' '.join(words)}`: {about}\n"
         if rows:
             text += "\n| option | meaning |\n|---|---|\n" + "".join(rows)
     return text

@@ -97,7 +97,8 @@ def test_a_cluster_changes_its_size_as_the_page_shows(home: Home, shop: Cluster)
     def state() -> str:
         return shop.machine(2).said("systemctl show -P InvocationID corosync pacemaker sirikata-service-web")
 
-    (make, made), *changes, (replace, replaced) = typed((DOCS / "scaling.md").read_text())
+    examples = [example for example in typed((DOCS / "nodes.md").read_text()) if " shop " in example[0]]
+    (make, made), *changes, (replace, replaced) = examples
     assert shape(type_in(home, make).out) == shape(made)
     before = state()
     for command, shown in changes:

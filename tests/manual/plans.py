@@ -89,7 +89,7 @@ OPERATIONS_PAGES = (
     Plan("fencing", undo="fab cluster.status demo --wait=300"),
     Plan("local-network", undo="true"),
     Plan("cli", undo="true"),
-    Plan("cluster-file", undo="true"),
+    Plan("cluster-file", undo=_REMOVE_SERVICES),
     Plan("teams", values={"cluster.adopt demo": f"cluster.adopt demo --id={_DEMO_ID}"}, undo="true"),
     Plan(
         "monitoring",
@@ -118,7 +118,7 @@ SERVICES_PAGES = (
     Plan("sirikata", before={"BUILD": _BUILD_STAND_IN}, undo=_REMOVE_SERVICES),
     Plan("https", undo="true"),
     Plan("jobs", skipped={"./shop": "it names the reader's own application"}, undo="true"),
-    Plan("nodes"),
+    Plan("nodes", skipped={" shop ": "tests/integration/test_lifecycle.py types it"}),
     Plan("software", undo=_REMOVE_SERVICES),
     Plan(
         "deploy",
@@ -133,7 +133,6 @@ SERVICES_PAGES = (
     ),
 )
 DATABASES_PAGES = (
-    Plan("postgresql-settings", undo=f"{_REMOVE_SERVICES} && {_REMOVE_DATABASE}"),
     Plan("postgresql", undo="true"),
     Plan("backups"),
 )
@@ -186,7 +185,7 @@ EC2_PAGES = (
 PLANS = (*OPERATIONS_PAGES, *SERVICES_PAGES, *DATABASES_PAGES, *STORAGE_PAGES, *HOSTS_PAGES, *EC2_PAGES)
 
 # Pages whose `console` blocks other tests type, which also look at the machines in between.
-TYPED_ELSEWHERE = {"tour": "tests/integration/test_tour.py", "scaling": "tests/integration/test_lifecycle.py"}
+TYPED_ELSEWHERE = {"tour": "tests/integration/test_tour.py"}
 
 # Pages of which no example runs here, each with the reason.
 SKIPPED_PAGES = {
