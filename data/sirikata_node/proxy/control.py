@@ -4,6 +4,7 @@ After a reload, former workers go on serving the connections that they have.  So
 """
 
 import os
+import re
 import socket
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -13,6 +14,8 @@ from .. import locks
 from . import layout
 
 TIMEOUT = 3  # seconds
+# The states of a session's connection to its server before SC_ST_EST: HAProxy's stconn-t.h.
+_CONNECTING = re.compile(r" scb=\[[0-7],")
 
 
 class Server(NamedTuple):
@@ -92,14 +95,20 @@ def servers(worker: str) -> list[Server]:
 
 
 def close_sessions(worker: str, server: Server) -> None:
-    """End the requests and the connections that a worker has with a server."""
-    response = send(f"@!{worker} shutdown sessions server {server.path}") or ""
-    if not response.strip():
-        return
-    # A former worker refuses all commands about servers: "Proxy is disabled".
-    for line in (send(f"@!{worker} show sess") or "").splitlines():
-        if f" be={server.backend} srv={server.name} " in line:
-            send(f"@!{worker} shutdown session {line.partition(':')[0]}")
+    """End the requests and the connections that a worker has with a server.
+
+    Those that are still connecting are left to their timeout: HAProxy 3.0 would never close their clients.
+    """
+    listing = (send(f"@!{worker} show sess") or "").splitlines()
+    sessions = [line for line in listing if f" be={server.backend} srv={server.name} " in line]
+    connected = [line.partition(":")[0] for line in sessions if not _CONNECTING.search(line)]
+    if server.is_down and len(connected) == len(sessions):
+        refusal = send(f"@!{worker} shutdown sessions server {server.path}") or ""
+        # A former worker refuses all commands about servers: "Proxy is disabled".
+        if not refusal.strip():
+            return
+    for session in connected:
+        send(f"@!{worker} shutdown session {session}")
 
 
 def responds() -> bool:

@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from fabfile.core.spec.database import Database
-from sirikata_node.proxy import copies, watch
+from sirikata_node.proxy import control, copies, watch
 from sirikata_node.proxy.control import Server
 from tests.builders import spec
 
@@ -98,6 +98,21 @@ def test_a_stalled_primary_keeps_its_connections_until_it_has_a_successor(
         until(lambda: near.passing(BACKEND) == {"node0"})
         look(near)
         assert not session.is_open()
+
+
+def test_a_client_whose_connection_to_a_lost_primary_has_just_begun_is_not_left_waiting(
+    session: Session,
+) -> None:
+    near, far = session.proxies
+    with far.frozen(), socket.create_connection(session.client.getpeername(), timeout=20) as late:
+        late.sendall(b"hello")
+        with near.here():
+            [worker] = control.workers()
+            until(lambda: any(server.sessions == 2 for server in control.servers(worker)))
+            control.close_sessions(worker, Server(BACKEND, "node1", 2, False, "L4TOUT"))
+        assert not session.is_open()
+        with suppress(ConnectionResetError):
+            assert late.recv(1) == b""
 
 
 def test_a_stalled_node_gets_no_new_request_and_finishes_those_that_it_has(shop: Shop) -> None:
