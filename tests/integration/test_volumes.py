@@ -1,6 +1,7 @@
 """A volume on a cluster without fencing: who sees it, and what faults and backups do to its files."""
 
 import json
+import re
 import time
 import uuid
 from collections.abc import Iterator
@@ -8,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from ..pages import DOCS
 from .lab import FAB, Home, eventually, type_in
 from .prometheus import fetch
 from .stores import BRICK, FAULTS, MEDIA, Stores, stores
@@ -189,7 +191,9 @@ def test_a_split_brain_is_named_and_the_pages_remedy_ends_it(site: Stores) -> No
     assert "the replicas disagree about media:/split (split brain)" in problems(site)
     assert site.cluster.fab("cluster.status", "--check").exit == 1
 
-    site.machine("node0").said(f"setfattr -n replica.split-brain-heal-finalize -v replica-0 {MEDIA}/split")
+    [remedy] = re.findall("`sudo (setfattr .*)`", (DOCS / "volumes.md").read_text())
+    for node in site.nodes:
+        site.machine(node).said(remedy.replace("VOLUME", "media").replace("PATH", "split"))
     site.await_whole()
     assert site.run("files", "cat media/split").out == "one\n"
 

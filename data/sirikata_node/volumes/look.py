@@ -43,7 +43,6 @@ def state(known: Settings, max_age: float) -> State:
         return found
 
     can_heal = not set(found.blamed).isdisjoint(found.connected)
-    paths = filter(None, map(brick.path_of, pending[:_SAMPLE])) if can_heal else ()
     volumes = {}
     try:
         for name, repository in known["volumes"].items():
@@ -55,9 +54,15 @@ def state(known: Settings, max_age: float) -> State:
     return replace(
         found,
         stalled=_stalled(pending if can_heal else []),
-        split=[path for path in paths if mount.is_split(path)],
+        split=_split(pending) if len(found.connected) == count else [],
         volumes=volumes,
     )
+
+
+def _split(pending: list[str]) -> list[str]:
+    """The paths of some files in a split brain.  The healer merges folders by itself."""
+    paths = filter(None, map(brick.path_of, pending[:_SAMPLE]))
+    return [path for path in paths if not os.path.isdir(f"{layout.BRICK}/{path}") and mount.is_split(path)]
 
 
 def _exists(name: str) -> bool:

@@ -1,8 +1,8 @@
 """This node's mount of all volumes."""
 
+import errno
 import os
 import time
-from contextlib import suppress
 
 from .. import files
 from ..commands import run
@@ -51,7 +51,11 @@ def connected(count: int) -> list[int]:
 
 
 def is_split(path: str) -> bool:
-    """Whether each replica of a file blames another one, so that none is known to be right."""
-    with suppress(OSError):
-        return b"split-brain:yes" in os.getxattr(f"{MOUNT}/{path}", "replica.split-brain-status")
+    """Whether each replica of a file is blamed by another one.  The mount must reach all replicas."""
+    try:
+        os.lstat(f"{MOUNT}/{path}")
+    except OSError as error:
+        return error.errno in (errno.ENOTCONN, errno.EIO) and os.path.isdir(
+            os.path.dirname(f"{MOUNT}/{path}")
+        )
     return False

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
+from ...core.printable import plural
 from .output import document, present, table
 
 if TYPE_CHECKING:
@@ -16,7 +17,9 @@ if TYPE_CHECKING:
 def volumes(views: "Sequence[VolumeView]") -> "RenderableType":
     rows = []
     for view in views:
-        state = f"{view.state}, {view.healing} files behind" if view.healing else view.state
+        # Files that are being written are in the index, too.
+        is_behind = view.healing and view.state != "protected"
+        state = f"{view.state}, {plural(view.healing, 'file')} behind" if is_behind else view.state
         replicas = [node if word == "current" else f"{node} ({word})" for node, word in view.replicas.items()]
         rows.append((view.name, state, _size(view.size), _size(view.free), " ".join(replicas)))
     backed_up = [view.backed_up[:16] or ("none yet" if view.backup else "") for view in views]
