@@ -110,18 +110,18 @@ def test_the_node_exporter_has_the_size_and_the_replicas(site: Stores) -> None:
     eventually(lambda: all(line in fetch(url) for line in wanted), within=30, what="the metrics are there")
 
 
-@pytest.mark.parametrize(("fault", "node"), list(zip(FAULTS, ("node0", "node1", "node2"), strict=True)))
-def test_a_lost_node_costs_no_file_and_serves_no_stale_one(site: Stores, fault: str, node: str) -> None:
+@pytest.mark.parametrize(("fault", "lost"), list(zip(FAULTS, ("node0", "node1", "node2"), strict=True)))
+def test_a_lost_node_costs_no_file_and_serves_no_stale_one(site: Stores, fault: str, lost: str) -> None:
     site.await_whole()
     began = time.time()
-    assert FAULTS[fault].make(site.victim(node))
-    site.await_writes(site.others(node))
-    print(f"{fault}: writes paused for {site.pause('files', site.others(node), began):.1f} s")
+    assert FAULTS[fault].make(site.victim(lost))
+    site.await_writes(site.others(lost))
+    print(f"{fault}: writes paused for {site.pause('files', site.others(lost), began):.1f} s")
     if fault == "cable pulled":
-        eventually(lambda: site.machine(node).sudo(f"ls {MEDIA}").exit, within=10, what="it gets errors")
-    assert f"the volumes lack their replica on {node}" in problems(site)
+        eventually(lambda: site.machine(lost).sudo(f"ls {MEDIA}").exit, within=10, what="it gets errors")
+    assert f"the volumes lack their replica on {lost}" in problems(site)
 
-    FAULTS[fault].lift(site.victim(node))
+    FAULTS[fault].lift(site.victim(lost))
     site.require_all_files()
     site.require_no_stale_read()
 
