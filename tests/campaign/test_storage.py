@@ -51,6 +51,8 @@ def play(site: Stores, primary: str, generator: random.Random) -> str:
             site.await_writes(site.others(node))
             pauses = [f"{name} {site.pause(name, site.others(node), began):.1f} s" for name in site.log_names]
         time.sleep(generator.uniform(0, LATEST) if node == first else generator.uniform(LATEST, 3 * LATEST))
+        if kind.name == "machine frozen":
+            moments.append(time.time())  # it may take itself for the primary when it wakes
         kind.lift(site.victim(node))
         time.sleep(generator.uniform(0, LATEST) if len(victims) > 1 else 0)
 

@@ -80,10 +80,11 @@ def test_a_lost_primary_is_replaced_and_only_its_last_writes_are_lost(site: Stor
         lambda: failover in site.cluster.ok("cluster.timeline").out, within=30, what="an alert is raised"
     )
 
+    moments = [began, time.time()] if fault == "machine frozen" else [began]
     FAULTS[fault].lift(site.victim(former))
     assert site.primary() != former
-    lost = site.require_keys_outside_window(began - 10, began)
-    print(f"{fault}: writes paused for {pause:.1f} s; lost, by seconds after the fault: {lost}")
+    lost = site.require_keys_outside_window(began - 3, *moments)
+    print(f"{fault}: writes paused for {pause:.1f} s; {len(lost)} lost, until {max(lost, default=0):.1f} s")
 
 
 @pytest.mark.parametrize("damage", ["truncate -s 0 appendonlydir/*.aof", "rm -r appendonlydir"])
@@ -95,7 +96,7 @@ def test_a_primary_that_restarts_at_once_with_less_data_replaces_nothing(site: S
     )
     site.await_writes(site.nodes)
     assert site.primary() != former
-    site.require_keys_outside_window(began - 10, began)
+    site.require_keys_outside_window(began - 3, began)
 
 
 def test_a_restarted_replica_with_old_data_is_not_promoted(site: Stores) -> None:
