@@ -29,20 +29,26 @@ def refusal(text: str) -> str:
 def configure(redis_id: str, wanted: Mapping[str, Sequence[Any]]) -> None:
     """Write the files.  Programs that run keep their settings."""
     actions.install(wanted, owner=USER)
+    must("systemctl", "daemon-reload")
+
+
+def _make_home(redis_id: str) -> None:
+    """It may have been lost with a disk, while the configuration has stayed."""
     os.makedirs(ROOT, exist_ok=True)
     must("install", "-d", "-m", "700", "-o", USER, "-g", USER, "--", f"{ROOT}/{redis_id}")
-    must("systemctl", "daemon-reload")
 
 
 def name_primary(redis_id: str, primary: str, epoch: int, current_epoch: int) -> None:
     """Give the Sentinel, which does not run, its record."""
     own = Member.load(redis_id)
+    _make_home(redis_id)
     text = record.lines(Record(primary, epoch, current_epoch), own.id, own.hosts, own.port)
     actions.install({own.sentinel_file: (text, 0o600)}, owner=USER)
 
 
 def clear_incoming(redis_id: str) -> str:
     """An empty folder, in which a snapshot is to be put as files/dump.rdb."""
+    _make_home(redis_id)
     folder = f"{ROOT}/{redis_id}.transfer"
     remove_folder(folder)
     os.mkdir(folder, 0o700)
@@ -52,6 +58,7 @@ def clear_incoming(redis_id: str) -> str:
 def seed(redis_id: str, *, is_empty: bool) -> None:
     """Give the server, which does not run, its first data: none, or the incoming snapshot."""
     own = Member.load(redis_id)
+    _make_home(redis_id)
     folder = os.path.dirname(own.manifest)
     remove_folder(folder)
     os.mkdir(folder, 0o700)
