@@ -42,7 +42,8 @@ def state(known: Settings, max_age: float) -> State:
     if not works:
         return found
 
-    can_heal = not set(found.blamed).isdisjoint(found.connected)
+    # GlusterFS heals only while it reaches all replicas.
+    can_heal = bool(found.blamed) and len(found.connected) == count
     volumes = {}
     try:
         for name, repository in known["volumes"].items():
@@ -54,7 +55,7 @@ def state(known: Settings, max_age: float) -> State:
     return replace(
         found,
         stalled=_stalled(pending if can_heal else []),
-        split=_split(pending) if len(found.connected) == count else [],
+        split=_split(pending) if can_heal else [],
         volumes=volumes,
     )
 

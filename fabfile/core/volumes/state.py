@@ -124,7 +124,7 @@ def views(spec: ClusterSpec, states: States) -> list[VolumeView]:
         own = (existing or {}).get(volume.name)
         view = VolumeView(
             name=volume.name,
-            state="unavailable" if existing is None else _protection(replicas) if own else "missing",
+            state="unavailable" if existing is None else protection(replicas) if own else "missing",
             size=own.size if own else None,
             free=min((state.free for state in states.values() if state.is_formatted), default=None),
             replicas=replicas,
@@ -136,7 +136,8 @@ def views(spec: ClusterSpec, states: States) -> list[VolumeView]:
     return found
 
 
-def _protection(replicas: Mapping[str, str]) -> str:
+def protection(replicas: Mapping[str, str]) -> str:
+    """The state of the volumes with those states of replicas.  GlusterFS heals only while all of them run."""
     if len(replicas) == 1:
         return "unprotected"
     if set(replicas.values()) == {"current"}:

@@ -1,7 +1,7 @@
 """The replicas and mounts of the volumes: configure the nodes, fill empty replicas, wait for healing."""
 
 import time
-from collections.abc import Callable, Collection, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 
 from ...core.errors import ClusterError
 from ...core.postgresql import answers
@@ -79,21 +79,16 @@ def fill(session: Session, empty: Sequence[str]) -> None:
         return
 
     formatted = [name for name in spec.holder_names if name not in empty]
-    # One at a time: two replicas that lack files would be a majority.
-    for name in empty:
-        with session.report.step(f"copy the volumes to {name}"):
-            if len(formatted) > 1:
-                _require_current(session, formatted)
-            _announce(session, formatted, name)
-            VOLUMES.call(session, name, "format_replica", volume_id=files.volume_id(spec))
-            formatted.append(name)
-            await_connections(session, formatted)
+    with session.report.step(f"start the replicas of the volumes on {listed(empty)}"):
+        _announce(session, formatted, empty)
+        VOLUMES.call_on(session, empty, "format_replica", volume_id=files.volume_id(spec))
+        await_connections(session, spec.holder_names)
     wait(session)
 
 
-def _announce(session: Session, formatted: Sequence[str], empty: str) -> None:
-    """Let each replica know that a new one lacks everything."""
-    replicas = [session.spec.holder_names.index(empty)]
+def _announce(session: Session, formatted: Sequence[str], empty: Sequence[str]) -> None:
+    """Let each replica know that the new ones lack everything."""
+    replicas = [session.spec.holder_names.index(name) for name in empty]
 
     def is_known() -> bool:
         VOLUMES.call(session, formatted[0], "announce_empty", replicas=replicas)
@@ -128,20 +123,8 @@ def _unreachable(session: Session, holders: Collection[str]) -> ClusterError:
     )
 
 
-def _require_current(session: Session, holders: Collection[str]) -> None:
-    if not _await_healing(session, lambda replicas: all(replicas[name] == "current" for name in holders)):
-        name = session.spec.name
-        raise ClusterError(
-            f"the volumes do not heal. To see why: fab cluster.status {name}; then: fab up {name}"
-        )
-
-
 def wait(session: Session) -> None:
-    """Wait until the replicas that run are current; warns if healing makes no progress."""
-
-    def is_settled(replicas: Mapping[str, str]) -> bool:
-        return "healing" not in replicas.values()
-
+    """Wait while the replicas heal; warns if that makes no progress."""
     if not session.spec.volumes:
         return
     replicas = state.replica_states(session.spec, facts.states(session))
@@ -150,7 +133,7 @@ def wait(session: Session) -> None:
     with session.report.step("wait for the healing of the volumes"):
         # Clients try a replica every three seconds.
         session.wait_until(lambda: _are_reached(session), timeout=_CONNECT_TIMEOUT, poll=0.5, longest=2)
-        if not _await_healing(session, is_settled):
+        if not _await_healing(session):
             session.report.warn(f"the volumes do not heal: fab cluster.status {session.spec.name}")
 
 
@@ -160,8 +143,8 @@ def _are_reached(session: Session) -> bool:
     return "unreachable" not in replicas.values() and all(found.connected for found in states.values())
 
 
-def _await_healing(session: Session, is_done: Callable[[Mapping[str, str]], bool]) -> bool:
-    """Wait until the states of the replicas satisfy a condition, or nothing changes for long."""
+def _await_healing(session: Session) -> bool:
+    """Wait until healing has ended, or cannot go on since a replica is missing.  False: it is stuck."""
     last_pending = -1
     deadline = 0.0
     done = False
@@ -169,7 +152,7 @@ def _await_healing(session: Session, is_done: Callable[[Mapping[str, str]], bool
     def has_ended() -> bool:
         nonlocal last_pending, deadline, done
         states = facts.states(session)
-        done = is_done(state.replica_states(session.spec, states))
+        done = state.protection(state.replica_states(session.spec, states)) != "healing"
         pending = sum(found.pending for found in states.values())
         if pending != last_pending:
             last_pending = pending
