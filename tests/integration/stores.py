@@ -26,7 +26,7 @@ WINDOW = (2, 3)
 
 _LOGS = "/var/lib/sirikata-cluster/work"
 _LEDGERS = {"source": "./ledgers", "user": "shop", "copies": "all"}
-FILES = {**_LEDGERS, "command": "/usr/bin/python3 files.py media WORKDIR", "volumes": ["media:./media"]}
+FILES = {**_LEDGERS, "command": "/usr/bin/python3 files.py NODE media WORKDIR", "volumes": ["media:./media"]}
 KEYS = {**_LEDGERS, "command": "/usr/bin/python3 keys.py WORKDIR", "redis": "queue"}
 
 

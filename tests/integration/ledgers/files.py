@@ -1,4 +1,4 @@
-"""files.py FOLDER LOGS: writes files to a shared folder, reads the other nodes' counters, and logs both.
+"""files.py NODE FOLDER LOGS: writes files to a shared folder, reads all nodes' counters, and logs both.
 
 LOGS/files  NAME SHA256 TIME, after fsync
 LOGS/counts TIME COUNT: this node's counter had that value, after fsync
@@ -7,14 +7,13 @@ LOGS/reads  TIME NODE COUNT: a read that began then has seen that value
 
 import hashlib
 import os
-import socket
 import sys
 import time
 from contextlib import suppress
 from pathlib import Path
 
-folder, logs = map(Path, sys.argv[1:])
-node = socket.gethostname()
+node = sys.argv[1]
+folder, logs = map(Path, sys.argv[2:])
 
 
 def log(name: str, line: str) -> None:
