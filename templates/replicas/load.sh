@@ -1,3 +1,3 @@
 # shellcheck shell=sh
 # Unpacks the compressed tar on standard input into $folder.
-tar -C "$folder" --numeric-owner -xzf -
+tar_there -xzf -

@@ -1,3 +1,3 @@
 # shellcheck shell=sh
 # Prints the folder `files` of $folder as a compressed tar.
-tar -C "$folder" --numeric-owner -I 'gzip -1' -cf - files
+tar_there -I 'gzip -1' -cf - files

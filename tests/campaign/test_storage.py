@@ -71,7 +71,7 @@ def test_no_fault_loses_a_synced_file_or_an_older_write_to_redis(
     home: Home, suite: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     with (
-        stores(home, tmp_path, volume=True, redis=True, suite=suite, fencing=False) as site,
+        stores(home, tmp_path, volume=True, redis=True, rounds=2, suite=suite, fencing=False) as site,
         capsys.disabled(),
     ):
         for number in range(1, ROUNDS + 1):

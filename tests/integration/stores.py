@@ -88,7 +88,8 @@ class Stores:
 
     @property
     def log_names(self) -> list[str]:
-        return [name for name in ("files", "keys") if name in self.document["services"]]
+        logs = {"files": "counts", "keys": "keys"}
+        return [name for service, name in logs.items() if service in self.document["services"]]
 
     def await_writes(self, nodes: Sequence[str]) -> None:
         """Wait until the services of those nodes have written again."""
@@ -142,11 +143,11 @@ class Stores:
     def require_no_stale_read(self) -> int:
         """Assert that each read has seen the last acknowledged write.  Returns the number of reads."""
         counts = {node: self.log(node, "counts") for node in self.nodes}
-        times = {node: [float(moment) for moment, _ in rows] for node, rows in counts.items()}
+        times = {node: [float(moment) for _, moment in rows] for node, rows in counts.items()}
         reads = [(reader, *row) for reader in self.nodes for row in self.log(reader, "reads")]
         for reader, began, writer, seen in reads:
             if earlier := bisect_left(times.get(writer, []), float(began)):
-                latest = counts[writer][earlier - 1][1]
+                latest = counts[writer][earlier - 1][0]
                 assert int(seen) >= int(latest), (
                     f"{reader} has read {seen} of {writer} at {began}, not {latest}"
                 )
@@ -179,8 +180,10 @@ class Stores:
         return self.machine(node).sudo(f"{client} {shlex.join(words)}")
 
 
-def described(home: Home, folder: Path, *, volume: bool = False, redis: bool = False, **keys: Any) -> Stores:
-    """The file of such a cluster, with more `keys`."""
+def described(
+    home: Home, folder: Path, *, volume: bool = False, redis: bool = False, rounds: int = 20, **keys: Any
+) -> Stores:
+    """The file of such a cluster, with more `keys`.  Each node makes a new file in that many `rounds`."""
     shutil.copytree(Path(__file__).with_name("ledgers"), folder / "ledgers")
     name = f"stores-{os.getpid()}"
     document: dict[str, Any] = {
@@ -191,7 +194,7 @@ def described(home: Home, folder: Path, *, volume: bool = False, redis: bool = F
     }
     if volume:
         document["volumes"] = {"media": {}}
-        document["services"]["files"] = dict(FILES)
+        document["services"]["files"] = {**FILES, "env": {"ROUNDS": rounds}}
     if redis:
         document["services"] |= {"queue": {"redis": {}}, "keys": dict(KEYS)}
     return Stores(Cluster(home, name), folder, document | keys)

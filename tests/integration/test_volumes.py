@@ -116,7 +116,7 @@ def test_a_lost_node_costs_no_file_and_serves_no_stale_one(site: Stores, fault: 
     began = time.time()
     assert FAULTS[fault].make(site.victim(lost))
     site.await_writes(site.others(lost))
-    print(f"{fault}: writes paused for {site.pause('files', site.others(lost), began):.1f} s")
+    print(f"{fault}: writes paused for {site.pause('counts', site.others(lost), began):.1f} s")
     if fault == "cable pulled":
         eventually(lambda: site.machine(lost).sudo(f"ls {MEDIA}").exit, within=10, what="it gets errors")
     assert f"the volumes lack their replica on {lost}" in problems(site)

@@ -135,7 +135,7 @@ def commit(volume: str, user: str, path: str = "") -> None:
     incoming = f"{_incoming(volume)}/files"
     if user:
         contents.give(incoming, _account(user))
-    must("find", incoming, "-type", "f", "-exec", "sync", "--", "{}", "+")
+    contents.sync(incoming)
 
     path = _topmost_missing(layout.files_of(volume), path)
     target = os.path.normpath(f"{layout.files_of(volume)}/{path}")

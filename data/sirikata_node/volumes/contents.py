@@ -6,7 +6,7 @@ from typing import NamedTuple
 
 from .. import files, locks
 from ..actions import Failure, must
-from . import layout
+from . import bulk, layout
 
 _STARTED = b"started"
 _DONE = b"done"
@@ -48,9 +48,13 @@ def _fill(target: str, source: str, mark: str) -> None:
     # Without hard links: equal files of a release are one.
     must("cp", "-RP", "--preserve=mode,ownership,timestamps", "--", f"{source}/.", target)
     must("chmod", "-R", "u+w", "--", target)
-    # close(2) has only brought the files into the replicas' memory.
-    must("find", target, "-type", "f", "-exec", "sync", "--", "{}", "+")
+    sync(target)
     files.replace(mark, _DONE)
+
+
+def sync(folder: str) -> None:
+    """Bring the files of a folder onto the disks: after close(2), they are only in the replicas' memory."""
+    must(*bulk.command("find", folder, "-type", "f", "-exec", "sync", "--", "{}", "+"))
 
 
 def is_empty(folder: str) -> bool:
@@ -74,4 +78,4 @@ def give(folder: str, account: pwd.struct_passwd) -> None:
     former = os.stat(folder).st_uid
     if former != account.pw_uid:
         new = f"{account.pw_uid}:{account.pw_gid}"
-        must("chown", "-R", "--no-dereference", f"--from={former}", new, "--", folder)
+        must(*bulk.command("chown", "-R", "--no-dereference", f"--from={former}", new, "--", folder))

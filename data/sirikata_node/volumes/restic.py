@@ -8,7 +8,7 @@ from typing import Any, TypedDict
 
 from ..actions import Failure
 from ..commands import Result, run
-from . import layout
+from . import bulk, layout
 from .settings import Repository
 
 # The exit code of a backup that could not read everything.
@@ -66,7 +66,7 @@ def back_up(repository: Repository, volume: str, tag: str = "") -> None:
     _must(repository, "unlock", "--remove-all")
     host = f"--host={repository['cluster']}"
     tags = [f"--tag={tag}"] if tag else []
-    result = _run(repository, "backup", "--quiet", "--json", host, *tags, "files", cwd=layout.home(volume))
+    result = _run(repository, "backup", "--quiet", "--json", host, *tags, "files", folder=layout.home(volume))
     if result.code == _INCOMPLETE:
         _require_whole(repository, result)
     else:
@@ -92,12 +92,19 @@ def _require_whole(repository: Repository, result: Result) -> None:
 def restore(repository: Repository, snapshot: str, folder: str, path: str = "") -> None:
     """Unpack a snapshot, or one path of it, as FOLDER/files.  The written files are verified."""
     only = ["--include=/files/" + re.sub(r"[][*?\\]", r"\\\g<0>", path)] if path else []
-    _must(repository, "--no-lock", "restore", "--quiet", "--verify", f"--target={folder}", *only, snapshot)
+    arguments = ["--no-lock", "restore", "--quiet", "--verify", f"--target={folder}", *only, snapshot]
+    _output(repository, _run(repository, *arguments, folder=folder))
 
 
-def _run(repository: Repository, *arguments: str, cwd: str = "/") -> Result:
-    variables = {"PATH": os.defpath, "RESTIC_CACHE_DIR": f"{layout.ROOT}/cache", **repository["variables"]}
-    return run("nice", "restic", *arguments, cwd=cwd, env=variables)
+def _run(repository: Repository, *arguments: str, folder: str = "") -> Result:
+    """`folder`: the one of a volume in which it works."""
+    variables = {
+        "PATH": f"{os.defpath}:/usr/sbin",
+        "RESTIC_CACHE_DIR": f"{layout.ROOT}/cache",
+        **repository["variables"],
+    }
+    words = ["nice", "restic", *arguments]
+    return run(*(bulk.command(*words, cwd=folder) if folder else words), cwd="/", env=variables)
 
 
 def _must(repository: Repository, *arguments: str) -> str:

@@ -42,7 +42,7 @@ class Archive:
             session.store.save_secret(unfinished, lambda target: target.writelines(pieces))
 
         try:
-            pack = script("replicas/save.sh", folder=folder)
+            pack = script("replicas/tar.sh", "replicas/save.sh", folder=folder)
             session.remote.receive(running_node(session, node), pack, receive, sudo=True)
             received = session.store.secret_path(unfinished)
             if reason := damage(received):
@@ -58,9 +58,8 @@ class Archive:
         if reason := damage(path):
             raise UsageError(f"{path} is damaged ({reason}). Replace it by a good copy")
         send = partial(archive.send, [path], progress=lambda percent: None)
-        session.remote.sudo(
-            running_node(session, node), script("replicas/load.sh", folder=folder), stdin=send
-        )
+        unpack = script("replicas/tar.sh", "replicas/load.sh", folder=folder)
+        session.remote.sudo(running_node(session, node), unpack, stdin=send)
 
     def delete(self, session: Session) -> None:
         session.store.forget_secret(self.path(session).name)

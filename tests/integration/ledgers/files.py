@@ -1,11 +1,14 @@
 """files.py NODE FOLDER LOGS: writes files to a shared folder, reads all nodes' counters, and logs both.
 
+Each round writes its counter, and each one in $ROUNDS a new file.
+
 LOGS/files  NAME SHA256 TIME, after fsync
-LOGS/counts TIME COUNT: this node's counter had that value, after fsync
+LOGS/counts COUNT TIME: this node's counter had that value, after fsync
 LOGS/reads  TIME NODE COUNT: a read that began then has seen that value
 """
 
 import hashlib
+import itertools
 import os
 import sys
 import time
@@ -29,16 +32,17 @@ def write(path: Path, content: bytes) -> None:
         os.fsync(file.fileno())
 
 
-while True:
+for number in itertools.count():
     with suppress(OSError):
-        name = f"{node}-{time.time_ns()}"
-        content = os.urandom(1 + time.time_ns() % 20_000)
-        write(folder / name, content)
-        log("files", f"{name} {hashlib.sha256(content).hexdigest()} {time.time()}")
+        if number % int(os.environ["ROUNDS"]) == 0:
+            name = f"{node}-{time.time_ns()}"
+            content = os.urandom(1 + time.time_ns() % 20_000)
+            write(folder / name, content)
+            log("files", f"{name} {hashlib.sha256(content).hexdigest()} {time.time()}")
 
         count = time.time_ns()
         write(folder / f"counter.{node}", b"%d" % count)
-        log("counts", f"{time.time()} {count}")
+        log("counts", f"{count} {time.time()}")
     for other in ("node0", "node1", "node2"):
         with suppress(OSError):
             began = time.time()
