@@ -9,7 +9,8 @@ from bisect import bisect_left
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
-from itertools import pairwise
+from functools import partial
+from itertools import pairwise, product
 from pathlib import Path
 from typing import Any
 
@@ -95,15 +96,12 @@ class Stores:
         """Wait until the services of those nodes have written again."""
         since = time.time()
 
-        def have_written() -> bool:
-            logs = [f"{_LOGS}/{name}" for name in self.log_names]
-            lasts = [
-                self.machine(node).sudo(f"tail -qn1 {' '.join(logs)}").out.splitlines() for node in nodes
-            ]
-            times = [float(line.split()[-1]) for lines in lasts for line in lines]
-            return len(times) == len(nodes) * len(logs) and min(times) > since + 0.5
+        def has_written(node: str, name: str) -> bool:
+            words = self.machine(node).sudo(f"tail -n1 {_LOGS}/{name}").out.split()
+            return bool(words) and float(words[-1]) > since + 0.5
 
-        eventually(have_written, within=40, what=f"the services on {', '.join(nodes)} write")
+        for node, name in product(nodes, self.log_names):
+            eventually(partial(has_written, node, name), within=24, what=f"{node} writes its {name}")
 
     def pause(self, name: str, nodes: Sequence[str], since: float) -> float:
         """The most seconds between two acknowledgements of a log on one of those nodes."""
