@@ -46,6 +46,7 @@ def play(site: Stores, primary: str, generator: random.Random) -> str:
         kind = generator.choice(KINDS)
         moments.append(time.time())
         assert kind.make(site.victim(node))
+        moments.append(time.time())  # on a busy host, making a fault takes seconds
         story.append(f"{kind.name} on {node}{' (primary)' if node == primary else ''}")
         if node == first:
             site.await_writes(site.others(node))
