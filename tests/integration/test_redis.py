@@ -87,6 +87,20 @@ def test_a_lost_primary_is_replaced_and_only_its_last_writes_are_lost(site: Stor
     print(f"{fault}: writes paused for {pause:.1f} s; {len(lost)} lost, until {max(lost, default=0):.1f} s")
 
 
+def test_a_primary_that_is_lost_just_after_another_node_was_frozen_is_replaced(site: Stores) -> None:
+    former = site.primary()
+    woken = site.others(former)[0]
+    assert FAULTS["machine frozen"].make(site.victim(woken))
+    time.sleep(3)  # after a pause of 2 s, a Sentinel enters its TILT mode
+    FAULTS["machine frozen"].lift(site.victim(woken))
+    site.await_writes([woken])
+
+    assert FAULTS["cable pulled"].make(site.victim(former))
+    site.await_writes(site.others(former))
+    FAULTS["cable pulled"].lift(site.victim(former))
+    assert site.primary() != former
+
+
 @pytest.mark.parametrize("damage", ["truncate -s 0 appendonlydir/*.aof", "rm -r appendonlydir"])
 def test_a_primary_that_restarts_at_once_with_less_data_replaces_nothing(site: Stores, damage: str) -> None:
     former = site.primary()

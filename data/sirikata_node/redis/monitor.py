@@ -48,6 +48,7 @@ class Monitor:
     def __init__(self, member: Member) -> None:
         self._member = member
         self._server = client.server(member, member.host)
+        self._peers = {host: client.server(member, host) for host in member.hosts if host != member.host}
         self._sentinels = Sentinels(member)
         self._last: Info = {}
         self._currency = Currency(member.host)
@@ -71,11 +72,17 @@ class Monitor:
             self._note_promotion(self._last["master_host"])
         self._last = info
 
-        is_current = self._currency.review(info, elected, time.monotonic())
+        is_current = self._currency.review(info, elected, time.monotonic(), self._others(info, elected))
         if is_current and (self._leads or rules.follows(info, elected)):
             self._note_synced()
         with suppress(Unavailable):
             self._offer("100" if is_current else "0")
+
+    def _others(self, info: Info, elected: Opinion | None) -> list[Info]:
+        """The other replicas, if this one has lost the elected primary."""
+        if elected is None or elected.primary == self._member.host or rules.follows(info, elected):
+            return []
+        return [client.info(peer) for host, peer in self._peers.items() if host != elected.primary]
 
     def _route(self, *, leads: bool) -> None:
         if leads:

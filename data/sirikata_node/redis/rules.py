@@ -52,6 +52,13 @@ def is_eligible(info: Info) -> bool:
     return info.get("slave_priority", "0") != "0"
 
 
+def are_cut_off(replicas: Sequence[Info], elected: Opinion | None) -> bool:
+    """Whether all those replicas answer, and none hears the primary.  Without a replica, it takes no writes."""
+    if elected is None or not replicas:
+        return False
+    return all(info.get("role") == "slave" and not follows(info, elected) for info in replicas)
+
+
 class Currency:
     """Whether one run of a server has the latest writes, apart from those of a few seconds."""
 
@@ -59,12 +66,14 @@ class Currency:
         self._host = host
         self._confirmed: float | None = None
 
-    def review(self, info: Info, elected: Opinion | None, now: float) -> bool:
-        """`now` is monotonic, in seconds."""
+    def review(self, info: Info, elected: Opinion | None, now: float, others: Sequence[Info] = ()) -> bool:
+        """`now` is monotonic, in seconds.  `others`: the other replicas, while this one does not follow."""
         was_current = self._confirmed is not None and now - self._confirmed <= GRACE
         # After a full synchronization, the data is on the disk only when that has been rewritten.
         is_saved = was_current or info["aof_rewrite_in_progress"] == info["aof_rewrite_scheduled"] == "0"
-        misses_nothing = was_current and elected is not None and elected.is_down
+        # For 30 s after a freeze, a Sentinel calls no primary down.
+        is_idle = (elected is not None and elected.is_down) or are_cut_off(others, elected)
+        misses_nothing = was_current and is_idle
         if leads(self._host, info, elected) or (follows(info, elected) and is_saved) or misses_nothing:
             self._confirmed = now
             return True

@@ -59,6 +59,15 @@ def test_a_replica_stays_eligible_while_its_primary_is_down() -> None:
     assert all(currency.review(CUT_OFF, DOWN, second) for second in range(4, 600))
 
 
+@pytest.mark.parametrize(("other", "stays"), [(CUT_OFF, True), (FOLLOWING, False), ({}, False)])
+def test_without_the_sentinels_word_it_stays_eligible_while_the_other_replica_is_cut_off_too(
+    other: dict[str, str], stays: bool
+) -> None:
+    currency = Currency("b")
+    currency.review(FOLLOWING, UP, 0)
+    assert all(currency.review(CUT_OFF, UP, second, [other]) for second in range(3, 40)) == stays
+
+
 def test_a_restarted_replica_is_eligible_once_it_follows_and_has_saved_the_data() -> None:
     currency = Currency("b")
     assert not currency.review(CUT_OFF, DOWN, 0)
