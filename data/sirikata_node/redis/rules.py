@@ -53,7 +53,7 @@ def is_eligible(info: Info) -> bool:
 
 
 def are_cut_off(replicas: Sequence[Info], elected: Opinion | None) -> bool:
-    """Whether all those replicas answer, and none hears the primary.  Without a replica, it takes no writes."""
+    """Whether all those replicas answer, and none hears the primary, which then takes no writes."""
     if elected is None or not replicas:
         return False
     return all(info.get("role") == "slave" and not follows(info, elected) for info in replicas)
