@@ -23,7 +23,8 @@ def with_service(*left_out: str) -> dict[str, Any]:
     web = keys | {"database": "db/shop", "ready": "http://localhost:8000/"}
     beside = {"command": "/bin/true", "with": "other", "address": "auto"}
     others = {"other": "/bin/true", "beside": beside, "db": {"postgresql": DATABASE}}
-    return {"services": {**others, "web": web, "job": job}}
+    services = {**others, "queue": {"redis": {}}, "web": web, "job": job}
+    return {"volumes": samples.SECTIONS["volumes"], "services": services}
 
 
 FILES: dict[str, dict[str, Any]] = {
