@@ -48,6 +48,11 @@ def test_an_image_is_served_by_both_other_nodes_after_a_power_cut(home: Home, tm
     )
 
     cluster = Cluster(home, "site")
+    upload_and_cut_the_power(cluster, tmp_path)
+    cluster.ok("down", "--delete-data")
+
+
+def upload_and_cut_the_power(cluster: Cluster, folder: Path) -> None:
     administrator = "createsuperuser --noinput --username=admin --email=admin@example.org"
     cluster.ok(
         "service.run", "web", f"DJANGO_SUPERUSER_PASSWORD=secret .venv/bin/python manage.py {administrator}"
@@ -58,7 +63,7 @@ def test_an_image_is_served_by_both_other_nodes_after_a_power_cut(home: Home, tm
     def curl(address: str, path: str, *options: str) -> str:
         session = ("-b", "cookies", "-c", "cookies", "-e", f"https://{DOMAIN}/", "--noproxy", "*")
         where = ("--resolve", f"{DOMAIN}:443:{address}", f"https://{DOMAIN}{path}")
-        return call(["curl", "-fsSk", *session, *options, *where], cwd=tmp_path).out
+        return call(["curl", "-fsSk", *session, *options, *where], cwd=folder).out
 
     def post(path: str, *fields: str) -> None:
         [token, *_] = re.findall(r'name="csrfmiddlewaretoken" value="(\w+)"', curl(first, path))
@@ -71,7 +76,7 @@ def test_an_image_is_served_by_both_other_nodes_after_a_power_cut(home: Home, tm
     assert FAULTS["power cut"].make(Victim(cluster.id, receiver, ()))
     others = [address for index, address in enumerate(addresses) if f"node{index}" != receiver]
 
-    fetched = tmp_path / "fetched.png"
+    fetched = folder / "fetched.png"
     for address in others:
         fetched.unlink(missing_ok=True)
 
@@ -83,4 +88,3 @@ def test_an_image_is_served_by_both_other_nodes_after_a_power_cut(home: Home, tm
     eventually(
         lambda: "/media/images/dashboard" in curl(others[0], "/admin/images/"), within=20, what="it is listed"
     )
-    cluster.ok("down", "--delete-data")
