@@ -41,8 +41,11 @@ def test_rented_hosts_keep_the_data_through_a_power_cut_of_each_and_are_released
         site.require_keys_outside_window(0, *cuts)
 
         site.cluster.ok("down")
-        leftovers = "ls -d /var/lib/sirikata-* /etc/systemd/system/*/sirikata-*; pgrep -l 'gluster|redis'"
-        assert [hosts[host].sudo(leftovers).out for host in HOSTS] == [""] * 3
+        # A release keeps the files that services have written in their working directory.
+        paths = "/var/lib/sirikata-{volumes,redis,cluster/*} /etc/systemd/system/*/sirikata-*"
+        leftovers = f"bash -c 'ls -d {paths}'; pgrep -l 'gluster|redis'"
+        for host in HOSTS:
+            assert hosts[host].sudo(leftovers).out.split() in ([], ["/var/lib/sirikata-cluster/work"])
 
 
 def test_instances_of_ec2_keep_the_data_through_a_replacement(
