@@ -70,7 +70,8 @@ class Preview:
             mark = f" [{word}]" if effects and word else ""
             lines.append(f"{step.subject}: {step.action}{mark}")
             lines += [f"  {detail}" for detail in step.details]
-        return lines
+        # A user's script has several lines, which must not look like steps.
+        return [line.rstrip("\n").replace("\n", "\n    ") for line in lines]
 
 
 @dataclass(frozen=True, kw_only=True)
