@@ -1,0 +1,154 @@
+"""The recipe for Django of docs/deploy.md on rented hosts, each of which loses its power in turn."""
+
+import os
+import re
+import sys
+from collections.abc import Iterator
+from dataclasses import dataclass
+from pathlib import Path
+
+import pytest
+
+from ..integration.lab import Cluster, call, eventually
+from ..integration.rig import Rig, rig
+from ..integration.stores import FAULTS
+from ..integration.test_rented import HOSTS, documented_ports
+from ..pages import DOCS, examples
+from .faults import Victim
+
+DOMAIN = "talks.example.org"
+REQUIREMENTS = ("pretalx[postgres]==2026.2.1", "gunicorn")
+IMAGE = DOCS / "dashboard.png"
+ADMINISTRATOR = (
+    "DJANGO_SUPERUSER_EMAIL=admin@example.org DJANGO_SUPERUSER_PASSWORD=secret"
+    " PRETALX_INIT_ORGANISER_NAME=Us PRETALX_INIT_ORGANISER_SLUG=us"
+)
+CREATE_EVENT = """
+from datetime import date
+from pretalx.event.domain.event import create_event
+from pretalx.event.models import Organiser
+day = date.today()
+create_event(
+    organiser=Organiser.objects.get(), locales=["en"], name="Days", slug="days", email="days@example.org",
+    date_from=day, date_to=day, is_public=True,
+)
+"""
+
+
+@dataclass
+class Browser:
+    """One person's cookies, and the hosts that the domain leads to."""
+
+    hosts: Rig
+    folder: Path
+    authority: Path
+
+    def get(self, host: str, path: str, *options: str) -> str:
+        """The body of a successful response; empty for any other."""
+        session = ("-b", "cookies", "-c", "cookies", "-e", f"https://{DOMAIN}/", "--noproxy", "*")
+        where = ("--resolve", f"{DOMAIN}:443:{self.hosts.hosts[host].address}", f"https://{DOMAIN}{path}")
+        command = ["curl", "-fsS", "--max-time", "20", "--cacert", str(self.authority), *session, *options]
+        return call([*command, *where], cwd=self.folder).out
+
+    def post(self, host: str, path: str, *fields: str) -> bool:
+        """Send the form of a page.  Returns whether that was accepted."""
+        token = re.search(r'name="?csrfmiddlewaretoken"? [^>]*?value="?(\w+)', self.get(host, path))
+        if not token:
+            return False
+        form = [f"-F{field}" for field in (f"csrfmiddlewaretoken={token[1]}", *fields)]
+        return self.get(host, path, *form, "-o", os.devnull, "-w", "%{http_code}") == "302"
+
+    def download(self, host: str, path: str) -> bytes:
+        file = self.folder / "download"
+        file.write_bytes(b"")
+        self.get(host, path, "-o", str(file))
+        return file.read_bytes()
+
+
+@dataclass
+class Talks:
+    cluster: Cluster
+    hosts: Rig
+    browser: Browser
+
+
+def write_source(folder: Path) -> None:
+    """The hosts reach no package index, so the wheels come with the source."""
+    wheels = folder / "wheels"
+    pip = [sys.executable, "-m", "pip"]
+    # The only dependency that is published without a wheel.
+    built = call([*pip, "wheel", "--no-deps", f"--wheel-dir={wheels}", "drf-flex-fields~=1.0.0"])
+    assert built.exit == 0, built
+    options = ("--python-version=3.13", "--only-binary=:all:", f"--find-links={wheels}", f"--dest={wheels}")
+    downloaded = call([*pip, "download", *options, *REQUIREMENTS])
+    assert downloaded.exit == 0, downloaded
+    (folder / "requirements.txt").write_text("\n".join(["--no-index", "--find-links=wheels", *REQUIREMENTS]))
+
+
+@pytest.fixture
+def talks(real_machines: None, tmp_path: Path) -> Iterator[Talks]:
+    page = (DOCS / "deploy.md").read_text()
+    assert all(f"`{requirement}`" in page for requirement in REQUIREMENTS)
+    [recipe] = [block.text for block in examples(page) if block.heading == "Django"]
+    file = tmp_path / "cluster.yaml"
+    file.write_text(recipe.replace("size: 3", "hosts: [debian@one, debian@two, debian@three]"))
+    write_source(tmp_path / "talks")
+
+    wanted = [{"name": host, "rented": True} for host in HOSTS]
+    with rig(f"rented-{os.getpid()}", tmp_path / "person", *wanted) as hosts:
+        hosts.route(*(f"{protocol} dport {port}" for protocol, port in documented_ports()))
+        hosts.know(*HOSTS)
+        home = hosts.owner(tmp_path / "home")
+        print(home.ok("up", f"--file={file}", timeout=3000).out)
+        authority = home.path / "clusters/talks/secrets/proxy-authority.crt"
+        yield Talks(Cluster(home, "talks"), hosts, Browser(hosts, tmp_path, authority))
+
+
+def upload_portrait(browser: Browser, host: str, name: str) -> str:
+    """Change the speaker's name and picture.  Returns the path of the picture that the worker makes of it."""
+    fields = ("form=profile", f"name={name}", "biography=Speaks", "avatar_action=upload", f"avatar=@{IMAGE}")
+    earlier = pictures(browser, host)
+    eventually(lambda: browser.post(host, "/days/me/", *fields), within=90, what=f"{name} is saved")
+    eventually(lambda: pictures(browser, host) - earlier, within=120, what="the worker converts the picture")
+    return min(pictures(browser, host) - earlier)
+
+
+def pictures(browser: Browser, host: str) -> set[str]:
+    return set(re.findall(r"/media/avatars/[\w-]+\.webp", browser.get(host, "/days/me/")))
+
+
+def test_pretalx_keeps_its_session_rows_and_uploads_through_a_power_cut_of_each_host(talks: Talks) -> None:
+    cluster, browser = talks.cluster, talks.browser
+    cluster.ok("service.run", "web", f"{ADMINISTRATOR} .venv/bin/python -m pretalx init --noinput")
+    cluster.ok(
+        "service.run", "web", f".venv/bin/python -m pretalx shell --unsafe-disable-scopes -c '{CREATE_EVENT}'"
+    )
+    assert browser.post("one", "/orga/login/", "login_email=admin@example.org", "login_password=secret")
+    name = "Speaker-0"
+    path = upload_portrait(browser, "one", name)
+    uploads = {path: browser.download("one", path)}
+
+    for number, lost in enumerate(HOSTS, start=1):
+        cluster.ok("cluster.status", "--wait=300")
+        others = [host for host in HOSTS if host != lost]
+        victim = Victim(talks.hosts.hosts[lost].cluster, lost, ())
+        assert FAULTS["power cut"].make(victim)
+
+        for host in others:
+            # Only a valid session gets that page.
+            eventually(
+                lambda host=host, name=name: name in browser.get(host, "/days/me/"),
+                within=90,
+                what=f"{host} shows {name}",
+            )
+            assert {path: browser.download(host, path) for path in uploads} == uploads
+        name = f"Speaker-{number}"
+        path = upload_portrait(browser, others[0], name)
+        uploads[path] = browser.download(others[1], path)
+        cluster.ok("service.run", "periodic")
+        FAULTS["power cut"].lift(victim)
+
+    cluster.ok("cluster.status", "--wait=300")
+    assert [content[8:12] for content in uploads.values()] == [b"WEBP"] * 4
+    for host in HOSTS:
+        assert {path: browser.download(host, path) for path in uploads} == uploads
