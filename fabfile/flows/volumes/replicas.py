@@ -159,7 +159,9 @@ def _await_healing(session: Session) -> bool:
             deadline = time.monotonic() + _PATIENCE
         return done or time.monotonic() >= deadline
 
-    session.wait_until(has_ended, timeout=24 * 3600, poll=0.5, longest=5)
+    # A look examines every file that waits, which takes the processors from the healers.
+    backlog = sum(found.pending for found in facts.states(session).values())
+    session.wait_until(has_ended, timeout=24 * 3600, poll=0.5, longest=max(5, backlog / 4000))
     return done
 
 
