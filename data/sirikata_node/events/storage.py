@@ -16,6 +16,8 @@ from .review import Danger
 # The folder of the collector `textfile`, which Debian's package of the exporter makes.
 _COLLECTED = "/var/lib/prometheus/node-exporter"
 _SIZE_INTERVAL = 300  # seconds
+# No danger depends on which replica is behind, and 100,000 pending files would take seconds.
+_SAMPLE = 1000
 
 # A name with its labels, and a value.
 Gauge = tuple[str, float]
@@ -27,7 +29,7 @@ def dangers() -> list[Danger]:
     gauges: list[Gauge] = []
     if known := settings.read():
         with suppress(OSError):  # the mount has just ended, which the next look finds
-            state = volumes.state(known, _SIZE_INTERVAL)
+            state = volumes.state(known, _SIZE_INTERVAL, sample=_SAMPLE)
             found += health.dangers(known, state, time.time())
             gauges += volume_gauges(len(known["holders"]), state)
     for redis_id in member.ids():

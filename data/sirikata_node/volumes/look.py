@@ -24,7 +24,8 @@ _SAMPLE = 20
 _LOGIN_IDS = range(1000, 60000)
 
 
-def state(known: Settings, max_age: float) -> State:
+def state(known: Settings, max_age: float, *, sample: int | None = None) -> State:
+    """With `sample`, only that many of the pending files are asked which replicas they blame."""
     count = len(known["holders"])
     pending = brick.pending()
     works = mount.works()
@@ -34,7 +35,7 @@ def state(known: Settings, max_age: float) -> State:
         works=works,
         connected=mount.connected(count) if works else [],
         pending=len(pending),
-        blamed=brick.blamed(pending, count),
+        blamed=brick.blamed(pending[:sample], count),
     )
     if found.is_formatted:
         disk = shutil.disk_usage(layout.BRICK)
