@@ -104,14 +104,11 @@ def test_a_volume_beside_the_local_disk(site: Stores, table: list[Row]) -> None:
 
 
 def test_healing_an_empty_replica(site: Stores, table: list[Row]) -> None:
-    site.machine("node2").said(f"systemctl stop sirikata-volumes-brick; rm -r {BRICK}; mkdir {BRICK}")
-    # Until `up` starts them, they would only search in vain, and slow the writes.
-    for name in site.others("node2"):
-        site.machine(name).said("systemctl stop sirikata-volumes-heal")
     node = site.machine("node0")
     node.sudo("cat >/root/fill.py", FILL.encode())
     node.said(f"systemd-run --unit=fill python3 /root/fill.py {MEDIA} {FILES}")
     eventually(lambda: node.sudo("systemctl is-active fill").exit, within=1200, what="the files are written")
+    site.machine("node2").said(f"systemctl stop sirikata-volumes-brick; rm -r {BRICK}; mkdir {BRICK}")
 
     began = time.monotonic()
     site.cluster.ok("up", timeout=7200)
