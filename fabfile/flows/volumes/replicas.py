@@ -160,8 +160,7 @@ def _await_healing(session: Session) -> bool:
         return done or time.monotonic() >= deadline
 
     # A look examines every file that waits, which takes the processors from the healers.
-    backlog = sum(found.pending for found in facts.states(session).values())
-    session.wait_until(has_ended, timeout=24 * 3600, poll=0.5, longest=max(5, backlog / 4000))
+    session.wait_until(has_ended, timeout=24 * 3600, poll=0.5, longest=60)
     return done
 
 
