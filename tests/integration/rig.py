@@ -100,6 +100,8 @@ class Rig:
         rules += [f"{match} accept" for match in allowed]
         chain = "\n".join(["type filter hook forward priority 0; policy drop", *rules])
         firewall = f"table ip provider {{\nchain forward {{\n{chain}\n}}\n}}\n"
+        # A bridge takes the lowest MAC address of its ports, so a host that boots could cut off the others.
+        assert call([*inside, "ip", "link", "set", "ports", "address", "02:00:00:00:00:fe"]).exit == 0
         assert call([*inside, "ip", "address", "add", router, "dev", "ports"]).exit == 0
         assert call([*inside, "sysctl", *(f"net.ipv4.{setting}" for setting in forwarding)]).exit == 0
         assert call([*inside, "nft", "--file=-"], stdin=firewall.encode()).exit == 0
