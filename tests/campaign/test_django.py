@@ -72,6 +72,10 @@ class Talks:
     browser: Browser
 
 
+def await_whole(cluster: Cluster) -> None:
+    eventually(lambda: cluster.fab("cluster.status", "--check").exit == 0, within=120, what="all is well")
+
+
 def write_source(folder: Path) -> None:
     """The hosts reach no package index, so the wheels come with the source."""
     wheels = folder / "wheels"
@@ -104,17 +108,22 @@ def talks(real_machines: None, tmp_path: Path) -> Iterator[Talks]:
         yield Talks(Cluster(home, "talks"), hosts, Browser(hosts, tmp_path, authority))
 
 
-def upload_portrait(browser: Browser, host: str, name: str) -> str:
+def upload_portrait(browser: Browser, host: str, name: str, earlier: set[str]) -> str:
     """Change the speaker's name and picture.  Returns the path of the picture that the worker makes of it."""
     fields = ("form=profile", f"name={name}", "biography=Speaks", "avatar_action=upload", f"avatar=@{IMAGE}")
-    earlier = pictures(browser, host)
     eventually(lambda: browser.post(host, "/days/me/", *fields), within=90, what=f"{name} is saved")
     eventually(lambda: pictures(browser, host) - earlier, within=120, what="the worker converts the picture")
     return min(pictures(browser, host) - earlier)
 
 
 def pictures(browser: Browser, host: str) -> set[str]:
-    return set(re.findall(r"/media/avatars/[\w-]+\.webp", browser.get(host, "/days/me/")))
+    """Those that the worker has converted.  Until then, the page has a thumbnail that is deleted later."""
+    stems = re.findall(r"(/media/avatars/\w+)_thumbnail_default", browser.get(host, "/days/me/"))
+    return {f"{stem}.webp" for stem in set(stems) if browser.download(host, f"{stem}.webp")}
+
+
+def lacking(browser: Browser, host: str, uploads: dict[str, bytes]) -> list[str]:
+    return [path for path, content in uploads.items() if browser.download(host, path) != content]
 
 
 def test_pretalx_keeps_its_session_rows_and_uploads_through_a_power_cut_of_each_host(talks: Talks) -> None:
@@ -125,11 +134,11 @@ def test_pretalx_keeps_its_session_rows_and_uploads_through_a_power_cut_of_each_
     )
     assert browser.post("one", "/orga/login/", "login_email=admin@example.org", "login_password=secret")
     name = "Speaker-0"
-    path = upload_portrait(browser, "one", name)
+    path = upload_portrait(browser, "one", name, set())
     uploads = {path: browser.download("one", path)}
 
     for number, lost in enumerate(HOSTS, start=1):
-        cluster.ok("cluster.status", "--wait=300")
+        await_whole(cluster)
         others = [host for host in HOSTS if host != lost]
         victim = Victim(talks.hosts.hosts[lost].cluster, lost, ())
         assert FAULTS["power cut"].make(victim)
@@ -141,14 +150,14 @@ def test_pretalx_keeps_its_session_rows_and_uploads_through_a_power_cut_of_each_
                 within=90,
                 what=f"{host} shows {name}",
             )
-            assert {path: browser.download(host, path) for path in uploads} == uploads
+            assert not lacking(browser, host, uploads)
         name = f"Speaker-{number}"
-        path = upload_portrait(browser, others[0], name)
+        path = upload_portrait(browser, others[0], name, set(uploads))
         uploads[path] = browser.download(others[1], path)
         cluster.ok("service.run", "periodic")
         FAULTS["power cut"].lift(victim)
 
-    cluster.ok("cluster.status", "--wait=300")
+    await_whole(cluster)
     assert [content[8:12] for content in uploads.values()] == [b"WEBP"] * 4
     for host in HOSTS:
-        assert {path: browser.download(host, path) for path in uploads} == uploads
+        assert not lacking(browser, host, uploads)
