@@ -123,7 +123,10 @@ SERVICES_PAGES = (
     Plan(
         "deploy",
         values={"docs/examples": f"{DOCS}/examples"},
-        skipped={"Django": "it needs the reader's application", "Node": "it needs the reader's application"},
+        skipped={
+            "Django": "tests/campaign/test_django.py runs it",
+            "Node": "it needs the reader's application",
+        },
         undo=f"{_REMOVE_SERVICES} && {_REMOVE_DATABASE}",
     ),
     Plan(
