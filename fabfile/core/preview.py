@@ -52,6 +52,12 @@ def summary(steps: Iterable[Step]) -> list[str]:
     return [f"{', '.join(names)}: {action}" for action, names in subjects.items()]
 
 
+def _indent_continuation(text: str) -> str:
+    """A user's script has several lines, which must not look like steps."""
+    lines = text.rstrip("\n").split("\n")
+    return "\n    ".join(lines)
+
+
 @dataclass(frozen=True)
 class Preview:
     """The steps of a command, in order; none if it would change nothing."""
@@ -70,8 +76,7 @@ class Preview:
             mark = f" [{word}]" if effects and word else ""
             lines.append(f"{step.subject}: {step.action}{mark}")
             lines += [f"  {detail}" for detail in step.details]
-        # A user's script has several lines, which must not look like steps.
-        return [line.rstrip("\n").replace("\n", "\n    ") for line in lines]
+        return [_indent_continuation(line) for line in lines]
 
 
 @dataclass(frozen=True, kw_only=True)
