@@ -136,6 +136,8 @@ DEFAULT_RELEASE = "13"
 ON_EACH_RELEASE = ("postgresql", "postgresql-returns", "backups", "restore", "upgrade", "volumes", "redis")
 # These follow `--debian` too, and run on Debian 12 only on request.
 ON_ANY_RELEASE = ("proxy", "certificates", "handovers")
+WITHOUT_MACHINES = ("ec2-api", SLOW)
+TYPING_PAGES = ("tour", *(part for part in PARTS if part.startswith("pages-")))
 # The parts that choose other releases than the default themselves.
 _OWN_RELEASES = {
     "node-programs": "12, 13",
@@ -143,8 +145,7 @@ _OWN_RELEASES = {
     "conversion": "12",
     "storage-nodes": "12, 13",
     "debian-12": "12",
-    "ec2-api": "none",
-    SLOW: "none",
+    **dict.fromkeys(WITHOUT_MACHINES, "none"),
 }
 
 

@@ -38,7 +38,7 @@ def main(arguments: Sequence[str], root: Path = ROOT) -> int:
     options = parse(arguments)
     names = dict.fromkeys(options.parts or parts.PARTS)
     runs = [Run(part, release) for part in names for release in parts.releases(part)]
-    results = Results(root)
+    results = Results(root, runs)
     runner = Runner(results)
 
     def interrupt(*_: object) -> None:

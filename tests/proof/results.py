@@ -1,16 +1,14 @@
-"""The results of parts, which are kept for one exact content of a checkout."""
+"""The results of parts, which are kept for one exact content of the product and of their tests."""
 
-import hashlib
 import json
 import os
-import subprocess
+from collections.abc import Sequence
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
 from tests import parts
 
-# No part reads them, and they are written after a run.
-_UNTESTED = {"CHANGELOG.md", "CONTRIBUTING.md"}
+from . import content
 
 
 @dataclass(frozen=True)
@@ -48,35 +46,22 @@ class Result:
         return "incomplete" if self.skipped else "passed"
 
 
-def digest(root: Path) -> str:
-    """A name for the present content of a checkout, committed or not, without the files that Git ignores."""
-    command = ["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"]
-    listed = subprocess.run(command, cwd=root, capture_output=True, check=True, text=True).stdout
-    content = hashlib.sha256()
-    for name in sorted(set(listed.split("\0")) - _UNTESTED):
-        path = root / name
-        if path.is_file():
-            is_executable = os.access(path, os.X_OK)
-            content.update(f"{name}\0{is_executable}\0".encode())
-            content.update(hashlib.sha256(path.read_bytes()).digest())
-    return content.hexdigest()[:16]
-
-
 class Results:
-    """The results and logs for the content that a checkout has now, in the user's cache."""
+    """The results and logs of runs, in the user's cache, for the content that their parts have now."""
 
-    def __init__(self, root: Path) -> None:
+    def __init__(self, root: Path, runs: Sequence[Run]) -> None:
         self.root = root
-        self.digest = digest(root)
+        self.digest = self._digest_of_checkout()
+        self._digests = {run: content.digest(content.files_of(run.part, root), root) for run in runs}
         cache = os.environ.get("XDG_CACHE_HOME") or Path.home() / ".cache"
-        self.folder = Path(cache, "sirikata-cluster-proofs", self.digest)
+        self.folder = Path(cache, "sirikata-cluster-proofs")
         self.folder.mkdir(parents=True, exist_ok=True)
 
     def is_current(self) -> bool:
-        return digest(self.root) == self.digest
+        return self._digest_of_checkout() == self.digest
 
     def log(self, run: Run) -> Path:
-        return self.folder / f"{run}.log"
+        return self._file(run).with_suffix(".log")
 
     def get(self, run: Run) -> Result | None:
         path = self._file(run)
@@ -95,4 +80,7 @@ class Results:
         self._file(run).unlink(missing_ok=True)
 
     def _file(self, run: Run) -> Path:
-        return self.folder / f"{run}.json"
+        return self.folder / f"{run}-{self._digests[run]}.json"
+
+    def _digest_of_checkout(self) -> str:
+        return content.digest(content.all_files(self.root), self.root)
