@@ -32,8 +32,8 @@ PARTS: dict[str, tuple[str, ...]] = {
         "test_puppet.py",
         "test_corosync.py",
         "test_dry.py",
-        "test_lifecycle.py",
     ),
+    "lifecycle": ("test_lifecycle.py",),
     "faults": (
         "test_faults.py",
         "test_fencing.py",
@@ -44,16 +44,11 @@ PARTS: dict[str, tuple[str, ...]] = {
     "postgresql-settings": ("test_database_settings.py",),
     "backups": ("test_backups.py",),
     "metrics": ("test_metrics.py",),
-    "alerts": (
-        "test_alerts.py",
-        "test_dashboard.py",
-    ),
-    "sirikata": (
-        "test_types.py",
-        # Sirikata cannot be uninstalled, so its modules are the last.
-        "test_packages.py",
-        "test_sirikata.py",
-    ),
+    "alerts": ("test_alerts.py",),
+    # Sirikata cannot be uninstalled, so its modules are the last.
+    "types": ("test_types.py", "test_packages.py"),
+    "sirikata": ("test_sirikata.py",),
+    "dashboard": ("test_dashboard.py",),
     "node-programs": (
         "test_resource_agent.py",
         "test_fail_fast.py",
@@ -94,11 +89,8 @@ PARTS: dict[str, tuple[str, ...]] = {
         "test_stock.py",
     ),
     "rented-hosts": ("test_rented.py",),
-    "ec2": (
-        "test_ec2lab.py",
-        "test_ec2.py",
-        "test_ec2_cluster_file.py",
-    ),
+    "ec2": ("test_ec2lab.py", "test_ec2.py"),
+    "ec2-file": ("test_ec2_cluster_file.py",),
     # These two boot no machines, so .ci/run includes them.
     "ec2-api": ("ec2",),
     SLOW: (
