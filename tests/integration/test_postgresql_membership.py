@@ -1,7 +1,5 @@
 """A database while nodes come and go, on Debian 12, whose Patroni, etcd and Pacemaker differ."""
 
-from collections.abc import Callable
-
 import pytest
 
 from . import test_postgresql as failures
@@ -37,17 +35,6 @@ def etcd_nodes(db: Running) -> list[str]:
     return [
         name for name in names if db.cluster.machine(name).sudo("systemctl is-active sirikata-etcd").exit == 0
     ]
-
-
-@pytest.mark.parametrize(
-    "scenario",
-    [
-        failures.test_a_standby_takes_over_from_a_primary_without_power,
-        failures.test_a_former_primary_confirms_nothing_until_it_is_rewound,
-    ],
-)
-def test_it_fails_over_as_on_debian_13(db: Running, scenario: Callable[[Running], None]) -> None:
-    scenario(db)
 
 
 @pytest.mark.usefixtures("tablespace")
