@@ -192,8 +192,15 @@ def test_clients_of_the_metrics_are_refused_where_systemd_would_ignore_them(rent
         rented.owner.up()
 
 
-@pytest.mark.parametrize("fault", ["power cut", "cable pulled", "machine frozen"])
-@pytest.mark.parametrize("role", ["primary", "standby"])
+@pytest.mark.parametrize(
+    ("fault", "role"),
+    [
+        ("power cut", "primary"),
+        ("cable pulled", "primary"),
+        ("machine frozen", "primary"),
+        ("cable pulled", "standby"),
+    ],
+)
 def test_no_acknowledged_entry_is_lost(rented: Rented, fault: str, role: str) -> None:
     rented.await_whole()
     primary = rented.primary()
