@@ -1,11 +1,11 @@
 # shellcheck shell=sh
-# Limits services/log.sh to the latest run of the service $id.  If it has $failed, and is active again with the same
-# settings, the run before is meant: Pacemaker repeats a failed start at once.
+# Limits services/log.sh to the latest run of the service $id.  If it has $failed, and is being started or active
+# again with the same settings, the run before is meant: Pacemaker repeats a failed start at once.
 # The resource agent writes the file: sirikata_node/service/logs.py.
 starts=${HA_RSCTMP:-/run/resource-agents}/sirikata-starts/$id
 if [ -r "$starts" ]; then
-  { read -r since inode past _; read -r next next_inode next_past _ || :; } <"$starts"
-  if [ "$next" ] && [ "$failed" ] && systemctl is-active --quiet "$unit"; then
+  { read -r since inode past _; read -r next next_inode next_past agent _ || :; } <"$starts"
+  if [ "$next" ] && [ "$failed" ] && { [ -d "/proc/$agent" ] || systemctl is-active --quiet "$unit"; }; then
     before=$next
     [ "$next_inode" != "$inode" ] && [ "$inode" != 0 ] || upto=$next_past
   elif [ "$next" ]; then

@@ -1,5 +1,6 @@
 """The agent notes where each run begins in a log, and the host's script prints only the run that failed."""
 
+import os
 from pathlib import Path
 
 import pytest
@@ -9,28 +10,34 @@ from sirikata_node.service.logs import Output
 from sirikata_node.service.parameters import Service
 from tests.programs import run_with
 
+# Above the largest pid_max of Linux.
+NO_PROCESS = 5_000_000
+
 
 @pytest.mark.parametrize(
-    ("runs", "is_active", "expected"),
+    ("runs", "state", "expected"),
     [
-        ([("old", "old error"), ("new", "new error")], False, ["new error"]),
-        ([("old", "old error"), ("new", "")], False, []),
-        ([("old", "old error"), ("new", "loading")], True, ["loading"]),
-        ([("new", "first error"), ("new", "second error")], False, ["second error"]),
-        ([("new", "first error"), ("new", "loading")], True, ["first error"]),
-        ([("new", "first error"), ("new", "second error"), ("new", "")], True, ["second error"]),
+        ([("old", "old error"), ("new", "new error")], "ended", ["new error"]),
+        ([("old", "old error"), ("new", "")], "ended", []),
+        ([("old", "old error"), ("new", "loading")], "active", ["loading"]),
+        ([("new", "first error"), ("new", "second error")], "ended", ["second error"]),
+        ([("new", "first error"), ("new", "")], "being started", ["first error"]),
+        ([("new", "first error"), ("new", "loading")], "active", ["first error"]),
+        ([("new", "first error"), ("new", "second error"), ("new", "")], "active", ["second error"]),
     ],
 )
 def test_the_log_of_a_failure_has_one_run_of_the_present_release(
     tmp_path: Path,
     monkeypatch: pytest.MonkeyPatch,
     runs: list[tuple[str, str]],
-    is_active: bool,
+    state: str,
     expected: list[str],
 ) -> None:
     log = tmp_path / "web.log"
     monkeypatch.setenv("HA_RSCTMP", str(tmp_path))
     monkeypatch.setenv("OCF_RESKEY_log", str(log))
+    if state != "being started":
+        monkeypatch.setattr(os, "getpid", lambda: NO_PROCESS)
     for number, (release, text) in enumerate(runs):
         monkeypatch.setenv("OCF_RESKEY_release", release)
         monkeypatch.setenv("OCF_RESKEY_CRM_meta_timeout", str(number))
@@ -38,7 +45,7 @@ def test_the_log_of_a_failure_has_one_run_of_the_present_release(
         with log.open("a") as file:
             file.write(f"{text}\n" if text else "")
 
-    programs = {"journalctl": "exit 0", "systemctl": f"exit {0 if is_active else 3}"}
+    programs = {"journalctl": "exit 0", "systemctl": "exit 0" if state == "active" else "exit 3"}
     done = run_with(programs, last_run_script("web", str(log), 10, has_failed=True), tmp_path)
     assert (done.returncode, done.stderr) == (0, "")
     assert [line.text for line in parse_log("node0", done.stdout)[0]] == expected

@@ -71,14 +71,15 @@ class Output:
     def note_start(self) -> None:
         """Record where this output begins, below the line of the last start if that had the same settings.
 
-        templates/services/last-run.sh reads the lines: the time, the log's inode and size, and the settings.
+        templates/services/last-run.sh reads the lines: the time, the log's inode and size, the agent's
+        process, and the settings.
         """
         service = self._service
         settings = _settings_checksum()
         previous = files.read_text(service.starts_file).splitlines()[-1:]
         lines = [line for line in previous if line.endswith(f" {settings}")]
         inode = os.stat(service.log).st_ino if os.path.exists(service.log) else 0
-        lines.append(f"{self._since:.6f} {inode} {self._offset} {settings}")
+        lines.append(f"{self._since:.6f} {inode} {self._offset} {os.getpid()} {settings}")
 
         os.makedirs(os.path.dirname(service.starts_file), exist_ok=True)
         files.replace(service.starts_file, "".join(f"{line}\n" for line in lines).encode(), 0o600)
