@@ -45,6 +45,7 @@ def alice(
     secrets = {"API_KEY": SECRET, "HOOK_URL": f"http://localhost:{receiver.port}{HOOK}"}
     try:
         done = Checkout(Home(operator.home.path, secrets), operator.folder).up()
+        assert "image of trixie: done" in done.err, done
         assert done.err.count("run the Puppet agents: done") == 1, done
         yield operator
     finally:

@@ -73,7 +73,8 @@ class LocalProvider(Provider):
         return [*steps, *(Step(machine_name(index), boot) for _, index in machines)]
 
     def build_image(self, report: Report) -> None:
-        image(self.spec.suite, report)
+        with report.step(f"image of {self.spec.suite}"):
+            image(self.spec.suite, report)
 
     def preinstall(self, script: str, report: Report) -> None:
         """Give the nodes of the next boot what a script installs.  If that fails, each installs it later."""
@@ -85,7 +86,7 @@ class LocalProvider(Provider):
             report.note(f"each node installs its packages by itself, since {error}")
 
     def boot(self, user_data: UserData, report: Report, roles: Collection[Role] = ROLES) -> Sequence[Node]:
-        self.build_image(report)
+        image(self.spec.suite, report)
         running = {node.name for node in self.nodes() if node.running}
         hosts = {node_name(index): FIRST_HOST + index for index in self.spec.indexes}
         if self.spec.own_master:
