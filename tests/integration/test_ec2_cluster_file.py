@@ -21,8 +21,8 @@ def test_a_region_is_enough_in_an_empty_account(laboratory: test_ec2.Cloud, tmp_
     )
     assert laboratory.ec2.describe_security_groups()["SecurityGroups"] == groups
 
-    [command] = re.findall(r"curl -k .*", alice.up().out)
-    assert json.loads(call([*command.split(), "--noproxy", "*"]).out)["greeting"] == "Welcome"
+    [command] = re.findall(r"curl -k .*\\\n.*", alice.up().out)
+    assert json.loads(call(["sh", "-c", f"{command} --noproxy '*'"]).out)["greeting"] == "Welcome"
     assert alice.cluster.status()["fenced"]
     assert alice.steps() == []
 
