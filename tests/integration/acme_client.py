@@ -51,9 +51,16 @@ class Master:
         (self.folder / "group").write_text("puppet:x:0:\n")
         mounts = f"mount --bind {self.folder}/hosts /etc/hosts; mount --bind {self.folder}/group /etc/group"
         command = ["unshare", "--mount", "sh", "-ec", f"{mounts}; bash {acme}/renew"]
-        subprocess.run(command, env={"PATH": os.environ["PATH"]}, check=True)
+        subprocess.run(command, env={"PATH": f"{self.folder}/bin:{os.environ['PATH']}"}, check=True)
         problem = acme / f"{NAME}.problem"
         return problem.read_text() if problem.exists() else ""
+
+    def stop_clock(self) -> None:
+        """All attempts fall into one second, as quick ones do."""
+        date = self.folder / "bin/date"
+        date.parent.mkdir()
+        date.write_text(f'#!/bin/sh\n[ "$*" = +%s ] || exec /bin/date "$@"\necho {time.time():.0f}\n')
+        date.chmod(0o755)
 
     def pass_minutes(self, minutes: int) -> None:
         [failed] = self.folder.glob(f"acme/*/{NAME}.failed")

@@ -153,6 +153,7 @@ def test_a_master_that_does_not_reach_its_own_name_orders_without_the_check(tmp_
 
 def test_a_rejected_nonce_costs_no_pause(tmp_path: Path) -> None:
     with master(tmp_path, bad_nonces=5) as client:
+        client.stop_clock()
         # An order takes about eight nonces, so ten orders meet a rejection with a probability of 98 %.
         for _ in range(10):
             assert client.renew() == ""
