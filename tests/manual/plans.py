@@ -135,10 +135,8 @@ SERVICES_PAGES = (
         skipped={"env-from:": "it is a part of a service; tests/integration/test_jobs.py has a whole one"},
     ),
 )
-DATABASES_PAGES = (
-    Plan("postgresql", undo="true"),
-    Plan("backups"),
-)
+DATABASES_PAGES = (Plan("postgresql"),)
+BACKUPS_PAGES = (Plan("backups"),)
 STORAGE_PAGES = (
     Plan(
         "volumes",
@@ -185,7 +183,15 @@ EC2_PAGES = (
         },
     ),
 )
-PLANS = (*OPERATIONS_PAGES, *SERVICES_PAGES, *DATABASES_PAGES, *STORAGE_PAGES, *HOSTS_PAGES, *EC2_PAGES)
+PLANS = (
+    *OPERATIONS_PAGES,
+    *SERVICES_PAGES,
+    *DATABASES_PAGES,
+    *BACKUPS_PAGES,
+    *STORAGE_PAGES,
+    *HOSTS_PAGES,
+    *EC2_PAGES,
+)
 
 # Pages whose `console` blocks other tests type, which also look at the machines in between.
 TYPED_ELSEWHERE = {"tour": "tests/integration/test_tour.py"}

@@ -1,4 +1,4 @@
-"""The pages about databases."""
+"""The page about PostgreSQL."""
 
 import pytest
 
