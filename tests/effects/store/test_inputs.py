@@ -5,7 +5,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from fabfile.core.errors import StoreError, UsageError
@@ -126,6 +126,7 @@ def home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
 @pytest.mark.filterwarnings("ignore::hypothesis.errors.HypothesisWarning")  # long values
 @settings(max_examples=200)
 @given(wanted=specs)
+@example(wanted=spec(redis=(Redis(id="", number=-1),)))
 def test_what_is_saved_is_read_again_and_the_rest_is_a_problem_of_a_field(wanted: ClusterSpec) -> None:
     store = Store("demo")
     store.save_spec(spec())
@@ -133,8 +134,10 @@ def test_what_is_saved_is_read_again_and_the_rest_is_a_problem_of_a_field(wanted
         store.save_spec(wanted)
     except UsageError as error:
         wanted = spec()
+        # The problems of an entry have its id as their subject.
+        has_empty_id = any((problem.subject, problem.field) == ("", "id") for problem in error.problems)
         for problem in error.problems:
-            assert problem.field or problem.subject, problem
+            assert problem.field or problem.subject or has_empty_id, problem
             assert len(problem.spelled()) < 3000
             problem.spelled().encode()
     assert store.spec() == wanted
