@@ -45,7 +45,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     "backups": ("test_backups.py",),
     "metrics": ("test_metrics.py",),
     "alerts": ("test_alerts.py",),
-    # Sirikata cannot be uninstalled, so its modules are the last.
+    # Sirikata cannot be uninstalled, so these two parts are the last on that cluster.
     "types": ("test_types.py", "test_packages.py"),
     "sirikata": ("test_sirikata.py",),
     "dashboard": ("test_dashboard.py",),
@@ -139,7 +139,8 @@ _OWN_RELEASES = {
     "conversion": "12",
     "storage-nodes": "12, 13",
     "debian-12": "12",
-    **dict.fromkeys(WITHOUT_MACHINES, "none"),
+    "ec2-api": "none",
+    SLOW: "none",
 }
 
 
