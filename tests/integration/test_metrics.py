@@ -6,11 +6,11 @@ from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
-import yaml
 
 from . import prometheus
 from .lab import Cluster, eventually
 from .prometheus import Prometheus, fetch
+from .rules import metrics_of_the_rules
 
 PORTS = (9100, 9187, 9664)
 FENCE_AGENT = "/usr/sbin/fence_sirikata_local"
@@ -130,9 +130,9 @@ def test_a_replaced_node_gets_its_exporters_and_the_same_user_ids(cluster: Clust
 def test_a_healthy_cluster_has_every_metric_of_the_rules_and_no_alert(
     cluster: Cluster, server: Prometheus
 ) -> None:
-    groups = yaml.safe_load(cluster.home.ok("metrics.rules").out)["groups"]
-    expressions = " ".join(rule["expr"] for group in groups for rule in group["rules"])
-    names = set(re.findall(r"([\w:]+)\{", expressions))
+    names = metrics_of_the_rules(cluster.home)
+    # The parts `volumes` and `redis` look for these.
+    names = {name for name in names if not name.startswith(("sirikata_volume", "sirikata_redis"))}
     assert [name for name in sorted(names) if not server.values(name)] == []
     assert server.values("ha_cluster_scrape_success") == [1] * 6
 

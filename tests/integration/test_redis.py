@@ -7,6 +7,7 @@ import pytest
 
 from .lab import Home, eventually
 from .prometheus import fetch
+from .rules import await_metrics, metrics_of_the_rules
 from .stores import FAULTS, Stores, stores
 
 pytestmark = pytest.mark.usefixtures("real_machines")
@@ -45,12 +46,13 @@ def test_it_is_closed_to_strangers_and_a_service_cannot_reconfigure_it(site: Sto
         assert "NOPERM" in site.run("queue", f"redis-cli {command}").out
 
 
-def test_the_node_exporter_has_its_role_and_its_memory(site: Stores) -> None:
+def test_the_node_exporter_has_its_role_its_memory_and_all_that_the_rules_read(site: Stores) -> None:
     status = site.await_whole()
     [address] = [node["address"] for node in status["nodes"] if node["name"] == status["redis"][0]["primary"]]
     wanted = ('sirikata_redis_primary{redis="queue"} 1', 'sirikata_redis_memory_bytes{redis="queue"} ')
     url = f"http://{address}:9100/metrics"
     eventually(lambda: all(line in fetch(url) for line in wanted), within=30, what="the metrics are there")
+    await_metrics(address, metrics_of_the_rules(site.cluster.home, "sirikata_redis"))
 
 
 def test_a_planned_switch_loses_nothing_and_raises_no_alert(site: Stores) -> None:

@@ -12,6 +12,7 @@ import pytest
 from ..pages import DOCS
 from .lab import FAB, Home, eventually, type_in
 from .prometheus import fetch
+from .rules import await_metrics, metrics_of_the_rules
 from .stores import BRICK, FAULTS, MEDIA, Stores, stores
 
 pytestmark = pytest.mark.usefixtures("real_machines")
@@ -208,6 +209,9 @@ def test_a_backup_is_restored_by_path_and_as_a_whole_and_that_can_be_undone(site
     site.up()
     [first] = backups()
     assert site.steps() == []
+    # One of them is the time of a backup.
+    names = metrics_of_the_rules(site.cluster.home, "sirikata_volume")
+    await_metrics(site.await_whole()["nodes"][0]["address"], names)
 
     site.run("files", "rm -r media/a && echo two >media/other")
     assert "has no nothing" in site.cluster.fab("volume.restore", "media", "--path=nothing").err
