@@ -42,6 +42,18 @@ def address_of(node: str) -> str:
     return ""
 
 
+def departed_addresses() -> list[str]:
+    """The addresses, on all links, of the members that have left; none if Corosync is silent."""
+    output = run("corosync-cmapctl", "runtime.members.", timeout=_TIMEOUT).out
+    keys = dict(re.findall(r"^runtime\.members\.(\S+) \(\w+\) = (.*)", output, re.MULTILINE))
+    addresses = []
+    for key, value in keys.items():
+        member, _, name = key.partition(".")
+        if name == "ip" and keys.get(f"{member}.status") == "left":
+            addresses += re.findall(r"ip\(([^)]+)\)", value)
+    return addresses
+
+
 def own_name() -> str:
     """This node's name in the cluster, which may differ from its host name; empty if Corosync is silent."""
     keys = _runtime_keys("nodelist.", timeout=_TIMEOUT)

@@ -379,6 +379,22 @@ def test_a_roll_switches_over_first(db: Running) -> None:
         assert db.whole()
 
 
+def test_the_clients_of_a_node_that_vanishes_lose_their_locks(db: Running) -> None:
+    primary, lost, _ = roles(db)
+    lost.machine.said(f"systemd-run psql '{db.url}' -c 'select pg_advisory_lock(1)' -c '\\! sleep infinity'")
+    locks = "select count(*) from pg_locks where locktype = 'advisory'"
+    eventually(lambda: sql(primary, locks) == "1", within=10, what="a client holds a lock")
+
+    # Like a real machine without power, it cannot close its connections when it is fenced.
+    assert lost.victim.link("down")
+    try:
+        eventually(lambda: sql(primary, locks) == "0", within=15, what="the lock is free")
+    finally:
+        lost.victim.set("cgroup.kill", 1)
+        lost.victim.link("up")
+        db.cluster.ok("up")
+
+
 def test_a_creation_that_fails_leaves_nothing(db: Running) -> None:
     server = roles(db)[1]
     with filtered(server, "tcp dport 25433 reject"):

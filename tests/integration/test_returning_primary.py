@@ -9,7 +9,7 @@ import pytest
 
 from ..campaign.servers import Server
 from .lab import Home, eventually
-from .unfenced import FAULTS, Unfenced, post, unfenced
+from .unfenced import FAULTS, Unfenced, post, sql, unfenced
 
 LEADER_KEY = json.dumps({"key": base64.b64encode(b"/sirikata/db/leader").decode()})
 RANGE = "12379/v3/kv/range"
@@ -50,6 +50,22 @@ def thaw_with_outdated_keys(former: Server, witness: Server) -> None:
     with stopped("etcd", former):
         FROZEN.lift(former.victim)
         eventually(has_decided, within=20, what=f"{former.name} steps down, or takes the leader key")
+
+
+def test_the_clients_of_a_frozen_node_lose_their_locks(db: Unfenced) -> None:
+    primary = db.await_whole()
+    frozen, _ = db.others(primary)
+    variables = frozen.machine.said("cat /proc/$(pgrep -of '^/usr/bin/python3 write.py')/environ")
+    [url] = [entry.partition("=")[2] for entry in variables.split("\0") if entry.startswith("DATABASE_URL=")]
+    frozen.machine.said(f"systemd-run psql '{url}' -c 'select pg_advisory_lock(1)' -c '\\! sleep infinity'")
+    locks = "select count(*) from pg_locks where locktype = 'advisory'"
+    eventually(lambda: sql(primary, locks) == ["1"], within=10, what="a client holds a lock")
+
+    assert FROZEN.make(frozen.victim)
+    try:
+        eventually(lambda: sql(primary, locks) == ["0"], within=15, what="the lock is free")
+    finally:
+        FROZEN.lift(frozen.victim)
 
 
 def test_a_primary_that_returns_does_not_overwrite_the_key_of_its_successor(db: Unfenced) -> None:

@@ -112,10 +112,22 @@ def test_the_node_exporter_has_the_size_and_the_replicas(site: Stores) -> None:
 
 
 @pytest.mark.parametrize(("fault", "lost"), list(zip(FAULTS, ("node0", "node1", "node2"), strict=True)))
-def test_a_lost_node_costs_no_file_and_serves_no_stale_one(site: Stores, fault: str, lost: str) -> None:
+def test_a_lost_node_costs_no_file_keeps_no_lock_and_serves_no_stale_file(
+    site: Stores, fault: str, lost: str
+) -> None:
     site.await_whole()
+    survivor = site.machine(site.others(lost)[0])
+    lock = f"{MEDIA}/lock-of-{lost}"
+    site.machine(lost).said(f"systemd-run flock {lock} sleep infinity")
+
+    def is_locked() -> bool:
+        return survivor.sudo(f"flock --nonblock --conflict-exit-code=9 {lock} true").exit == 9
+
+    eventually(is_locked, within=10, what="the node holds a lock")
     began = time.time()
     assert FAULTS[fault].make(site.victim(lost))
+    eventually(lambda: survivor.sudo(f"flock --nonblock {lock} true").exit == 0, within=20, what="it is free")
+    print(f"{fault}: its lock was free after {time.time() - began:.1f} s")
     site.await_writes(site.others(lost))
     print(f"{fault}: writes paused for {site.pause('counts', site.others(lost), began):.1f} s")
     if fault == "cable pulled":

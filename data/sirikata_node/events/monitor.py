@@ -21,6 +21,7 @@ from ..sirikata import objects
 from . import rules, settings, status
 from .attributes import Attributes
 from .courier import Courier
+from .departed import Disconnector
 from .disk import Disk
 from .group import Disconnected, Group, Membership
 from .probes import Probes
@@ -48,6 +49,7 @@ class Monitor:
         self._replica = Replica(disk)
         self._spool = Spool(os.path.dirname(settings.PATH))
         self._courier = Courier(self._replica.settings)
+        self._disconnector = Disconnector()
         self._group: Group | None = None
         self._report = Report("", ready=False, boot=disk.boot, crashed=disk.crashed, dangers=None)
         self._dangers: tuple[Danger, ...] | None = None
@@ -120,6 +122,7 @@ class Monitor:
         for received in group.receive():
             if isinstance(received, Membership):
                 self._replica.change(received)
+                self._disconnector.members_changed()
                 if received.has_joiners:
                     group.send(**self._replica.greeting(self._report))
             else:
