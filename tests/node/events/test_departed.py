@@ -3,10 +3,10 @@
 from sirikata_node.events.departed import silent_connections
 
 LISTING = """\
-ESTAB 0 0 10.0.0.1:24007 10.0.0.3:49148 bbr rto:204 lastsnd:56 lastrcv:7012 lastack:52 minrtt:0.008
-ESTAB 0 0 10.0.0.1:24007 10.0.0.3:49149 bbr rto:204 lastsnd:9000 lastrcv:164 lastack:160 minrtt:0.004
-ESTAB 0 0 10.0.0.1:5432 10.0.0.3:50002 cubic rto:204 lastsnd:9000 minrtt:0.004
-ESTAB 0 0 [fd00::1]:12444 [fd00::3]:50003 cubic rto:204 lastrcv:4000 minrtt:0.004
+ESTAB 0 0 10.0.0.1:24007 10.0.0.3:49148 bbr lastsnd:56 lastrcv:7012 lastack:52 minrtt:0.008
+ESTAB 0 0 10.0.0.1:24007 10.0.0.3:49149 bbr lastsnd:9000 lastrcv:164 lastack:160 minrtt:0.004
+ESTAB 0 0 10.0.0.1:5432 10.0.0.3:50002 cubic lastsnd:9000 minrtt:0.004
+ESTAB 0 0 [fd00::1]:12444 [fd00::3]:50003 cubic lastrcv:4000 minrtt:0.004
 """
 
 
