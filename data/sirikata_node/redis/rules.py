@@ -15,6 +15,9 @@ Info = Mapping[str, str]
 GRACE = 7
 # Seconds for which a restarted primary waits for its successor.  Sentinel's TILT mode takes 30.
 PATIENCE = 45
+# Seconds for which a replica must follow to become eligible.  A failover that has begun before the primary
+# returned would otherwise promote it, while the primary has clients.
+SETTLING = 3
 # The primary pings each second.
 _LONGEST_SILENCE = 2
 
@@ -65,16 +68,23 @@ class Currency:
     def __init__(self, host: str) -> None:
         self._host = host
         self._confirmed: float | None = None
+        self._follows_since: float | None = None
 
     def review(self, info: Info, elected: Opinion | None, now: float, others: Sequence[Info] = ()) -> bool:
         """`now` is monotonic, in seconds.  `others`: the other replicas, while this one does not follow."""
         was_current = self._confirmed is not None and now - self._confirmed <= GRACE
+        if not follows(info, elected):
+            self._follows_since = None
+        elif self._follows_since is None:
+            self._follows_since = now
+
+        has_settled = self._follows_since is not None and now - self._follows_since >= SETTLING
         # After a full synchronization, the data is on the disk only when that has been rewritten.
-        is_saved = was_current or info["aof_rewrite_in_progress"] == info["aof_rewrite_scheduled"] == "0"
+        is_saved = info["aof_rewrite_in_progress"] == info["aof_rewrite_scheduled"] == "0"
         # For 30 s after a freeze, a Sentinel calls no primary down.
         is_idle = (elected is not None and elected.is_down) or are_cut_off(others, elected)
-        misses_nothing = was_current and is_idle
-        if leads(self._host, info, elected) or (follows(info, elected) and is_saved) or misses_nothing:
+        misses_nothing = was_current and (follows(info, elected) or is_idle)
+        if leads(self._host, info, elected) or (has_settled and is_saved) or misses_nothing:
             self._confirmed = now
             return True
         return was_current

@@ -21,6 +21,14 @@ FOLLOWING = {
 CUT_OFF = FOLLOWING | {"master_link_status": "down"}
 
 
+def current_replica() -> Currency:
+    """One that is current at the time 0."""
+    currency = Currency("b")
+    currency.review(FOLLOWING, UP, -rules.SETTLING)
+    assert currency.review(FOLLOWING, UP, 0)
+    return currency
+
+
 @pytest.mark.parametrize(
     ("opinions", "elected"),
     [
@@ -46,16 +54,14 @@ def test_a_server_gets_clients_only_if_it_is_a_master_and_elected() -> None:
 
 
 def test_a_replica_that_misses_writes_of_a_living_primary_loses_its_eligibility_for_good() -> None:
-    currency = Currency("b")
-    assert currency.review(FOLLOWING, UP, 0)
+    currency = current_replica()
     assert currency.review(CUT_OFF, UP, rules.GRACE)
     assert not currency.review(CUT_OFF, UP, rules.GRACE + 1)
     assert not currency.review(CUT_OFF, DOWN, rules.GRACE + 2)
 
 
 def test_a_replica_stays_eligible_while_its_primary_is_down() -> None:
-    currency = Currency("b")
-    currency.review(FOLLOWING, UP, 0)
+    currency = current_replica()
     assert all(currency.review(CUT_OFF, DOWN, second) for second in range(4, 600))
 
 
@@ -63,16 +69,32 @@ def test_a_replica_stays_eligible_while_its_primary_is_down() -> None:
 def test_without_the_sentinels_word_it_stays_eligible_while_the_other_replica_is_cut_off_too(
     other: dict[str, str], stays: bool
 ) -> None:
-    currency = Currency("b")
-    currency.review(FOLLOWING, UP, 0)
+    currency = current_replica()
     assert all(currency.review(CUT_OFF, UP, second, [other]) for second in range(3, 40)) == stays
 
 
 def test_a_restarted_replica_is_eligible_once_it_follows_and_has_saved_the_data() -> None:
     currency = Currency("b")
     assert not currency.review(CUT_OFF, DOWN, 0)
-    assert not currency.review(FOLLOWING | {"aof_rewrite_in_progress": "1"}, UP, 1)
-    assert currency.review(FOLLOWING, UP, 2)
+    saving = FOLLOWING | {"aof_rewrite_in_progress": "1"}
+    assert not any(currency.review(saving, UP, second) for second in range(1, 10))
+    assert currency.review(FOLLOWING, UP, 10)
+
+
+def test_a_replica_that_has_just_copied_its_primary_is_not_there_for_a_failover_under_way() -> None:
+    currency = Currency("b")
+    assert not currency.review(FOLLOWING, DOWN, 0)
+    assert not currency.review(CUT_OFF, UP, 1)
+    assert not currency.review(FOLLOWING, UP, 2)
+    assert not currency.review(FOLLOWING, UP, 1 + rules.SETTLING)
+    assert currency.review(FOLLOWING, UP, 2 + rules.SETTLING)
+
+
+def test_a_current_replica_stays_eligible_when_it_turns_to_a_new_primary() -> None:
+    currency = current_replica()
+    assert currency.review(CUT_OFF, Opinion("c"), rules.GRACE - 1)
+    following = FOLLOWING | {"master_host": "c", "aof_rewrite_in_progress": "1"}
+    assert all(currency.review(following, Opinion("c"), rules.GRACE + second) for second in range(20))
 
 
 def test_a_restarted_primary_waits_for_a_successor_and_never_resumes_without_data() -> None:
