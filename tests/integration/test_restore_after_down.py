@@ -3,8 +3,12 @@
 A module of its own: beside the shared cluster, these two would have too little processor time.
 """
 
+import re
 import signal
+from dataclasses import replace
 from pathlib import Path
+
+import pytest
 
 from . import test_backups
 from .database import Running, url_in
@@ -38,6 +42,13 @@ def restore_elsewhere(home: Home, suite: str, place: Path) -> None:
     assert set(place.rglob("*")) == files
 
 
+def in_present_network(database: Running) -> Running:
+    """New machines get the first free network of this host, which depends on the other clusters."""
+    network = database.cluster.status()["nodes"][0]["address"].rpartition(".")[0]
+    return replace(database, url=re.sub(r"(?<=@)\d+\.\d+\.\d+", network, database.url))
+
+
+@pytest.mark.timeout(2400)  # it creates three clusters
 def test_up_restores_what_down_kept_whatever_another_cluster_does(
     home: Home, suite: str, folder: Path
 ) -> None:
@@ -75,7 +86,7 @@ def test_up_restores_what_down_kept_whatever_another_cluster_does(
     cluster.ok("down")
     restore_elsewhere(home, suite, folder / "kept")
     cluster.ok("up")
-    assert numbers(database) == ["1"]
+    assert numbers(in_present_network(database)) == ["1"]
     notes = "stat -L -c %U:%a /var/lib/notes && cat /var/lib/notes/today"
     assert cluster.machine(1).said(notes) == "daemon:700\nhello"
     cluster.ok("postgresql.remove", "db", "--delete-data")
