@@ -32,10 +32,6 @@ for folder in /run/systemd /run/netns /run/sirikata-cluster/root; do
   mount -t tmpfs none $folder
 done
 
-# In a shared cache, this host would find what a cluster with a network has just downloaded.
-mkdir -p /var/cache/sirikata-cluster/archive
-mount -t tmpfs none /var/cache/sirikata-cluster/archive
-
 file=$(readlink -m /etc/resolv.conf)
 [ -e "$file" ] || install -D /dev/null "$file"
 echo nameserver {_RESOLVER} >/run/systemd/resolv.conf

@@ -28,6 +28,12 @@ class Host(Home):
         command = self.island.command("env", f"--chdir={ROOT}", str(FAB), *arguments)
         return call(command, env=self.env, timeout=timeout)
 
+    def boot(self) -> None:
+        self.island.start()
+        # In a shared cache, this host would find what a cluster with a network has just downloaded.
+        cache = "/var/cache/sirikata-cluster/archive"
+        self.shell(f"mkdir -p {cache}; mount -t tmpfs none {cache}")
+
     def shell(self, script: str) -> str:
         done = call(self.island.command("sh", "-ec", script))
         assert done.exit == 0, done
@@ -64,7 +70,7 @@ def offline(real_machines: None, tmp_path_factory: pytest.TempPathFactory) -> It
     online.ok("local.prepare", "--outbound", "local.image", timeout=1800)
     online.ok("local.create", "island", "1", "--profile=cloud")
     host = Host(online.path)
-    host.island.start()
+    host.boot()
     try:
         yield host
     finally:
@@ -138,7 +144,7 @@ def test_both_start_with_the_first_machine_after_a_reboot_of_the_host(host: Host
     host.cluster.ok("up", "--outbound")
     host.kill()
     host.island.stop()
-    host.island.start()
+    host.boot()
 
     host.shell(f"{MACHINE} on {host.cluster.id} node0")
     eventually(lambda: host.node_reaches(NAME), within=20, what="the node has outbound access")
