@@ -103,6 +103,42 @@ def test_a_primary_that_is_lost_just_after_another_node_was_frozen_is_replaced(s
     assert site.primary() != former
 
 
+@pytest.mark.parametrize("fault", ["cable pulled", "machine frozen"])
+def test_a_former_primary_that_returns_while_its_successor_is_lost_replaces_nothing(
+    site: Stores, fault: str
+) -> None:
+    former = site.primary()
+    began = time.time()
+    assert FAULTS[fault].make(site.victim(former))
+    site.await_writes(site.others(former))
+    since = time.time()
+    successor = site.cluster.status()["redis"][0]["primary"]
+    [replica] = set(site.others(former)) - {successor}
+    eventually(lambda: float(site.log(replica, "keys")[-1][-1]) > since + 4, within=5, what="more is written")
+
+    cut = time.time()
+    assert FAULTS["power cut"].make(site.victim(successor))
+    eventually(
+        lambda: "slave_priority:0" in site.redis_cli(replica, "info", "replication").out,
+        within=10,
+        what="the replica no longer knows that it is current",
+    )
+    returned = time.time()
+    FAULTS[fault].lift(site.victim(former))
+    journal = f"journalctl -q --since=@{returned:.0f} -u sirikata-redis-sentinel@queue"
+    choices = f"{journal} | grep -e no-good-slave -e selected-slave"
+    eventually(
+        lambda: any(site.machine(node).sudo(choices).exit == 0 for node in (former, replica)),
+        within=30,
+        what="Sentinel looks for a replica to promote",
+    )
+
+    FAULTS["power cut"].lift(site.victim(successor))
+    primary = site.primary()
+    site.require_keys_outside_window(began - 3, began, cut, returned)
+    assert primary == successor
+
+
 @pytest.mark.parametrize("damage", ["truncate -s 0 appendonlydir/*.aof", "rm -r appendonlydir"])
 def test_a_primary_that_restarts_at_once_with_less_data_replaces_nothing(site: Stores, damage: str) -> None:
     former = site.primary()

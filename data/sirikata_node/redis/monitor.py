@@ -77,6 +77,8 @@ class Monitor:
             self._note_synced()
         with suppress(Unavailable):
             self._offer("100" if is_current else "0")
+            if elected and not is_current and rules.is_deposed(self._member.host, info, elected):
+                self._demote(elected.primary)
 
     def _others(self, info: Info, elected: Opinion | None) -> list[Info]:
         """The other replicas, if this one has lost the elected primary."""
@@ -99,6 +101,11 @@ class Monitor:
         if priority != self._priority:
             self._server.call("CONFIG", "SET", "replica-priority", priority)
             self._priority = priority
+
+    def _demote(self, primary: str) -> None:
+        """Sentinel sees the priority only of a replica, and would promote this server with its old data."""
+        self._server.call("REPLICAOF", primary, str(self._member.port))
+        print(f"this server is outdated, and becomes a replica of {primary}", flush=True)
 
     def _note_promotion(self, former: str) -> None:
         planned = self._member.planned_file

@@ -43,6 +43,11 @@ def leads(host: str, info: Info, elected: Opinion | None) -> bool:
     return elected is not None and elected.primary == host and info.get("role") == "master"
 
 
+def is_deposed(host: str, info: Info, elected: Opinion | None) -> bool:
+    """Whether the server of that host acts as a primary, although another one is elected."""
+    return elected is not None and elected.primary != host and info.get("role") == "master"
+
+
 def follows(info: Info, elected: Opinion | None) -> bool:
     """Whether a server gets the writes of the elected primary."""
     if elected is None or info.get("master_host") != elected.primary or info["master_link_status"] != "up":
@@ -69,9 +74,12 @@ class Currency:
         self._host = host
         self._confirmed: float | None = None
         self._follows_since: float | None = None
+        self._role = ""
+        self._has_led = False
 
     def review(self, info: Info, elected: Opinion | None, now: float, others: Sequence[Info] = ()) -> bool:
         """`now` is monotonic, in seconds.  `others`: the other replicas, while this one does not follow."""
+        self._review_role(info, elected, now)
         was_current = self._confirmed is not None and now - self._confirmed <= GRACE
         if not follows(info, elected):
             self._follows_since = None
@@ -88,6 +96,19 @@ class Currency:
             self._confirmed = now
             return True
         return was_current
+
+    def _review_role(self, info: Info, elected: Opinion | None, now: float) -> None:
+        if (self._role, info["role"]) == ("slave", "master"):
+            # Sentinel has chosen it, and the others learn that within seconds.
+            self._confirmed = now
+            self._has_led = False
+        self._role = info["role"]
+
+        if leads(self._host, info, elected):
+            self._has_led = True
+        elif self._has_led and is_deposed(self._host, info, elected):
+            # The clock of a frozen machine may not show for how long its successor has taken writes.
+            self._confirmed = None
 
 
 def may_resume(others: Iterable[Info], *, has_data: bool, waited: float) -> bool:

@@ -19,6 +19,7 @@ FOLLOWING = {
     "aof_rewrite_scheduled": "0",
 }
 CUT_OFF = FOLLOWING | {"master_link_status": "down"}
+MASTER = {"role": "master", "aof_rewrite_in_progress": "0", "aof_rewrite_scheduled": "0"}
 
 
 def current_replica() -> Currency:
@@ -95,6 +96,28 @@ def test_a_current_replica_stays_eligible_when_it_turns_to_a_new_primary() -> No
     assert currency.review(CUT_OFF, Opinion("c"), rules.GRACE - 1)
     following = FOLLOWING | {"master_host": "c", "aof_rewrite_in_progress": "1"}
     assert all(currency.review(following, Opinion("c"), rules.GRACE + second) for second in range(20))
+
+
+@pytest.mark.parametrize("successor", [UP, DOWN])
+def test_a_primary_is_outdated_as_soon_as_it_hears_of_a_successor(successor: Opinion) -> None:
+    currency = Currency("b")
+    assert currency.review(MASTER, Opinion("b"), 0)
+    assert currency.review(MASTER, None, 1)
+    assert not rules.is_deposed("b", MASTER, None)
+
+    assert not currency.review(MASTER, successor, 2)
+    assert rules.is_deposed("b", MASTER, successor)
+    assert not currency.review(CUT_OFF, successor, 3)
+
+
+def test_a_promoted_server_is_current_while_the_sentinels_learn_of_it_but_not_for_ever() -> None:
+    currency = Currency("b")
+    assert currency.review(MASTER, Opinion("b"), 0)
+    assert not currency.review(CUT_OFF, UP, 100)
+
+    assert currency.review(MASTER, UP, 101)
+    assert currency.review(MASTER, UP, 101 + rules.GRACE)
+    assert not currency.review(MASTER, UP, 102 + rules.GRACE)
 
 
 def test_a_restarted_primary_waits_for_a_successor_and_never_resumes_without_data() -> None:
