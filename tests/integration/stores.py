@@ -168,7 +168,9 @@ class Stores:
     def require_keys_outside_window(self, since: float, *failures: float) -> list[float]:
         """Assert that only writes around those moments are lost.  Returns their distances in seconds."""
         distances = [min((sent - moment for moment in failures), key=abs) for sent in self.lost_keys(since)]
-        assert all(-WINDOW[0] <= distance <= WINDOW[1] for distance in distances), distances
+        assert all(-WINDOW[0] <= distance <= WINDOW[1] for distance in distances), (
+            f"{distances}\n{self.cluster.fab('service.logs', 'queue', '--lines=1000').out}"
+        )
         return distances
 
     def redis_cli(self, node: str, *words: str) -> Done:
