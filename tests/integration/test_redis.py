@@ -151,6 +151,21 @@ def test_a_primary_that_restarts_at_once_with_less_data_replaces_nothing(site: S
     site.require_keys_outside_window(began - 3, began)
 
 
+def test_a_restarted_primary_does_not_resume_while_its_only_eligible_replica_is_promoted(
+    site: Stores,
+) -> None:
+    former = site.primary()
+    restarted, successor = site.others(former)
+    site.machine(restarted).said("systemctl restart sirikata-redis-server@queue")
+    began = time.time()
+    site.machine(former).said("systemctl kill --signal=KILL sirikata-redis-server@queue")
+
+    assert site.primary() == successor
+    journal = site.machine(former).said(f"journalctl --since=@{began} -u sirikata-redis-monitor@queue")
+    assert "this server gets the clients" not in journal
+    site.require_keys_outside_window(began - 3, began)
+
+
 def test_a_restarted_replica_with_old_data_is_not_promoted(site: Stores) -> None:
     primary = site.primary()
     stale, current = site.others(primary)

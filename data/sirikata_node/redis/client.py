@@ -41,7 +41,20 @@ class Client:
         self._stream: IO[bytes] | None = None
 
     def call(self, *words: str) -> Any:
-        """The response: a text, a number, None, or a list of them.  Raises Unavailable."""
+        """The response: a text, a number, None, or a list of them.  Raises Unavailable.
+
+        The request may be sent twice.
+        """
+        was_connected = self._stream is not None
+        try:
+            return self._request(words)
+        except Unavailable as error:
+            if not was_connected or isinstance(error.__cause__, TimeoutError):
+                raise
+        # Sentinel closes all connections of a server whose role it changes.  That server is not gone.
+        return self._request(words)
+
+    def _request(self, words: tuple[str, ...]) -> Any:
         try:
             if self._stream is None:
                 self._stream = self._connect()
