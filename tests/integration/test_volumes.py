@@ -2,6 +2,7 @@
 
 import json
 import re
+import shlex
 import time
 import uuid
 from collections.abc import Iterator
@@ -18,6 +19,16 @@ from .stores import BRICK, FAULTS, MEDIA, Stores, stores
 pytestmark = pytest.mark.usefixtures("real_machines")
 
 SLEEP = "/bin/sleep infinity"
+# Like a database, it never closes its file.
+SYNCING_WRITER = f"""
+import os, pathlib, time
+file = os.open("{MEDIA}/open", os.O_WRONLY)
+while True:
+    os.pwrite(file, b"new", 0)
+    os.fsync(file)
+    pathlib.Path("/run/synced").touch()
+    time.sleep(0.1)
+"""
 
 
 @pytest.fixture(scope="module")
@@ -137,6 +148,21 @@ def test_a_lost_node_costs_no_file_keeps_no_lock_and_serves_no_stale_file(
     FAULTS[fault].lift(site.victim(lost))
     site.require_all_files()
     site.require_no_stale_read()
+
+
+def test_a_synced_write_is_read_on_the_node_whose_replica_its_writer_does_not_reach(site: Stores) -> None:
+    site.await_whole()
+    writer = site.machine("node2")
+    writer.said(f"printf old >{MEDIA}/open")
+    address = writer.said("getent hosts replica0.sirikata.invalid").split()[0]
+    rule = f"to {address} ipproto tcp dport 24007 prohibit"
+    writer.said(f"ip rule add {rule} && ss --kill dst {address}:24007")
+    try:
+        writer.said(f"systemd-run --quiet --collect --unit=writer python3 -c {shlex.quote(SYNCING_WRITER)}")
+        eventually(lambda: writer.sudo("test -e /run/synced").exit == 0, within=10, what="a write is synced")
+        assert site.machine("node0").said(f"cat {MEDIA}/open") == "new"
+    finally:
+        writer.said(f"systemctl stop writer; ip rule del {rule}; rm -f /run/synced {MEDIA}/open")
 
 
 def test_a_second_loss_during_healing_gives_errors_but_no_stale_file(site: Stores) -> None:
