@@ -1,6 +1,7 @@
 """The reader notices a page that is wrong."""
 
 import os
+import sys
 from pathlib import Path
 
 import pytest
@@ -31,7 +32,9 @@ key:   value
 
 
 def follow(page: str, folder: Path) -> None:
-    with open_shell(folder, os.environ) as reader:
+    # Debian has `python` only in a virtual environment, which need not be activated.
+    path = f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"
+    with open_shell(folder, os.environ | {"PATH": path}) as reader:
         for example in examples(page):
             reader.follow(example)
 
