@@ -12,11 +12,10 @@ from fabfile.flows.machines import boot
 from .conftest import Fab
 
 P256 = "ec -pkeyopt ec_paramgen_curve:prime256v1"
-# The options of made(), and OpenSSL's reason.
+# The options of made(), and OpenSSL's reason.  SHA-1 is not among them, since Debian 13's OpenSSL loads it.
 UNUSABLE = [
     ({"key": "rsa:1024"}, "ee key too small"),
     ({"issuer": "rsa:1024"}, "ca key too small"),
-    ({"digest": "sha1"}, "ca md too weak"),
     (
         {"key": "ec -pkeyopt ec_paramgen_curve:secp256k1"},
         "no s",
@@ -24,12 +23,12 @@ UNUSABLE = [
 ]
 
 
-def made(folder: Path, key: str = P256, digest: str = "sha256", issuer: str = P256) -> str:
+def made(folder: Path, key: str = P256, issuer: str = P256) -> str:
     """A certificate with its chain and its key.  `key`, `issuer`: values of openssl's -newkey."""
     commands = (
         f"req -x509 -nodes -newkey {issuer} -subj /CN=company -keyout ca.key -out ca.crt",
         f"req -nodes -newkey {key} -subj /CN=shop -addext subjectAltName=DNS:a.org -keyout key -out csr",
-        f"x509 -req -in csr -copy_extensions copy -CA ca.crt -CAkey ca.key -{digest} -out crt",
+        f"x509 -req -in csr -copy_extensions copy -CA ca.crt -CAkey ca.key -sha256 -out crt",
     )
     for command in commands:
         subprocess.run(["openssl", *command.split()], cwd=folder, check=True, capture_output=True)
