@@ -9,6 +9,8 @@ import pytest
 from tests.paths import MODULE
 
 SOURCES = {"corosync", "corosync-qdevice", "kronosnet", "libqb", "pacemaker", "resource-agents", "sbd"}
+# Python modules of Debian 13 that no daemon needs, and whose update restarts nothing.
+HARMLESS = {"python3-pacemaker"}
 
 
 @pytest.mark.skipif(not shutil.which("apt-get"), reason="it needs apt")
@@ -26,6 +28,7 @@ def test_unattended_upgrades_leave_all_packages_of_the_cluster_software_and_no_o
         pytest.skip("it needs the package lists: apt-get update")
 
     matches = re.compile("|".join(patterns)).match
-    assert [name for name, source in sources.items() if source in SOURCES and not matches(name)] == []
+    updated = {name for name, source in sources.items() if source in SOURCES and not matches(name)}
+    assert updated - HARMLESS == set()
     libraries = [name for name in sources if name.startswith("lib") and matches(name)]
     assert [name for name in libraries if sources[name] not in SOURCES] == []
