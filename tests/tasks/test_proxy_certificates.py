@@ -28,7 +28,7 @@ def made(folder: Path, key: str = P256, issuer: str = P256) -> str:
     commands = (
         f"req -x509 -nodes -newkey {issuer} -subj /CN=company -keyout ca.key -out ca.crt",
         f"req -nodes -newkey {key} -subj /CN=shop -addext subjectAltName=DNS:a.org -keyout key -out csr",
-        f"x509 -req -in csr -copy_extensions copy -CA ca.crt -CAkey ca.key -sha256 -out crt",
+        "x509 -req -in csr -copy_extensions copy -CA ca.crt -CAkey ca.key -sha256 -out crt",
     )
     for command in commands:
         subprocess.run(["openssl", *command.split()], cwd=folder, check=True, capture_output=True)
