@@ -1,6 +1,7 @@
 """What passes the proxy between ordinary clients and applications."""
 
 import re
+import shutil
 import subprocess
 import time
 from contextlib import closing
@@ -12,6 +13,7 @@ from fabfile.core.spec import routes
 from .shop import DOMAIN, Shop
 
 VERSIONS = ["--http1.1", "--http2"]
+needs_curl = pytest.mark.skipif(not shutil.which("curl"), reason="needs the package curl")
 
 
 def curl(shop: Shop, path: str, *options: str, body: bytes = b"") -> list[str]:
@@ -28,18 +30,21 @@ def cookies(kilobytes: int) -> list[str]:
     return ["--header", "Cookie: " + "; ".join(f"{number}={'~' * 1018}" for number in range(kilobytes))]
 
 
+@needs_curl
 @pytest.mark.parametrize("version", VERSIONS)
 def test_32_kb_of_headers_pass_both_ways(shop: Shop, version: str) -> None:
     assert curl(shop, "/", version, *cookies(32)) == ["200", "200"]
     assert curl(shop, "/login", version) == ["200", "200"]
 
 
+@needs_curl
 @pytest.mark.parametrize("version", VERSIONS)
 @pytest.mark.parametrize("kilobytes", [41, 58])
 def test_larger_headers_get_431(shop: Shop, version: str, kilobytes: int) -> None:
     assert curl(shop, "/", version, *cookies(kilobytes)) == ["431", "431"]
 
 
+@needs_curl
 def test_an_early_refusal_of_an_upload_reaches_the_client_and_spoils_no_other_request(shop: Shop) -> None:
     options = ("--http2", "--data-binary", "@-", "--limit-rate", "600k")
     for _ in range(4):
