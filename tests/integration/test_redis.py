@@ -139,7 +139,10 @@ def test_a_former_primary_that_returns_while_its_successor_is_lost_replaces_noth
     assert primary == successor
 
 
-@pytest.mark.parametrize("damage", ["truncate -s 0 appendonlydir/*.aof", "rm -r appendonlydir"])
+@pytest.mark.parametrize(
+    "damage",
+    ["truncate -s 0 appendonlydir/*.aof", "rm -r appendonlydir", "sed -i 1inoise appendonlydir/*.aof"],
+)
 def test_a_primary_that_restarts_at_once_with_less_data_replaces_nothing(site: Stores, damage: str) -> None:
     former = site.primary()
     began = time.time()
@@ -207,6 +210,20 @@ def test_after_a_blackout_in_which_the_primary_lost_its_disk_up_takes_the_latest
     assert "make the server with the latest data its primary" in site.cluster.ok("up").err
     assert site.primary() == current
     site.require_keys_outside_window(since - 5, began)
+
+
+def test_servers_whose_files_all_end_in_nuls_start_with_their_data(site: Stores) -> None:
+    site.await_whole()
+    began = time.time()
+    for node in site.nodes:
+        site.machine(node).said("systemctl stop sirikata-redis-sentinel@queue")
+    for node in site.nodes:
+        site.machine(node).said(f"systemctl stop {UNITS}; truncate -s +3000 {HOME}/appendonlydir/*.incr.aof")
+    for node in site.nodes:
+        site.machine(node).said(f"systemctl start {UNITS}")
+
+    site.await_whole()
+    assert site.lost_keys(began - 3) == []
 
 
 def test_a_failing_disk_is_a_problem(site: Stores) -> None:

@@ -9,7 +9,7 @@ from typing import Any
 from .. import actions, files
 from ..actions import Failure, must, remove_folder
 from ..commands import run
-from . import client, member, record
+from . import aof, client, member, record
 from .member import ETC, ROOT, USER, Member
 from .record import Record
 
@@ -59,7 +59,8 @@ def seed(redis_id: str, *, is_empty: bool) -> None:
     """Give the server, which does not run, its first data: none, or the incoming snapshot."""
     own = Member.load(redis_id)
     _make_home(redis_id)
-    folder = os.path.dirname(own.manifest)
+    aof.set_aside(own)
+    folder = own.aof_folder
     remove_folder(folder)
     os.mkdir(folder, 0o700)
     base = f"appendonly.aof.1.base.{'aof' if is_empty else 'rdb'}"

@@ -21,6 +21,7 @@ class State:
     """
 
     has_data: bool = False
+    damaged: bool = False
     synced: float = 0
     recorded: str = ""
     epoch: int = 0
@@ -44,6 +45,9 @@ def dangers(redis_id: str, node: str, holders: Mapping[str, str], state: State) 
     """`holders`: the node of each host."""
     if state.unsaved:
         text = f"{redis_id} cannot save its data on {node}"
+        yield Danger("persistence", f"{redis_id} {node}", node, text)
+    if state.damaged:
+        text = f"{redis_id} cannot load its damaged files on {node}"
         yield Danger("persistence", f"{redis_id} {node}", node, text)
     if not state.elected or state.is_down:
         why = (

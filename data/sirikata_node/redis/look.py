@@ -30,6 +30,7 @@ def state(own: Member) -> State:
     ]
     found = State(
         has_data=own.has_data(),
+        damaged=own.is_damaged(),
         synced=os.path.getmtime(own.synced_file) if own.has_data() else 0,
         elected=elected.primary if elected else "",
         is_down=bool(elected and elected.is_down),

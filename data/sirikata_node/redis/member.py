@@ -71,9 +71,19 @@ class Member:
         return f"/run/sirikata-redis-{self.id}"
 
     @property
+    def aof_folder(self) -> str:
+        """Has the server's append-only files."""
+        return f"{self.home}/appendonlydir"
+
+    @property
+    def damaged_file(self) -> str:
+        """Exists while the server cannot load its append-only files."""
+        return f"{self.home}/damaged"
+
+    @property
     def manifest(self) -> str:
         """The list of the server's append-only files."""
-        return f"{self.home}/appendonlydir/appendonly.aof.manifest"
+        return f"{self.aof_folder}/appendonly.aof.manifest"
 
     @property
     def synced_file(self) -> str:
@@ -97,7 +107,10 @@ class Member:
 
     def has_data(self) -> bool:
         """Whether the disk has data that a primary has had, however long ago."""
-        return os.path.exists(self.manifest) and os.path.exists(self.synced_file)
+        return os.path.exists(self.manifest) and os.path.exists(self.synced_file) and not self.is_damaged()
+
+    def is_damaged(self) -> bool:
+        return os.path.exists(self.damaged_file)
 
     def digest(self, program: str) -> bytes:
         """Identifies the files that the `server` or the `sentinel` would read now."""

@@ -6,7 +6,7 @@ import time
 from typing import NoReturn
 
 from .. import files
-from . import client, record, rules
+from . import aof, client, record, rules
 from .member import Member
 
 _PROGRAM = "/usr/bin/redis-server"
@@ -35,9 +35,12 @@ def _start_sentinel(member: Member) -> NoReturn:
 def _start_server(member: Member) -> NoReturn:
     if not os.path.exists(member.manifest):
         files.remove(member.synced_file)
+    aof.repair(member)
+
     primary = _await_primary(member)
     text = f"include {member.etc}/server.conf\n"
     if primary != member.host:
+        aof.set_aside(member)
         text += f"replicaof {primary} {member.port}\n"
     path = f"{member.runtime}/redis.conf"
     files.replace(path, text.encode(), 0o600)

@@ -17,6 +17,7 @@ class State:
     files     the checksums of its files, by path
     active    its units that run; `outdated`: `sentinel` or `server`, if that runs with earlier files
     has_data  whether its disk has data, which was current at the time `synced`
+    damaged   whether it has files that its server cannot load, which do not count as data
     recorded  the primary that its Sentinel has on its disk, elected in that `epoch`; empty: it has no record
     role      primary (a majority of Sentinels names it), replica (it is current), syncing or stopped
     eligible  whether Sentinel may promote it; `offset`: its position in the replication
@@ -28,6 +29,7 @@ class State:
     active: tuple[str, ...] = ()
     outdated: tuple[str, ...] = ()
     has_data: bool = False
+    damaged: bool = False
     synced: float = 0
     recorded: str = ""
     epoch: int = 0
@@ -66,6 +68,12 @@ def current(spec: ClusterSpec, states: States) -> list[str]:
         if (node == leader or follows) and host in states[leader].sentinels:
             nodes.append(node)
     return nodes
+
+
+def failing(spec: ClusterSpec, states: States) -> list[str]:
+    """The nodes whose servers do not run, although they reach all Sentinels."""
+    connected = [node for node, state in states.items() if len(state.sentinels) == len(spec.holders)]
+    return [node for node in connected if states[node].role == "stopped"]
 
 
 def latest_record(states: States) -> State:

@@ -22,7 +22,9 @@ def problems(session: Session) -> list[Problem]:
     found = []
     for redis in spec.redis:
         states = facts.states(session, redis)
-        is_blank = all(name in states and not states[name].has_data for name in holders)
+        is_blank = all(
+            name in states and not (states[name].has_data or states[name].damaged) for name in holders
+        )
         # With an archive, an interrupted `down` has saved it.
         is_saved = Archive("redis", redis.id).exists(session)
         if redis.created and not (is_blank or is_saved or state.primary(states)):

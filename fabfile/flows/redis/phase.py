@@ -10,6 +10,7 @@ from ...core.preview import Step
 from ...core.redis import state
 from ...core.redis.files import UNITS_OF_A_NODE
 from ...core.redis.state import States
+from ...core.report import listed
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ...core.spec.redis import Redis
@@ -87,6 +88,8 @@ def _founding_step(redis: Redis, found: RedisFacts) -> Step:
     if found.is_archived:
         return Step(redis.id, "restore its data")
     hint = "if another operator's `down` has saved it, let that one run `up`"
+    if damaged := [name for name, node in found.states.items() if node.damaged]:
+        hint = f'its files on {listed(damaged)} are damaged: see "Damaged files" in docs/redis.md'
     return Step(
         redis.id, "create it again, empty, since no node has its data", (hint,), consent="delete_data"
     )

@@ -7,6 +7,7 @@ from ...core.errors import ClusterError
 from ...core.postgresql import answers
 from ...core.redis import state
 from ...core.redis.state import States
+from ...core.report import listed
 from ...core.spec import replicas
 from ...core.spec.node import Node
 from ...core.spec.redis import Redis
@@ -134,11 +135,14 @@ def _require(session: Session, redis: Redis, condition: Callable[[States], bool]
         return condition(facts.states(session, redis))
 
     if not session.wait_until(holds, timeout=_TIMEOUT, poll=0.4, longest=1.5):
-        roles = state.view(session.spec, redis, facts.states(session, redis)).roles
+        states = facts.states(session, redis)
+        roles = state.view(session.spec, redis, states).roles
+        advice = f"{ports.advice(session, [redis.port, redis.sentinel_port])}, and see"
+        if failing := state.failing(session.spec, states):
+            advice = f"Redis does not start on {listed(failing)}. For the reason, see"
         raise ClusterError(
             f"not all servers of {redis.id} are current ({', '.join(map(': '.join, roles.items()))})."
-            f" {ports.advice(session, [redis.port, redis.sentinel_port])}, and see: fab service.logs"
-            f" {session.spec.name} {redis.id}"
+            f" {advice}: fab service.logs {session.spec.name} {redis.id}"
         )
 
 

@@ -62,3 +62,15 @@ def test_a_primary_without_data_gives_way_to_the_server_that_was_current_last() 
     states = [State(), replace(stopped, synced=10, offset=900), replace(stopped, synced=20)]
     assert steps(*states)[0].action == "make the server with the latest data its primary"
     assert state.newest(by_node(*states)) == "node2"
+
+
+def test_damaged_files_are_named_before_they_are_given_up() -> None:
+    step = steps(State(damaged=True), State(), State())[0]
+    assert step.consent == "delete_data"
+    assert "its files on node0 are damaged" in step.details[0]
+
+
+def test_the_network_is_not_blamed_for_a_stopped_server_that_reaches_all_sentinels() -> None:
+    stopped = replace(REPLICA, role="stopped")
+    cut_off = replace(stopped, sentinels=HOSTS[2:])
+    assert state.failing(SPEC, by_node(PRIMARY, stopped, cut_off)) == ["node1"]

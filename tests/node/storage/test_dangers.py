@@ -50,6 +50,7 @@ def test_each_fault_of_volumes_is_one_danger(fields: dict[str, Any], kinds: list
         ({"sentinels": ["a", "b"]}, ["replica"]),
         ({"memory": 95}, ["memory"]),
         ({"memory": 95, "evicts": True}, []),
+        ({"damaged": True}, ["persistence"]),
         ({"unsaved": True}, ["persistence"]),
         ({"promoted": 5}, ["redis-failover"]),
         ({"promoted": redis.RECENT}, []),
