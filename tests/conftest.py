@@ -67,6 +67,9 @@ def pytest_configure(config: pytest.Config) -> None:
         home = TemporaryDirectory(prefix="sirikata-home-")
         config.add_cleanup(home.cleanup)
         _stay_inside(home.name)
+        # A power cut loses what a machine has not synced: data/local/disk.bash.
+        if os.path.exists("/dev/loop-control"):
+            os.environ.setdefault("SIRIKATA_LOCAL_DISK", "ext4")
         # Where Python caches nothing that it compiles, each of hundreds of `fab` compiles a hundred modules.
         os.environ.pop("PYTHONDONTWRITEBYTECODE", None)
 
@@ -144,6 +147,8 @@ def pytest_unconfigure(config: pytest.Config) -> None:
     left_out = [f"{count} × {reason.removeprefix('Skipped: ')}" for reason, count in reasons.items()]
     if not config.getoption("file_or_dir") and not config.getoption("part"):
         left_out.append(lanes.uncollected())
+    if not os.environ.get("SIRIKATA_LOCAL_DISK"):
+        left_out.append("disks that forget, which need loop devices")
     if left_out:
         reporter.write_line(f"left out: {'; '.join(left_out)}")
 

@@ -38,9 +38,9 @@ def real_machines(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
 
 
 def _install_programs() -> None:
-    """Tests cut machines off from each other by nft(8) and stand for controllers by ipmi_sim(1), which a bare
-    Debian lacks."""
-    programs = {"nft": "nftables", "ipmi_sim": "openipmi"}
+    """Tests cut machines off from each other by nft(8), stand for controllers by ipmi_sim(1) and format
+    disks.  A bare Debian lacks these programs."""
+    programs = {"nft": "nftables", "ipmi_sim": "openipmi", "mkfs.ext4": "e2fsprogs", "mkfs.xfs": "xfsprogs"}
     path = "/usr/sbin:/sbin:/usr/bin:/bin"
     lacking = [package for program, package in programs.items() if not shutil.which(program, path=path)]
     if not lacking:

@@ -54,6 +54,7 @@ PARTS: dict[str, tuple[str, ...]] = {
         "test_fail_fast.py",
         "test_quorum_device.py",
         "test_local_fencing.py",
+        "test_disks.py",
         "test_access.py",
         "test_node_programs.py",
     ),

@@ -51,7 +51,8 @@ machine_create() {
   dir=$(machine_dir "$cluster" "$machine")
   seed=$dir/upper/var/lib/cloud/seed/nocloud
   machine_delete_disk "$cluster" "$machine"
-  mkdir -p "$dir/work" "$seed" "$dir/upper/etc"
+  disk_create "$dir"
+  mkdir -p "$seed" "$dir/upper/etc"
   printf '%s\n' "$address" >"$dir/address"
   # Under the lock, so that the image is not expired between being chosen and being recorded.
   lock 7 shared "$RUN/locks/image.$4"
@@ -64,6 +65,7 @@ machine_create() {
   printf 'instance-id: %s-%s-%s\nlocal-hostname: %s\n' "$cluster" "$machine" "$(od -An -N4 -tx4 /dev/urandom | tr -d ' ')" "$machine" >"$seed/meta-data"
   printf '%s\n' "$machine" >"$dir/upper/etc/hostname"
   { cat "$image/etc/hosts" && printf '%s %s\n' "$address" "$machine"; } >"$dir/upper/etc/hosts"
+  if disk_exists "$dir"; then sync -f "$dir/disk"; fi
   : >"$dir/created"
 }
 
@@ -73,6 +75,7 @@ machine_delete_disk() {
   dir=$(machine_dir "$1" "$2")
   [[ -e $dir ]] || return 0
   rm -f "$dir/created"
+  disk_unmount "$dir"
   rm -rf --one-file-system "$dir" 2>/dev/null && return
   chattr -R -f -i -a "$dir" 2>/dev/null || true
   rm -rf --one-file-system "$dir"
@@ -82,6 +85,7 @@ machine_delete_disk() {
 machine_cut() {
   # The cables first: a machine without power does not take leave of its peers.
   cables "$1" "$(machine_address "$1" "$2")" down
+  if cgroup_populated "$(process_cgroup "$1" "$2")"; then disk_cut "$(machine_dir "$1" "$2")"; fi
   process_kill "$1" "$2"
 }
 
@@ -95,6 +99,7 @@ machine_release() {
     rm -f "/run/systemd/nspawn/locks/inode-$(stat -c %d:%i "$root")"
     retry umount "$root"
   done
+  disk_recover "$(machine_dir "$1" "$2")" "$root"
   # What a killed nspawn leaves in /run/systemd.  Newer versions keep a mount there for each machine, and do not start the
   # machine again while it exists.
   host=$(machine_host "$1" "$2")
@@ -122,6 +127,7 @@ machine_start() {
   if [[ -s $dir/layer ]]; then lower=$(<"$dir/layer"):$lower; fi
   mkdir -p "$root"
   host_watches
+  disk_mount "$dir"
   retry mount -t overlay -o "lowerdir=$lower,upperdir=$dir/upper,workdir=$dir/work" sirikata "$root"
   archive_configure "$cluster" "$machine"
   cable_plug "$cluster" "$machine" "$(machine_address "$cluster" "$machine")"

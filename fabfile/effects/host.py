@@ -119,7 +119,10 @@ class Pipe:
 
 def as_root(command: Sequence[str]) -> list[str]:
     """The command that runs this one as root."""
-    return list(command) if os.geteuid() == 0 else ["sudo", "-n", *command]
+    if os.geteuid() == 0:
+        return list(command)
+    kept = ["--preserve-env=SIRIKATA_LOCAL_DISK"] if os.environ.get("SIRIKATA_LOCAL_DISK") else []
+    return ["sudo", "-n", *kept, *command]
 
 
 def root_problems() -> list[Problem]:

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 from ..integration.database import Running
 from ..integration.lab import eventually, machine
 from ..integration.writer import Writer
+from . import faults
 from .servers import Server
 
 
@@ -45,8 +46,7 @@ def black_out(db: Running, servers: Sequence[Server]) -> tuple[dict[str, Server]
         # Patroni records this a moment after the first commit.  Until then, only the successor could lead.
         members = f"patronictl -c /etc/postgresql/*/{db.id}/patroni list"
         eventually(lambda: "Sync" in successor.machine.said(members), within=10, what="the standby may lead")
-        for server in standbys:
-            server.victim.set("cgroup.kill", 1)
+        faults.black_out([server.victim for server in standbys])
         for server in standbys:
             power_off(server)
     return {"former": primary, "successor": successor, "standby": standby}, set(writer.acknowledged)

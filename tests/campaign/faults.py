@@ -2,6 +2,7 @@
 
 import random
 from collections.abc import Callable, Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -57,8 +58,20 @@ class Victim:
     def runs(self) -> bool:
         return next(witness.processes(str(self.group)), None) is not None
 
+    def cut_power(self) -> bool:
+        """Its disk loses what was not synced.  Unlike after `power-off`, fencing may switch it on again."""
+        return call([*SUDO, str(MACHINE), "fence", self.cluster, self.name, "off"]).exit == 0
+
     def switch_on(self) -> bool:
         return call([*SUDO, str(MACHINE), "on", self.cluster, self.name]).exit == 0
+
+
+def black_out(victims: Sequence[Victim]) -> None:
+    """Cut the power of several machines at one moment: none of them notices the loss of another."""
+    freezers = [str(victim.group / "cgroup.freeze") for victim in victims]
+    assert call([*SUDO, "tee", *freezers], stdin=b"1\n").exit == 0
+    with ThreadPoolExecutor(len(victims)) as pool:
+        assert all(pool.map(Victim.cut_power, victims))
 
 
 @dataclass(frozen=True)
@@ -83,7 +96,7 @@ KINDS = (
     _killed("service"),
     _killed("corosync"),
     *map(_killed, PACEMAKER),
-    Kind("power cut", lambda victim: victim.set("cgroup.kill", 1), Victim.switch_on, out=True),
+    Kind("power cut", Victim.cut_power, Victim.switch_on, out=True),
     Kind("cable pulled", lambda victim: victim.link("down"), lambda victim: victim.link("up"), out=True),
     Kind(
         "machine frozen",

@@ -86,7 +86,7 @@ def _alert_late(round: Round, _: Server) -> bool:
 
 
 FAULTS: dict[str, Callable[[Round, Server], bool]] = {
-    "power cut": lambda _, server: server.victim.set("cgroup.kill", 1),
+    "power cut": lambda _, server: server.victim.cut_power(),
     "cable pulled": lambda _, server: server.victim.link("down"),
     "machine frozen": lambda _, server: server.victim.set("cgroup.freeze", 1),
     "PostgreSQL killed": lambda _, server: server.signal("KILL", "postgres"),

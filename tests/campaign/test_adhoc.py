@@ -192,7 +192,7 @@ def test_own_hosts_have_a_database_that_survives_one_of_them(
         with Writer(url) as writer:
             writer.await_more(after=0, within=10)
             victim = names[int(db.primary.removeprefix("node"))]
-            assert Victim(machines, victim, ()).set("cgroup.kill", 1)
+            assert Victim(machines, victim, ()).cut_power()
             writer.await_more(after=time.time() + 1, within=40)
             db.await_whole(within=120)
         assert writer.lost() == set()

@@ -73,7 +73,7 @@ def test_what_fails_in_the_middle_of_a_change_is_repaired_by_up(
             if case.seen in line:
                 for victim in case.dying:
                     dies = coordinator if victim == COORDINATOR else victim
-                    assert Victim(changing.id, dies, COMMAND).set("cgroup.kill", 1)
+                    assert Victim(changing.id, dies, COMMAND).cut_power()
                 break
         said.append(process.communicate(timeout=900)[1])
         with capsys.disabled():

@@ -55,7 +55,7 @@ def start_until(web: Guestbook, step: str) -> "tuple[subprocess.Popen[str], str]
 def test_a_node_loses_power_during_a_deployment(web: Guestbook, step: str) -> None:
     process, line = start_until(web, step)
     node = line.split()[3] if step == "restart web" else "node2"
-    assert Victim(web.cluster.id, node, ()).set("cgroup.kill", 1)
+    assert Victim(web.cluster.id, node, ()).cut_power()
     _, progress = process.communicate(timeout=900)
     assert process.returncode == 0, progress
     web.cluster.await_online()

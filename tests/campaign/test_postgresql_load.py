@@ -50,7 +50,7 @@ def endure(db: Running) -> None:
 
         assert db.primary == primary
         cut = time.time()
-        assert Victim(db.cluster.id, primary, ()).set("cgroup.kill", 1)
+        assert Victim(db.cluster.id, primary, ()).cut_power()
         await_transactions(db)
         db.await_whole(within=300)
         print(f"power cut: {writer.silence(cut - 1):.1f} s without a write")

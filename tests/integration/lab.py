@@ -20,7 +20,7 @@ from . import loaded
 
 FAB = Path(sys.executable).with_name("fab")
 MACHINE = ROOT / "data" / "local" / "machine"
-SUDO = [] if os.geteuid() == 0 else ["sudo", "-n"]
+SUDO = [] if os.geteuid() == 0 else ["sudo", "-n", "--preserve-env=SIRIKATA_LOCAL_DISK"]
 # Tests state how long a step takes on a machine that has little else to do.  On a busy one it takes several
 # times as long, and a limit costs nothing where all is well.
 BUSY = 5

@@ -77,8 +77,9 @@ class Stores:
         return self.cluster.fab("service.run", service, command)
 
     def log(self, node: str, name: str) -> list[list[str]]:
-        """The words of each line; a power cut may have left half of the last one."""
-        rows = [line.split() for line in self.machine(node).sudo(f"cat {_LOGS}/{name}").out.splitlines()]
+        """The words of each line; a power cut may have left half of a line, or NULs in its place."""
+        text = self.machine(node).sudo(f"cat {_LOGS}/{name}").out
+        rows = [line.rpartition("\0")[2].split() for line in text.splitlines()]
         return [row for row in rows if len(row) == len(rows[0])]
 
     def all_logs(self, name: str) -> list[list[str]]:

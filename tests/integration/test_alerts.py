@@ -117,7 +117,7 @@ def test_a_message_waits_for_its_receiver_and_outlives_its_sender(watched: Alert
 
     eventually(is_waiting, within=15, what="the message waits")
     assert "hook does not get all messages" in problems(cluster)
-    assert Victim(cluster.id, f"node{sender}", SLEEP).set("cgroup.kill", 1)
+    assert Victim(cluster.id, f"node{sender}", SLEEP).cut_power()
     watched.receiver.status = 200
     watched.await_message(subject=f"node{sender}")
     assert [message.body["subject"] for message in watched.messages()][:2] == ["web", f"node{sender}"]

@@ -46,7 +46,7 @@ def db(created: Running, first_primary: tuple[str, str]) -> Running:
 
 def cut(db: Running, *nodes: str) -> None:
     for node in nodes:
-        assert Victim(db.cluster.id, node, ()).set("cgroup.kill", 1)
+        assert Victim(db.cluster.id, node, ()).cut_power()
 
 
 def switch_on(db: Running, *nodes: str) -> None:
@@ -390,7 +390,7 @@ def test_the_clients_of_a_node_that_vanishes_lose_their_locks(db: Running) -> No
     try:
         eventually(lambda: sql(primary, locks) == "0", within=15, what="the lock is free")
     finally:
-        lost.victim.set("cgroup.kill", 1)
+        lost.victim.cut_power()
         lost.victim.link("up")
         db.cluster.ok("up")
 

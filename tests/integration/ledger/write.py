@@ -18,5 +18,6 @@ with open(sys.argv[1], "a", buffering=1) as acknowledged:
                 entry = uuid.uuid4().hex
                 cursor.execute("insert into ledger values (%s)", [entry])
                 acknowledged.write(f"{entry}\n")
+                os.fsync(acknowledged.fileno())
                 time.sleep(0.2)
         time.sleep(0.5)

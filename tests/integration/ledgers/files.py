@@ -21,7 +21,8 @@ folder, logs = map(Path, sys.argv[2:])
 
 def log(name: str, line: str) -> None:
     with (logs / name).open("a") as file:
-        file.write(f"{line}\n")
+        print(line, file=file, flush=True)
+        os.fsync(file.fileno())
 
 
 def write(path: Path, content: bytes) -> None:

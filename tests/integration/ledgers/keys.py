@@ -18,4 +18,5 @@ with (Path(sys.argv[1]) / "keys").open("a", buffering=1) as log:
             client.connection_pool.disconnect()
         else:
             log.write(f"{entry} {sent} {time.time()}\n")
+            os.fsync(log.fileno())
         time.sleep(0.05)

@@ -14,4 +14,5 @@ with (Path(sys.argv[2]) / "rows").open("a", buffering=1) as log:
         with database:
             database.execute("insert into ledger values (?, randomblob(3000))", (entry,))
         log.write(f"{entry} {time.time()}\n")
+        os.fsync(log.fileno())
         time.sleep(0.02)
