@@ -3,6 +3,7 @@
 import hashlib
 import json
 import os
+import pwd
 import shutil
 import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -41,8 +42,11 @@ def install(wanted: Mapping[str, Sequence[Any]], *, owner: str = "root") -> None
     """Write files, each given as its text and its mode.  The private ones belong to `owner`."""
     for path, (text, mode) in wanted.items():
         os.makedirs(os.path.dirname(path), mode=0o755, exist_ok=True)
-        files.replace(path, text.encode(), mode)
-        if not mode & 0o004:
+        is_private = not mode & 0o004
+        # Before the file gets its name: checksums do not show a wrong owner, so nothing would repair it.
+        uid = pwd.getpwnam(owner).pw_uid if is_private else None
+        is_new = files.replace(path, text.encode(), mode, uid=uid)
+        if is_private and not is_new:
             shutil.chown(path, owner)
 
 

@@ -1,4 +1,4 @@
-"""Reading, replacing and removing files."""
+"""Reading, replacing and removing files.  A change that has returned outlives a power cut."""
 
 import os
 
@@ -25,9 +25,20 @@ def remove(path: str) -> None:
         # A read-only file system also refuses to remove a file that it does not have.
         if os.path.lexists(path):
             raise
+    else:
+        sync_parent(path)
 
 
-def replace(path: str, content: bytes, mode: int = 0o644) -> bool:
+def sync_parent(path: str) -> None:
+    """Save the creation, renaming or removal of a path, which fsync(2) of the file itself does not."""
+    descriptor = os.open(os.path.dirname(path) or ".", os.O_RDONLY | os.O_DIRECTORY)
+    try:
+        os.fsync(descriptor)
+    finally:
+        os.close(descriptor)
+
+
+def replace(path: str, content: bytes, mode: int = 0o644, *, uid: int | None = None) -> bool:
     """Replace a file atomically, unless it has that content.  Returns whether it changed."""
     if os.path.exists(path) and read_bytes(path) == content:
         return False
@@ -36,6 +47,8 @@ def replace(path: str, content: bytes, mode: int = 0o644) -> bool:
     descriptor = os.open(temporary, os.O_WRONLY | os.O_CREAT | os.O_EXCL, mode)
     try:
         with open(descriptor, "wb") as file:
+            if uid is not None:
+                os.fchown(descriptor, uid, -1)
             os.fchmod(descriptor, mode)  # whatever the umask
             file.write(content)
             file.flush()
@@ -43,4 +56,5 @@ def replace(path: str, content: bytes, mode: int = 0o644) -> bool:
         os.replace(temporary, path)
     finally:
         remove(temporary)
+    sync_parent(path)
     return True

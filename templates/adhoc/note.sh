@@ -3,6 +3,7 @@
 if [ -z "$text" ]; then
   rm -f "$folder/$cluster"
   rmdir "$folder" 2>/dev/null || :
+  flush
   exit 0
 fi
 umask 077
@@ -10,3 +11,4 @@ mkdir -p "$folder"
 printf '%s\n' "$text" >"$folder/.$cluster"
 sync "$folder/.$cluster"
 mv -f "$folder/.$cluster" "$folder/$cluster"
+sync "$folder"

@@ -8,3 +8,4 @@ cat >"$new"
 [ "$(wc -l <"$new")" = 2 ] || fail 'the settings of the alerts did not arrive completely'
 sync "$new"
 mv -f "$new" "$settings"
+sync "${settings%/*}"

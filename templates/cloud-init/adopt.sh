@@ -34,8 +34,10 @@ if [ "$user" != root ]; then
   rule=/etc/sudoers.d/90-sirikata-cluster
   printf '%s ALL=(ALL) NOPASSWD:ALL\n' "$user" >"$rule.new"
   chmod 440 "$rule.new"
+  sync "$rule.new"
   mv "$rule.new" "$rule"
 fi
 if [ "$(uname -n)" != "$name" ]; then note hostname "$(uname -n)"; fi
 hostnamectl set-hostname "$name"
 if [ -d /etc/cloud/cloud.cfg.d ]; then echo 'preserve_hostname: true' >/etc/cloud/cloud.cfg.d/99_sirikata_hostname.cfg; fi
+flush

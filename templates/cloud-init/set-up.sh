@@ -5,4 +5,5 @@ cd /var/lib/sirikata-cluster || exit
 if [ -e keep-lifetime ]; then sh ./keep-lifetime; fi
 if [ -e take-name ]; then sh ./take-name; fi
 sh ./puppet-setup
+flush
 touch set-up.done

@@ -13,13 +13,15 @@ timeout 5 bash -c ': <"/dev/tcp/$0/$1"' "$host" "$port" 2>/dev/null </dev/null |
 # does not start by itself then: that would start corosync, too, which may have ended for good.
 unit=/etc/systemd/system/corosync-qdevice.service.d
 mkdir -p "$unit"
-cat >"$unit/sirikata-cluster.conf" <<'UNIT'
+cat >"$unit/new" <<'UNIT'
 # Managed by sirikata-cluster.  systemd.service(5)
 [Service]
 ExecCondition=/usr/sbin/corosync-cmapctl -g quorum.device.model
 SuccessExitStatus=1
 Restart=on-abnormal
 UNIT
+sync "$unit/new"
+mv -f "$unit/new" "$unit/sirikata-cluster.conf"
 
 sum=$(printf '%s\n' "$given" | sha256sum)
 [ "$(cat "$net/certified" 2>/dev/null)" != "$sum" ] || exit 0
@@ -33,5 +35,6 @@ printf '%s\n' "$given" | { read -r line && printf '%s' "$line" | base64 -d >"$wo
 rm -rf "$net"
 try corosync-qdevice-net-certutil -i -c "$work/authority"
 try corosync-qdevice-net-certutil -m -c "$work/cluster"
+flush
 printf '%s\n' "$sum" >"$net/certified"
-sync "$net"
+sync "$net/certified" "$net"

@@ -8,6 +8,7 @@ complain() {
   fail "$1${said:+: $said}"
 }
 systemctl --quiet add-wants corosync.service "$unit"
+flush
 votes || systemctl restart "$unit" || complain 'corosync-qdevice does not start'
 end=$(($(uptime) + seconds))
 until votes; do

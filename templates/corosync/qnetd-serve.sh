@@ -31,7 +31,9 @@ systemctl start corosync-qnetd || fail "corosync-qnetd does not start: $(journal
 
 if [ ! -s "$own.p12" ]; then
   umask 077
-  printf '%s\n' "$id" >"$own.id"
+  printf '%s\n' "$id" >"$own.id.new"
+  flush
+  mv "$own.id.new" "$own.id"
   : >"$work/password"
   head -c 64 /dev/urandom >"$work/noise"
   try certutil -N -d "$work" -f "$work/password"
@@ -41,7 +43,9 @@ if [ ! -s "$own.p12" ]; then
   try certutil -A -n 'Cluster Cert' -t u,u,u -i "$own.crt" -d "$work" -f "$work/password"
   try pk12util -o "$work/p12" -n 'Cluster Cert' -d "$work" -k "$work/password" -W ''
   cp "$work/p12" "$own.p12.new"
+  flush
   mv "$own.p12.new" "$own.p12"
+  sync "$db"
 fi
 for file in "$db/qnetd-cacert.crt" "$own.p12"; do
   base64 -w0 <"$file"

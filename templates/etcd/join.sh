@@ -12,3 +12,4 @@ until [ -e /var/lib/sirikata-etcd/member/wal ]; do
   [ "$(uptime)" -lt "$deadline" ] || fail "etcd does not start: $(journalctl --identifier=etcd --lines=1 --output=cat)"
   sleep 0.1
 done
+flush

@@ -11,7 +11,9 @@ while read -r path mode content; do
     rm -f "$new"
     continue
   fi
+  sync "$new"
   mv -f "$new" "$path"
+  sync "${path%/*}"
   case $path in /etc/systemd/*) units=changed ;; esac
 done
 [ -z "${units-}" ] || systemctl daemon-reload

@@ -12,5 +12,6 @@ replace_hosts() {
     chmod 644 "$listing.sirikata"
     sync "$listing.sirikata"
     mv "$listing.sirikata" "$listing"
+    sync "${listing%/*}"
   done
 }

@@ -12,10 +12,10 @@ for unit in $start; do
   replace "${units#/}/$unit"
 done
 systemctl daemon-reload
-[ "$start" ] || exit 0
 
 # shellcheck disable=SC2086  # a list
-systemctl enable --quiet --no-reload --now $start
+[ -z "$start" ] || systemctl enable --quiet --no-reload --now $start
+flush
 deadline=$(($(uptime) + 30))
 for unit in $start; do
   until ss -Hltnp | grep -qF "$(process "$unit")"; do

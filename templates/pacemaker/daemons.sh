@@ -32,10 +32,10 @@ clear_configuration() {
 }
 
 start_daemons() {
+  enable_units corosync.service pacemaker.service
   mkdir -p "${formed%/*}"
   : >"$formed"
   sync "${formed%/*}"
-  enable_units corosync.service pacemaker.service
   # Once more: the first may have failed as a question, where systemd executed itself anew.
   if ! systemctl start corosync pacemaker 2>/dev/null && ! { sleep 1; systemctl start corosync pacemaker; }; then
     journalctl -u corosync -u pacemaker -n 20 -o cat --no-pager | grep -iE 'error|crit|exiting' | tail -n 4 >&2

@@ -5,3 +5,4 @@ for folder in "$data"/pg_tblspc/*/"PG_${version}_"*; do [ ! -e "$folder" ] || ow
 erase "$data/pg_wal" "$data" "$data.restored" "$etc"
 rm -f "$data.unfinished" "$data.restored.complete" "/run/postgresql/$id.pgpass"
 rm -f "/etc/sirikata-cluster/postgresql/$id"
+flush

@@ -31,6 +31,7 @@ for name in $locales; do
   # An upgrade of the package keeps only the locales in this file.
   grep -qxF "$name UTF-8" /etc/locale.gen || echo "$name UTF-8" >>/etc/locale.gen
   must localedef --inputfile="${name%.*}" --charmap=UTF-8 "$name"
+  flush
 done
 
 [ -n "$by_others" ] || accept_installations

@@ -29,4 +29,6 @@ else
   # Pacemaker may have found it "not installed" here.
   crm_resource --refresh --resource "$id" --node "$(crm_node --name)" >/dev/null 2>&1 || :
 fi
+flush
 rm "$etc/pending"
+sync "$etc"

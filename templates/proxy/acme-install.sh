@@ -15,7 +15,10 @@ unit=sirikata-acme-$id
 systemctl stop "$unit.timer" "$unit.service" 2>/dev/null || :
 # First, so that the client orders none of them again.
 for file in "$dir"/files/*.pem; do
-  [ ! -e "$file" ] || install -m 640 -g puppet "$file" "$home/files"
+  [ -e "$file" ] || continue
+  install -m 640 -g puppet "$file" "$home/files/.certificate"
+  sync "$home/files/.certificate"
+  mv -f "$home/files/.certificate" "$home/files/${file##*/}"
 done
 rm -rf "$home/acme"
 install -d -m 700 "$home/acme"
@@ -45,4 +48,6 @@ WantedBy=timers.target
 END
 systemctl daemon-reload
 systemctl enable --quiet --no-reload --now "$unit.timer"
+flush
 echo "$checksum" >"$home/acme/checksum"
+sync "$home/acme/checksum" "$home/acme"

@@ -6,3 +6,4 @@ if [ -e "/etc/systemd/system/sirikata-acme-$id.timer" ]; then
   rm -f "/etc/systemd/system/sirikata-acme-$id.service" "/etc/systemd/system/sirikata-acme-$id.timer"
 fi
 if find_home; then rm -rf "$home/acme" "$home"/files/acme-*.pem; fi
+flush

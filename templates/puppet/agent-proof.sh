@@ -8,7 +8,13 @@ put() {
   new=$(mktemp "$2.XXXXXX")
   cat >"$new"
   chmod "$1" "$new"
-  if cmp -s "$new" "$2" && [ "$(stat -c %a "$2")" = "${1#0}" ]; then rm -f "$new"; else mv -f "$new" "$2"; fi
+  if cmp -s "$new" "$2" && [ "$(stat -c %a "$2")" = "${1#0}" ]; then
+    rm -f "$new"
+    return
+  fi
+  sync "$new"
+  mv -f "$new" "$2"
+  sync "${2%/*}"
 }
 
 # put_proof FILE (Puppet documentation, "CSR attributes and certificate extensions").

@@ -4,3 +4,4 @@ systemctl stop puppet
 ssldir=$(puppet config print ssldir --section agent)
 rm -rf "$ssldir"
 rm -f /run/sirikata-cluster/applied
+flush

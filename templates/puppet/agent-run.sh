@@ -42,6 +42,8 @@ for try in 1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 19 20; do
   if [ "$code" != 1 ] || ! grep -q -e 'already in progress' -e "Execution of 'ps " "$dir/log"; then break; fi
   sleep "$((try / 2 + 1))"
 done
+# Puppet syncs the content of its files, but neither their names nor what its commands write.
+flush
 case $code$trial in 0 | 2) remember ;; esac
 echo "exit $code"
 tail -n 40 "$dir/log" | cut -c1-600 >&2

@@ -22,3 +22,4 @@ for archive in $archives; do
   sync "$new"
   mv -f "$new" "$folder/${archive%:*}"
 done
+sync "$folder"

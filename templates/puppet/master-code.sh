@@ -13,8 +13,10 @@ if [ "$sha256" ]; then
   # Hiera's data may hold passwords.
   chgrp puppet "$code.new"
   chmod 750 "$code.new"
+  sync --file-system "$code.new"
 fi
 [ ! -e "$code" ] || mv "$code" "$code.old"
 [ ! -e "$code.new" ] || mv "$code.new" "$code"
+sync "$environment"
 rm -rf "$code.old"
 printf 'changed %s\n' "$code"

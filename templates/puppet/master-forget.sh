@@ -26,5 +26,6 @@ if ! grep -qE '^[[:space:]]*(ca_)?server[[:space:]]*=' "$conf"; then
   printf '\n[agent]\nserver = %s\n' "$(puppet config print certname --section server)" >>"$conf"
 fi
 # It exits 1 for a name that it does not know, and forgets the others nevertheless.
-words=$(RUBYOPT="-r$work/client.rb" puppetserver ca clean --config "$conf" --certname "$names" 2>&1) && exit 0
+words=$(RUBYOPT="-r$work/client.rb" puppetserver ca clean --config "$conf" --certname "$names" 2>&1) && words=''
+flush
 if printf '%s\n' "$words" | grep -vE 'Could not find|has been revoked|Cleaned files|^Error:$|^$' >&2; then exit 1; fi

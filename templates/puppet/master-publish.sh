@@ -9,5 +9,7 @@ cat >"$new"
 if ! cmp -s "$new" "$path"; then
   chmod 640 "$new"
   chgrp puppet "$new"
+  sync "$new"
   mv -f "$new" "$path"
+  sync "${path%/*}"
 fi

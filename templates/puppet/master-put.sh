@@ -27,7 +27,8 @@ describe() {
 (describe /) >"$stage/installed"
 (describe "$stage/root") | grep -Fxvf "$stage/installed" | sed 's|^[^ ]*  |/|' >"$stage/differing"
 
-# Each file is renamed into place: it is always whole, and a request finds the old one or the new one.
+# Each file is synced, and then renamed into place: a request finds the old one or the new one, also after a power cut.
+[ ! -s "$stage/differing" ] || sync --file-system "$stage"
 if grep -Fxqf "$stage/differing" "$stage/restart"; then mkdir -p "${pending%/*}"; : >"$pending"; fi
 grep -Fxf "$stage/differing" "$stage/files" | while read -r path; do
   [ -d "${path%/*}" ] || mkdir -p "${path%/*}"
@@ -40,6 +41,8 @@ find "$module" -type f | grep -Fxvf "$stage/files" | while read -r path; do
   rm -f "$path"
   printf 'changed %s\n' "$path"
 done
+
+sync --file-system "$confdir" "$environments"
 
 # Refused requests of this cluster stay there, and keep a valid one of the same name out.
 for ca in "$confdir/puppetserver" "$confdir/../puppetserver" /var/lib/puppet/ssl "$confdir/ssl"; do

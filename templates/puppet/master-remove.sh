@@ -4,3 +4,4 @@ if find_home; then
   read -r folder <"$home/folder" && rm -rf "$folder"
   rm -rf "$home"
 fi
+flush

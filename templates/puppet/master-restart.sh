@@ -16,3 +16,5 @@ if [ -e "$pending" ] || { [ "$state" != active ] && [ "$state" != activating ]; 
 fi
 responds() { bash -c 'exec 3<>/dev/tcp/127.0.0.1/8140' 2>/dev/null && [ "$(show MainPID)" != "$before" ]; }
 await responds
+# At its first start, the server has created its authority.
+flush

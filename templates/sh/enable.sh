@@ -3,7 +3,8 @@
 # to 3 s and makes the same links.
 enable_units() {
   for unit; do
-    systemctl is-enabled --quiet "$unit" 2>/dev/null ||
-      systemctl --quiet --no-reload add-wants multi-user.target "$unit"
+    if systemctl is-enabled --quiet "$unit" 2>/dev/null; then continue; fi
+    systemctl --quiet --no-reload add-wants multi-user.target "$unit"
+    sync /etc/systemd/system/multi-user.target.wants
   done
 }

@@ -9,6 +9,7 @@ replace() {
     mv -f "$dir/$file" "/$file.new"
     sync "/$file.new"
     mv -f "/$file.new" "/$file"
+    sync "/${file%/*}"
     changed="$changed /$file"
   done
 }

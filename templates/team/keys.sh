@@ -28,4 +28,5 @@ done
 if [ "$mode" = apply ] && [ "$after" != "$before" ]; then
   # shellcheck disable=SC2016  # for the inner shell
   printf '%s\n' "$after" | as_account sh -c 'umask 077 && mkdir -p "${1%/*}" && cat >"$1.new" && sync "$1.new" && mv -f "$1.new" "$1"' sh "$file"
+  as_account sync "${file%/*}"
 fi

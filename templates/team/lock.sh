@@ -15,7 +15,7 @@ is_member() {
 save() {
   { echo "$1" && timeout "$seconds" head -c "$2" 9<&-; } >"$folder/record.new" || return 1
   [ "$(tail -n +2 "$folder/record.new" | wc -c)" = "$2" ] || return 1
-  sync "$folder/record.new" && mv -f "$folder/record.new" "$folder/record"
+  sync "$folder/record.new" && mv -f "$folder/record.new" "$folder/record" && sync "$folder"
 }
 
 if ! is_member; then

@@ -80,4 +80,4 @@ def rename_unlisted(store: Store, removal: Removal) -> None:
     """Give the archive of a result of unlisted() its name."""
     target = archive_path(store, removal)
     with writing(target, StoreError):
-        unlisted_path(store, removal.service).replace(target)
+        files.rename(unlisted_path(store, removal.service), target)

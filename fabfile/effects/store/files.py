@@ -1,10 +1,11 @@
 """Our files, replaced in one step (rename(2)), so that a reader never sees half of one; JSON documents."""
 
+import errno
 import json
 import os
 import tempfile
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from dataclasses import asdict
 from pathlib import Path
 from typing import IO, TYPE_CHECKING, TypeVar
@@ -42,11 +43,36 @@ def replace(path: Path, content: bytes | Callable[[IO[bytes]], object]) -> Path:
                 file.write(content) if isinstance(content, bytes) else content(file)
                 file.flush()
                 os.fsync(file.fileno())
-            os.replace(temporary, path)
+            rename(Path(temporary), path)
         except BaseException:
             Path(temporary).unlink(missing_ok=True)
             raise
     return path
+
+
+def rename(source: Path, target: Path) -> None:
+    """Rename a file within its folder, so that a power cut does not undo that.  Raises OSError."""
+    os.replace(source, target)
+    _sync_folder(target.parent)
+
+
+def remove(path: Path) -> None:
+    """Remove a file if it exists, so that a power cut does not bring it back.  Raises OSError."""
+    with suppress(FileNotFoundError):
+        path.unlink()
+        _sync_folder(path.parent)
+
+
+def _sync_folder(folder: Path) -> None:
+    descriptor = os.open(folder, os.O_RDONLY)
+    try:
+        os.fsync(descriptor)
+    except OSError as error:
+        # Some network file systems cannot sync a folder: fsync(2).
+        if error.errno != errno.EINVAL:
+            raise
+    finally:
+        os.close(descriptor)
 
 
 @contextmanager

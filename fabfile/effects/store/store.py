@@ -163,7 +163,7 @@ class Store:
         return files.replace(self.secret_path(name), content)
 
     def forget_secret(self, name: str) -> None:
-        self.secret_path(name).unlink(missing_ok=True)
+        files.remove(self.secret_path(name))
 
     def secret_names(self, prefix: str) -> list[str]:
         """The rest of the name of each secret that starts with a prefix."""
@@ -258,7 +258,7 @@ class Store:
 
     def remove(self) -> None:
         """Forget the cluster.  The specification goes first, so that a crash leaves no half of a cluster."""
-        self._spec.unlink(missing_ok=True)
+        files.remove(self._spec)
         shutil.rmtree(self.folder, ignore_errors=True)
 
     def forget_runtime(self) -> None:

@@ -49,7 +49,7 @@ def save_pending(session: Session, database: Database, restore: PendingRestore) 
 
 
 def forget_pending(session: Session, database: Database) -> None:
-    (session.store.folder / _record_name(database)).unlink(missing_ok=True)
+    files.remove(session.store.folder / _record_name(database))
 
 
 def configuration(session: Session, database: Database, key: tuple[str, str] | None = None) -> str:

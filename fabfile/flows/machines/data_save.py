@@ -13,6 +13,7 @@ from ...core.templates import script
 from ...effects.files.saved import damage
 from ...effects.files.text import writing
 from ...effects.store import data as stored
+from ...effects.store import files
 from ..facts import pacemaker
 from ..pacemaker import configuration
 from ..session import Session
@@ -140,7 +141,7 @@ def _download(session: Session, node: Node, removal: Removal) -> None:
             problem = f"the data of {removal.service} arrived damaged ({reason}). Run the same command again"
             raise NodeError(node.name, problem)
         with writing(archive):
-            received.replace(archive)
+            files.rename(received, archive)
     finally:
         session.store.forget_secret(name)
 

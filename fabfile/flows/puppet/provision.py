@@ -9,6 +9,7 @@ from ...core.puppet.files import digest
 from ...core.puppet.master import MODULE, fails_fast, forget_script
 from ...core.puppet.runs import reset_certificates_script
 from ...core.spec.node import Node, master
+from ...core.templates import script
 from ..nodes import transfer
 from ..session import Session
 from . import agents, host
@@ -52,6 +53,8 @@ def apply(session: Session, machines: Sequence[Node], skipped: Collection[str] =
 
     due = agents.due(session, [node for node in nodes if node.name not in skipped])
     runs = agents.run(session, due, new_master=new_master) if due else {}
+    if stale or new_master:
+        host.find(session).sudo(script("puppet/master-flush.sh"))
     session.store.update_state(certified=tuple(sorted(node.id for node in machines)))
     return [
         f"Puppet changed {len(run.changed)} resources on {run.node}" for run in runs.values() if run.changed

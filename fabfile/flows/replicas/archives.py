@@ -14,6 +14,7 @@ from ...core.templates import script
 from ...effects.files import archive
 from ...effects.files.saved import damage
 from ...effects.files.text import writing
+from ...effects.store import files
 from ..session import Session
 from .actions import running_node
 
@@ -48,7 +49,7 @@ class Archive:
             if reason := damage(received):
                 raise NodeError(node, f"{self.name} arrived damaged ({reason}). Run the same command again")
             with writing(self.path(session)):
-                received.replace(self.path(session))
+                files.rename(received, self.path(session))
         finally:
             session.store.forget_secret(unfinished)
 
@@ -67,7 +68,6 @@ class Archive:
     def set_aside(self, session: Session) -> None:
         """Keep an archive that the nodes' data has overtaken from being restored.  `up` warns of it."""
         path = self.path(session)
+        name = f"data-{self.kind}.{self.name}.{datetime.now(UTC):%Y%m%d-%H%M%S}.tar.gz"
         with writing(path):
-            path.replace(
-                path.with_name(f"data-{self.kind}.{self.name}.{datetime.now(UTC):%Y%m%d-%H%M%S}.tar.gz")
-            )
+            files.rename(path, path.with_name(name))

@@ -5,6 +5,7 @@ from collections.abc import Sequence
 import pytest
 
 from fabfile.core.spec.node import Node
+from fabfile.core.templates import script
 from fabfile.flows.puppet import provision
 from fabfile.flows.puppet.master import MasterResult
 from tests.builders import nodes, spec
@@ -38,7 +39,7 @@ def provisioned(monkeypatch: pytest.MonkeyPatch):  # type: ignore[no-untyped-def
 
 
 def test_nothing_is_reset_on_a_new_cluster(provisioned) -> None:  # type: ignore[no-untyped-def]
-    assert provisioned([master(), *nodes(2)], []).scripts == []
+    assert provisioned([master(), *nodes(2)], []).scripts == [("puppet", script("puppet/master-flush.sh"))]
 
 
 def test_nodes_of_a_master_that_was_rebuilt_start_over(provisioned) -> None:  # type: ignore[no-untyped-def]
@@ -51,7 +52,7 @@ def test_the_master_forgets_a_node_that_was_rebuilt(provisioned) -> None:  # typ
     remote = provisioned([master(), *nodes(2)], ["id-1", "id0"])
     assert remote.scripts_with(RESET) == ["node1"]
     assert remote.scripts_with(FORGET) == ["puppet"]
-    assert "names=node1.demo\n" in dict(remote.scripts)["puppet"]
+    assert remote.scripts_with("names=node1.demo\n") == ["puppet"]
 
 
 def test_what_is_certified_already_stays(provisioned) -> None:  # type: ignore[no-untyped-def]

@@ -49,9 +49,10 @@ class sirikata_cluster::python {
     }
   }
 
-  # Programs that do not run as root cannot store their bytecode.
+  # Programs that do not run as root cannot store their bytecode.  Python does not sync it.
   exec { 'sirikata_cluster: compile the programs':
-    command     => "python3 -IS -m compileall -q ${release}",
+    command     => "python3 -IS -m compileall -q ${release} && sync --file-system ${release}",
+    provider    => shell,
     umask       => '0022',
     refreshonly => true,
   }
