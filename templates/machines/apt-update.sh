@@ -4,5 +4,5 @@
 apt_update() {
   set -- -o Acquire::Retries=1 -o Acquire::http::Timeout=12
   [ -z "$(apt-config shell timeout Acquire::http::Timeout)" ] || set --
-  apt-get -q -o APT::Update::Error-Mode=any "$@" update </dev/null 2>&1
+  apt-get -q -o APT::Update::Error-Mode=any "$@" update </dev/null 2>&1 && sync --file-system /var/lib/apt
 }

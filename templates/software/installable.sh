@@ -8,9 +8,15 @@ packages=$(for name in $packages; do is_installed "$name" || printf '%s ' "$name
 packages=${packages% }
 [ -n "$packages" ] || exit 0
 
-if ! all_known; then
+update() {
   said=$(apt_update) || fail "$(printf '%s\n' "$said" | grep '^E:' | head -n 2)"
   : >/run/sirikata-cluster.apt-lists
+}
+all_known || update
+if ! all_known; then
+  # apt takes lists that a power cut has shortened for current ones.
+  rm -f /var/lib/apt/lists/*_Packages*
+  update
 fi
 for name in $packages; do
   known "$name" || echo "Debian has no package '$name' for these nodes. To look for it on a node: apt-cache search $name"

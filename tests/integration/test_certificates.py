@@ -176,3 +176,14 @@ def test_pauses_grow_until_the_name_gets_other_addresses(tmp_path: Path) -> None
         problem = client.renew(addresses=("127.0.0.2", "::ffff:127.0.0.3"))
         assert client.directory.orders() == len(pauses) + 2
         assert "its AAAA record ::ffff:127.0.0.3 first" in problem
+
+
+def test_the_client_orders_although_a_power_cut_has_emptied_its_files(tmp_path: Path) -> None:
+    with master(tmp_path) as client:
+        assert client.renew() == ""
+        client.certificate.unlink()
+        for path in tmp_path.glob("acme/*/**/*"):
+            if path.is_file():
+                path.write_bytes(b"")
+        assert client.renew() == ""
+        assert client.certificate.exists()
