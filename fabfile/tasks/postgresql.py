@@ -13,7 +13,7 @@ _ID = {"id": "the database's id"}
 @task(
     changes=True,
     help={
-        "id": "lower-case letters and digits",
+        "id": "lower-case letters, digits, _ and -",
         **flags.helps(),
         "unset": "remove a setting, a file of --conf, a client or an extension, by its name; may be repeated",
     },

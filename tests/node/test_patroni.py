@@ -68,7 +68,7 @@ def test_a_frozen_process_differs_from_a_busy_one() -> None:
 
 @pytest.mark.parametrize("verb", ["recovering", "waiting for"])
 def test_the_title_of_a_standby_names_its_segment(verb: str) -> None:
-    titles = ["postgres: db: checkpointer ", f"postgres: db: startup {verb} 000000020000000000000005"]
+    titles = ["postgres: my-db: checkpointer ", f"postgres: my-db: startup {verb} 000000020000000000000005"]
     assert health.replayed_segment(titles) == "000000020000000000000005"
     assert health.replayed_segment(titles[:1]) is None
 

@@ -1,13 +1,17 @@
 """Every key of a cluster file can be planned for a cluster that does not exist yet."""
 
+import re
 from pathlib import Path
 from typing import Any
 
 import pytest
 
+from fabfile.core.clusterfile.edits import edits
 from fabfile.core.files.yaml import dump
+from fabfile.flows.clusterfile.wanted import without_contents
 from fabfile.flows.machines import boot
 from tests.core.clusterfile import test_edits as samples
+from tests.core.clusterfile.files import parsed
 
 from .conftest import Fab
 
@@ -70,3 +74,34 @@ def test_an_unknown_time_zone_is_refused_with_a_suggestion(
 
     done = fab("plan", f"--file={file}")
     assert (done.returncode, advice in done.stderr, "Kiev" in done.stderr) == (2, True, False), done.stderr
+
+
+@pytest.mark.parametrize(("machines", "provider"), [("size", "local"), ("ec2", "ec2"), ("hosts", "adhoc")])
+def test_each_commented_line_of_the_first_file_can_be_switched_on(
+    fab: Fab, tmp_path: Path, machines: str, provider: str
+) -> None:
+    path = tmp_path / "cluster.yaml"
+    assert fab("init", f"--file={path}").returncode == 0
+    text = path.read_text()
+    groups = ["packages", "source", "secret", "volumes", "db", "db|database", "queue", "queue|redis"]
+    every_key = "|".join(groups)
+    assert set(re.findall(r"(?m)^ *# (\w+):", text)) == {"ec2", "hosts", *every_key.split("|")}
+
+    for keys in (machines, *groups, every_key):
+        file = parsed(re.sub(rf"# ({machines}|{keys}):", r"\1:", text))
+        assert edits(without_contents(file), file, is_new=True).final.provider == provider
+
+
+def test_the_plan_warns_of_ids_in_the_place_of_hosts(
+    fab: Fab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(boot, "check", lambda session, roles: None)
+    web = {"command": "/bin/true", "environment": {"REDIS_URL": "redis://queue:6379/0", "PGHOST": "db"}}
+    services = {"web": web, "queue": {"redis": {}}, "db": {"postgresql": {}}}
+    file = tmp_path / "cluster.yaml"
+    file.write_text(dump({"name": "brand-new", "fencing": False, "services": services}))
+
+    done = fab("plan", f"--file={file}")
+    assert done.returncode == 0, done.stderr
+    assert "REDIS_URL names the host queue" in done.stderr
+    assert "PGHOST names the host db" in done.stderr

@@ -117,6 +117,7 @@ def test_a_file_has_every_option() -> None:
         open_files=4096,
         low_ports=True,
         scratch=["./tmp"],
+        scratch_size="64M",
     )
     job = Service("job", "/bin/d", extends="db", schedule="@daily", timezone="Asia/Tokyo", time_limit=1)
     text = file.write([whole, job, Service("db", "/bin/b"), Service("oh", "/bin/c")])

@@ -53,7 +53,7 @@ def replayed_segment(titles: Sequence[str]) -> str | None:
     """
     for title in titles:
         if match := re.match(
-            rf"postgres: \w+: startup +(?:recovering|waiting for) ({_SEGMENT.pattern})", title
+            rf"postgres: [\w-]+: startup +(?:recovering|waiting for) ({_SEGMENT.pattern})", title
         ):
             return match[1]
     return None

@@ -9,7 +9,7 @@ from typing import NamedTuple
 from .. import ocf
 from ..volumes import layout
 from . import processes
-from .parameters import Invalid, Missing, Service, parameter
+from .parameters import Invalid, Missing, Service, megabytes, parameter
 from .state import State
 
 # Seconds for which a start waits for the volumes, as after a boot.
@@ -99,8 +99,9 @@ def properties(service: Service) -> dict[str, str]:
         words.setdefault(setting, []).append(f"{layout.files_of(volume)}:{path}")
     account = service.account
     owner = f",uid={account.pw_uid},gid={account.pw_gid}" if account else ""
+    size = f",size={megabytes(parameter('scratch_size')):.0f}M" if parameter("scratch_size") else ""
     for path in scratch(service):
-        words.setdefault("TemporaryFileSystem", []).append(f"{path}:mode=0700{owner}")
+        words.setdefault("TemporaryFileSystem", []).append(f"{path}:mode=0700{owner}{size}")
     return {setting: " ".join(values) for setting, values in words.items()}
 
 

@@ -128,8 +128,8 @@ class Service:
         except Missing:
             return text
         hidden = [line for value in secrets.values() for line in value.splitlines()]
-        for name in ("DATABASE_URL", "REDIS_URL"):
-            hidden += re.findall(r"://[^:/]*:([^@]+)@", secrets.get(name, ""))
+        for value in secrets.values():
+            hidden += re.findall(r"://[^:/]*:([^@]+)@", value)
         for secret in sorted(hidden, key=len, reverse=True):
             if len(secret) >= SHORTEST_SECRET:
                 text = text.replace(secret, "...")

@@ -26,7 +26,7 @@ _IN_A_SERVICE = {
     "ports": "A service listens on its node. For HTTPS, write 'domain' and 'port'; else see 'address'",
     "expose": "A service listens on its node, so leave it out",
     "networks": _AT_THE_TOP["networks"],
-    "tmpfs": "Write its paths in 'scratch'",
+    "tmpfs": "Write its paths in 'scratch', and their size in 'scratch-size'",
     "healthcheck": "Write the probe in 'ready' or 'health', as 'health: http://localhost:8000/'",
     "deploy": "Use 'copies', 'memory' and 'cpu'",
     "container-name": f"{_NO_CONTAINER}: leave it out",

@@ -63,7 +63,7 @@ def edits(existing: ClusterSpec, file: ClusterFile, *, is_new: bool = False) -> 
     if set(wanted.alerts) != set(spec.alerts):
         spec = replace(spec, alerts=wanted.alerts)
     spec = replace(spec, heartbeat=wanted.heartbeat)
-    databases = [completed(existing, entry) for entry in wanted.databases]
+    databases = [completed(spec, entry) for entry in wanted.databases]
     for entry in wanted.databases:
         problems += _database_problems(existing, entry)
 
@@ -169,8 +169,7 @@ def completed(existing: ClusterSpec, entry: Database) -> Database:
     known = existing.database(entry.id)
     entry = _with_default_database(known, entry)
     if known is None:
-        has_no_address = entry.address == AUTO and existing.provider == "adhoc"
-        return replace(entry, address=NO_ADDRESS) if has_no_address else entry
+        return database_options.with_default_address(existing, entry)
     merged = database_options.merged(known, entry, unset(known, entry))
     return replace(merged, backup=entry.backup)
 
@@ -178,7 +177,7 @@ def completed(existing: ClusterSpec, entry: Database) -> Database:
 def _with_default_database(known: Database | None, entry: Database) -> Database:
     # A restored database has the databases of its backup.
     if not entry.databases and (known is None or known.databases):
-        return replace(entry, databases=(entry.id,))
+        return replace(entry, databases=(entry.default_database,))
     return entry
 
 

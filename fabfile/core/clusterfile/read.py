@@ -13,6 +13,7 @@ from ..spec import service as services
 from ..spec.capabilities import holders
 from ..spec.cluster import MAX_INDEX, ClusterSpec, storage_problems, validate
 from ..spec.database import problems as database_problems
+from ..spec.redis import without_orders
 from ..spec.service import Service
 from ..spec.service_options import WORDS
 from ..spec.software import Software
@@ -36,16 +37,18 @@ _FLAGS = ("yes", "force", "delete_data")
 class ClusterFile:
     """The contents of a cluster file.
 
-    path    what messages call it
-    spec    the cluster that it describes; sources and kept files are named, but not read yet
-    stated  the keys of the options that it sets
-    lines   by the paths of its keys
+    path       what messages call it
+    spec       the cluster that it describes; sources and kept files are named, but not read yet
+    stated     the keys of the options that it sets
+    lines      by the paths of its keys
+    spellings  its keys as they are written, by their documented paths, where the two differ
     """
 
     path: str
     spec: ClusterSpec
     stated: frozenset[str] = frozenset()
     lines: Mapping[Path, int] = field(default_factory=dict, repr=False, compare=False)
+    spellings: Mapping[Path, str] = field(default_factory=dict, repr=False, compare=False)
 
     def error(self, problems: Iterable[Problem]) -> UsageError:
         """An error with these problems of the specification, each with its line and in the file's words."""
@@ -68,7 +71,7 @@ class ClusterFile:
         elif self.spec.redis_server(subject):
             words = {}
             path = ("services", subject, keys.REDIS, name, *inner)
-        elif subject in [volume.subject for volume in self.spec.volumes]:
+        elif subject.startswith("volume ") and ("volumes", subject.removeprefix("volume ")) in self.lines:
             path = ("volumes", subject.removeprefix("volume "), name)
         elif ("services", subject) in self.lines:
             items = [int(item) if item.isdecimal() else item for item in inner]
@@ -77,9 +80,11 @@ class ClusterFile:
             words = {}
             path = ("alerts", subject, name)
 
+        parent = path[: -1 - len(inner)]
+
         def spell(field_name: str) -> str:
             key = words.get(field_name, keys.word(field_name))
-            return f"--{key}" if field_name in _FLAGS else key
+            return f"--{key}" if field_name in _FLAGS else self.spellings.get((*parent, key), key)
 
         return line_of(self.lines, path), problem.spelled(spell)
 
@@ -101,7 +106,7 @@ def read(path: str, text: str, surroundings: Surroundings) -> ClusterFile:
     request = reader.options()
     entries = reader.services()
     reader.problems += family.source_problems(entries.services)
-    described = family.resolved(entries.services)
+    described = without_orders(family.resolved(entries.services), entries.redis)
     spec = replace(
         request,
         types=reader.types(),
@@ -114,7 +119,13 @@ def read(path: str, text: str, surroundings: Surroundings) -> ClusterFile:
         volumes=reader.volumes(),
         redis=tuple(sorted(entries.redis, key=lambda redis: redis.id)),
     )
-    file = ClusterFile(path=path, spec=spec, stated=frozenset(reader.stated), lines=document.lines)
+    file = ClusterFile(
+        path=path,
+        spec=spec,
+        stated=frozenset(reader.stated),
+        lines=document.lines,
+        spellings=document.spellings,
+    )
     _require_valid(file, reader, unset, [*_cluster_problems(spec), *_entry_problems(spec)])
     return file
 
@@ -137,9 +148,9 @@ def read_services(
     ids = {service.id for service in described}
     kept = [service for service in cluster.services if keep and service.id not in ids]
     reader.problems += family.source_problems(described, kept)
-    described = family.resolved(described, kept)
+    described = without_orders(family.resolved(described, kept), cluster.redis)
     spec = replace(cluster, services=tuple(described), databases=tuple(entries.databases))
-    file = ClusterFile(path=path, spec=spec, lines=document.lines)
+    file = ClusterFile(path=path, spec=spec, lines=document.lines, spellings=document.spellings)
     _require_valid(file, reader, unset, [*_entry_problems(spec, cluster, kept), *_unapplied_options(spec)])
     return file
 
@@ -177,12 +188,13 @@ def _entry_problems(
     capable_nodes = holders(cluster) if cluster else None
     saved = {service.id: service for service in cluster.services} if cluster else {}
     database_ids = [*spec.database_ids, *(cluster.database_ids if cluster else ())]
+    redis_ids = [redis.id for redis in spec.redis]
 
     problems: list[Problem] = []
     for service in spec.services:
         problems += services.validate(service, indexes, capable_nodes)
         problems += services.shell_problems(service, saved.get(service.id))
-    problems += wish_problems([*kept, *spec.services], indexes, capable_nodes, database_ids)
+    problems += wish_problems([*kept, *spec.services], indexes, capable_nodes, database_ids, redis_ids)
     problems += database_problems(spec.databases, {service.id for service in spec.services})
     problems += storage_problems(spec)
     problems += owner_problems([*kept, *spec.services], spec.volumes)

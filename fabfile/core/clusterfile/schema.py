@@ -109,8 +109,9 @@ def _service() -> Schema:
         "description": "makes this entry a PostgreSQL server with a copy on every node",
     }
     options[keys.REDIS] = _options(keys.REDIS_OPTIONS) | {
-        "type": ["object", "null", "string"],
-        "description": "with options, makes this entry a Redis; in a service, the id of its Redis",
+        "type": ["object", "null", "string", "array"],
+        "items": _TEXT,
+        "description": "with options, makes this entry a Redis; in a service, the ids of those it uses",
     }
     is_redis = {"required": [keys.REDIS], "properties": {keys.REDIS: {"type": ["object", "null"]}}}
     return _object(options) | {

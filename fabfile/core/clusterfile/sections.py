@@ -18,7 +18,7 @@ from ..spec.software import KeptFile, Need, Software
 from ..spec.software import problems as software_problems
 from ..spec.types import DEFAULT, type_name_problems
 from ..spec.volume import Volume
-from . import keys
+from . import compose, keys
 from .services import Entries, ServicesReader
 from .surroundings import Surroundings
 from .values import Values
@@ -209,10 +209,23 @@ class Reader:
     def volumes(self) -> tuple[Volume, ...]:
         volumes = []
         for name, value in self.values.mapping(("volumes",), self.top.get("volumes"), "media:").items():
-            given = self.values.options(("volumes", name), value, keys.VOLUME_OPTIONS, "backup: /mnt/backups")
+            own = self._without_compose_keys(name, value) if isinstance(value, dict) else value
+            given = self.values.options(("volumes", name), own, keys.VOLUME_OPTIONS, "backup: /mnt/backups")
             volume = Volume(name=name, **given)
             volumes.append(replace(volume, backup=volume.backup.rstrip("/")))
         return tuple(sorted(volumes, key=lambda volume: volume.name))
+
+    def _without_compose_keys(self, volume_name: str, entry: dict[str, Any]) -> dict[str, Any]:
+        own = {}
+        for key, value in entry.items():
+            if compose.is_idle_in_volume(key, value):
+                continue
+            refusal = compose.volume_refusal(key)
+            if refusal:
+                self.values.refuse(("volumes", volume_name, key), f"volume {volume_name}: {key} {refusal}")
+            else:
+                own[key] = value
+        return own
 
     def services(self) -> Entries:
         reader = ServicesReader(self.values, self._surroundings)

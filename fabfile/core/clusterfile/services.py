@@ -12,10 +12,10 @@ from ..postgresql.file import DATABASE
 from ..services import typed
 from ..spec.database import Database
 from ..spec.redis import Redis
-from ..spec.service import DATABASE_URL, REDIS_URL, Service, Variables
-from ..spec.service_checks import AUTO, is_url
+from ..spec.service import DATABASE_URL, Service, Variables, redis_variables
+from ..spec.service_checks import AUTO, is_switch, is_url
 from ..spec.service_options import OPTIONS, Field
-from . import advice, dotenv, keys
+from . import advice, compose, dotenv, keys
 from .surroundings import Surroundings
 from .values import Values, is_empty
 
@@ -64,8 +64,8 @@ class ServicesReader:
         return entries
 
     def _redis(self, redis_id: str, entry: dict[str, Any]) -> Redis:
-        for key in entry:
-            if key != keys.REDIS and not key.startswith("x-"):
+        for key, value in entry.items():
+            if key != keys.REDIS and not compose.is_idle_in_entry(key, value):
                 self._refuse(redis_id, (key,), f"is a Redis, which has no {shown(key)} beside {keys.REDIS}")
         path = ("services", redis_id, keys.REDIS)
         given = self._values.options(path, entry[keys.REDIS], keys.REDIS_OPTIONS, "memory: 512M")
@@ -74,8 +74,8 @@ class ServicesReader:
         return Redis(id=redis_id, **given)
 
     def _database(self, database_id: str, entry: dict[str, Any]) -> Database:
-        for key in entry:
-            if key != DATABASE and not key.startswith("x-"):
+        for key, value in entry.items():
+            if key != DATABASE and not compose.is_idle_in_entry(key, value):
                 self._refuse(database_id, (key,), f"is a database, which has no {shown(key)}")
 
         path = ("services", database_id, DATABASE)
@@ -114,7 +114,7 @@ class ServicesReader:
             if keys.word(key.lower()) == keys.ENV_FILE:
                 from_files |= self._env_files(service_id, key, value)
                 continue
-            if key.startswith("x-") or (key.lower() == "restart" and value in ("always", "unless-stopped")):
+            if compose.is_idle_in_entry(key, value):
                 continue
             if field is None:
                 self._refuse(service_id, (key,), advice.unknown_option(key))
@@ -140,7 +140,7 @@ class ServicesReader:
                 or entry.keys() - {"path", "required"}
             ):
                 forms = "a path, or a list of paths or of {path: PATH, required: false}"
-                self._refuse(service_id, (key,), f"{keys.ENV_FILE} must be {forms}")
+                self._refuse(service_id, (key,), f"{key} must be {forms}")
                 continue
             path = self._surroundings.absolute(path)
             if not (is_required or self._surroundings.exists(path)):
@@ -152,7 +152,7 @@ class ServicesReader:
             except UsageError as error:
                 problems = list(error.problems)
             for problem in problems:
-                self._refuse(service_id, (key,), f"{keys.ENV_FILE}: {problem}")
+                self._refuse(service_id, (key,), f"{key}: {problem}")
         return variables
 
     def _value(self, service_id: str, key: str, field: Field, value: Any) -> Any:
@@ -164,7 +164,7 @@ class ServicesReader:
             return self._variables(service_id, key, value)
         if field.name == "volumes" and isinstance(value, (list, dict)):
             items = value if isinstance(value, list) else [{name: path} for name, path in value.items()]
-            return [_short_mount(item) for item in items if not is_empty(item)]
+            return [compose.short_mount(item) for item in items if not is_empty(item)]
         if isinstance(value, list):
             return [item for item in value if not is_empty(item)]
         return value
@@ -206,7 +206,7 @@ class ServicesReader:
             of_this_host = self._surroundings.variable(name)
             if of_this_host is None:
                 remedy = f"Export {name}, or write its value; an empty value is ''"
-                self._refuse(service_id, (*place, name), f"env has no value for {name}. {remedy}")
+                self._refuse(service_id, (*place, name), f"{place[0]} has no value for {name}. {remedy}")
             filled[name] = of_this_host or ""
         return filled
 
@@ -220,7 +220,7 @@ class ServicesReader:
             has_several = None if is_item else _NEXT_CAPITALS.search(text)
         if has_several:
             remedy = "Put each on a line of its own, as '- NAME=VALUE' or 'NAME: VALUE'"
-            self._refuse(service_id, place, f"env has several variables in one text. {remedy}")
+            self._refuse(service_id, place, f"{place[0]} has several variables in one text. {remedy}")
 
     def _refuse(self, entry_id: str, place: Path, text: str) -> None:
         self._values.refuse(("services", entry_id, *place), f"{entry_id}: {text}")
@@ -231,8 +231,7 @@ def _with_defaults(service: Service, variables: dict[str, str]) -> Service:
     own = {*dict(service.env), *dict(service.env_from), *service.secrets}
     if service.database:
         own.add(DATABASE_URL)
-    if service.redis:
-        own.add(REDIS_URL)
+    own.update(redis_variables(service).values())
     defaults = [(name, value) for name, value in variables.items() if name not in own]
     return replace(service, env=(*defaults, *service.env))
 
@@ -245,17 +244,8 @@ def is_redis(entry: Any) -> bool:
     """Whether an entry has the options of a Redis; a service has the id of one under that key."""
     if not isinstance(entry, dict) or keys.REDIS not in entry:
         return False
-    return isinstance(entry[keys.REDIS], dict) or (len(entry) == 1 and is_empty(entry[keys.REDIS]))
-
-
-def _short_mount(item: Any) -> Any:
-    """An item of `volumes` as VOLUME:PATH, also from Compose's long syntax and from `VOLUME: PATH`."""
-    if not isinstance(item, dict) or not all(isinstance(value, str) for value in item.values()):
-        return item
-    if {"source", "target"} <= item.keys() <= {"type", "source", "target", "read_only"}:
-        mode = "" if typed.TRUTH.get(item.get("read_only", "no").lower()) is False else ":ro"
-        return f"{item['source']}:{item['target']}{mode}"
-    return ":".join(*item.items()) if len(item) == 1 else item
+    value = entry[keys.REDIS]
+    return isinstance(value, dict) or (len(entry) == 1 and (is_empty(value) or is_switch(str(value))))
 
 
 def is_shared(entry_id: str, entry: Any) -> bool:

@@ -23,6 +23,7 @@ class Values:
     def expect(self, path: Path, expected: str, value: Any) -> None:
         """Refuse a value.  Lists and mappings are not shown, since they may hold secrets."""
         key = next((part for part in reversed(path) if isinstance(part, str)), "the file")
+        key = self.document.spellings.get(path, key)
         got = f", got {shown(value)}" if isinstance(value, str) else ""
         self.refuse(path, f"{key} must be {expected}{got}")
 
@@ -117,6 +118,7 @@ class Values:
         if key == word:
             return
         document = self.document
+        document.spellings[*path, word] = key
         for below in _paths(value):
             typed = (*path, key, *below)
             document.lines[*path, word, *below] = document.line(typed)

@@ -57,12 +57,14 @@ class Document:
     lines     the line, from 1, by path: of a key or of an item in a list
     problems  the problems of the YAML syntax: the line and a sentence
     styles    by path, of the texts that have one
+    spellings the keys as they are written, by their documented paths, where the two differ
     """
 
     value: Any = None
     lines: dict[Path, int] = field(default_factory=dict)
     problems: list[tuple[int, str]] = field(default_factory=list)
     styles: dict[Path, Style] = field(default_factory=dict)
+    spellings: dict[Path, str] = field(default_factory=dict)
 
     def line(self, path: Path) -> int:
         return line_of(self.lines, path)

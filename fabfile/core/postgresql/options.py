@@ -1,10 +1,19 @@
-"""How the options of an existing database change."""
+"""The defaults of a new database, and how the options of an existing one change."""
 
 from collections.abc import Collection, Iterator
 from dataclasses import replace
 
 from ..errors import Problem, named
-from ..spec.database import DATABASE_OPTIONS, LOCALE, PORT, Database
+from ..spec.cluster import ClusterSpec
+from ..spec.database import DATABASE_OPTIONS, LOCALE, NO_ADDRESS, PORT, Database
+from ..spec.service_checks import AUTO
+
+
+def with_default_address(spec: ClusterSpec, database: Database) -> Database:
+    """A new database, with no address for `auto` if the cluster cannot choose one, or move it safely."""
+    if database.address == AUTO and (spec.provider == "adhoc" or not spec.fencing):
+        return replace(database, address=NO_ADDRESS)
+    return database
 
 
 def removable(database: Database) -> set[str]:

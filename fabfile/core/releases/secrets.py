@@ -18,7 +18,9 @@ def database_name(service: Service, server: Database) -> str:
     name = service.database.partition("/")[2]
     if name:
         return name
-    return server.id if server.id in server.databases or not server.databases else server.databases[0]
+    if server.id in server.databases:
+        return server.id
+    return server.databases[0] if server.databases else server.default_database
 
 
 def database_url(service: Service, server: Database, password: str) -> str:
@@ -47,15 +49,15 @@ def database_parts(service: Service, server: Database, password: str) -> dict[st
     }
 
 
-def redis_parts(server: Redis, password: str) -> dict[str, str]:
-    """What the references to a service's Redis stand for.  Its URL has no number, so one can be appended."""
+def redis_parts(server: Redis, password: str, name: str = "redis") -> dict[str, str]:
+    """What the references to a Redis by that name stand for.  Its URL has no number: one can be appended."""
     host, port = server.endpoint
     return {
-        "redis.host": host,
-        "redis.port": str(port),
-        "redis.user": "default",
-        "redis.password": password,
-        "redis.url": f"redis://default:{password}@{host}:{port}",
+        f"{name}.host": host,
+        f"{name}.port": str(port),
+        f"{name}.user": "default",
+        f"{name}.password": password,
+        f"{name}.url": f"redis://default:{password}@{host}:{port}",
     }
 
 
@@ -63,7 +65,7 @@ def database_problems(service: Service, servers: Sequence[Database]) -> list[Pro
     """The problem of a service whose server lacks the database that it names."""
     for server in servers:
         name = database_name(service, server)
-        if server.id == database_of(service) and name not in (server.databases or (server.id,)):
+        if server.id == database_of(service) and name not in (server.databases or (server.default_database,)):
             text = (
                 f"{named('database')} names {name!r}, which {server.id} does not have (known:"
                 f" {', '.join(server.databases)}). To add it: fab postgresql.add NAME {server.id}"

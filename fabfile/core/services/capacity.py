@@ -33,13 +33,14 @@ def wish_problems(
     nodes: Collection[int],
     holders: Holders | None = None,
     databases: Collection[str] = (),
+    redis: Collection[str] = (),
 ) -> list[Problem]:
     """The problems of services that are to be added, by themselves and together; `nodes`: indexes.
 
     Too many or too long services are no problem of an existing specification, which must remain repairable.
     """
     size = len(nodes)
-    problems = set_problems(services, nodes, holders, databases)
+    problems = set_problems(services, nodes, holders, databases, redis)
     problems += routes.problems(services)
     if size > 1:  # on one node each pair is a problem already
         problems += crowd_problems(services, size)

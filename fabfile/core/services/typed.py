@@ -147,8 +147,9 @@ def _single(field: Field, given: Any) -> Any:
             each.get("condition") not in _CONDITIONS for each in given.values()
         ):
             raise ValueError(given)
-        texts = [given] if isinstance(given, str) else given
-        return tuple(dict.fromkeys(each for text in texts for each in re.split(r"[\s,]+", text.strip())))
+        return _ids(given)
+    if field.name == "redis" and not isinstance(given, dict):
+        given = ",".join(_ids(given))
     if field.option.split and isinstance(given, list) and all(isinstance(word, str) for word in given):
         return words.join(given)
     text: str = given.strip()
@@ -160,6 +161,12 @@ def _single(field: Field, given: Any) -> Any:
     if text == field.option.unset and field.option.check(text):
         return field.default  # `the journal`, as the documentation has it
     return spelled(field.name, given if field.option.split else text)
+
+
+def _ids(given: Any) -> tuple[str, ...]:
+    """The distinct words of a text, or of several, with commas or spaces between them."""
+    texts = [given] if isinstance(given, str) else given
+    return tuple(dict.fromkeys(word for text in texts for word in re.split(r"[\s,]+", text.strip())))
 
 
 def _seconds(text: str) -> int:
@@ -177,7 +184,11 @@ def _seconds(text: str) -> int:
 
 def spelled(option: str, text: str) -> str:
     """A text as the option of that name stores it."""
-    if option == "memory" and (size := _SIZE.fullmatch(text)) and not re.fullmatch("[0-9]+[MGT]", text):
+    if (
+        option in ("memory", "scratch_size")
+        and (size := _SIZE.fullmatch(text))
+        and not re.fullmatch("[0-9]+[MGT]", text)
+    ):
         # `512m`, `512 MiB`, `1.5G`, or a number of bytes
         count = float(size[1]) * 1024 ** " KMGT".index(size[2].upper() or " ")
         return text if not count or count % 2**20 else f"{int(count) >> 20}M"

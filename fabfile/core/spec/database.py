@@ -9,6 +9,7 @@ from typing import Any, Final
 from .. import limits
 from ..errors import Problem, named, shown
 from .options import declared, option, value_problems
+from .service_checks import server_id
 
 PORT = 5432
 NO_ADDRESS = "none"
@@ -67,7 +68,7 @@ class Database:
         MISSING,
         "the address of the primary: an unused one in the nodes' network; or 'none', to reach it through each"
         " node's proxy",
-        unset="auto; on your own hosts, none",
+        unset="auto; on your own hosts or with fencing off, none",
     )
     version: int = 0
     port: int = option(
@@ -131,6 +132,11 @@ class Database:
         return (self.ip, self.port) if self.ip else ("127.0.0.1", 10000 + self.port % 9973)
 
     @property
+    def default_database(self) -> str:
+        """The database that it gets if none is named: its id, unless PostgreSQL uses that name itself."""
+        return self.id if _is_name(self.id) else "app"
+
+    @property
     def logins(self) -> tuple[str, ...]:
         """All roles that may log in."""
         return tuple(dict.fromkeys((*self.databases, *self.roles)))
@@ -157,9 +163,12 @@ def problems(databases: Sequence[Database], services: Collection[str]) -> Iterat
 def _general(
     database: Database, others: Sequence[Database], services: Collection[str]
 ) -> Iterator[tuple[str, str]]:
-    # The name of files, units, attributes and of PostgreSQL's own cluster on the nodes; none has a dash.
-    if not re.fullmatch(r"[a-z][a-z0-9]{0,30}", database.id):
-        yield "id", f"must be lower-case letters and digits, at most 31, got {shown(database.id)}"
+    for predicate in server_id(database.id):
+        yield "id", f"its id {predicate}"
+    # The state directory has postgresql-ID.json beside postgresql-ID-s3.json and postgresql-ID-restore.json.
+    if database.id.endswith(("-s3", "-restore")):
+        start, _, ending = database.id.rpartition("-")
+        yield "id", f"its id must not end in -{ending}, which this tool uses itself: write {start}_{ending}"
     if database.id in services or database.id in [each.id for each in others]:
         yield "id", "is the id of a service or another database: choose another id"
     if same := [each.id for each in others if each.port == database.port]:

@@ -7,10 +7,10 @@ from typing import Any
 
 from ..errors import Problem, named, shown
 from . import mounts
-from .service import DATABASE_URL, REDIS_URL, Service, writable_paths
+from .service import DATABASE_URL, REDIS_URL, Service, redis_variables, writable_paths
 
 # A service takes these unless it has its own.  Its source and release are always those of its base.
-_SINGLE = ("user", "cwd", "database", "redis")
+_SINGLE = ("user", "cwd", "database", "redis", "scratch_size")
 
 
 def resolved(services: Sequence[Service], known: Iterable[Service] = ()) -> list[Service]:
@@ -34,9 +34,12 @@ def _inherit(service: Service, base: Service) -> Service:
             taken[name] = getattr(service, name)
         if getattr(service, name):
             own.add(variable)
+    own.update(redis_variables(service).values())
     own_paths = {path for _, path in writable_paths(service)}
     volumes = [text for text in base.volumes if mounts.parse(text).path not in own_paths]
     scratch = [path for path in base.scratch if posixpath.normpath(path) not in own_paths]
+    if not (scratch or service.scratch):
+        taken["scratch_size"] = service.scratch_size
     return replace(
         service,
         **taken,

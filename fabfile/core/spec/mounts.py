@@ -5,14 +5,15 @@ The checks return problems as predicates of their option, like those in service_
 
 import posixpath
 import re
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
-from itertools import combinations
 from typing import Final
 
 from ..errors import shown
 
 VOLUME_NAME: Final = r"[a-z][a-z0-9_-]{0,30}"
+# The volumes and scratch folders of one service, whose paths systemd gets in one argument.
+MOST: Final = 1000
 # systemd separates paths by spaces and colons.
 _PATH = re.compile(r"[A-Za-z0-9._@+/-]{1,200}")
 # No mount may hide these folders.
@@ -23,6 +24,8 @@ _CLOSED = (
     *("/usr/bin", "/usr/lib", "/usr/lib64", "/usr/sbin", "/etc/sirikata-cluster", "/opt/sirikata-cluster"),
     *("/var/lib/sirikata-volumes", "/var/lib/sirikata-redis", "/var/lib/sirikata-etcd"),
 )
+_CLOSED_PREFIXES = tuple(f"{folder}/" for folder in _CLOSED)
+_PROTECTED_PREFIXES = tuple(f"{folder}/" for folder in (*_SYSTEM, *_CLOSED))
 
 
 @dataclass(frozen=True)
@@ -81,8 +84,9 @@ def path_problems(paths: tuple[str, ...]) -> list[str]:
 
 
 def _hides_system(path: str) -> bool:
-    covers = any(contains(path, folder) for folder in (*_SYSTEM, *_CLOSED))
-    return covers or any(contains(folder, path) for folder in _CLOSED)
+    prefix = path.rstrip("/") + "/"
+    covers = any(folder.startswith(prefix) for folder in _PROTECTED_PREFIXES)
+    return covers or prefix.startswith(_CLOSED_PREFIXES)
 
 
 def contains(folder: str, path: str) -> bool:
@@ -90,8 +94,12 @@ def contains(folder: str, path: str) -> bool:
     return f"{posixpath.normpath(path)}/".startswith(posixpath.normpath(folder).rstrip("/") + "/")
 
 
-def overlaps(paths: Iterable[str]) -> Iterator[tuple[str, str]]:
-    """The pairs of paths of which one contains the other."""
-    for one, other in combinations(paths, 2):
-        if contains(one, other) or contains(other, one):
-            yield one, other
+def overlaps(paths: Sequence[str]) -> Iterator[tuple[str, str]]:
+    """Each path that lies in another one, paired with the outermost such folder, which comes first."""
+    outer = ""
+    # In this order, a folder is followed by all that it contains.
+    for path in sorted(paths, key=lambda path: path.split("/")):
+        if outer and contains(outer, path):
+            yield outer, path
+        else:
+            outer = path

@@ -8,7 +8,8 @@ from typing import Final
 from .. import limits
 from ..errors import Problem, named, shown
 from .options import declared, option, value_problems
-from .service import Service
+from .service import Service, redis_ids
+from .service_checks import is_switch, server_id
 
 # Each has three ports, in ranges that firewalls open.
 MOST: Final = 10
@@ -82,9 +83,8 @@ REDIS_OPTIONS: Final = tuple(declared(Redis))
 def problems(servers: Sequence[Redis], other_ids: Collection[str]) -> Iterator[Problem]:
     """Every problem of a cluster's Redis servers, beside services and databases of those ids."""
     for position, redis in enumerate(servers):
-        if not re.fullmatch(r"[a-z][a-z0-9]{0,30}", redis.id):
-            text = f"its id must be lower-case letters and digits, at most 31, got {shown(redis.id)}"
-            yield Problem(redis.id, "id", text)
+        for predicate in server_id(redis.id):
+            yield Problem(redis.id, "id", f"its id {predicate}")
         if redis.id in other_ids:
             text = "a service or a database has this id: choose another one, or remove that first"
             yield Problem(redis.id, "", text)
@@ -111,10 +111,29 @@ def unknown_problems(services: Sequence[Service], servers: Sequence[Redis]) -> I
     """The problems of services that name another Redis."""
     ids = [redis.id for redis in servers]
     for service in services:
-        if service.redis and service.redis not in ids:
-            text = (
-                f"{named('redis')} names {shown(service.redis)}, which is no Redis (known:"
-                f" {', '.join(ids) or 'none'}). Add it to the services of the cluster file, as"
-                f" '{service.redis}: {{redis: {{}}}}'"
-            )
-            yield Problem(service.id, "redis", text)
+        for name in redis_ids(service):
+            if name not in ids:
+                yield Problem(service.id, "redis", f"{named('redis')} {_unknown(name, ids)}")
+
+
+def _unknown(name: str, ids: Sequence[str]) -> str:
+    if not is_switch(name):
+        return (
+            f"names {shown(name)}, which is no Redis (known: {', '.join(ids) or 'none'}). Add it to the"
+            f" services of the cluster file, as '{name}: {{redis: {{}}}}'"
+        )
+    remedy = "Add 'queue: {redis: {}}' to the services of the cluster file, and name queue here"
+    if ids:
+        remedy = f"Name {' or '.join(ids)} here"
+    return f"must be the id of a Redis, got {shown(name)}. {remedy}; or leave it out"
+
+
+def without_orders(services: Sequence[Service], servers: Sequence[Redis]) -> list[Service]:
+    """The services without a Redis in their `after`.
+
+    Pacemaker does not run Redis, so it can have no such order.  `up` starts each Redis before the services.
+    """
+    ids = {redis.id for redis in servers}
+    return [
+        replace(service, after=[other for other in service.after if other not in ids]) for service in services
+    ]

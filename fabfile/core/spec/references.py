@@ -1,10 +1,10 @@
 """The values of `env-from`: `database.host`, or a text with references in braces: `redis://{cache.address}`."""
 
 import re
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from typing import Final
 
-from ..errors import shown
+from ..errors import named, shown
 
 # What a service may refer to of its own database and its own Redis.
 PARTS: Final = {
@@ -43,10 +43,14 @@ def needs(owner: str, variables: tuple[tuple[str, str], ...]) -> bool:
     return any(parts.intersection(used(value)) for _, value in variables)
 
 
-def problems(variables: tuple[tuple[str, str], ...]) -> list[str]:
-    """The problems of the values, as predicates."""
+def problems(variables: tuple[tuple[str, str], ...], redis_ids: Sequence[str]) -> list[str]:
+    """The problems of the values, as predicates.  `redis_ids`: the Redis servers that the service names."""
     valid = [f"{owner}.{part}" for owner, parts in PARTS.items() for part in parts]
-    forms = f"{', '.join(valid)}, or ID.address; within a text, in braces"
+    forms = (
+        f"{', '.join(valid)}, ID.url and the like for an id in its {named('redis')}, or ID.address; within a"
+        " text, in braces"
+    )
+    valid += [f"{redis_id}.{part}" for redis_id in redis_ids for part in PARTS["redis"]]
     found = []
     for name, value in variables:
         unknown = [word for word in used(value) if word not in valid and not word.endswith(_ADDRESS)]

@@ -12,7 +12,7 @@ from graphlib import CycleError, TopologicalSorter
 from ..errors import Problem, named, shown
 from . import family, references
 from .service import Service, database_of, ip_of
-from .service_checks import AUTO
+from .service_checks import AUTO, is_switch
 from .service_options import RELATIONS
 from .types import Holders, required_capability
 
@@ -29,11 +29,13 @@ def set_problems(
     nodes: Collection[int],
     holders: Holders | None = None,
     databases: Collection[str] = (),
+    redis: Collection[str] = (),
 ) -> list[Problem]:
     """Every conflict among the services of a cluster with the nodes of those indexes.
 
     `holders` are the nodes that have each capability; None: which nodes have it does not matter.
     `databases` are the ids of the cluster's databases; a relation to one means its primary.
+    `redis` are the ids of its Redis servers, for the messages.
     """
     known = {service.id: service for service in services}
     counts = Counter(service.id for service in services)
@@ -42,7 +44,7 @@ def set_problems(
         for name, count in counts.items()
         if count > 1
     ]
-    offered = sorted({*known, *databases})
+    offered = sorted({*known, *databases, *redis})
     if len(offered) > _MOST_OFFERED:
         offered[_MOST_OFFERED:] = ["…"]
     for service in known.values():
@@ -52,18 +54,14 @@ def set_problems(
             texts = [f"names {name} twice" for name, count in Counter(names).items() if count > 1]
             if service.id in names:
                 texts.append("names the service itself")
-            texts += [
-                f"names {shown(name)}, which is not a service (known: {listed})"
-                for name in dict.fromkeys(names)
-                if name not in known and name not in databases
-            ]
+            for name in dict.fromkeys(names):
+                if name in redis:
+                    texts.append(f"names the Redis {name}, which every node reaches alike: leave it out")
+                elif name not in known and name not in databases:
+                    texts.append(f"names {shown(name)}, which is not a service (known: {listed})")
             problems += [Problem(service.id, field, f"{named(field)} {text}") for text in texts]
         if service.database and database_of(service) not in databases:
-            text = (
-                f"{named('database')} names {shown(database_of(service))}, which is not a database (known:"
-                f" {', '.join(databases) or 'none'}). To add one: fab postgresql.add NAME ID"
-            )
-            problems.append(Problem(service.id, "database", text))
+            problems.append(_unknown_database(service, databases))
         for other in references.addressed(service.env_from):
             if other not in known or not known[other].address:
                 lack = "has no address" if other in known else "is not a service"
@@ -73,6 +71,19 @@ def set_problems(
     problems += _cycle_problems(known, "after") + _cycle_problems(known, "beside")
     problems += _share_problems(known, nodes, holders or {})
     return problems + _apart_problems(known, nodes, holders or {})
+
+
+def _unknown_database(service: Service, databases: Collection[str]) -> Problem:
+    name = database_of(service)
+    wrong = f"names {shown(name)}, which is not a database"
+    if is_switch(name):
+        wrong = f"must be the id of a database, got {shown(name)}"
+        name = "db"
+    text = (
+        f"{named('database')} {wrong} (known: {', '.join(databases) or 'none'}). To add one, write"
+        f" '{name}: {{postgresql: {{}}}}' among the services of a file, or: fab postgresql.add NAME ID"
+    )
+    return Problem(service.id, "database", text)
 
 
 def move_problems(

@@ -144,7 +144,7 @@ class Service:
         (),
         "variables with a part of its database or Redis, such as database.host, or a service's ID.address",
         metavar="KEY=REFERENCE",
-        check=checks.references,
+        check=checks.environment,
         **_META,
     )
     monitor: int = _option(10, "seconds between two checks", parameter=False, **_SECONDS)
@@ -215,6 +215,13 @@ class Service:
         metavar="PATH",
         check=mounts.path_problems,
     )
+    scratch_size: str = _option(
+        "",
+        "the most that each of its scratch folders can hold, such as 512M",
+        metavar="SIZE",
+        unset="a tenth of the node's memory",
+        check=checks.memory,
+    )
     pidfile: str = _option("", "the PID file of a command that runs in the background", **_PATH)
     ready: str = _option(
         "",
@@ -278,7 +285,13 @@ class Service:
         check=checks.database,
         **_META,
     )
-    redis: str = _option("", "the Redis in its REDIS_URL", metavar="ID", check=checks.identifier, **_META)
+    redis: str = _option(
+        "",
+        "the Redis in its REDIS_URL; further ones get variables of their own: queue,cache adds CACHE_URL",
+        metavar="ID",
+        check=checks.identifiers,
+        **_META,
+    )
     secrets: Ids = _option(
         (),
         "a secret that it gets as an environment variable",
@@ -318,6 +331,20 @@ def drain_seconds(service: Service) -> int:
 def database_of(service: Service) -> str:
     """The id of the PostgreSQL server that a service uses; empty if it uses none."""
     return service.database.partition("/")[0]
+
+
+def redis_ids(service: Service) -> list[str]:
+    """The ids of the Redis servers that a service uses, in its order."""
+    return service.redis.split(",") if service.redis else []
+
+
+def redis_variables(service: Service) -> dict[str, str]:
+    """The variable with the URL of each Redis of a service, by id: REDIS_URL, then such as CACHE_URL."""
+    variables: dict[str, str] = {}
+    for redis_id in redis_ids(service):
+        own_name = redis_id.upper().replace("-", "_") + "_URL"
+        variables.setdefault(redis_id, own_name if variables else REDIS_URL)
+    return variables
 
 
 def release_owner(service: Service) -> str:
@@ -388,6 +415,7 @@ def validate(service: Service, nodes: Collection[int], holders: Holders | None =
     texts += _binding_problems(service)
     texts += _deployment_problems(service)
     texts += _variable_problems(service)
+    texts += _redis_problems(service)
     texts += _job_problems(service)
     texts += _folder_problems(service)
     has_http_probe = (
@@ -444,16 +472,36 @@ def _variable_problems(service: Service) -> Iterator[tuple[str, str]]:
             yield "env_from", f"{name} is in both {named('env_from')} and {other}: keep one of them"
     if service.database and (DATABASE_URL in variables or DATABASE_URL in service.secrets):
         yield "database", f"{named('database')} sets {DATABASE_URL}, which it has already: keep one of them"
-    if service.redis and (REDIS_URL in variables or REDIS_URL in service.secrets):
-        yield "redis", f"{named('redis')} sets {REDIS_URL}, which it has already: keep one of them"
+    for predicate in references.problems(service.env_from, redis_ids(service)):
+        yield "env_from", f"{named('env_from')} {predicate}"
     if references.needs("database", service.env_from) and not service.database:
         yield "env_from", f"{named('env_from')} refers to its database: add {named('database')}"
     if references.needs("redis", service.env_from) and not service.redis:
         yield "env_from", f"{named('env_from')} refers to its Redis: add {named('redis')}"
 
 
+def _redis_problems(service: Service) -> Iterator[tuple[str, str]]:
+    """The conflicts of the variables with the URLs of its Redis servers: each field, and a sentence."""
+    stated = {*dict(service.env), *service.secrets}
+    owners = {DATABASE_URL: database_of(service)} if service.database else {}
+    for redis_id, variable in redis_variables(service).items():
+        owner = owners.setdefault(variable, redis_id)
+        if variable in stated:
+            yield "redis", f"{named('redis')} sets {variable}, which it has already: keep one of them"
+        elif owner != redis_id:
+            yield "redis", f"both {owner} and {redis_id} would set {variable}: name {redis_id} first"
+
+
 def _folder_problems(service: Service) -> Iterator[tuple[str, str]]:
     """The conflicts of its volumes and scratch folders: each field, and a sentence."""
+    if service.scratch_size and not service.scratch:
+        yield "scratch_size", f"{named('scratch_size')} needs {named('scratch')}"
+    total = len(service.volumes) + len(service.scratch)
+    if total > mounts.MOST:
+        text = f"it has {total:,} volumes and scratch folders, but the limit is {mounts.MOST:,}"
+        yield "volumes" if service.volumes else "scratch", f"{text}. Mount a folder that contains several"
+        return
+
     paths = writable_paths(service)
     for field_name, path in paths:
         if not (path.startswith("/") or service.source):
@@ -463,7 +511,8 @@ def _folder_problems(service: Service) -> Iterator[tuple[str, str]]:
     fields_by_path = {path: field_name for field_name, path in paths}
     others = [service.data] if service.data else []
     for one, other in mounts.overlaps([*fields_by_path.keys(), *others]):
-        yield fields_by_path[one], f"the folders {one} and {other} overlap: choose separate ones"
+        field_name = fields_by_path.get(one) or fields_by_path[other]
+        yield field_name, f"the folders {one} and {other} overlap: choose separate ones"
     for path, count in Counter(path for _, path in paths).items():
         if count > 1:
             yield fields_by_path[path], f"the folder {path} is named {count} times: keep one of them"

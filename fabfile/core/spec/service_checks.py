@@ -19,7 +19,6 @@ from .. import limits, words
 from ..errors import named, shown
 from ..printable import is_printable
 from . import agents
-from . import references as reference_syntax
 from .names import is_user
 
 # The address of a service for which an unused one is chosen.
@@ -57,7 +56,7 @@ cpu = _form(
     r"(?=.*[1-9])([0-9]{1,3}(\.[0-9]{1,2})?|[0-9]{1,5}%)",
     "a number of cores, such as 1.5, or percent of one core, such as 150%",
 )
-database = _form(r"[a-z][a-z0-9]*(/[a-z_][a-z0-9_-]*)?", "the id of a database, or ID/NAME, such as db")
+database = _form(r"[a-z][a-z0-9_-]*(/[a-z_][a-z0-9_-]*)?", "the id of a database, or ID/NAME, such as db")
 host_header = _form(
     rf"({_HOST.pattern})(:[0-9]{{1,5}})?", "a host name, such as www.example.edu, or NAME:PORT"
 )
@@ -74,6 +73,24 @@ def identifier(text: str) -> list[str]:
     if _RESERVED.fullmatch(text):
         return [f"must not be {shown(text)}, which Pacemaker uses itself"]
     return []
+
+
+def identifiers(text: str) -> list[str]:
+    """Ids with commas between them."""
+    return [problem for word in text.split(",") for problem in identifier(word)]
+
+
+def server_id(text: str) -> list[str]:
+    """The id of a database or a Redis, which names its files, units and sockets on the nodes."""
+    if not re.fullmatch(r"[a-z][a-z0-9_-]{0,30}", text):
+        form = "a lower-case letter, then such letters, digits, _ and -, at most 31 together"
+        return [f"must be {form}, got {shown(text)}"]
+    return identifier(text)
+
+
+def is_switch(text: str) -> bool:
+    """Whether a text that should be an id is one of YAML's words for yes and no."""
+    return text.lower() in ("true", "yes", "on", "false", "no", "off")
 
 
 def user(text: str) -> list[str]:
@@ -182,11 +199,6 @@ def environment(variables: tuple[tuple[str, str], ...]) -> list[str]:
             expected = "names of letters, digits and '_' that do not start with a digit"
             problems.append(f"expects {expected}, got {shown(name)}")
     return problems
-
-
-def references(variables: tuple[tuple[str, str], ...]) -> list[str]:
-    """Variables whose values refer to a database or to other services."""
-    return environment(variables) + reference_syntax.problems(variables)
 
 
 def open_files(number: int) -> list[str]:

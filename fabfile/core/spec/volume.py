@@ -55,23 +55,29 @@ def users(name: str, services: Sequence[Service]) -> list[Service]:
 
 def writers(name: str, services: Sequence[Service]) -> dict[str, Service]:
     """A service for each user who may write to a volume, apart from root."""
-    by_user: dict[str, Service] = {}
+    return _writers_by_volume(services).get(name, {})
+
+
+def _writers_by_volume(services: Sequence[Service]) -> dict[str, dict[str, Service]]:
+    by_volume: dict[str, dict[str, Service]] = {}
     for service in services:
-        own = [mount for mount in map(mounts.parse, service.volumes) if mount.volume == name]
-        if service.user not in ("", "root", "0") and not all(mount.is_read_only for mount in own):
-            by_user.setdefault(service.user, service)
-    return by_user
+        for mount in map(mounts.parse, service.volumes):
+            if service.user not in ("", "root", "0") and not mount.is_read_only:
+                by_user = by_volume.setdefault(mount.volume, {})
+                by_user.setdefault(service.user, service)
+    return by_volume
 
 
 def unknown_problems(services: Sequence[Service], volumes: Sequence[Volume]) -> Iterator[Problem]:
     """The problems of services that name other volumes."""
-    names = [volume.name for volume in volumes]
+    names = {volume.name for volume in volumes}
+    known = ", ".join(sorted(names)) or "none"
     for service in services:
         for name in dict.fromkeys(mounts.parse(text).volume for text in service.volumes):
             if name not in names and re.fullmatch(mounts.VOLUME_NAME, name):
                 text = (
                     f"{named('volumes')} names {shown(name)}, which is not a volume (known:"
-                    f" {', '.join(names) or 'none'}). Declare it at the top of the cluster file, as"
+                    f" {known}). Declare it at the top of the cluster file, as"
                     f" 'volumes: {{{name}: }}'"
                 )
                 yield Problem(service.id, "volumes", text)
@@ -79,8 +85,9 @@ def unknown_problems(services: Sequence[Service], volumes: Sequence[Volume]) -> 
 
 def owner_problems(services: Sequence[Service], volumes: Sequence[Volume]) -> Iterator[Problem]:
     """The problems of volumes to which several users would write."""
+    by_volume = _writers_by_volume(services)
     for volume in volumes:
-        by_user = writers(volume.name, services)
+        by_user = by_volume.get(volume.name, {})
         if len(by_user) > 1:
             who = " and ".join(f"{service.id} as {user}" for user, service in by_user.items())
             text = (

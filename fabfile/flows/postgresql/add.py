@@ -19,7 +19,6 @@ from ...core.services.change import id_problems
 from ...core.spec.database import LEAST_NODES, NO_ADDRESS, VERSIONS, Database, problems
 from ...core.spec.node import Node
 from ...core.spec.routes import routes_of
-from ...core.spec.service_checks import AUTO
 from ...effects import changes, keys
 from ...effects.store import log
 from .. import loop
@@ -47,8 +46,7 @@ def add(
     """
     known = session.spec.database(wanted.id)
     database = _checked(session, known, wanted, unset)
-    if database.address == AUTO and session.spec.provider == "adhoc":
-        database = replace(database, address=NO_ADDRESS)
+    database = options.with_default_address(session.spec, database)
     nodes = _members(session, database, need_all=known is None)
     if known is None:
         database = _placed(session, database, nodes)
@@ -97,7 +95,7 @@ def _checked(session: Session, known: Database | None, wanted: Database, unset: 
         database = options.merged(known, wanted, unset)
         refusals += options.problems(known, wanted)
     elif not (wanted.databases or wanted.backup):  # a restored one has its own databases
-        database = replace(wanted, databases=(wanted.id,))
+        database = replace(wanted, databases=(wanted.default_database,))
 
     others = [each for each in spec.databases if each != known]
     for problem in problems((*others, database), {service.id for service in spec.services}):

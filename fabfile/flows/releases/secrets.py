@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from ...core.releases import secrets
 from ...core.spec import references
-from ...core.spec.service import DATABASE_URL, REDIS_URL, Service, database_of
+from ...core.spec.service import DATABASE_URL, REDIS_URL, Service, database_of, redis_variables
 from ...effects import keys
 from ...effects.store import log
 from ..facts import postgresql
@@ -50,6 +50,16 @@ def variables(session: Session, service: Service, unsaved: Unsaved | None = None
         values[name] = text
 
     referenced = {f"{other}.address": address for other, address in service.peers}
+    for redis_id, variable in redis_variables(service).items():
+        redis = session.spec.redis_server(redis_id)
+        if redis is None:
+            continue
+        redis_password = redis_facts.passwords(session, redis)["services"]
+        referenced |= secrets.redis_parts(redis, redis_password, redis_id)
+        values[variable] = referenced[f"{redis_id}.url"]
+        if variable == REDIS_URL:
+            referenced |= secrets.redis_parts(redis, redis_password)
+
     server = session.spec.database(database_of(service))
     if server:
         password = postgresql.passwords(session, server).get(secrets.database_name(service, server))
@@ -58,9 +68,6 @@ def variables(session: Session, service: Service, unsaved: Unsaved | None = None
         referenced |= secrets.database_parts(service, server, password)
         values[DATABASE_URL] = referenced["database.url"]
         log.conceal([password])
-    if redis := session.spec.redis_server(service.redis):
-        referenced |= secrets.redis_parts(redis, redis_facts.passwords(session, redis)["services"])
-        values[REDIS_URL] = referenced["redis.url"]
     log.conceal(values.values())
 
     for name, text in service.env_from:

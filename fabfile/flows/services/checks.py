@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from ...core.errors import UsageError
 from ...core.services.capacity import wish_problems
-from ...core.spec import family
+from ...core.spec import family, redis
 from ...core.spec.capabilities import holders
 from ...core.spec.cluster import storage_problems
 from ...core.spec.service import Service, shell_problems, validate
@@ -19,24 +19,31 @@ def with_bases(session: Session, wanted: Sequence[Service]) -> list[Service]:
     """The services with what they take from those that they extend.  Raises UsageError for own sources."""
     if problems := family.source_problems(wanted, session.spec.services):
         raise UsageError(problems)
-    return family.resolved(wanted, session.spec.services)
+    return _resolved(session, wanted)
+
+
+def _resolved(session: Session, wanted: Sequence[Service]) -> list[Service]:
+    return redis.without_orders(family.resolved(wanted, session.spec.services), session.spec.redis)
 
 
 def check(session: Session, *wanted: Service, keep_others: bool = True) -> list[Service]:
     """Raise UsageError with every problem that is visible without a node; returns the services to keep."""
-    wanted = tuple(family.resolved(wanted, session.spec.services))
+    wanted = tuple(_resolved(session, wanted))
     log.conceal(value for service in wanted for _, value in service.env)
     ids = {service.id for service in wanted}
     others = [known for known in session.spec.services if keep_others and known.id not in ids]
     capable_nodes = holders(session.spec)
     indexes = session.spec.indexes
+    redis_ids = [server.id for server in session.spec.redis]
 
     problems = []
     for service in wanted:
         problems += validate(service, indexes, capable_nodes)
     for service in wanted:
         problems += shell_problems(service, session.spec.service(service.id))
-    problems += wish_problems([*others, *wanted], indexes, capable_nodes, session.spec.database_ids)
+    problems += wish_problems(
+        [*others, *wanted], indexes, capable_nodes, session.spec.database_ids, redis_ids
+    )
     problems += storage_problems(replace(session.spec, services=wanted))
     problems += owner_problems([*others, *wanted], session.spec.volumes)
     problems += data_restore.change_problems(session, wanted)

@@ -65,7 +65,8 @@ def begin(session: Session, steps: Sequence[Step]) -> None:
     planning.require_possible(session, steps)
     rerouted = {step.subject for step in of_kind(steps, Reroute)}
     services = {step.subject: step.service for step in of_kind(steps, Save) if step.subject in rerouted}
-    for sentence in advice.of_root(services.values()):
+    saved = [step.service for step in of_kind(steps, Save)]
+    for sentence in advice.of_root(services.values()) + advice.of_host_names(session.spec, saved):
         session.report.warn(sentence)
     if changes.active():
         rehearse(session, steps)

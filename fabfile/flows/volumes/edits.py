@@ -54,14 +54,30 @@ def removals(entries: Sequence[Volume] | None) -> Phase[Any]:
 
 def plan_removals(spec: ClusterSpec, states: States, entries: Sequence[Volume]) -> list[Operation]:
     staying = {entry.name for entry in entries}
-    return [_removal(volume, states) for volume in spec.volumes if volume.name not in staying]
+    advice = _renaming_advice(spec, entries)
+    return [_removal(volume, states, advice) for volume in spec.volumes if volume.name not in staying]
 
 
-def _removal(volume: Volume, states: States) -> Operation:
+def _renaming_advice(spec: ClusterSpec, entries: Sequence[Volume]) -> list[str]:
+    """How to keep the files of a volume that leaves, if a new one may be meant as its new name."""
+    new = [entry.name for entry in entries if not entry.created]
+    if not new:
+        return []
+    return [
+        f"{listed(new)} will start without them. To keep the files, first apply the file with both volumes"
+        f" mounted in one service, and copy them: fab service.run {spec.name} ID 'cp -a OLD_PATH/. NEW_PATH'"
+    ]
+
+
+def _removal(volume: Volume, states: States, advice: Sequence[str]) -> Operation:
     present = (state.present(states) or {}).get(volume.name)
     size = decimal(present.size) if present and present.size is not None else "size unknown"
     step = Step(
-        volume.subject, "delete its files on all nodes", (size,), effect="delete", consent="delete_data"
+        volume.subject,
+        "delete its files on all nodes",
+        (size, *advice),
+        effect="delete",
+        consent="delete_data",
     )
     return Operation([step], partial(_remove, volume=volume))
 

@@ -221,10 +221,12 @@ SERVICE: dict[str, Any] = {
     "low-ports": True,
     "volumes": ["media:./media"],
     "scratch": ["./tmp"],
+    "scratch-size": "64M",
     "redis": "queue",
 }
 _NEEDED: dict[str, dict[str, Any]] = {
     **{key: {"schedule": "@hourly"} for key in ("timezone", "time-limit")},
+    "scratch-size": {"scratch": "./tmp"},
     "env-from": {"database": "db"},
     "build-env": {"build": "true"},
     **{key: {"domain": "old.example.org", "port": 3000} for key in ("domain", "port", "drain-timeout")},

@@ -34,8 +34,9 @@ def test_on_own_hosts_a_database_may_still_have_an_address() -> None:
 
 def test_only_a_database_with_an_address_needs_fencing() -> None:
     assert final({"fencing": False}, address="none").proxied_databases
+    assert final({"fencing": False}).proxied_databases
     with pytest.raises(UsageError, match="set address to none"):
-        final({"fencing": False})
+        final({"fencing": False}, address="198.18.0.100")
 
 
 def test_on_ec2_a_cluster_gets_its_own_profile_only_if_it_needs_one() -> None:

@@ -67,7 +67,7 @@ def test_paths_are_relative_to_the_file() -> None:
         ("hosts:\n  - host: a\n    usr: b", "4: unknown key 'usr'. Did you mean 'user'?"),
         ("defaults: {user: a}", "2: defaults are settings of your own hosts"),
         ("ec2:\n  instance-typ: t3.small", "3: unknown key 'instance-typ'. Did you mean 'instance-type'?"),
-        ("EC2:\n  ami: x\n  Instance_Type: big", "4: instance-type expects an instance type"),
+        ("EC2:\n  ami: x\n  Instance_Type: big", "4: Instance_Type expects an instance type"),
         ("packages:\n  - curl\n  - Bad_Name", "4: 'Bad_Name' is not the name of a Debian package"),
         ("packages: {curl: 1}", "2: packages must be a list"),
         ("files:\n  - source: x", "3: a file needs its absolute path"),

@@ -1,5 +1,6 @@
 """Volumes and Redis in a cluster file."""
 
+import time
 from dataclasses import replace
 
 import pytest
@@ -8,6 +9,7 @@ from fabfile.core.clusterfile.edits import edits
 from fabfile.core.services import resize
 from fabfile.core.spec.redis import Redis
 from fabfile.core.spec.volume import Volume
+from fabfile.flows.volumes.edits import plan_removals
 from tests import builders
 
 from .files import parsed, refusals
@@ -20,7 +22,7 @@ WEB = "name: demo\nvolumes: {media: }\nservices:\n  web:\n    source: app\n    c
     [
         ("volumes: [photos:./media]", "'photos', which is not a volume (known: media)"),
         ("volumes: [media]", "must be VOLUME:PATH or VOLUME:PATH:ro"),
-        ("volumes: ['media:./a:z']", "must be VOLUME:PATH or VOLUME:PATH:ro"),
+        ("volumes: ['media:./a:nocopy']", "must be VOLUME:PATH or VOLUME:PATH:ro"),
         ("volumes: ['media:../media']", "a folder inside the release"),
         ("volumes: ['media:a/../..']", "a folder inside the release"),
         ("volumes: ['media:.']", "a folder inside the release"),
@@ -33,6 +35,10 @@ WEB = "name: demo\nvolumes: {media: }\nservices:\n  web:\n    source: app\n    c
         ("volumes: ['./data:/srv/data']", "and write data:/srv/data"),
         ("volumes: ['./conf:/srv/conf:ro']", "Put the files into the service's source"),
         ("scratch: [/etc]", "would hide a system folder"),
+        ("scratch: [./a/b, ./a-b, ./a]", "the folders a and a/b overlap"),
+        ("scratch-size: 1G", "scratch-size needs scratch"),
+        ("redis: true", "must be the id of a Redis, got 'true'. Add 'queue: {redis: {}}'"),
+        ("database: true", "must be the id of a database, got 'true'"),
         ("redis: queue", "as 'queue: {redis: {}}'"),
         ("env-from: {HOST: redis.host}", "refers to its Redis"),
     ],
@@ -95,3 +101,21 @@ def test_a_spare_node_takes_the_replica_of_one_that_leaves_and_the_others_stay()
     assert resize.without(resize.without(spec, 0), 4).holders == (3, 1, 2)
     [problem] = resize.removal_problems(replace(spec, size=3), 0)
     assert "cannot run on 2 nodes" in problem.text
+
+
+@pytest.mark.parametrize(("key", "prefix"), [("volumes", "media:"), ("scratch", "")])
+def test_too_many_mounts_are_refused_at_once(key: str, prefix: str) -> None:
+    items = [f"      - {prefix}/srv/{number}\n" for number in range(10_000)]
+    started = time.process_time()
+    [refusal] = refusals(f"{WEB}    {key}:\n{''.join(items)}")
+    assert time.process_time() - started < 2
+    assert "it has 10,000 volumes and scratch folders, but the limit is 1,000" in refusal
+    assert parsed(f"{WEB}    {key}:\n{''.join(items[:200])}")
+
+
+@pytest.mark.parametrize(("volumes", "is_renamed"), [("{photos: }", True), ("{}", False)])
+def test_the_plan_for_a_renamed_volume_says_how_to_keep_its_files(volumes: str, is_renamed: bool) -> None:
+    existing = builders.spec(volumes=(Volume(name="media", created=True),))
+    edited = edits(existing, parsed(f"name: demo\nvolumes: {volumes}"))
+    [removal] = plan_removals(edited.grown, {}, edited.final.volumes)
+    assert ("fab service.run demo ID 'cp -a" in removal.steps[0].details[-1]) == is_renamed

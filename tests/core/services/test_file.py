@@ -136,7 +136,7 @@ cache: {command: /usr/bin/cache, on: "capability:redis"}
             "a: 'comand' is not an option of a service. Did you mean",
         ),
         ("a:\n  command: /bin/true\n  zzz: 1\n", 3, "To list the options"),
-        ("a:\n  command: /bin/true\n\n  start_timeout: 0\n", 4, "a: start-timeout must be from 1 to 3600"),
+        ("a:\n  command: /bin/true\n\n  start_timeout: 0\n", 4, "a: start_timeout must be from 1 to 3600"),
         ("a:\n  command: /bin/true\n  stop-timeout: 1\n  stop_timeout: 2\n", 4, "sets stop-timeout again"),
         (
             "x-ray: {comand: /bin/true}\n",

@@ -12,7 +12,9 @@ DB = Database(id="db", address="198.18.0.100", databases=("db",))
 @pytest.mark.parametrize(
     ("changes", "text"),
     [
-        ({"id": "my-db"}, "lower-case letters and digits"),
+        ({"id": "my.db"}, "a lower-case letter, then"),
+        ({"id": "db-restore"}, "write db_restore"),
+        ({"id": "cli-ban"}, "Pacemaker uses itself"),
         ({"port": 80}, "from 1024 to 65535"),
         ({"databases": ("template1",)}, "which PostgreSQL does not use itself"),
         ({"roles": ('a"; drop',)}, "which PostgreSQL does not use itself"),
