@@ -129,6 +129,7 @@ DOORS = {
                 "channel",
                 "connection",
                 "known_hosts",
+                "liveness",
                 "options",
                 "private_keys",
                 "reasons",
@@ -139,7 +140,7 @@ DOORS = {
     "threads": (
         {"concurrent.futures", "threading"},
         # A report and lines are written to from every thread, and so hold a lock.
-        {f"effects/ssh/{module}.py" for module in ("channel", "connection", "fan_out", "lease")}
+        {f"effects/ssh/{module}.py" for module in ("channel", "connection", "fan_out", "lease", "liveness")}
         | {"effects/waiting.py", "tasks/show/progress.py", "tasks/show/lines.py"}
         # The dashboard's queries and its server run beside each other.
         | {"effects/feed.py", "effects/web.py"}

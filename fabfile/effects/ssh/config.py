@@ -15,6 +15,7 @@ from pathlib import Path
 from ...core.errors import ClusterError, UsageError
 from ...core.spec.node import Node
 from .. import host as programs
+from . import liveness
 from .options import Access, SshOptions
 
 PORT = 22
@@ -49,6 +50,7 @@ class Destination:
     agent            the socket of its agent; empty: the one of SSH_AUTH_SOCK; None: none
     timeout          seconds for a connection, and for each answer while logging in
     source           the address of this machine to connect from (BindAddress)
+    alive_interval   the seconds of its ServerAliveInterval; 0: the configuration has none
     """
 
     name: str
@@ -68,6 +70,7 @@ class Destination:
     agent: str | None = ""
     timeout: float = CONNECT_TIMEOUT
     source: str = ""
+    alive_interval: int = 0
 
     def __str__(self) -> str:
         return f"{self.user}@{self.host} port {self.port}"
@@ -145,6 +148,7 @@ def destination(
         agent=agent,
         timeout=options.connect_timeout or float(value("connecttimeout") or CONNECT_TIMEOUT),
         source=value("bindaddress"),
+        alive_interval=int(value("serveraliveinterval") or 0),
     )
     hops = [hop for each in expanded(value("proxyjump")).split(",") if (hop := _HOP.fullmatch(each))]
     # `Host *` with a ProxyJump applies to the jump host, too, which does not jump through itself.
@@ -178,6 +182,7 @@ def ssh(target: Destination, options: SshOptions, keys: Sequence[Path], **more: 
         "ProxyCommand": target.proxy.replace("%", "%%") or "none",
         "ProxyUseFdpass": "yes" if target.passes else "no",
         "ConnectTimeout": f"{target.timeout:.0f}",
+        "ServerAliveInterval": str(target.alive_interval or liveness.INTERVAL),
     }
     pairs = [*(settings | more).items(), *(("IdentityFile", quoted(key)) for key in keys if key.is_file())]
     words = ["ssh", *_file_words(options), "-l", target.user, "-p", str(target.port)]

@@ -6,19 +6,20 @@ import threading
 from collections.abc import Callable
 from concurrent.futures import Future
 from contextlib import nullcontext
+from functools import partial
 
 import fabric
 import paramiko
 
 from ...core.templates import ROOT
 from .. import host
+from . import liveness
 from .config import CONNECT_TIMEOUT, Destination
 from .known_hosts import KEY_TIMEOUT, KnownHost
 from .options import Access, fabric_config
 from .private_keys import Login
 from .reasons import unreachable
 
-KEEPALIVE = 15  # seconds
 # Nodes behind jump hosts that are connected to at once: a server drops some of the logins beyond ten that are
 # under way (sshd_config(5), MaxStartups).
 _BEHIND_JUMPS = threading.BoundedSemaphore(5)
@@ -45,6 +46,7 @@ class Connection(fabric.Connection):  # type: ignore[misc]
 
     def __init__(self, target: Destination, access: Access) -> None:
         known = KnownHost(target.known_hosts, *target.known_as)
+        transport = partial(known.transport, packetizer_class=liveness.CountingPacketizer)
         self._set(_target=target, _access=access)
         super().__init__(
             target.host,
@@ -54,7 +56,7 @@ class Connection(fabric.Connection):  # type: ignore[misc]
             gateway=False,  # `_reach` goes through what Fabric calls a gateway
             # For the keys alone, as `_reach` connects: a machine that starts needs longer for them.
             connect_timeout=max(target.timeout, KEY_TIMEOUT),
-            connect_kwargs={"banner_timeout": CONNECT_TIMEOUT, "transport_factory": known.transport},
+            connect_kwargs={"banner_timeout": CONNECT_TIMEOUT, "transport_factory": transport},
         )
         self.original_host = target.name
         self.client.set_missing_host_key_policy(known)
@@ -69,7 +71,7 @@ class Connection(fabric.Connection):  # type: ignore[misc]
             with _BEHIND_JUMPS if self._target.jump else nullcontext():
                 self.connect_kwargs["sock"] = self._reach()
                 super().open()
-            self.transport.set_keepalive(KEEPALIVE)
+            liveness.watch(self.transport)
         except BaseException as error:
             if sock := self.connect_kwargs.pop("sock", None):
                 sock.close()

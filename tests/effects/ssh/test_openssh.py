@@ -115,3 +115,9 @@ def test_an_unknown_host_key_is_reported_with_the_next_step(access: Access, lost
         ClusterError, match=r"node0: .* is not in .*, so it was refused\. To fetch it again: fab up"
     ):
         openssh.client(node(), access)
+
+
+@pytest.mark.parametrize(("line", "seconds"), [("", 15), ("ServerAliveInterval 100", 100)])
+def test_a_silent_server_is_given_up(access: Access, configure: Configure, line: str, seconds: int) -> None:
+    found = options(node(), replace(access, users=True, options=configure(f"{line}\n")))
+    assert f"serveraliveinterval {seconds}\n" in found["resolved"]
