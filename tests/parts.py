@@ -58,7 +58,7 @@ PARTS: dict[str, tuple[str, ...]] = {
         "test_access.py",
         "test_node_programs.py",
     ),
-    "starts": ("test_starts.py",),
+    "starts": ("test_starts.py", "test_single_node.py"),
     "deploy": ("test_deploy.py",),
     "proxy": ("test_proxy.py",),
     "handovers": ("test_handover.py",),

@@ -686,12 +686,12 @@ class Cluster:
         """
         return flows.services.open.connect(self._look(), service_id)
 
-    def run_as_service(self, service_id: str, command: str = "") -> int:
+    def run_as_service(self, service_id: str, command: str = "", *, on: int | None = None) -> int:
         """Run a shell command on one node as that service would run, with the streams of this process.
 
-        Without one it opens a shell, or runs a job now.  Returns the exit code.
+        Without one it opens a shell, or runs a job now.  `on`: the index of the node.  Returns the exit code.
         """
-        return flows.services.run.run(self._look(), service_id, command)
+        return flows.services.run.run(self._look(), service_id, command, on)
 
     def move_service(self, service_id: str, *, to: int) -> "ServiceView":
         """Move a service to the node of that index."""

@@ -164,13 +164,21 @@ def open_service(c: Any, name: str, id: str, print: bool = False) -> None:
                     time.sleep(3600)
 
 
-@task(changes=True, help={**_ID, "command": "a shell command line; it may also follow the id"})
-def run(c: Any, name: str, id: str, command: str = "") -> None:
+@task(
+    changes=True,
+    help={
+        **_ID,
+        "command": "a shell command line; it may also follow the id",
+        "on": "the index of the node, from 0 (default: one that runs the service)",
+    },
+)
+def run(c: Any, name: str, id: str, command: str = "", on: str = "") -> None:
     """Run a command with a service's release, user, variables and database.
 
     Without a command it opens a shell, or runs a scheduled job now.  Exits with the command's code.
     """
-    code = cluster_named(c, name).run_as_service(id, command)
+    cluster = cluster_named(c, name)
+    code = cluster.run_as_service(id, command, on=options.parse.index_or_any(cluster, on))
     if code and not c.config.run.warn:
         raise Exit(code=code)
 

@@ -274,3 +274,12 @@ def test_what_python_prints_reaches_the_log_unless_the_user_buffers_it(trixie: C
         lambda: "a first line\n" in trixie.ok("service.logs", "plain").out, within=10, what="it is logged"
     )
     assert "a first line\n" not in trixie.ok("service.logs", "buffered").out
+
+
+def test_a_command_runs_on_the_chosen_node_if_its_service_may(trixie: Cluster, add: Adder) -> None:
+    assert add("free", SLEEP, "--on=0").exit == 0
+    assert trixie.ok("service.run", "free", "uname -n", "--on=2").out.strip() == "node2"
+
+    assert add("bound", SLEEP, "--on=0", "--no-failover").exit == 0
+    done = trixie.fab("service.run", "bound", "true", "--on=2")
+    assert done.exit == 2 and "it may not run on node2" in done.err, done

@@ -101,6 +101,11 @@ def reached(service: Service) -> str:
     if routes := routes_of([service]):
         first_name = min(routes, key=lambda route: is_wildcard(route.name))
         return f"https://{first_name}"
+    return at_own_address(service)
+
+
+def at_own_address(service: Service) -> str:
+    """Where clients find a service at the address that follows it; empty if it has none."""
     if not service.address:
         return ""
     scheme, port = endpoint(service)

@@ -3,6 +3,7 @@
 Man pages: pacemaker-schedulerd(7) for the options; "Standby", "Maintenance" in Pacemaker Explained.
 """
 
+import re
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
@@ -24,6 +25,9 @@ _REASON = 128
 _HARMLESS = str.maketrans('\t"<>&', " '()+")
 # Separates the cause of a failed start from the service's last output: sirikata_node/service/agent.py.
 _OUTPUT = ". It wrote: "
+_OUTPUT_PATH = re.compile(r"/dev/std(out|err)|/(dev|proc/self)/fd/[12]\b")
+# The journal is a socket, and a log file may belong to root.
+_CANNOT_OPEN = re.compile("no such device or address|permission denied", re.IGNORECASE)
 
 
 def reasons(spec: ClusterSpec, service: Service, found: ClusterStatus) -> tuple[str, ...]:
@@ -33,7 +37,9 @@ def reasons(spec: ClusterSpec, service: Service, found: ClusterStatus) -> tuple[
     if resource is None:
         return (f"the cluster does not know it. To add it again: fab up {name}",)
     own = {service.id, resource_id(service.address)}
-    said = sentences([failure for failure in found.failures if failure.resource in own])
+    failures = [failure for failure in found.failures if failure.resource in own]
+    said = sentences(failures)
+    said += output_advice([failure.reason for failure in failures])
     if resource.blocked:
         said.append(
             "it could not be stopped, so Pacemaker no longer manages it. Stop it manually, then: fab"
@@ -94,6 +100,18 @@ def sentences(failures: Sequence[Failure]) -> list[str]:
             what = f"it exited on {where}; see its log"
         lines.append(f"{resource}: {what} ({max(each.when for each in each_of)})")
     return lines
+
+
+def output_advice(lines: Sequence[str]) -> list[str]:
+    """What to write instead, if these last words of a service say that it could not open its own output."""
+    for line in lines:
+        path = _OUTPUT_PATH.search(line)
+        if path and _CANNOT_OPEN.search(line):
+            return [
+                f"it can open {path[0]} only if its output is a pipe. Write its command as:"
+                " /bin/bash -c 'exec COMMAND &> >(trap \"\" TERM; cat)'"
+            ]
+    return []
 
 
 def _whole(reason: str) -> str:

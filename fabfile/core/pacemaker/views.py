@@ -11,7 +11,7 @@ from ..spec.previews import preview_url
 from ..spec.service import Service
 from ..spec.types import DEFAULT
 from . import readiness
-from .addresses import bracketed, is_address, reached
+from .addresses import at_own_address, bracketed, is_address, reached
 from .reasons import holds, reasons
 from .status import RUNNING, ClusterStatus, ResourceState
 
@@ -43,6 +43,7 @@ class ServiceView:
     reasons  why it does not run, is not ready, or is not monitored
     halted   a command has stopped it, so it is not supposed to run
     address  where clients find it, if it has a domain, or an address that follows it
+    own_address  the address that follows it, with its port, also if `address` has its domain
     preview  where this host finds a service with a domain in a local cluster, without DNS
     schedule  of a job, which counts as running while a node has its timer
     runs     a sentence about a job's last run and its next; `last_result`: running, succeeded, failed or ''
@@ -65,6 +66,12 @@ class ServiceView:
     schedule: str = ""
     runs: str = ""
     last_result: str = ""
+    own_address: str = ""
+
+    @property
+    def addresses(self) -> str:
+        """Its domain and its own address for people, as far as it has them."""
+        return ", ".join(dict.fromkeys(filter(None, (self.address, self.own_address))))
 
     @property
     def running(self) -> bool:
@@ -169,6 +176,7 @@ def unknown(service: Service, why: tuple[str, ...]) -> ServiceView:
         reasons=why,
         failover=service.failover,
         address=reached(service),
+        own_address=at_own_address(service),
         schedule=service.schedule,
     )
 

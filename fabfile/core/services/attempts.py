@@ -3,7 +3,7 @@
 from collections.abc import Collection, Sequence
 
 from ..pacemaker.status import RUNNING, ClusterStatus, Failure
-from ..spec.relations import needed
+from ..spec.relations import needed, pin
 from ..spec.service import Service
 
 
@@ -28,11 +28,29 @@ def is_starting(status: ClusterStatus, service_id: str) -> bool:
     return service_id in starting and not nodes_running(status, service_id)
 
 
+def failed_to_start(status: ClusterStatus, ids: Sequence[str]) -> list[str]:
+    """The ids of those services that run nowhere after a failed start."""
+    failed = {failure.resource for failure in status.failures if failure.operation == "start"}
+    return [
+        service_id for service_id in ids if service_id in failed and not nodes_running(status, service_id)
+    ]
+
+
+def failed_first(status: ClusterStatus, ids: Sequence[str]) -> list[str]:
+    """The ids in the order for an error: a service that has failed, before those that are still starting."""
+    return list(dict.fromkeys([*failed_to_start(status, ids), *ids]))
+
+
+def _usable_nodes(status: ClusterStatus) -> set[str]:
+    return {node.name for node in status.nodes if node.online and not node.idle}
+
+
 class Attempts:
     """The starts of services after a change.
 
     A start that fails early may succeed on the next node, at little cost.  One that has used up its
-    `start-timeout` makes its service overdue.
+    `start-timeout` makes its service overdue.  A service that runs nowhere has failed once it is overdue, or
+    once each usable node has tried it.
 
     known    the failures from before the change
     earlier  the starts that were in progress then: their failures belong to the former settings
@@ -47,19 +65,24 @@ class Attempts:
         self._services = services
         self._known = set(known)
         self._earlier = set(earlier)
+        self._failed_on: dict[str, set[str]] = {}
         self.overdue: set[str] = set()
 
     def are_hopeless(self, status: ClusterStatus) -> bool:
-        """Whether a service is overdue, and no other one is worth waiting for."""
+        """Whether a service has failed; or a copy is overdue, and no other service is worth waiting for."""
         self._note_failures(status)
+        if self._has_failed_service(status):
+            return True
         if not self.overdue:
             return False
         return all(nodes_running(status, service.id) for service in self._hopeful())
 
     def are_complete(self, status: ClusterStatus) -> bool:
-        """Whether each service runs, with a copy on every usable node if it has copies, or is overdue."""
+        """Whether a service has failed; or each runs, with all of its copies, or is overdue."""
         self._note_failures(status)
-        usable = {node.name for node in status.nodes if node.online and not node.idle}
+        if self._has_failed_service(status):
+            return True
+        usable = _usable_nodes(status)
         for service in self._hopeful():
             nodes = nodes_running(status, service.id)
             if not nodes or service.copies == "promotable":  # only a settled cluster has finished promoting
@@ -76,8 +99,20 @@ class Attempts:
             self._known.add(failure)
             if (failure.resource, failure.node) in self._earlier:
                 self._earlier.remove((failure.resource, failure.node))
-            elif failure.seconds >= timeouts[failure.resource]:
+                continue
+            self._failed_on.setdefault(failure.resource, set()).add(failure.node)
+            if failure.seconds >= timeouts[failure.resource]:
                 self.overdue.add(failure.resource)
+
+    def _has_failed_service(self, status: ClusterStatus) -> bool:
+        for service in self._services:
+            tried = self._failed_on.get(service.id)
+            if not tried or nodes_running(status, service.id):
+                continue
+            is_bound = pin(service) is not None
+            if service.id in self.overdue or is_bound or tried >= _usable_nodes(status):
+                return True
+        return False
 
     def _hopeful(self) -> list[Service]:
         """The services that are not overdue, and refer to none that is."""

@@ -5,6 +5,7 @@ from dataclasses import replace
 from ...core.errors import Problem, UsageError
 from ...core.pacemaker.views import ServiceView
 from ...core.services import trial
+from ...core.services.attempts import Attempts
 from ...core.services.difference import differing
 from ...core.spec.relations import in_start_order, needed
 from ...core.spec.service import Service
@@ -54,7 +55,8 @@ def _await_running(session: Session, service: Service) -> ServiceView:
     """Complete a command that was interrupted after the cluster had accepted the service."""
     changes.begin()
     seconds = settling.seconds_for([service] * len(session.running()))
-    status = configuration.until(session, running=[service.id], seconds=seconds)
+    attempts = Attempts([service], quorum.require(session).failures)
+    status = configuration.until(session, running=[service.id], seconds=seconds, watch=attempts.are_hopeless)
     return running.require_running(session, status, service.id)
 
 

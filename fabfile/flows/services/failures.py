@@ -4,7 +4,7 @@ from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 
 from ...core.errors import ClusterError
-from ...core.pacemaker.reasons import cause
+from ...core.pacemaker.reasons import cause, output_advice
 from ...core.pacemaker.status import ClusterStatus, Failure
 from ...core.spec.service import Service
 from ..facts.failures import whole
@@ -27,8 +27,9 @@ def explain(session: Session, service: Service, error: switch.DidNotStayUp) -> l
     output = logs.of_last_run(session, service, _LOG_LINES, failed_on=[error.node])
     lines = [f"  {line.text}" for line in output]
     reason = cause(failure.reason) if lines else failure.reason
+    advice = output_advice([failure.reason, *lines])
     heading = [f"Its log on {error.node} ends with:"] if lines else []
-    return [f"{service.id} failed on {error.node}: {reason}", *heading, *lines]
+    return [f"{service.id} failed on {error.node}: {reason}", *heading, *lines, *advice]
 
 
 @contextmanager

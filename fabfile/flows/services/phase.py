@@ -15,6 +15,7 @@ from ...core.postgresql.resources import configured
 from ...core.preview import Step, of_kind
 from ...core.services import advice, change
 from ...core.services import plan as planner
+from ...core.services.attempts import failed_first
 from ...core.services.plan import Goal
 from ...core.services.steps import Add, Change, Reroute, Restore, Switch
 from ...core.spec.cluster import ClusterSpec
@@ -148,9 +149,12 @@ def _restore(session: Session, goal: Goal, steps: Sequence[Step]) -> None:
     steps = [step for step in steps if step.subject not in blocked]
     planning.require_possible(session, steps)
     result = reconcile.execute(session, steps)
+    started = []
     for step in steps:
         if isinstance(step, Add | Restore | Switch) or (isinstance(step, Change) and not step.stays_stopped):
-            running.require_running(session, result.status, step.subject)
+            started.append(step.subject)
+    for service_id in failed_first(result.status, started):
+        running.require_running(session, result.status, service_id)
 
 
 def _reach(session: Session, goal: Goal, steps: Sequence[Step]) -> None:

@@ -16,7 +16,7 @@ from ...core.preview import Step, of_kind
 from ...core.releases import history, manifest
 from ...core.report import listed
 from ...core.services import advice, interim
-from ...core.services.attempts import Attempts
+from ...core.services.attempts import Attempts, failed_first, failed_to_start
 from ...core.services.plan import Goal
 from ...core.services.steps import (
     Activate,
@@ -129,14 +129,15 @@ def require_running(session: Session, result: Result, ids: Sequence[str]) -> Non
     status = result.status
     # Those that the steps have started were waited for already.
     started = {step.subject for step in result.steps if isinstance(step, Add | Change | Restore)}
-    if not started.issuperset(_idle(status, ids)):
+    has_failed = not started.isdisjoint(failed_to_start(status, ids))
+    if not has_failed and not started.issuperset(_idle(status, ids)):
         services = [service for service in session.spec.services if service.id in ids]
         seconds = settling.seconds_for(services)
         attempts = Attempts(services, status.failures)
         with session.report.step("wait until the services run"):
             status = configuration.until(session, running=ids, seconds=seconds, watch=attempts.are_hopeless)
     if idle := _idle(status, ids):
-        raise failures.not_running(session, idle)
+        raise failures.not_running(session, failed_first(status, idle))
 
 
 def _idle(status: ClusterStatus, ids: Collection[str]) -> list[str]:

@@ -3,7 +3,7 @@
 import json
 from contextlib import suppress
 
-from ...core.errors import ClusterError, Problem, UsageError, named
+from ...core.errors import ClusterError, NodeError, Problem, UsageError, named
 from ...core.pacemaker.cib import agent_parameters
 from ...core.preview import Step
 from ...core.services import requirements
@@ -23,11 +23,14 @@ from ..session import Session
 from . import views
 
 _LAUNCH = "/usr/lib/sirikata-cluster/launch service.run"
+# The exit code of ssh(1) after a failure of its own.  A command may have it, too.
+_SSH_FAILED = 255
 
 
-def run(session: Session, service_id: str, command: str) -> int:
+def run(session: Session, service_id: str, command: str, on: int | None = None) -> int:
     """Run a shell command; without one a shell, a job's own command, or redis-cli.  Returns the exit code.
 
+    `on`: the index of the node; None: one on which the service runs, if there is one.
     It takes no lock, so that deployments go on meanwhile.  Raises NotFound, UsageError, and ClusterError if
     no node has what the service needs.
     """
@@ -42,7 +45,10 @@ def run(session: Session, service_id: str, command: str) -> int:
         raise UsageError(Problem(service_id, "", f"{text} {session.spec.name} INDEX"))
     if command and not command.strip():
         raise UsageError(Problem("", "command", f"{named('command')} is empty"))
-    node = _choose_node(session, service)
+    if on is not None and service.schedule and not command:
+        text = f"a job runs on the node of its timer, so that no runs overlap: leave {named('on')} out"
+        raise UsageError(Problem(service_id, "on", text))
+    node = _choose_node(session, service, on)
     client = openssh.client(node, session.remote.access)
 
     token = keys.mark()[:12]
@@ -64,7 +70,22 @@ def run(session: Session, service_id: str, command: str) -> int:
 
     terminal = "-t" if host.has_terminal() else "-T"
     remote = f'if [ "$(id -u)" = 0 ]; then {_LAUNCH} start {token}; else sudo -n {_LAUNCH} start {token}; fi'
-    return host.attend([client[0], terminal, "-o", "LogLevel=ERROR", *client[1:], remote], interrupt)
+    code = host.attend([client[0], terminal, "-o", "LogLevel=ERROR", *client[1:], remote], interrupt)
+    if code == _SSH_FAILED:
+        _warn_if_lost(session, node)
+    return code
+
+
+def _warn_if_lost(session: Session, node: Node) -> None:
+    """At its log level, ssh(1) does not say that it has given up on a silent server."""
+    session.remote.forget(node)
+    try:
+        session.remote.connect(node)
+    except NodeError:
+        session.report.warn(
+            f"the connection to {node.name} is lost, so the command may not have finished. To check the node:"
+            f" fab cluster.status {session.spec.name}"
+        )
 
 
 def _client_of(session: Session, redis: Redis) -> Service:
@@ -74,16 +95,31 @@ def _client_of(session: Session, redis: Redis) -> Service:
     return Service(redis.id, "/usr/bin/redis-cli", user="nobody", env=variables)
 
 
-def _choose_node(session: Session, service: Service) -> Node:
+def _allowed_nodes(session: Session, service: Service, on: int | None) -> list[Node]:
+    """The running nodes that may run a service; with `on`, only that one."""
+    allowed = [node for node in session.running() if may_run(session.spec, service, node.index)]
+    if on is None:
+        return allowed
+    node = session.node(on)
+    if not node.running:
+        raise ClusterError(f"{node.name} {session.absence(node)}")
+    if node not in allowed:
+        text = f"it may not run on {node.name}: choose one of its nodes, or leave {named('on')} out"
+        raise UsageError(Problem(service.id, "on", text))
+    return [node]
+
+
+def _choose_node(session: Session, service: Service, on: int | None) -> Node:
     """A node that has its release and its secrets; first one on which it runs, where its files are."""
     name = session.spec.name
-    allowed = [node for node in session.running() if may_run(session.spec, service, node.index)]
+    allowed = _allowed_nodes(session, service, on)
     lacking = requirements.lacking(requirements.staged(service))
     answers = session.ask(allowed, lacking, programs.INSTALLED, pacemaker.STATUS)
     installed = session.answers(allowed, programs.INSTALLED)
     able = [node for node in allowed if installed.get(node.name) and answers[node.name] == frozenset()]
     if not able:
-        raise ClusterError(f"no running node has all that {service.id} needs. To repair it: fab up {name}")
+        lack = "no running node has" if on is None else f"{allowed[0].name} is silent, or does not have"
+        raise ClusterError(f"{lack} all that {service.id} needs. To repair it: fab up {name}")
 
     statuses = session.answers(able, pacemaker.STATUS)
     able.sort(

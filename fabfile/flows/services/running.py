@@ -36,7 +36,7 @@ def put(
 
     One change starts and stops them, a second one removes the stopped services.  Raises ClusterError if the
     cluster rejects the change, or if a service does not stop; then everything is restored.
-    The wait for a service ends when all its copies run, or when a start has used up its `start-timeout`.
+    The wait ends when all copies of all services run, or when the first service has failed: see Attempts.
     `keep_stopped`: ids of services that only get their new configuration.
     `also`: a further edit in the same change, by which copies of the `displaced` services stop first.
     """

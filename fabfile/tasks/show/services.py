@@ -31,7 +31,7 @@ def listed(found: "Sequence[ServiceView]", *, is_brief: bool = False) -> "Render
 
     columns = ("service", "state", "node")
     rows = [(view.id, view.condition, view.node or "-") for view in found]
-    addresses = {"address": [view.address for view in found]}
+    addresses = {"address": [view.addresses for view in found]}
     whole = table(columns, rows, addresses | {"command": [view.command for view in found]})
     if is_brief:
         return whole if fits(whole, _LOG_COLUMNS) else table(columns, rows, addresses)
@@ -49,7 +49,7 @@ def service(found: "ServiceView", *, as_json: bool = False, verdict: bool = Fals
     else:
         where = f" on {found.node}" if found.node else ""
         state = "scheduled" if found.schedule and found.running else found.state
-        line(f"{found.id} is {state}{where}{found.address and f': {found.address}'}")
+        line(f"{found.id} is {state}{where}{found.address and f': {found.addresses}'}")
         if found.runs:
             line(f"  {found.runs}")
         if found.preview:

@@ -1,5 +1,7 @@
 """When a command stops waiting for the services that it has started."""
 
+from dataclasses import replace
+
 import pytest
 
 from fabfile.core.pacemaker.status import Failure, ResourceState
@@ -30,10 +32,28 @@ def test_starts_with_the_former_settings_do_not_count() -> None:
     assert verdicts == [False, False, False, True]
 
 
-def test_the_wait_goes_on_for_services_that_do_not_need_the_overdue_one() -> None:
-    attempts = Attempts([WEB, service("worker", after=("web",)), service("cache")])
-    assert not attempts.are_hopeless(cluster(failures=(failure(36),)))
-    assert attempts.are_hopeless(cluster(resource("cache", "node1")))
+def test_the_first_overdue_service_ends_the_wait_for_all() -> None:
+    attempts = Attempts([WEB, service("cache")])
+    status = cluster(resource("cache", "node1", role="Starting"), failures=(failure(36),))
+    assert attempts.are_hopeless(status)
+    assert attempts.are_complete(status)
+
+
+def test_an_overdue_copy_of_a_running_service_does_not_end_the_wait_for_others() -> None:
+    attempts = Attempts([WEB, service("cache")])
+    assert not attempts.are_hopeless(cluster(resource("web", "node1"), failures=(failure(36),)))
+    assert attempts.are_hopeless(cluster(resource("web", "node1"), resource("cache", "node1")))
+
+
+def test_a_service_that_has_failed_on_every_node_ends_the_wait_for_all() -> None:
+    attempts = Attempts([service("web"), service("cache")])
+    failures = [replace(failure(0.4), node=f"node{index}") for index in range(3)]
+    assert [attempts.are_hopeless(cluster(failures=(failed,))) for failed in failures] == [False, False, True]
+
+
+def test_a_bound_service_has_only_one_node_to_fail_on() -> None:
+    attempts = Attempts([service("web", on=0, failover=False), service("cache")])
+    assert attempts.are_hopeless(cluster(failures=(failure(0.4),)))
 
 
 @pytest.mark.parametrize(
