@@ -16,6 +16,7 @@ from fabfile.core.clusterfile.read import read_services
 from fabfile.core.clusterfile.surroundings import Surroundings
 from fabfile.core.services import file as service_file
 from fabfile.effects.store.store import Store
+from fabfile.flows.releases.secrets import is_stale, variables
 from tests.ec2lab.laboratory import Laboratory
 from tests.tasks.conftest import Fab
 from tests.tasks.conftest import fab as fab
@@ -121,6 +122,16 @@ def test_domains_workers_and_schedules_are_kept(saved: Path) -> None:
     assert services["web"].domains == ("shop.example.org", "example.org/shop")
     assert services["worker"].extends == "web"
     assert services["nightly"].schedule == "0 3 * * *"
+
+
+@pytest.mark.parametrize("saved", [path for path in CLUSTERS if path.name == "compat-f"], indirect=True)
+def test_volumes_and_redis_are_kept_and_the_secrets_of_their_service_do_not_change(saved: Path) -> None:
+    session = Cluster(saved.name)._look()
+    [web] = session.spec.services
+    assert [(volume.name, volume.created) for volume in session.spec.volumes] == [("media", True)]
+    assert [(redis.id, redis.created) for redis in session.spec.redis] == [("queue", True)]
+    assert set(variables(session, web) or ()) == {"REDIS_URL", "BROKER_URL"}
+    assert not is_stale(session, web)
 
 
 def test_a_service_stays_that_would_be_refused_today(saved: Path, fab: Fab) -> None:
