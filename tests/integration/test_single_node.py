@@ -27,10 +27,10 @@ services:
     port: 8000
     address: auto
 """
-LOGGER = """#!/bin/sh -e
-trap 'sleep 0.5; echo goodbye >/dev/stdout; exit' TERM
-echo hello >/dev/stderr
-sleep 100000 & wait
+LOGGER = """#!/bin/sh
+trap 'trap "" TERM; sleep 0.5; echo goodbye >/dev/stdout; exit' TERM
+echo hello >/dev/stderr || exit
+while :; do sleep 1; done
 """
 
 
