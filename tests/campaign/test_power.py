@@ -1,0 +1,219 @@
+"""Power cuts that lose what was not synced, under an application that never calls fsync.
+
+`CAMPAIGN_ROUNDS` (30) and `CAMPAIGN_SEED` (a new one each time, printed) choose the rounds.  No command
+repairs anything: the nodes only get their power back.
+"""
+
+import json
+import os
+import random
+import shutil
+import time
+from collections.abc import Iterator, Sequence
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+from dataclasses import dataclass
+from pathlib import Path
+
+import pytest
+
+from ..integration.database import Running
+from ..integration.lab import Home, eventually
+from ..integration.stores import BRICK, FAULTS, MEDIA, WINDOW, Stores, stores
+from ..integration.unfenced import sql
+from ..integration.web import node_addresses, own_authority
+from .customers import DOMAIN, Customers, NotSent, Unanswered
+from .faults import black_out
+from .servers import Server
+from .tree import LISTING, Tree
+
+ROUNDS = int(os.environ.get("CAMPAIGN_ROUNDS", "30"))
+SEED = int(os.environ.get("CAMPAIGN_SEED", str(time.time_ns() % 1_000_000)))
+SERVICES = {
+    "db": {"postgresql": {"address": "none"}},
+    "queue": {"redis": {}},
+    "web": {
+        "source": "./workshop",
+        "command": "/usr/bin/python3 app.py",
+        "user": "shop",
+        "database": "db",
+        "redis": "queue",
+        "volumes": ["media:./media"],
+        "copies": "all",
+        "domain": DOMAIN,
+        "port": 8000,
+    },
+}
+REPOSITORY = (
+    "git init --quiet --bare --template= media/repository && cd media/repository"
+    " && git config core.fsync none && git config receive.autogc false"
+)
+
+
+@dataclass
+class Workshop:
+    site: Stores
+    customers: Customers
+
+    def await_operations(self, nodes: Sequence[str], count: int) -> None:
+        counts = self.customers.counts
+        wanted = {node: counts.get(node, 0) + count for node in nodes}
+
+        def have_worked() -> bool:
+            return all(counts.get(node, 0) >= wanted[node] for node in nodes)
+
+        eventually(have_worked, within=60, what=f"{', '.join(nodes)} change files")
+
+    def await_whole(self) -> None:
+        def all_serve() -> bool:
+            try:
+                for node in self.site.nodes:
+                    self.customers.add_row(node)
+                    self.customers.add_key(node)
+            except (NotSent, Unanswered):
+                return False
+            return True
+
+        eventually(all_serve, within=60, what="all nodes take rows and keys")
+        self.site.await_whole()
+        Running(self.site.cluster, url="").await_whole()
+
+    def listings(self, folder: str, *tops: str) -> dict[str, dict[str, str]]:
+        def listing(node: str) -> dict[str, str]:
+            done = self.site.machine(node).sudo(f"python3 - {folder} {' '.join(tops)}", LISTING.encode())
+            assert done.exit == 0, done
+            return json.loads(done.out)
+
+        with ThreadPoolExecutor() as pool:
+            return dict(zip(self.site.nodes, pool.map(listing, self.site.nodes), strict=True))
+
+    def require_files(self) -> None:
+        """The replicas come first, since a look through a mount may heal them."""
+        tops = [tree.top for tree in self.customers.trees]
+        replicas = self.listings(f"{BRICK}/volumes/media/files", *tops, "repository")
+        mounts = self.listings(MEDIA, *tops)
+        problems = []
+        for node in self.site.nodes:
+            for tree in self.customers.trees:
+                problems += [f"replica on {node}: {text}" for text in tree.differences(replicas[node])]
+                problems += [f"mount on {node}: {text}" for text in tree.differences(mounts[node])]
+            if unequal := replicas[node].items() ^ replicas["node0"].items():
+                problems.append(f"the replicas on node0 and {node} differ: {sorted(unequal)[:10]}")
+        assert not problems, "\n".join(problems)
+
+    def require_commits(self) -> None:
+        """In one replica, which equals the others."""
+        git = f"git --git-dir={BRICK}/volumes/media/files/repository"
+        node = self.site.machine("node0")
+        lines = node.said(f"{git} for-each-ref --format='%(refname) %(objectname)'").splitlines()
+        assert self.customers.branches.items() <= dict(line.split() for line in lines).items()
+        node.said(f"{git} fsck --no-dangling")
+
+    def require_rows(self) -> None:
+        servers = [Server(self.site.machine(node), "", "") for node in self.site.nodes]
+
+        def have_all_rows() -> bool:
+            return all(self.customers.rows <= set(sql(server, "table ledger")) for server in servers)
+
+        eventually(have_all_rows, within=5, what="every node has every row")
+
+    def require_keys(self, began: float, ended: float) -> int:
+        """Assert that only writes around a fault between those times are lost.  Returns their number."""
+        keys = self.customers.keys
+        present = self.customers.ask("node0", "command", "SMEMBERS", "ledger")
+        lost = [keys.pop(entry) for entry in keys.keys() - present]
+        assert [sent - began for sent in lost if not began - WINDOW[0] <= sent <= ended + WINDOW[1]] == []
+        return len(lost)
+
+    def play(self, fault: str, generator: random.Random) -> str:
+        """Play and check a round.  Returns its story."""
+        site = self.site
+        customers = self.customers
+        lost = generator.sample(site.nodes, 3 if fault == "blackout" else 1)
+        victims = [site.victim(node) for node in lost]
+        survivors = [node for node in site.nodes if node not in lost]
+        customers.errors.clear()
+
+        with customers.working():
+            self.await_operations(site.nodes, generator.randint(10, 40))
+            began = time.time()
+            if fault == "blackout":
+                black_out(victims)
+            else:
+                assert FAULTS[fault].make(victims[0])
+            ended = time.time()
+            # Some nodes return before the others have missed them.
+            self.await_operations(survivors, generator.choice([0, 15, 15]))
+            for victim in victims:
+                assert FAULTS.get(fault, FAULTS["power cut"]).lift(victim)
+            if fault == "machine frozen":
+                ended = time.time()  # it may take itself for the primary of Redis when it wakes
+            self.await_operations(site.nodes, 3)
+
+        self.await_whole()
+        self.require_files()
+        self.require_commits()
+        self.require_rows()
+        lost_keys = self.require_keys(began, ended)
+        errors = [text for node, text in customers.errors if node in survivors]
+        return (
+            f"{fault} of {', '.join(lost)}; kept {sum(customers.counts.values())} operations on files,"
+            f" {len(customers.branches)} pushes and {len(customers.rows)} rows; {lost_keys} writes to Redis"
+            f" lost; errors of other nodes: {errors}; {time.time() - began:.0f} s"
+        )
+
+    def push_large_commits(self) -> None:
+        """Through each proxy, after an upload that has got an early answer.  Then fetch all of them."""
+        for node in self.site.nodes:
+            self.customers.abandon_upload(node)
+            self.customers.push(node, 25_000_000 if node == "node0" else 2_000_000, patience=600)
+        done = self.customers.git("node1", "clone", "--mirror", f"https://{DOMAIN}/repository", "mirror")
+        assert done.exit == 0, done
+        self.require_commits()
+
+
+@contextmanager
+def opened(home: Home, folder: Path, suite: str) -> Iterator[Workshop]:
+    shutil.copytree(Path(__file__).with_name("workshop"), folder / "workshop")
+    packages = ["git", "python3-psycopg2", "python3-redis"]
+    keys = {"suite": suite, "fencing": False, "packages": packages, "services": SERVICES}
+    with stores(home, folder, volume=True, **keys) as site:
+        addresses = dict(zip(site.nodes, node_addresses(site.cluster), strict=True))
+        trees = [Tree(f"tree{number}", random.Random(f"{SEED} {number}")) for number in range(3)]
+        customers = Customers(addresses, folder / "authority.crt", folder / "clone", trees)
+        customers.authority.write_text(own_authority(site.cluster))
+        customers.clone.mkdir()
+        assert customers.git("node0", "init", "--bare").exit == 0
+        site.cluster.ok("service.run", "web", REPOSITORY)
+        customers.ask("node0", "sql", "create table ledger (entry text primary key)")
+        for tree in trees:
+            customers.ask("node0", "mkdir", tree.top)
+        yield Workshop(site, customers)
+
+
+@pytest.mark.parametrize(("suite", "disk"), [("bookworm", "ext4"), ("trixie", "ext4"), ("trixie", "xfs")])
+def test_no_power_cut_undoes_what_was_acknowledged(
+    home: Home,
+    suite: str,
+    disk: str,
+    tmp_path: Path,
+    capsys: pytest.CaptureFixture[str],
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setenv("SIRIKATA_LOCAL_DISK", disk)
+    with opened(home, tmp_path, suite) as workshop, capsys.disabled():
+        for number in range(1, ROUNDS + 1):
+            fault = "power cut" if number % 5 else "blackout"
+            story = workshop.play(fault, random.Random(f"{SEED} {number}"))
+            print(f"\n{suite}, {disk}, seed {SEED}, {number}: {story}", end="", flush=True)
+        workshop.push_large_commits()
+
+
+def test_a_node_that_is_cut_off_or_frozen_undoes_nothing(
+    home: Home, tmp_path: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    with opened(home, tmp_path, "trixie") as workshop, capsys.disabled():
+        for number in range(1, ROUNDS + 1):
+            fault = "cable pulled" if number % 3 else "machine frozen"
+            story = workshop.play(fault, random.Random(f"{SEED} {number}"))
+            print(f"\nseed {SEED}, {number}: {story}", end="", flush=True)
