@@ -74,6 +74,8 @@ PARTS: dict[str, tuple[str, ...]] = {
     "conversion": ("test_conversion.py",),
     "data": ("test_data.py",),
     "volumes": ("test_volumes.py",),
+    "volume-replicas": ("test_volume_replicas.py",),
+    "volume-upgrade": ("test_volume_upgrade.py",),
     "redis": ("test_redis.py",),
     "storage-nodes": ("test_storage_nodes.py",),
     "storage-hosts": ("test_storage_hosts.py",),
@@ -128,7 +130,17 @@ PARTS: dict[str, tuple[str, ...]] = {
 SUITES = {"12": "bookworm", "13": "trixie"}
 DEFAULT_RELEASE = "13"
 # These test promises about data.  They run once for each release of Debian, which `--debian` selects.
-ON_EACH_RELEASE = ("postgresql", "postgresql-returns", "backups", "restore", "upgrade", "volumes", "redis")
+ON_EACH_RELEASE = (
+    "postgresql",
+    "postgresql-returns",
+    "backups",
+    "restore",
+    "upgrade",
+    "volumes",
+    "volume-replicas",
+    "volume-upgrade",
+    "redis",
+)
 # These follow `--debian` too, and run on Debian 12 only on request.
 ON_ANY_RELEASE = ("proxy", "certificates", "handovers")
 WITHOUT_MACHINES = ("ec2-api", SLOW)

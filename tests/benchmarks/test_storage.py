@@ -21,10 +21,9 @@ MEASURE = """
 import os, sys, time
 os.chdir(sys.argv[1])
 def write(name, piece, count):
-    with open(name, "wb") as file:
+    with open(name, "wb", buffering=0) as file:
         for _ in range(count):
             file.write(piece)
-        file.flush()
         os.fsync(file.fileno())
 def read(name):
     with open(name, "rb") as file:
@@ -40,10 +39,17 @@ print(seconds(lambda: [write(name, os.urandom(10_000), 1) for name in names]))
 print(seconds(lambda: [read(name) for name in names]))
 print(seconds(lambda: write("large", os.urandom(1_000_000), 500)))
 print(seconds(lambda: read("large")))
-for name in (*names, "large"):
+print(seconds(lambda: write("pieces", os.urandom(4_000), 5_000)))
+for name in (*names, "large", "pieces"):
     os.remove(name)
 """
-MEASURES = ("write 1,000 files of 10 kB with fsync", "read them", "write 500 MB with fsync", "read that")
+MEASURES = (
+    "write 1,000 files of 10 kB with fsync",
+    "read them",
+    "write 500 MB with fsync",
+    "read that",
+    "write 20 MB in pieces of 4 kB",
+)
 FILL = """
 import os, sys
 from concurrent.futures import ThreadPoolExecutor

@@ -1,11 +1,15 @@
 """The disks of the tests' machines forget, as real ones do.  Every promise about data rests on that."""
 
 import os
+import sys
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
-from .lab import Machine, call, machine
+from tests.paths import ROOT
+
+from .lab import SUDO, Machine, call, machine
 
 pytestmark = pytest.mark.usefixtures("real_machines")
 
@@ -37,3 +41,23 @@ def test_a_power_cut_and_fencing_lose_what_was_not_synced(booted: Machine) -> No
 
     # The second cut follows a commit of the journal, which has the name without the content.
     assert booted.said("stat --format=%s /srv/fence-unsynced") == "0"
+
+
+@pytest.mark.parametrize(
+    ("kind", "options", "weakness"),
+    [
+        ("ext4", "loop", ""),
+        ("xfs", "loop,wsync", ""),
+        ("xfs", "loop", "its XFS lacks the mount option wsync"),
+    ],
+)
+def test_a_disk_on_which_a_replica_can_forget_is_named(
+    tmp_path: Path, kind: str, options: str, weakness: str
+) -> None:
+    program = (
+        "from sirikata_node.volumes import disk; disk.make_synchronous('/mnt'); print(disk.weakness('/mnt'))"
+    )
+    script = f'truncate -s 400M "$0"; mkfs.{kind} -q "$0"; mount -o {options} "$0" /mnt; "$@"'
+    command = ["sh", "-ec", script, str(tmp_path / "image"), sys.executable, "-Bc", program]
+    done = call([*SUDO, "unshare", "--mount", *command], cwd=ROOT / "data")
+    assert (done.exit, done.out.strip().partition(".")[0]) == (0, weakness), done

@@ -221,6 +221,7 @@ def test_a_split_brain_is_named_and_the_pages_remedy_ends_it(site: Stores) -> No
     for number, node in enumerate(site.nodes):
         blame = f"-n trusted.afr.replica-{(number + 1) % 3} -v 0x000000010000000000000000"
         file = f"{BRICK}/volumes/media/files/split"
+        site.machine(node).said(f"truncate --size=+{number} {file}")  # or a majority would decide
         digits = site.machine(node).said(f"getfattr -e hex -n trusted.gfid {file}").partition("=0x")[2]
         gfid = uuid.UUID(digits)
         site.machine(node).said(f"systemctl stop sirikata-volumes-heal; setfattr {blame} {file}")

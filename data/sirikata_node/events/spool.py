@@ -14,7 +14,7 @@ import json
 import os
 import pwd
 from contextlib import suppress
-from dataclasses import dataclass, field
+from dataclasses import asdict, dataclass, field
 
 from .. import files
 from .review import Event
@@ -37,6 +37,13 @@ def notify(notice: str) -> None:
     """Leave a notice, if a monitor runs."""
     with suppress(OSError):
         files.replace(f"{FOLDER}/notice-{os.getpid()}", f"notice\n{notice}\n".encode())
+
+
+def record(event: Event) -> None:
+    """Add an event to the timeline, if a monitor runs."""
+    line = json.dumps({**asdict(event), "id": os.urandom(6).hex(), "age": 0})
+    with suppress(OSError):
+        files.replace(f"{FOLDER}/event-{os.urandom(4).hex()}", f"events\n{line}\n".encode())
 
 
 def parse(text: str, time: float) -> News:

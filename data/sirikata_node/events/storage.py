@@ -51,7 +51,7 @@ def volume_gauges(replicas: int, state: VolumesState) -> Iterator[Gauge]:
         yield "sirikata_volumes_free_bytes", state.free
         yield "sirikata_volumes_healing_files", state.pending
         yield "sirikata_volumes_healing_stalled_seconds", state.stalled
-        yield "sirikata_volumes_split_brain_files", len(state.split)
+        yield "sirikata_volumes_split_brain_files", len(state.split) + len(state.disputed)
     for name, volume in state.volumes.items():
         if volume.size is not None:
             yield f'sirikata_volume_size_bytes{{volume="{name}"}}', volume.size

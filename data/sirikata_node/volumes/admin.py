@@ -1,5 +1,6 @@
 """volumes.admin ACTION: what the operator's commands do to volumes on this node: see actions.py."""
 
+import glob
 import os
 import pwd
 import tempfile
@@ -9,7 +10,7 @@ from typing import Any
 from .. import actions, files
 from ..actions import Failure, must, remove_folder
 from ..commands import run
-from . import backups, brick, contents, layout, mount, restic
+from . import backups, brick, compare, contents, layout, mount, restic, verdict
 from .settings import Repository
 
 # GF_CLIENT_PID_ADD_REPLICA_MOUNT: by it glusterd announces an empty replica.  It needs no quorum.
@@ -53,10 +54,16 @@ def blames_for_everything(replicas: Sequence[int]) -> bool:
 def format_replica(volume_id: str) -> None:
     """Start this node's replica, empty.  What a damaged one has left is deleted."""
     if not brick.is_formatted():
-        for name in (".glusterfs", "volumes"):
+        for name in (".glusterfs", "volumes", "aside"):
             remove_folder(f"{layout.BRICK}/{name}")
         brick.format_empty(volume_id)
     must("systemctl", "start", "--", layout.BRICK_UNIT)
+
+
+def compare_replicas(volume: str = "") -> None:
+    """Repair the replicas from their majority.  For one volume, raises Failure if there is none."""
+    _require_mount()
+    compare.call(*(["--volume", volume] if volume else []))
 
 
 def renumber(user: str, uid: int) -> None:
@@ -72,17 +79,22 @@ def create(volume: str) -> None:
 def delete(volume: str) -> None:
     _require_mount()
     _discard(volume, layout.files_of(volume))
+    for folder in glob.glob(f"{layout.ASIDE}/*/{volume}"):
+        remove_folder(folder)
     remove_folder(layout.home(volume))
 
 
 def uninstall() -> None:
     """Stop everything, and delete this node's replica.  The packages stay."""
-    run("systemctl", "disable", "--quiet", "--now", "--", *layout.UNITS)
+    # One absent unit would keep systemctl from stopping the others.
+    units = [unit for unit in layout.UNITS if os.path.exists(f"/etc/systemd/system/{unit}")]
+    run("systemctl", "disable", "--quiet", "--now", "--", *units)
     if mount.device():
         raise Failure(f"{layout.MOUNT} is still mounted")
     # The folder itself may be the mount point of a disk.
     for name in ("brick", "mount", "cache"):
         remove_folder(f"{layout.ROOT}/{name}")
+    files.remove(verdict.FILE)
     remove_folder(layout.RUNTIME)
     for unit in layout.UNITS:
         files.remove(f"/etc/systemd/system/{unit}")
@@ -191,5 +203,5 @@ def _require_mount() -> None:
 def main(arguments: list[str]) -> int:
     os.umask(0o022)
     replicas = (configure, announce_empty, blames_for_everything, format_replica, renumber, uninstall)
-    volumes = (create, delete, clear_incoming, is_occupied, commit, clean)
+    volumes = (create, delete, clear_incoming, is_occupied, commit, clean, compare_replicas)
     return actions.dispatch((*replicas, *volumes, open_repository, snapshots, back_up, fetch), arguments)

@@ -8,7 +8,7 @@ from typing import TypedDict
 
 from .. import files, locks
 from ..actions import Failure
-from . import brick, layout, mount, restic, settings, sizes
+from . import brick, compare, layout, mount, restic, settings, sizes
 from .settings import Repository
 
 _HOUR = 2  # of the night, as for databases
@@ -46,6 +46,7 @@ def back_up(volume: str, repository: Repository, *, tag: str = "", only_if_due: 
         if only_if_due and not is_due(known["time"], datetime.now().astimezone()):
             return
         try:
+            compare.call("--volume", volume)
             restic.back_up(repository, volume, tag)
         except Failure as error:
             known["error"] = str(error)

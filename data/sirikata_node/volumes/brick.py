@@ -5,6 +5,7 @@ and lists the file in its index.  The healer works that index off.
 """
 
 import os
+import time
 import uuid
 from collections.abc import Sequence
 from contextlib import suppress
@@ -13,6 +14,11 @@ from .layout import BRICK
 
 _VOLUME_ID = "trusted.glusterfs.volume-id"
 _INDEX = f"{BRICK}/.glusterfs/indices/xattrop"
+_DIRTY_INDEX = f"{BRICK}/.glusterfs/indices/dirty"
+# Three counters of changes that have begun and not ended: of data, of metadata and of entries.
+_DIRTY = "trusted.afr.dirty"
+# Seconds in which a change that is under way touches its folder again.
+_UNDER_WAY = 0.5
 ROOT_GFID = "00000000-0000-0000-0000-000000000001"
 
 
@@ -48,9 +54,7 @@ def blames(gfid: str, replica: int) -> bool:
     """Whether the replica of that number lacks a change of a file."""
     path = _handle(gfid)
     try:
-        # The handle of a folder is a link to it; that of anything else is the file itself.
-        is_folder = os.path.islink(path) and os.lstat(path).st_nlink == 1
-        return any(os.getxattr(path, f"trusted.afr.replica-{replica}", follow_symlinks=is_folder))
+        return any(os.getxattr(path, f"trusted.afr.replica-{replica}", follow_symlinks=_is_folder(path)))
     except OSError:
         return False
 
@@ -60,19 +64,57 @@ def blamed(gfids: Sequence[str], count: int) -> list[int]:
     return [replica for replica in range(count) if any(blames(gfid, replica) for gfid in gfids)]
 
 
-def path_of(gfid: str) -> str:
-    """A path of a file or a folder, below the top of the file system; empty if it is gone."""
-    handle = _handle(gfid)
-    if os.path.isdir(handle):
-        return os.path.relpath(os.path.realpath(handle), os.path.realpath(BRICK))
-    with suppress(OSError):
-        for name in os.listxattr(handle, follow_symlinks=False):
-            if name.startswith("trusted.gfid2path."):
-                parent, _, basename = os.fsdecode(os.getxattr(handle, name, follow_symlinks=False)).partition(
-                    "/"
-                )
-                return f"{path_of(parent)}/{basename}"
-    return ""
+def forget_abandoned_changes() -> None:
+    """Clear the marks that a lost client has left on folders.
+
+    For such a mark, GlusterFS merges the folder's replicas even if one is known to be right.  Deleted files
+    would return, and a folder that was renamed would never heal.  The comparison finds the half-made change.
+    """
+    before = _dirty_folders()
+    if not before:
+        return
+    time.sleep(_UNDER_WAY)
+    for path, _ in before & _dirty_folders():
+        with suppress(OSError):
+            os.setxattr(path, _DIRTY, os.getxattr(path, _DIRTY)[:8] + bytes(4))
+
+
+def _dirty_folders() -> set[tuple[str, int]]:
+    """The handle of each folder with an unfinished change of its entries, and the time of its last change."""
+    folders = set()
+    for gfid in os.listdir(_DIRTY_INDEX) if os.path.isdir(_DIRTY_INDEX) else []:
+        path = _handle(gfid)
+        with suppress(OSError):
+            if _is_folder(path) and any(os.getxattr(path, _DIRTY)[8:]):
+                folders.add((path, os.stat(path).st_ctime_ns))
+    return folders
+
+
+def _is_folder(handle: str) -> bool:
+    """The handle of a folder is a link to it; that of anything else is the file itself."""
+    return os.path.islink(handle) and os.lstat(handle).st_nlink == 1
+
+
+def paths_of(gfids: Sequence[str], seconds: float) -> list[str]:
+    """A path of each file, below the top of the file system, as far as a search finds them in that time."""
+    inodes = set()
+    for gfid in gfids:
+        with suppress(OSError):
+            if not _is_folder(_handle(gfid)):
+                inodes.add(os.lstat(_handle(gfid)).st_ino)
+
+    deadline = time.monotonic() + seconds
+    folders = [f"{BRICK}/volumes"]
+    paths = []
+    while inodes and folders and time.monotonic() < deadline:
+        with suppress(OSError), os.scandir(folders.pop()) as entries:
+            for entry in entries:
+                if entry.is_dir(follow_symlinks=False):
+                    folders.append(entry.path)
+                elif entry.inode() in inodes:
+                    inodes.remove(entry.inode())
+                    paths.append(os.path.relpath(entry.path, BRICK))
+    return sorted(paths)
 
 
 def _handle(gfid: str) -> str:

@@ -9,7 +9,7 @@ from typing import NoReturn
 
 from .layout import MOUNT, MOUNT_VOLFILE
 
-_UNSHARE = ("unshare", "--mount", "--pid", "--kill-child", "--")
+UNSHARE = ("unshare", "--mount", "--pid", "--kill-child", "--")
 _MOUNT = (
     f"glusterfs --secure-mgmt --log-file=/dev/null --volfile={MOUNT_VOLFILE} {MOUNT} </dev/null >/dev/null"
 )
@@ -17,8 +17,8 @@ _MOUNT = (
 
 def command(*words: str, cwd: str = "/") -> list[str]:
     """The command line that runs a program so, in that folder."""
-    return [*_UNSHARE, "sh", "-c", f'{_MOUNT} && cd "$0" && exec "$@"', cwd, *words]
+    return [*UNSHARE, "sh", "-c", f'{_MOUNT} && cd "$0" && exec "$@"', cwd, *words]
 
 
 def main(arguments: list[str]) -> NoReturn:
-    os.execvp(_UNSHARE[0], command(*arguments))
+    os.execvp(UNSHARE[0], command(*arguments))

@@ -53,7 +53,7 @@ def _fill(target: str, source: str, mark: str) -> None:
 
 
 def sync(folder: str) -> None:
-    """Bring the files of a folder onto the disks: after close(2), they are only in the replicas' memory."""
+    """Bring the files of a folder onto the disks, also of replicas that do not write each change at once."""
     must(*bulk.command("find", folder, "-type", "f", "-exec", "sync", "--", "{}", "+"))
 
 

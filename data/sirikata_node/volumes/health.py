@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 
 from ..events.review import Danger, listed
 from ..events.thresholds import BACKUP_OVERDUE
+from . import layout
 from .settings import Settings
 
 # Seconds in which the healer must finish some file.
@@ -43,6 +44,10 @@ class State:
     free: int = 0
     stalled: float = 0
     split: list[str] = field(default_factory=list)
+    weakness: str = ""
+    comparison: str = ""
+    comparison_error: str = ""
+    disputed: list[str] = field(default_factory=list)
     volumes: dict[str, VolumeState] = field(default_factory=dict)
 
 
@@ -61,8 +66,14 @@ def dangers(known: Settings, state: State, now: float) -> Iterator[Danger]:
         if replica not in state.connected:
             yield Danger("replica", f"volumes {holder}", node, f"the volumes lack their replica on {holder}")
     if state.split:
-        paths = listed([path.removeprefix("volumes/").replace("/files", ":", 1) for path in state.split])
+        paths = listed(layout.names(state.split))
         yield Danger("split-brain", node, node, f"the replicas disagree about {paths} (split brain)")
+    elif state.disputed:
+        paths = listed(layout.names(state.disputed))
+        yield Danger("split-brain", node, node, f"the replicas disagree about {paths} (no majority)")
+    elif state.comparison_error:
+        text = f"{node} cannot compare the replicas of the volumes: {state.comparison_error}"
+        yield Danger("healing", node, node, text)
     elif state.stalled >= STALLED:
         text = (
             f"the healing of volumes from {node} makes no progress ({state.pending} files and folders wait)"

@@ -6,6 +6,7 @@ MOUNT/volumes/NAME/files        what services see; a volume exists once this fol
                   /backup.json  the last backup
                   /incoming     files on their way into the volume
                   /outgoing     files on their way out
+MOUNT/aside/TIME-NODE/NAME      the versions of a node's replica that have lost a comparison
 """
 
 ETC = "/etc/sirikata-cluster/volumes"
@@ -15,6 +16,7 @@ MOUNT_VOLFILE = f"{ETC}/mount.vol"
 ROOT = "/var/lib/sirikata-volumes"
 BRICK = f"{ROOT}/brick"
 MOUNT = f"{ROOT}/mount"
+ASIDE = f"{MOUNT}/aside"
 RUNTIME = "/run/sirikata-volumes"
 
 BRICK_UNIT = "sirikata-volumes-brick.service"
@@ -22,7 +24,9 @@ HEAL_UNIT = "sirikata-volumes-heal.service"
 MOUNT_UNIT = "sirikata-volumes.service"
 BACKUP_UNIT = "sirikata-volumes-backup.service"
 BACKUP_TIMER = "sirikata-volumes-backup.timer"
-UNITS = (MOUNT_UNIT, HEAL_UNIT, BRICK_UNIT, BACKUP_TIMER, BACKUP_UNIT)
+COMPARE_UNIT = "sirikata-volumes-compare.service"
+COMPARE_TIMER = "sirikata-volumes-compare.timer"
+UNITS = (MOUNT_UNIT, HEAL_UNIT, BRICK_UNIT, BACKUP_TIMER, BACKUP_UNIT, COMPARE_TIMER, COMPARE_UNIT)
 
 
 def home(volume: str, root: str = MOUNT) -> str:
@@ -31,3 +35,9 @@ def home(volume: str, root: str = MOUNT) -> str:
 
 def files_of(volume: str, root: str = MOUNT) -> str:
     return f"{home(volume, root)}/files"
+
+
+def names(paths: list[str]) -> list[str]:
+    """Paths below the top of the file system as messages have them: VOLUME:/PATH, printable."""
+    short = [path.removeprefix("volumes/").replace("/files", ":", 1) for path in paths]
+    return [name if name.isprintable() else ascii(name)[1:-1] for name in short]

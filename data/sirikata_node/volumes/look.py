@@ -14,12 +14,13 @@ from dataclasses import asdict, replace
 
 from .. import actions, files
 from ..commands import run
-from . import backups, brick, contents, health, layout, mount, settings, sizes
+from . import backups, brick, contents, disk, health, layout, mount, settings, sizes, verdict
 from .health import State, VolumeState
 from .settings import Repository, Settings
 
 # The most files that are tested for a split brain.  Those stay in the index when all others are healed.
 _SAMPLE = 20
+_SEARCH = 2  # seconds for their paths
 # The ids that Debian gives to people.
 _LOGIN_IDS = range(1000, 60000)
 
@@ -38,8 +39,15 @@ def state(known: Settings, max_age: float, *, sample: int | None = None) -> Stat
         blamed=brick.blamed(pending[:sample], count),
     )
     if found.is_formatted:
-        disk = shutil.disk_usage(layout.BRICK)
-        found = replace(found, disk=disk.total, free=_free(known["reserve"]))
+        found = replace(
+            found,
+            disk=shutil.disk_usage(layout.BRICK).total,
+            free=disk.free(layout.BRICK, known["reserve"]),
+            weakness=disk.weakness(layout.BRICK),
+        )
+    if progress := verdict.progress(known):
+        last = verdict.read()
+        found = replace(found, comparison=progress, disputed=last.disputed, comparison_error=last.error)
     if not works:
         return found
 
@@ -63,8 +71,7 @@ def state(known: Settings, max_age: float, *, sample: int | None = None) -> Stat
 
 def _split(pending: list[str]) -> list[str]:
     """The paths of some files in a split brain.  The healer merges folders by itself."""
-    paths = filter(None, map(brick.path_of, pending[:_SAMPLE]))
-    return [path for path in paths if not os.path.isdir(f"{layout.BRICK}/{path}") and mount.is_split(path)]
+    return [path for path in brick.paths_of(pending[:_SAMPLE], _SEARCH) if mount.is_split(path)]
 
 
 def _exists(name: str) -> bool:
@@ -74,12 +81,6 @@ def _exists(name: str) -> bool:
     except FileNotFoundError:
         return False
     return True
-
-
-def _free(reserve: int) -> int:
-    """The bytes that volumes can still use, as the replica counts them."""
-    disk = os.statvfs(layout.BRICK)
-    return max(disk.f_bfree - disk.f_blocks * reserve // 100, 0) * disk.f_frsize
 
 
 def _stalled(pending: list[str]) -> float:
@@ -118,6 +119,7 @@ def main(arguments: list[str]) -> int:
     answer: dict[str, object] = {
         "files": actions.checksums(paths),
         "active": actions.active_units(layout.UNITS),
+        "can_compare": True,
     }
     if known:
         found = state(known, float(arguments[0]))

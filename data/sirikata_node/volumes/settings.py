@@ -16,11 +16,17 @@ class Repository(TypedDict):
 
 
 class Settings(TypedDict):
-    """`holders`: the node of each replica; `reserve`: the percent of its disk that volumes cannot use."""
+    """The volumes of a node.
+
+    holders   the node of each replica
+    reserve   the percent of its disk that volumes cannot use
+    compares  whether this node compares the replicas; absent until `up` has upgraded the volumes
+    """
 
     node: str
     holders: list[str]
     reserve: int
+    compares: bool
     volumes: dict[str, Repository | None]
 
 

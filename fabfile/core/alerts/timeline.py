@@ -28,6 +28,7 @@ _SENTENCES: Final = {
     "service-moved": "{subject} moved from {former} to {node}",
     "database-failover": "{subject} failed over from {former} to {node}",
     "database-switchover": "{subject} switched over from {former} to {node}",
+    "replica-repaired": "the replica of the volumes on {subject} was repaired",
     "deployment": "deployment of {subject}",
     "command": "{user} ran {subject}",
     "alert": "alert",

@@ -25,6 +25,7 @@ MOUNT_UNIT: Final = "sirikata-volumes.service"
 BRICK_UNIT: Final = "sirikata-volumes-brick.service"
 _HEAL_UNIT = "sirikata-volumes-heal.service"
 _TIMER = "sirikata-volumes-backup.timer"
+_COMPARE_TIMER = "sirikata-volumes-compare.timer"
 # The volume file that each unit reads when it starts.
 _VOLFILES = {MOUNT_UNIT: "mount.vol", BRICK_UNIT: "brick.vol", _HEAL_UNIT: "heal.vol"}
 
@@ -48,13 +49,13 @@ def files(
         "brick": _BRICK,
         "port": replicas.GLUSTER_PORT,
         "family": "inet6" if ":" in node.address else "inet",
-        "reserve": _RESERVE,
         "holders": {f"replica-{number}": host for number, host in enumerate(replicas.hosts(spec))},
     }
     settings = {
         "node": node.name,
         "holders": spec.holder_names,
         "reserve": _RESERVE,
+        "compares": node.name == comparer(spec),
         "volumes": {volume.name: repositories.get(volume.name) for volume in spec.volumes},
     }
     public = {
@@ -70,6 +71,11 @@ def files(
             f"{_UNITS}/{BRICK_UNIT}": text("volumes/brick.service"),
             f"{_UNITS}/{_HEAL_UNIT}": text("volumes/heal.service"),
         }
+    if node.name == comparer(spec):
+        public |= {
+            f"{_UNITS}/{_COMPARE_TIMER}": text("volumes/compare.timer"),
+            f"{_UNITS}/sirikata-volumes-compare.service": text("volumes/compare.service"),
+        }
     private = {f"{ETC}/{name}": content for name, content in tls.items()}
     private[f"{ETC}/settings.json"] = json.dumps(settings, sort_keys=True)
     return {
@@ -78,9 +84,15 @@ def files(
     }
 
 
-def units(*, is_holder: bool) -> list[str]:
+def comparer(spec: ClusterSpec) -> str:
+    """The node that compares the replicas, which needs all of them; empty if there is only one."""
+    return spec.holder_names[0] if len(spec.holders) > 1 else ""
+
+
+def units(*, is_holder: bool, compares: bool = False) -> list[str]:
     """The units that run on a node."""
-    return [BRICK_UNIT, _HEAL_UNIT, MOUNT_UNIT, _TIMER] if is_holder else [MOUNT_UNIT, _TIMER]
+    names = [BRICK_UNIT, _HEAL_UNIT, MOUNT_UNIT, _TIMER] if is_holder else [MOUNT_UNIT, _TIMER]
+    return [*names, _COMPARE_TIMER] if compares else names
 
 
 def readers(paths: Collection[str]) -> list[str]:
@@ -88,7 +100,8 @@ def readers(paths: Collection[str]) -> list[str]:
     return [
         unit
         for unit, volfile in _VOLFILES.items()
-        if any(f"{ETC}/{name}" in paths for name in (volfile, "ca.crt", "node.pem"))
+        if f"{_UNITS}/{unit}" in paths
+        or any(f"{ETC}/{name}" in paths for name in (volfile, "ca.crt", "node.pem"))
     ]
 
 

@@ -33,16 +33,21 @@ class State:
 
     files         the checksums of its files, by path
     active        its units that run
+    can_compare   whether its version of the nodes' programs compares replicas, and prepares their disks
     is_formatted  whether it has a replica; `has_data`: that has ever had a volume
     connected     the replicas that its mount reaches, if they are a majority
     works         whether it can use the volumes: one of those replicas has all that the others have
     pending       how many files and folders of its replica others lack; `blamed`: which replicas
     free          the bytes that volumes can still use on its disk
+    weakness      why a power cut can undo changes of its replica
+    comparison    on the node that compares the replicas: `done`, or `due` since one was missing
+    disputed      the paths about which that node has found no majority; `comparison_error`: why it has failed
     volumes       those that exist, by name, if its mount works
     """
 
     files: Mapping[str, str] = field(default_factory=dict)
     active: tuple[str, ...] = ()
+    can_compare: bool = False
     is_formatted: bool = False
     has_data: bool = False
     works: bool = False
@@ -50,6 +55,10 @@ class State:
     pending: int = 0
     blamed: tuple[int, ...] = ()
     free: int = 0
+    weakness: str = ""
+    comparison: str = ""
+    comparison_error: str = ""
+    disputed: tuple[str, ...] = ()
     volumes: Mapping[str, VolumeState] = field(default_factory=dict)
     problems: tuple[str, ...] = ()
 
@@ -93,8 +102,8 @@ def present(states: States) -> dict[str, VolumeState] | None:
 class VolumeView:
     """A volume.
 
-    state      protected, healing, degraded (it lacks a replica), unprotected (one node), missing, or
-               unavailable
+    state      protected, healing, degraded (it lacks a replica, or cannot rely on one), unprotected (one
+               node), missing, or unavailable
     size       bytes on the disk of a replica
     free       bytes that all volumes together can still use
     replicas   the state of each, by its node: current, healing, empty, unreachable or unknown
@@ -124,7 +133,11 @@ def views(spec: ClusterSpec, states: States) -> list[VolumeView]:
         own = (existing or {}).get(volume.name)
         view = VolumeView(
             name=volume.name,
-            state="unavailable" if existing is None else protection(replicas) if own else "missing",
+            state="unavailable"
+            if existing is None
+            else checked_protection(spec, states)
+            if own
+            else "missing",
             size=own.size if own else None,
             free=min((state.free for state in states.values() if state.is_formatted), default=None),
             replicas=replicas,
@@ -143,6 +156,35 @@ def protection(replicas: Mapping[str, str]) -> str:
     if set(replicas.values()) == {"current"}:
         return "protected"
     return "healing" if set(replicas.values()) <= {"current", "healing"} else "degraded"
+
+
+def checked_protection(spec: ClusterSpec, states: States) -> str:
+    """Like protection(), but replicas that blame each other for nothing must also have proved equal."""
+    word = protection(replica_states(spec, states))
+    if word != "protected":
+        return word
+    if any(state.comparison == "due" and not state.comparison_error for state in states.values()):
+        return "healing"
+    if any(state.disputed or state.comparison_error or state.weakness for state in states.values()):
+        return "degraded"
+    return word
+
+
+def was_never_compared(spec: ClusterSpec, states: States) -> bool:
+    """Whether several replicas have files, and no node is configured to compare them."""
+    holders = [states.get(name, State()) for name in spec.holder_names]
+    return len(holders) > 1 and all(holder.has_data and not holder.comparison for holder in holders)
+
+
+def warnings(spec: ClusterSpec, states: States) -> list[str]:
+    """Why a power cut could undo changes of the volumes."""
+    if was_never_compared(spec, states):
+        return [f"a power cut can damage the volumes until they are upgraded: fab up {spec.name}"]
+    return [
+        f"a power cut can undo changes of the volumes' replica on {node}, since {state.weakness}"
+        for node, state in states.items()
+        if state.weakness
+    ]
 
 
 def misnumbered(cluster: str, states: States) -> list[str]:

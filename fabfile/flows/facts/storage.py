@@ -37,9 +37,10 @@ def look(session: Session) -> Stores:
 
     names = [*(f"the {volume.subject}" for volume in spec.volumes), *(server.id for server in spec.redis)]
     unprotected = [f"{name} is not protected: one node has its only replica" for name in names]
+    warnings = unprotected if len(spec.holders) == 1 else []
     return Stores(
         volumes=volumes_state.views(spec, of_volumes),
         redis=redis_views,
         problems=list(dict.fromkeys(problems)),
-        warnings=unprotected if len(spec.holders) == 1 else [],
+        warnings=warnings + volumes_state.warnings(spec, of_volumes),
     )

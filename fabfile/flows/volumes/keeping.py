@@ -5,6 +5,7 @@ from ...core.preview import Step
 from ...core.spec.volume import Volume
 from ...core.volumes import files, state
 from ..facts import volumes as facts
+from ..replicas.actions import VOLUMES
 from ..replicas.archives import Archive
 from ..session import Session
 from . import backups, replicas
@@ -45,9 +46,10 @@ def save(session: Session, volume: Volume) -> None:
         backups.back_up(session, volume)
         return
     with session.report.step(f"save the {volume.subject}"):
-        Archive("volume", volume.name).download(
-            session, replicas.working_node(session), files.home(volume.name)
-        )
+        node = replicas.working_node(session)
+        if facts.states(session)[node].can_compare:
+            VOLUMES.call(session, node, "compare_replicas", volume=volume.name)
+        Archive("volume", volume.name).download(session, node, files.home(volume.name))
 
 
 def _has_lasting_backups(session: Session, volume: Volume) -> bool:

@@ -66,25 +66,57 @@ def plan(spec: ClusterSpec, found: Facts) -> list[Operation]:
 
 def plan_replicas(spec: ClusterSpec, found: Facts) -> list[Operation]:
     """The operations after which every node can use the volumes that exist."""
-    steps = []
-    for name, paths in found.outdated.items():
-        if files.MOUNT_UNIT in set(files.readers(paths)).intersection(found.states[name].active):
-            steps.append(
-                Step(name, "mount the volumes again, which restarts their services", effect="restart")
-            )
-        else:
-            steps.append(Step(name, "configure the volumes"))
-    operations = [Operation(steps, partial(replicas.configure, differences=found.outdated))]
-
     words = state.replica_states(spec, found.states)
+    operations = []
+    # Before any restart, after which the healer might copy a damaged replica.
+    if state.was_never_compared(spec, found.states) and set(words.values()) <= {"current", "healing"}:
+        step = Step(spec.name, "compare the replicas of the volumes, and repair them from their majority")
+        operations.append(Operation([step], replicas.compare))
+    at_once, in_turn = _plan_configuration(found, words)
+    operations.append(at_once)
+
     empty = [name for name, word in words.items() if word == "empty"]
     if empty and "unknown" not in words.values():
         operations.append(Operation(_filling_steps(spec, found, empty), partial(replicas.fill, empty=empty)))
-    elif steps or "unreachable" in words.values() or not all(node.works for node in found.states.values()):
+        operations.append(in_turn)
+    elif (
+        found.outdated
+        or "unreachable" in words.values()
+        or not all(node.works for node in found.states.values())
+    ):
         reached = [name for name, word in words.items() if word not in ("empty", "unknown")]
         step = Step(spec.name, "wait until its nodes reach the volumes")
+        operations.append(in_turn)
         operations.append(Operation([step], partial(replicas.await_use, holders=reached)))
     return operations
+
+
+def _plan_configuration(found: Facts, words: Mapping[str, str]) -> list[Operation]:
+    """The operations for the nodes that are configured at once, and in turn.  `words`: of each replica."""
+    # A cluster that grows to three replicas has no majority before the new ones are filled.
+    keeps_majority = state.present(found.states) is not None and list(words.values()).count("empty") < 2
+    steps = {}
+    at_once = {}
+    in_turn = {}
+    # Those first whose replica is of no use, since the others are then needed for the majority.
+    for name in sorted(found.outdated, key=lambda name: words.get(name) == "current"):
+        paths = found.outdated[name]
+        restarted = set(files.readers(paths)).intersection(found.states[name].active)
+        steps[name] = Step(name, "configure the volumes")
+        if files.MOUNT_UNIT in restarted:
+            steps[name] = Step(
+                name, "mount the volumes again, which restarts their services", effect="restart"
+            )
+        if restarted and keeps_majority:
+            in_turn[name] = paths
+        else:
+            at_once[name] = paths
+    return [
+        Operation([steps[name] for name in at_once], partial(replicas.configure, differences=at_once)),
+        Operation(
+            [steps[name] for name in in_turn], partial(replicas.configure_in_turn, differences=in_turn)
+        ),
+    ]
 
 
 def _filling_steps(spec: ClusterSpec, found: Facts, empty: Sequence[str]) -> list[Step]:
@@ -166,7 +198,12 @@ def _plan_mounts(spec: ClusterSpec, found: Facts) -> list[Operation]:
     return [] if any(step.consent for step in steps_of(operations)) else operations
 
 
-PHASE = Phase(questions=questions, gather=gather, plan=plan)
+PHASE = Phase(
+    questions=questions,
+    gather=gather,
+    plan=plan,
+    warnings=lambda spec, found: state.warnings(spec, found.states),
+)
 # What a new node needs before it joins, since its copies then start at once.
 BEFORE_JOINING = (
     Phase(questions=questions, gather=gather, plan=_plan_mounts),

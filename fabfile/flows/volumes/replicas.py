@@ -2,6 +2,7 @@
 
 import time
 from collections.abc import Collection, Mapping, Sequence
+from contextlib import nullcontext
 
 from ...core.errors import ClusterError
 from ...core.postgresql import answers
@@ -9,12 +10,14 @@ from ...core.report import listed
 from ...core.spec.node import Node
 from ...core.spec.replicas import GLUSTER_PORT
 from ...core.volumes import files, state
-from ...core.volumes.state import States
+from ...core.volumes.state import State, States
 from ...effects.providers import is_local
 from ..facts import volumes as facts
+from ..puppet import provision
 from ..replicas import ports
 from ..replicas.actions import VOLUMES
 from ..session import Session
+from . import remount
 
 # All in seconds.
 _CONNECT_TIMEOUT = 45
@@ -31,7 +34,8 @@ def outdated(session: Session, states: States) -> dict[str, list[str]]:
             continue
         paths = answers.outdated(present.files, facts.wanted_files(session, node))
         # An empty replica is started when it is filled.
-        needed = files.units(is_holder=node.index in session.spec.holders and present.is_formatted)
+        is_holder = node.index in session.spec.holders and present.is_formatted
+        needed = files.units(is_holder=is_holder, compares=node.name == files.comparer(session.spec))
         if paths or not set(needed).issubset(present.active):
             differences[node.name] = paths
     return differences
@@ -40,6 +44,7 @@ def outdated(session: Session, states: States) -> dict[str, list[str]]:
 def configure(session: Session, differences: Mapping[str, Sequence[str]]) -> None:
     """Write the files on the nodes of those names, and restart the units that read those paths."""
     spec = session.spec
+    _install_programs(session)
     newcomers = [name for name, paths in differences.items() if f"{files.ETC}/brick.vol" in paths]
     idle = [name for name in newcomers if files.BRICK_UNIT not in facts.states(session)[name].active]
     if idle:
@@ -53,11 +58,65 @@ def configure(session: Session, differences: Mapping[str, Sequence[str]]) -> Non
 
     def write(node: Node) -> None:
         stop = files.readers(differences[node.name])
-        start = files.units(is_holder=node.index in spec.holders)
+        start = files.units(is_holder=node.index in spec.holders, compares=node.name == files.comparer(spec))
         VOLUMES.call(session, node.name, "configure", wanted=wanted[node.name], stop=stop, start=start)
 
     with session.report.step("configure the volumes"):
         session.remote.fan_out(nodes, "configure the volumes", write)
+
+
+def configure_in_turn(session: Session, differences: Mapping[str, Sequence[str]]) -> None:
+    """Like configure(), on one node at a time, so that the services and a majority of replicas go on.
+
+    Raises ClusterError at the first node that does not return, or whose replica the majority needs.
+    """
+    holders = session.spec.holder_names
+    for name, paths in differences.items():
+        if name in _reached(session):
+            _await_return(session, holders)
+            wait(session)
+        remounts = files.MOUNT_UNIT in files.readers(paths)
+        with remount.vacated(session, name) if remounts else nullcontext():
+            configure(session, {name: paths})
+            _await_return(session, [name] if name in holders else [], mount=name)
+    wait(session)
+
+
+def _reached(session: Session) -> set[str]:
+    """The nodes whose replicas are in use."""
+    words = state.replica_states(session.spec, facts.states(session))
+    return {name for name, word in words.items() if word in ("current", "healing")}
+
+
+def _await_return(session: Session, holders: Collection[str], mount: str = "") -> None:
+    """Wait until those replicas are in use, and the `mount` of that node works.  Raises ClusterError."""
+
+    def is_back() -> bool:
+        if mount and not facts.states(session).get(mount, State()).works:
+            return False
+        return _reached(session).issuperset(holders)
+
+    if not session.wait_until(is_back, timeout=_CONNECT_TIMEOUT, poll=0.5, longest=2):
+        raise _unreachable(session, set(holders) - _reached(session) or session.spec.holder_names)
+
+
+def compare(session: Session) -> None:
+    """Compare all files of the replicas, and repair them.  After a failure, the nodes try it again."""
+    _install_programs(session)
+    with session.report.step("compare the replicas of the volumes"):
+        try:
+            VOLUMES.call(session, files.comparer(session.spec), "compare_replicas")
+        except ClusterError as error:
+            session.report.warn(f"the replicas of the volumes are not compared yet: {error}")
+
+
+def _install_programs(session: Session) -> None:
+    """The removal of a node configures the volumes too, and may come before an upgrade by `up`."""
+    states = facts.states(session)
+    if any(found.files and not found.can_compare for found in states.values()):
+        provision.provision(
+            session, skipped=[node.name for node in session.members() if node.name not in states]
+        )
 
 
 def share(session: Session, place: str) -> None:
@@ -127,8 +186,9 @@ def wait(session: Session) -> None:
     """Wait while the replicas heal; warns if that makes no progress."""
     if not session.spec.volumes:
         return
-    replicas = state.replica_states(session.spec, facts.states(session))
-    if set(replicas.values()) == {"current"}:
+    states = facts.states(session)
+    are_current = set(state.replica_states(session.spec, states).values()) == {"current"}
+    if are_current and state.checked_protection(session.spec, states) != "healing":
         return
     with session.report.step("wait for the healing of the volumes"):
         # Clients try a replica every three seconds.
@@ -152,7 +212,7 @@ def _await_healing(session: Session) -> bool:
     def has_ended() -> bool:
         nonlocal last_pending, deadline, done
         states = facts.states(session)
-        done = state.protection(state.replica_states(session.spec, states)) != "healing"
+        done = state.checked_protection(session.spec, states) != "healing"
         pending = sum(found.pending for found in states.values())
         if pending != last_pending:
             last_pending = pending

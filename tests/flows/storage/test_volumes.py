@@ -7,7 +7,7 @@ import pytest
 
 from fabfile.core.preview import Step
 from fabfile.core.spec.volume import Volume
-from fabfile.core.volumes import backups, state
+from fabfile.core.volumes import backups, files, state
 from fabfile.core.volumes.state import State, VolumeState
 from fabfile.flows.phase import steps_of
 from fabfile.flows.volumes import phase
@@ -16,7 +16,12 @@ from tests import builders
 MEDIA = Volume(name="media", created=True)
 SPEC = builders.spec(volumes=(MEDIA,))
 CURRENT = State(
-    is_formatted=True, has_data=True, works=True, connected=(0, 1, 2), volumes={"media": VolumeState(size=1)}
+    is_formatted=True,
+    has_data=True,
+    works=True,
+    connected=(0, 1, 2),
+    comparison="done",
+    volumes={"media": VolumeState(size=1)},
 )
 WITHOUT_LAST = replace(CURRENT, connected=(0, 1), blamed=(2,))
 
@@ -35,6 +40,14 @@ def steps(*states: State, volume: Volume = MEDIA, archived: tuple[str, ...] = ()
     [
         ([CURRENT] * 3, "protected", "current"),
         ([replace(CURRENT, blamed=(2,)), CURRENT, CURRENT], "healing", "healing"),
+        ([replace(CURRENT, comparison="due"), CURRENT, CURRENT], "healing", "current"),
+        (
+            [replace(CURRENT, comparison="due", comparison_error="full"), CURRENT, CURRENT],
+            "degraded",
+            "current",
+        ),
+        ([replace(CURRENT, disputed=("volumes/media/files/a",)), CURRENT, CURRENT], "degraded", "current"),
+        ([CURRENT, CURRENT, replace(CURRENT, weakness="its file system is btrfs")], "degraded", "current"),
         ([WITHOUT_LAST] * 2, "degraded", "unknown"),
         ([WITHOUT_LAST] * 3, "degraded", "unreachable"),
         ([WITHOUT_LAST, WITHOUT_LAST, State()], "degraded", "empty"),
@@ -52,6 +65,19 @@ def test_a_volume_is_protected_only_by_three_current_replicas(
 
 def test_current_replicas_need_no_step() -> None:
     assert steps(CURRENT, CURRENT, CURRENT) == []
+
+
+def test_replicas_that_were_never_compared_are_compared_before_any_of_them_restarts() -> None:
+    earlier = replace(CURRENT, comparison="", active=(files.MOUNT_UNIT,))
+    facts = phase.Facts(
+        states=by_node(earlier, earlier, earlier), outdated={"node1": [f"{files.ETC}/mount.vol"]}
+    )
+    assert [step.action.split()[0] for step in steps_of(phase.plan(SPEC, facts))] == [
+        "compare",
+        "mount",
+        "wait",
+    ]
+    assert "a power cut can damage the volumes" in state.warnings(SPEC, facts.states)[0]
 
 
 def test_no_replica_is_formatted_while_a_node_that_may_have_the_files_is_silent() -> None:

@@ -14,7 +14,9 @@ from sirikata_node.volumes.settings import Repository, Settings
 NOW = 1_800_000_000
 HOLDERS = {"a": "node0", "b": "node1", "c": "node2"}
 REPOSITORY = Repository(place="/srv/backups", cluster="demo", variables={})
-SETTINGS = Settings(node="node0", holders=list(HOLDERS.values()), reserve=10, volumes={"media": REPOSITORY})
+SETTINGS = Settings(
+    node="node0", holders=list(HOLDERS.values()), reserve=10, compares=True, volumes={"media": REPOSITORY}
+)
 WHOLE = volumes.State(is_formatted=True, works=True, connected=[0, 1, 2], disk=100, free=50)
 PRIMARY = redis.State(
     elected="a", role="primary", behind={"b": 0, "c": 0}, sentinels=list(HOLDERS), limit=100
@@ -30,6 +32,8 @@ PRIMARY = redis.State(
         ({"pending": 9, "stalled": 60}, []),
         ({"pending": 9, "stalled": 600}, ["healing"]),
         ({"stalled": 600, "split": ["volumes/media/files/a"]}, ["split-brain"]),
+        ({"disputed": ["volumes/media/files/a"]}, ["split-brain"]),
+        ({"comparison_error": "No space left on device"}, ["healing"]),
         ({"free": 9}, ["volume-space"]),
         ({"volumes": {"media": volumes.VolumeState(backed_up=NOW - 25 * 3600)}}, []),
         ({"volumes": {"media": volumes.VolumeState(backed_up=NOW - 40 * 3600)}}, ["volume-backup"]),

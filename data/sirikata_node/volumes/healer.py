@@ -1,0 +1,87 @@
+"""volumes.healer: runs GlusterFS's healer while it can heal, and has the replicas compared when one returns.
+
+A node that is lost in the middle of a change leaves it in some replicas, and nobody marks the others.
+"""
+
+import os
+import subprocess
+import time
+from collections.abc import Sequence
+from typing import NoReturn
+
+from .. import files
+from . import brick, compare, layout, mount, settings, verdict
+
+# -6 is GF_CLIENT_PID_SELF_HEALD, by which the replicas know this daemon.
+# On its port, a client uses TLS only with --secure-mgmt.
+_DAEMON = (
+    *("glusterfs", "--secure-mgmt", "--no-daemon", "--log-file=-", "--log-level=ERROR", "--client-pid=-6"),
+    f"--volfile={layout.ETC}/heal.vol",
+)
+# All in seconds.
+_INTERVAL = 1
+_LONGEST_PAUSE = 120
+# A node that has stood still for so long has been given up by the clients: their `ping-timeout`.
+_ABSENCE = 4
+
+
+class Child:
+    """A program that runs on demand."""
+
+    def __init__(self, command: Sequence[str]) -> None:
+        self._command = command
+        self._process: subprocess.Popen[bytes] | None = None
+        self._next_start = 0.0
+        self._pause = _INTERVAL
+
+    def keep_running(self) -> bool:
+        """Start it, also after a failure.  Returns whether it has just ended with success."""
+        if self._process is None:
+            if time.monotonic() >= self._next_start:
+                self._process = subprocess.Popen(self._command)
+            return False
+        code = self._process.poll()
+        if code is not None:
+            self._process = None
+        if code:
+            self._next_start = time.monotonic() + self._pause
+            self._pause = min(2 * self._pause, _LONGEST_PAUSE)
+        return code == 0
+
+    def stop(self) -> None:
+        self._next_start = 0
+        self._pause = _INTERVAL
+        if self._process:
+            self._process.kill()
+            self._process.wait()
+            self._process = None
+
+
+def main(_arguments: list[str]) -> NoReturn:
+    known = settings.read()
+    if known is None:
+        raise SystemExit(f"{layout.SETTINGS} is missing")
+    os.makedirs(layout.RUNTIME, exist_ok=True)
+    count = len(known["holders"])
+    daemon = Child(_DAEMON)
+    comparison = Child(compare.COMMAND)
+
+    looked = time.monotonic()
+    while True:
+        reached = len(mount.connected(count))
+        was_absent = time.monotonic() - looked > _ABSENCE
+        looked = time.monotonic()
+
+        # The daemon needs all replicas, and would search its index in vain.  A failing mount tells nothing.
+        if 0 < reached < count:
+            daemon.stop()
+        else:
+            brick.forget_abandoned_changes()
+            daemon.keep_running()
+
+        if reached < count or was_absent:
+            files.remove(verdict.CURRENT)
+            comparison.stop()
+        elif verdict.progress(known) == "due" and comparison.keep_running():
+            files.replace(verdict.CURRENT, b"")
+        time.sleep(_INTERVAL)

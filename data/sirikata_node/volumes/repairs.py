@@ -1,0 +1,100 @@
+"""Repairs of differences that the healer does not know of.  Each changes one path, in the losing replicas.
+
+Blaming a replica for a whole folder would also delete the files that the healer's source happens to lack.
+"""
+
+import os
+import shutil
+import stat
+import time
+from collections.abc import Sequence
+from dataclasses import dataclass, field
+
+from ..actions import must
+from . import layout, views
+from .differences import Difference
+
+
+@dataclass
+class Repairs:
+    """The repairs of one comparison.
+
+    holders  the node of each replica
+    paths    what has been repaired, by the node of the losing replica
+    """
+
+    holders: Sequence[str]
+    paths: dict[str, list[str]] = field(default_factory=dict)
+    _began: str = field(default_factory=lambda: time.strftime("%Y-%m-%dT%H%M%SZ", time.gmtime()))
+
+    def aside(self, node: str) -> str:
+        """The folder for the losing versions of a node's replica."""
+        return f"{layout.ASIDE}/{self._began}-{node}"
+
+    def repair(self, difference: Difference, winners: Sequence[int]) -> None:
+        path = difference.path
+        wanted = difference.entries[winners[0]]
+        for loser, entry in difference.entries.items():
+            if loser in winners:
+                continue
+            if wanted and difference.aspect == "permissions":
+                _set_permissions(views.place(loser, path), wanted)
+            elif difference.aspect == "content":
+                self._keep(loser, path)
+                for winner in winners:
+                    views.blame(winner, path, loser)
+            elif entry:
+                self._keep(loser, path)
+                _remove(loser, path, entry)
+            self._note(loser, path)
+        if wanted:
+            views.heal(path)
+
+    def finish_renames(self, differences: Sequence[Difference]) -> set[str]:
+        """Move each folder that one replica has under another name.  Returns the old and the new paths."""
+        surplus = {}
+        missing = {}
+        for difference in differences:
+            present = {replica: entry for replica, entry in difference.entries.items() if entry}
+            absent = [replica for replica in difference.entries if replica not in present]
+            replica, entry = min(present.items())
+            if not (absent and stat.S_ISDIR(entry.mode) and difference.majority()):
+                continue
+            if len(present) == 1:
+                surplus[replica, entry.identity] = difference.path
+            else:
+                missing[absent[0], entry.identity] = difference.path
+
+        moved = set()
+        for replica, identity in surplus.keys() & missing.keys():
+            old = surplus[replica, identity]
+            new = missing[replica, identity]
+            os.rename(views.place(replica, old), views.place(replica, new))
+            self._note(replica, new)
+            moved |= {old, new}
+        return moved
+
+    def _keep(self, replica: int, path: str) -> None:
+        target = f"{self.aside(self.holders[replica])}/{path.removeprefix('volumes/')}"
+        os.makedirs(os.path.dirname(target), exist_ok=True)
+        options = ["-RPT", "--backup=numbered", "--preserve=mode,ownership,timestamps"]
+        must("cp", *options, "--", views.place(replica, path), target)
+
+    def _note(self, replica: int, path: str) -> None:
+        self.paths.setdefault(self.holders[replica], []).append(path)
+
+
+def _set_permissions(place: str, wanted: views.Entry) -> None:
+    os.lchown(place, wanted.uid, wanted.gid)
+    if not stat.S_ISLNK(wanted.mode):
+        os.chmod(place, stat.S_IMODE(wanted.mode))
+
+
+def _remove(replica: int, path: str, entry: views.Entry) -> None:
+    """Unless a service has replaced it while it was copied."""
+    if views.entry(replica, path) != entry:
+        return
+    if stat.S_ISDIR(entry.mode):
+        shutil.rmtree(views.place(replica, path))
+    else:
+        os.unlink(views.place(replica, path))

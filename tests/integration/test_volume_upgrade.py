@@ -1,0 +1,51 @@
+"""`up` repairs a volume of the release whose replicas could forget, while its services write."""
+
+import time
+from itertools import pairwise
+from pathlib import Path
+
+import pytest
+import yaml
+
+from tests.releases.record import is_in_history, unpack
+
+from .damage import REPLICA, damage, require_everywhere, require_losing_versions
+from .lab import FAB, Home, call
+from .stores import described
+
+RELEASE = "ab75f813"
+
+
+def test_up_repairs_the_files_and_remounts_one_node_at_a_time(home: Home, suite: str, tmp_path: Path) -> None:
+    if not is_in_history(RELEASE):
+        pytest.skip(f"the history of this clone does not have {RELEASE}")
+    sources = tmp_path / "release"
+    sources.mkdir()
+    unpack(RELEASE, sources)
+    site = described(home, tmp_path, volume=True, redis=True, suite=suite)
+    site.document["services"]["single"] = {"command": "/bin/sleep infinity", "volumes": ["media:/srv/in:ro"]}
+    file = tmp_path / "cluster.yaml"
+    file.write_text(yaml.safe_dump(site.document))
+    done = call([str(FAB), "up", f"--file={file}"], cwd=sources, env=home.env, timeout=1800)
+    assert done.exit == 0, done
+    wanted = damage(site, "old")
+    assert "a power cut can damage the volumes" in str(site.cluster.status()["warnings"])
+    assert "compare the replicas" in str(site.steps())
+
+    began = time.time()
+    site.up()
+
+    status = site.cluster.status()
+    assert (status["volumes"][0]["state"], status["failures"]) == ("protected", [])
+    assert "service-failed" not in site.cluster.ok("cluster.timeline", "--json").out
+    require_everywhere(site, "old", wanted)
+    require_losing_versions(site, "old")
+    for node in site.nodes:
+        assert "S" in site.machine(node).said(f"lsattr {REPLICA}/first.txt").split()[0]
+    writes = sorted(float(moment) for _, moment in site.all_logs("counts"))
+    print(f"no node wrote for {max(late - early for early, late in pairwise(writes) if early > began):.1f} s")
+    site.require_all_files()
+    site.require_no_stale_read()
+    assert site.lost_keys(began) == []
+    assert site.steps() == []
+    site.cluster.ok("down", "--delete-data")
