@@ -59,6 +59,8 @@ PARTS: dict[str, tuple[str, ...]] = {
         "test_node_programs.py",
     ),
     "starts": ("test_starts.py", "test_single_node.py"),
+    "power-cuts": ("test_boot.py", "test_power_cuts.py"),
+    "rotation": ("test_rotation.py",),
     "deploy": ("test_deploy.py",),
     "proxy": ("test_proxy.py",),
     "handovers": ("test_handover.py",),
@@ -142,7 +144,7 @@ ON_EACH_RELEASE = (
     "redis",
 )
 # These follow `--debian` too, and run on Debian 12 only on request.
-ON_ANY_RELEASE = ("proxy", "certificates", "handovers")
+ON_ANY_RELEASE = ("proxy", "certificates", "handovers", "power-cuts", "rotation")
 WITHOUT_MACHINES = ("ec2-api", SLOW)
 TYPING_PAGES = ("tour", *(part for part in PARTS if part.startswith("pages-")))
 # The parts that choose other releases than the default themselves.

@@ -33,6 +33,7 @@ if TYPE_CHECKING:
     from . import postgresql as postgresql
     from . import puppet as puppet
     from . import releases as releases
+    from . import rotation as rotation
     from . import services as services
     from . import session as session
     from . import settings as settings

@@ -5,7 +5,7 @@ from ..core.consent import Consent
 from ..core.preview import summary
 from ..core.printable import plural
 from ..effects import changes
-from . import account, settings
+from . import account, rotation, settings
 from .alerts import phase as alerts
 from .fencing import phase as fencing
 from .loop import Loop
@@ -56,6 +56,7 @@ def prepare(
         operators.PHASE,
         access.PHASE,
         software.before_puppet(wanted.software),
+        rotation.BEFORE_PUPPET,
         membership.phase(meanwhile=loop.take_before_puppet),
         names.PHASE,
         puppet.PHASE,
@@ -82,6 +83,7 @@ def prepare(
         software.removals(wanted.software),
         shrink.after_services(wanted),
         metrics.PHASE,
+        rotation.PHASE,
     ]
     return loop
 

@@ -528,12 +528,12 @@ class Cluster:
         """Generate the cluster's authentication key, if it has none.  Returns a message."""
         return self._do("corosync.keygen", flows.corosync.key.make)
 
-    def rotate_key(self) -> "Distribution | None":
-        """Give all members a new key while they run, and new nodes a new token.
+    def rotate_key(self, *, keep_authorities: bool = False) -> "Distribution | None":
+        """Replace the members' key, the token of new nodes and the certificate authorities at run time.
 
-        None if no machine exists: new machines get both.
+        New authorities restart Redis and the services with volumes.  Returns None if no machine exists.
         """
-        return self._do("corosync.rotate-key", flows.corosync.distribute.rotate_key)
+        return self._do("corosync.rotate-key", flows.rotation.rotate, keep_authorities=keep_authorities)
 
     def corosync_conf(self) -> str:
         """The corosync.conf for the present nodes; changes nothing."""

@@ -15,10 +15,13 @@ def keygen(c: Any, name: str) -> None:
     line(cluster_named(c, name).make_key())
 
 
-@task(changes=True)
-def rotate_key(c: Any, name: str) -> None:
-    """Replace Corosync's key and Puppet's token at run time."""
-    if result := cluster_named(c, name).rotate_key():
+@task(changes=True, help={"keep_authorities": "replace only the key and the token, which restarts nothing"})
+def rotate_key(c: Any, name: str, keep_authorities: bool = False) -> None:
+    """Replace Corosync's key, Puppet's token and the authorities.
+
+    New certificate authorities restart Redis and the services with volumes, one node at a time.
+    """
+    if result := cluster_named(c, name).rotate_key(keep_authorities=keep_authorities):
         show.corosync.distributed(result, "corosync.rotate-key")
     else:
         line(f"{name} has a new key; its machines get it when they are booted")

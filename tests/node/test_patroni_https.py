@@ -15,18 +15,21 @@ from sirikata_node.patroni import https
 
 
 @pytest.fixture
-def context(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[ssl.SSLContext]:
-    """The server's side of TLS, for a node that has its certificate."""
+def context(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> ssl.SSLContext:
+    monkeypatch.setattr(https, "FOLDER", tmp_path)
+    return certify(tmp_path)
+
+
+def certify(tmp_path: Path) -> ssl.SSLContext:
+    """Give the node a certificate of a new authority.  Returns the server's side of TLS."""
     authority = certificates.authority("demo")
     (tmp_path / "ca.crt").write_bytes(certificates.public(authority))
     (tmp_path / "node.pem").write_bytes(certificates.issue(authority, ["localhost"], client=True))
-    monkeypatch.setattr(https, "FOLDER", tmp_path)
 
     context = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=tmp_path / "ca.crt")
     context.load_cert_chain(tmp_path / "node.pem")
     context.verify_mode = ssl.CERT_REQUIRED
-    yield context
-    https._context.cache_clear()
+    return context
 
 
 @contextmanager
@@ -75,3 +78,10 @@ def test_a_request_succeeds_after_the_server_has_closed_the_connection(context: 
         accepted[0].shutdown(socket.SHUT_RDWR)
         assert https.request(address, "GET", "/", timeout=10) == (200, "ok")
     assert len(accepted) == 2
+
+
+def test_a_running_program_follows_a_new_authority(context: ssl.SSLContext, tmp_path: Path) -> None:
+    with serving(context, "HTTP/1.0") as (address, _):
+        https.request(address, "GET", "/", timeout=10)
+    with serving(certify(tmp_path), "HTTP/1.0") as (address, _):
+        assert https.request(address, "GET", "/", timeout=10) == (200, "ok")

@@ -1,12 +1,12 @@
 """Requests to etcd and Patroni, which both require this node's certificate."""
 
-import functools
 import http.client
 import json
 import select
-import ssl
 import threading
 from pathlib import Path
+
+from .. import tls
 
 FOLDER = Path("/etc/sirikata-cluster/etcd")
 
@@ -49,11 +49,4 @@ def _connection(address: str, timeout: float) -> http.client.HTTPSConnection:
             connection.sock.settimeout(timeout)
             return connection
         connection.close()
-    return http.client.HTTPSConnection(address, timeout=timeout, context=_context())
-
-
-@functools.cache
-def _context() -> ssl.SSLContext:
-    context = ssl.create_default_context(cafile=FOLDER / "ca.crt")
-    context.load_cert_chain(FOLDER / "node.pem")
-    return context
+    return http.client.HTTPSConnection(address, timeout=timeout, context=tls.client_context(str(FOLDER)))

@@ -7,9 +7,9 @@ a handshake several times a second.
 import socket
 import ssl
 from concurrent.futures import ThreadPoolExecutor
-from functools import cache
 from typing import IO, Any
 
+from .. import tls
 from .member import Member
 from .rules import Opinion
 
@@ -21,13 +21,9 @@ class Unavailable(Exception):
     """A server does not answer, or answers with an error."""
 
 
-@cache
 def _context(folder: str) -> ssl.SSLContext:
-    context = ssl.create_default_context(cafile=f"{folder}/ca.crt")
-    context.load_cert_chain(f"{folder}/node.pem")
     # This authority signs only the certificates of nodes, which are named otherwise than their replicas.
-    context.check_hostname = False
-    return context
+    return tls.client_context(folder, check_hostname=False)
 
 
 class Client:

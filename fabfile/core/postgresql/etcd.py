@@ -88,6 +88,11 @@ def files(node: str, nodes: Sequence[str], authority: str, certificate: str) -> 
     }
 
 
+def must_restart(state: State, wanted: Files) -> bool:
+    """Whether a working member restarts when it gets those files: it reads its authorities only once."""
+    return state.data and state.healthy and f"{_FOLDER}/ca.crt" in answers.outdated(state.files, wanted)
+
+
 def question() -> Question[State]:
     paths = [f"{_FOLDER}/ca.crt", f"{_FOLDER}/node.pem", f"{_FOLDER}/endpoints", _UNIT]
     return Question(script("etcd/look.sh", paths=paths, endpoint=LOCAL), _state)

@@ -214,6 +214,11 @@ def forget_script(certnames: Sequence[str]) -> str:
     return script(*LOCKED, "puppet/master-forget.sh", names=",".join(certnames))
 
 
+def discard_authority_script() -> str:
+    """Stops a server of the cluster's own, which then starts with a new certificate authority."""
+    return script(*LOCKED, "puppet/master-discard-authority.sh")
+
+
 def publish_script(spec: ClusterSpec, file: str, size: int) -> str:
     """Installs a file of that many bytes for the cluster's nodes from its standard input."""
     return script(*FOUND, "puppet/master-publish.sh", cluster=spec.name, id=spec.id, file=file, size=size)

@@ -118,12 +118,14 @@ def distribute(session: Session) -> Distribution:
     )
 
 
-def rotate_key(session: Session) -> Distribution | None:
+def rotate_key(session: Session, then: Sequence[Step] = ()) -> Distribution | None:
     """Give every running member a new key by one reload, create a new token, then distribute corosync.conf.
 
     Nodes that are off get the key from the Puppet master before their corosync starts, and the token from the
     next `up`.  Returns the result of distribute(), or None if no machine exists: new machines get both.  Run
     again, it completes an interrupted change.  Raises the same errors as distribute().
+
+    `then`: the later steps of the command.
     """
     if not session.members():
         changes.announce(Step(session.spec.name, f"generate a new key of {config.KEY_BYTES} bytes"))
@@ -136,6 +138,7 @@ def rotate_key(session: Session) -> Distribution | None:
     changes.begin(
         lambda: transaction.steps(session, nodes, render_conf(session), rekeyed=True),
         *credentials.renewal(session),
+        *then,
     )
     if not key.resume(session):
         key.rekey(session, keys.authkey())

@@ -10,14 +10,12 @@ from ...core.postgresql import etcd, handover, patroni, resources
 from ...core.postgresql.files import REPLICATOR, Files
 from ...core.spec.database import Database
 from ...core.spec.node import Node
-from ...effects import certificates
 from ..session import Session
 from . import authorities, pacemaker, postgresql
 
 T = TypeVar("T")
 
-# By this, clients verify the servers.
-_PUBLIC = "postgresql-ca.crt"
+_NODE_SECRET = "patroni-"
 _TIMEOUT = 900  # seconds; each request has a shorter limit on the node
 
 
@@ -109,7 +107,7 @@ def configure(session: Session, database: Database, leader: str = "") -> None:
 
 def etcd_files(session: Session, node: str) -> Files:
     """The files of etcd that a node should have."""
-    authority = certificates.public(_authority(session)).decode()
+    authority = authorities.trusted(session, "postgresql").decode()
     return etcd.files(node, session.spec.node_names, authority, _node_certificate(session, node))
 
 
@@ -118,7 +116,7 @@ def files(session: Session, database: Database, node: Node) -> Files:
     names = session.spec.node_names
     secrets = patroni.Credentials(
         password=postgresql.passwords(session, database).get(REPLICATOR, ""),
-        authority=certificates.public(_authority(session)).decode(),
+        authority=authorities.trusted(session, "postgresql").decode(),
         node=_node_certificate(session, node.name),
         server=_certificate(session, server_secret(database), [database.endpoint[0], *names], client=False),
     )
@@ -135,17 +133,16 @@ def server_secret(database: Database) -> str:
     return f"postgresql-{database.id}-server.pem"
 
 
-def _authority(session: Session) -> bytes:
-    """The authority of databases, whose public part is saved for their clients."""
-    pem = authorities.authority(session, "postgresql")
-    if session.store.secret(_PUBLIC) != certificates.public(pem):
-        session.store.save_secret(_PUBLIC, certificates.public(pem))
-    return pem
+def forget_node_certificates(session: Session) -> None:
+    """Have new ones issued.  At a reload, Patroni reads its authorities only if its certificate is new."""
+    for name in session.store.secret_names(_NODE_SECRET):
+        session.store.forget_secret(_NODE_SECRET + name)
 
 
 def _node_certificate(session: Session, node: str) -> str:
-    return _certificate(session, f"patroni-{node}.pem", [node, "localhost"], client=True)
+    return _certificate(session, f"{_NODE_SECRET}{node}.pem", [node, "localhost"], client=True)
 
 
 def _certificate(session: Session, secret: str, hosts: Sequence[str], *, client: bool) -> str:
-    return authorities.certificate(session, _authority(session), secret, hosts, client=client)
+    issuer = authorities.authority(session, "postgresql")
+    return authorities.certificate(session, issuer, secret, hosts, client=client)

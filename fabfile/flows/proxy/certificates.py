@@ -11,12 +11,10 @@ from ...core.spec.routes import is_wildcard
 from ...effects import certificates, keys, web_certificates
 from ...effects.store import log
 from ...effects.web_certificates import Certificate
+from ..facts import authorities
 from ..releases import secrets
 from ..session import Session
 
-_AUTHORITY = "proxy-authority.pem"
-# Users give this file to their clients.
-_PUBLIC_AUTHORITY = "proxy-authority.crt"
 _ACCOUNT = "proxy-account.pem"
 _OWN = "proxy-name-"
 _USABLE = "Get one whose whole chain has keys of RSA 2048, P-256 or stronger, and signatures with SHA-2"
@@ -24,7 +22,7 @@ _USABLE = "Get one whose whole chain has keys of RSA 2048, P-256 or stronger, an
 
 def credentials(session: Session, names: Sequence[str]) -> Credentials:
     """The certificates for those names; the cluster's own are made when they are first needed."""
-    authority = _made_once(session, _AUTHORITY, lambda: certificates.authority(f"cluster {session.spec.id}"))
+    authority = authorities.authority(session, "proxy")
     brought = _brought(session)
     served = {}
     for name in names:
@@ -33,7 +31,7 @@ def credentials(session: Session, names: Sequence[str]) -> Credentials:
 
     ordered = to_order(session, names)
     return Credentials(
-        authority=_made_once(session, _PUBLIC_AUTHORITY, lambda: certificates.public(authority)),
+        authority=authorities.trusted(session, "proxy"),
         peer=_issued(session, authority, PEER_NAME, client=True),
         served=served,
         ordered=ordered,
@@ -57,6 +55,11 @@ def uncovered(session: Session, names: Sequence[str]) -> list[str]:
 def account(session: Session) -> bytes:
     """The key of the cluster's ACME account."""
     return _made_once(session, _ACCOUNT, web_certificates.account_key)
+
+
+def forget_account(session: Session) -> None:
+    """Have a new account made.  The proxy answers the challenges of whoever has the account's key."""
+    session.store.forget_secret(_ACCOUNT)
 
 
 def unused(session: Session, names: Sequence[str]) -> list[str]:

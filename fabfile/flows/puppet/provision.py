@@ -6,7 +6,7 @@ from ...core.errors import ClusterError
 from ...core.files.transfer import Placed
 from ...core.pacemaker.formation import prepared_script
 from ...core.puppet.files import digest
-from ...core.puppet.master import MODULE, fails_fast, forget_script
+from ...core.puppet.master import MODULE, discard_authority_script, fails_fast, forget_script
 from ...core.puppet.runs import reset_certificates_script
 from ...core.spec.node import Node, master
 from ...core.templates import script
@@ -59,6 +59,14 @@ def apply(session: Session, machines: Sequence[Node], skipped: Collection[str] =
     return [
         f"Puppet changed {len(run.changed)} resources on {run.node}" for run in runs.values() if run.changed
     ]
+
+
+def discard_authority(session: Session) -> None:
+    """Delete the authority of the cluster's own master.  provision() then treats that master as a new one."""
+    server = host.own(session)
+    certified = session.store.state().certified
+    session.store.update_state(certified=tuple(machine for machine in certified if machine != server.node.id))
+    server.sudo(discard_authority_script())
 
 
 _FAIL_FAST = "/etc/systemd/system/pacemaker.service.d/fail-fast.conf"

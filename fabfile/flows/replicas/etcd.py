@@ -13,7 +13,6 @@ from ...core.spec.database import majority
 from ...core.spec.node import Node
 from ...core.templates import script
 from ...effects import keys
-from ...effects.waiting import wait_until
 from ..facts import pacemaker, patroni, postgresql
 from ..pacemaker import configuration, quorum, settling
 from ..session import Session
@@ -74,9 +73,14 @@ def _set_up(session: Session) -> list[str]:
         session.remote.sudo(node, set_up, stdin=packed(files[node.name]), timeout=_SCRIPT_TIMEOUT)
 
     nodes = _nodes(session, [*outdated, *stopped])
-    session.remote.fan_out(nodes, "configure etcd", write)
+    restarting = [node for node in nodes if etcd.must_restart(states[node.name], files[node.name])]
+    session.remote.fan_out([node for node in nodes if node not in restarting], "configure etcd", write)
     if stopped and not etcd.is_lost(states, patroni.silent(session)):
         _wait(session, stopped)
+    # One at a time, so that the others keep their majority.
+    for node in restarting:
+        write(node)
+        _wait(session, [node.name])
     return [f"configured etcd on {node.name}" for node in nodes]
 
 
@@ -145,7 +149,7 @@ def _wait(session: Session, names: Sequence[str]) -> bool:
         states = patroni.etcd_states(session)
         return all(name in states and states[name].healthy for name in names)
 
-    return bool(wait_until(healthy, timeout=_TIMEOUT, poll=0.5, longest=3))
+    return bool(session.wait_until(healthy, timeout=_TIMEOUT, poll=0.5, longest=3))
 
 
 def _nodes(session: Session, names: Collection[str]) -> list[Node]:
