@@ -105,7 +105,7 @@ class Customers:
         command = ["timeout", str(patience), "git", "-C", str(self.clone), *options, *words]
         return call(command, stdin=stdin, env={"PATH": os.environ["PATH"]})
 
-    def push(self, node: str, size: int = 0, patience: int = 15) -> None:
+    def push(self, node: str, size: int = 0, patience: int = 45) -> None:
         """Each push has a branch of its own, since a lost node leaves its branch locked."""
         content = os.urandom(size or random.choice([100, 30_000, 30_000, _CHUNKED]))
         blob = self.git(node, "hash-object", "-w", "--stdin", stdin=content).out.strip()

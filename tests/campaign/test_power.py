@@ -206,6 +206,7 @@ def test_no_power_cut_undoes_what_was_acknowledged(
             fault = "power cut" if number % 5 else "blackout"
             story = workshop.play(fault, random.Random(f"{SEED} {number}"))
             print(f"\n{suite}, {disk}, seed {SEED}, {number}: {story}", end="", flush=True)
+        assert workshop.customers.branches, "no push was acknowledged between the cuts"
         workshop.push_large_commits()
 
 

@@ -1,11 +1,14 @@
 """An application that never calls fsync: it changes files in ./media, rows and keys, and serves git."""
 
 import base64
+import io
 import json
 import os
 import random
 import subprocess
+import tempfile
 from contextlib import closing
+from http.client import parse_headers
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import psycopg2
@@ -78,10 +81,24 @@ class Handler(BaseHTTPRequestHandler):
             "CONTENT_TYPE": self.headers.get("Content-Type", ""),
             "HTTP_CONTENT_ENCODING": self.headers.get("Content-Encoding", ""),
         }
-        output = subprocess.check_output(["git", "http-backend"], input=self.body(), env=variables)
-        head, _, content = output.partition(b"\r\n\r\n")
-        headers = dict(line.split(": ", 1) for line in head.decode().splitlines())
-        self.answer(int(headers.pop("Status", "200")[:3]), content, headers)
+        with tempfile.TemporaryFile() as body:
+            body.write(self.body())
+            body.seek(0)
+            with subprocess.Popen(
+                ["git", "http-backend"], stdin=body, stdout=subprocess.PIPE, env=variables
+            ) as git:
+                self.relay(git.stdout)
+
+    def relay(self, output: io.BufferedReader) -> None:
+        """Pass an answer of CGI on as it comes: during a long push, git sends signs of life."""
+        headers = parse_headers(output)
+        self.send_response_only(int(headers.get("Status", "200")[:3]))
+        self.send_header("Content-Type", headers.get_content_type())
+        self.send_header("Transfer-Encoding", "chunked")
+        self.end_headers()
+        while chunk := output.read1():
+            self.wfile.write(b"%x\r\n%s\r\n" % (len(chunk), chunk))
+        self.wfile.write(b"0\r\n\r\n")
 
     def body(self) -> bytes:
         if self.headers["Transfer-Encoding"] != "chunked":
