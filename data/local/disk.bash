@@ -27,7 +27,8 @@ disk_create() {
 
 # disk_mount DIRECTORY: which replays its journal.
 disk_mount() {
-  local options=noinit_itable
+  # What has reached the image is kept in a cut.  A barrier would make all machines wait for this host's one disk.
+  local options=noinit_itable,barrier=0
   if ! disk_exists "$1" || mountpoint -q "$1/disk"; then return; fi
   # What docs/volumes.md demands of XFS.
   if [[ $(head -c 4 "$1/disk.img" | tr -d '\0') == XFSB ]]; then options=wsync; fi
