@@ -46,7 +46,7 @@ def _fill(target: str, source: str, mark: str) -> None:
 
     files.replace(mark, _STARTED)
     # Without hard links: equal files of a release are one.
-    must("cp", "-RP", "--preserve=mode,ownership,timestamps", "--", f"{source}/.", target)
+    must(*bulk.command("cp", "-RP", "--preserve=mode,ownership,timestamps", "--", f"{source}/.", target))
     must("chmod", "-R", "u+w", "--", target)
     sync(target)
     files.replace(mark, _DONE)

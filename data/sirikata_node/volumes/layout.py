@@ -12,6 +12,7 @@ MOUNT/aside/TIME-NODE/NAME      the versions of a node's replica that have lost 
 ETC = "/etc/sirikata-cluster/volumes"
 SETTINGS = f"{ETC}/settings.json"
 MOUNT_VOLFILE = f"{ETC}/mount.vol"
+BULK_VOLFILE = f"{ETC}/bulk.vol"
 # Only root may enter it.
 ROOT = "/var/lib/sirikata-volumes"
 BRICK = f"{ROOT}/brick"

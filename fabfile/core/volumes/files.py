@@ -60,6 +60,7 @@ def files(
     }
     public = {
         f"{ETC}/mount.vol": render("volumes/client.vol.j2", is_healer=False, **values),
+        f"{ETC}/bulk.vol": render("volumes/bulk.vol.j2", is_healer=False, **values),
         f"{_UNITS}/{MOUNT_UNIT}": text("volumes/mount.service"),
         f"{_UNITS}/{_TIMER}": text("volumes/backup.timer"),
         f"{_UNITS}/sirikata-volumes-backup.service": text("volumes/backup.service"),
