@@ -8,7 +8,17 @@ import pytest
 
 from tests.paths import MODULE
 
-SOURCES = {"corosync", "corosync-qdevice", "kronosnet", "libqb", "pacemaker", "resource-agents", "sbd"}
+SOURCES = {
+    "corosync",
+    "corosync-qdevice",
+    "kronosnet",
+    "libqb",
+    "pacemaker",
+    "resource-agents",
+    "sbd",
+    "glusterfs",
+    "redis",
+}
 # Python modules of Debian 13 that no daemon needs, and whose update restarts nothing.
 HARMLESS = {"python3-pacemaker"}
 
