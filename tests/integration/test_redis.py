@@ -65,6 +65,25 @@ def test_a_planned_switch_loses_nothing_and_raises_no_alert(site: Stores) -> Non
     print(f"a planned switch: writes paused for {site.pause('keys', site.others(former), began):.1f} s")
     assert site.lost_keys(began) == []
     assert site.machine(successor).sudo("test -e /run/sirikata-redis-queue/promoted").exit == 1
+    for node in site.nodes:
+        assert "down-after-milliseconds queue 10000" in site.machine(node).said(
+            f"grep down-after {HOME}/sentinel.conf"
+        )
+
+
+@pytest.mark.parametrize("seconds", [4, 9])
+def test_a_command_of_some_seconds_causes_no_failover(site: Stores, seconds: int) -> None:
+    primary = site.primary()
+    began = time.time()
+    script = (
+        "local function now() local time = redis.call('time') return time[1] + time[2] / 1e6 end"
+        f" local ending = now() + {seconds} while now() < ending do end return redis.call('incr', KEYS[1])"
+    )
+    assert site.run("queue", f'redis-cli eval "{script}" 1 slow{seconds}').out == "1\n"
+
+    assert site.primary() == primary
+    assert site.run("queue", f"redis-cli get slow{seconds}").out == "1\n"
+    assert site.lost_keys(began) == []
 
 
 @pytest.mark.parametrize("fault", FAULTS)
@@ -120,7 +139,7 @@ def test_a_former_primary_that_returns_while_its_successor_is_lost_replaces_noth
     assert FAULTS["power cut"].make(site.victim(successor))
     eventually(
         lambda: "slave_priority:0" in site.redis_cli(replica, "info", "replication").out,
-        within=10,
+        within=17,
         what="the replica no longer knows that it is current",
     )
     returned = time.time()

@@ -18,6 +18,7 @@ _INTERVAL = 0.25
 _FRESH = 2.0
 _SYNCED_INTERVAL = 1
 _PLANNED = 60
+_PLANNED_DOWN_AFTER = 3
 
 
 class Sentinels:
@@ -50,6 +51,8 @@ class Monitor:
         self._server = client.server(member, member.host)
         self._peers = {host: client.server(member, host) for host in member.hosts if host != member.host}
         self._sentinels = Sentinels(member)
+        self._own_sentinel = client.sentinel(member, member.host)
+        self._down_after = 0
         self._last: Info = {}
         self._currency = Currency(member.host)
         self._priority = ""
@@ -62,6 +65,7 @@ class Monitor:
         # A primary may be busy with one command; Sentinel decides when that is too long.
         if info or not (elected and elected.primary == self._member.host and not elected.is_down):
             self._route(leads=rules.leads(self._member.host, info, elected))
+        self._set_down_after(info)
         if not info:
             return
 
@@ -107,9 +111,24 @@ class Monitor:
         self._server.call("REPLICAOF", primary, str(self._member.port))
         print(f"this server is outdated, and becomes a replica of {primary}", flush=True)
 
-    def _note_promotion(self, former: str) -> None:
+    def _set_down_after(self, info: Info) -> None:
+        """A primary that a command has stopped is not merely busy, so Sentinel need not wait as long."""
+        has_stopped = info.get("master_link_status") == "down" and self._is_planned(info["master_host"])
+        seconds = _PLANNED_DOWN_AFTER if has_stopped else rules.DOWN_AFTER
+        if seconds == self._down_after:
+            return
+        with suppress(Unavailable):
+            setting = ("down-after-milliseconds", str(1000 * seconds))
+            self._own_sentinel.call("SENTINEL", "SET", self._member.id, *setting)
+            self._down_after = seconds
+
+    def _is_planned(self, host: str) -> bool:
+        """Whether a command has just announced the restart of that host's server."""
         planned = self._member.planned_file
-        if files.read_text(planned) != former or time.time() - os.path.getmtime(planned) > _PLANNED:
+        return files.read_text(planned) == host and time.time() - os.path.getmtime(planned) <= _PLANNED
+
+    def _note_promotion(self, former: str) -> None:
+        if not self._is_planned(former):
             with suppress(OSError):
                 files.replace(self._member.promoted_file, str(time.time()).encode())
 

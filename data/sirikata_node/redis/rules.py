@@ -11,8 +11,10 @@ from typing import NamedTuple
 # The fields of INFO; empty for a server that does not answer.
 Info = Mapping[str, str]
 
-# Seconds for which a replica stays eligible without its primary: Sentinels take 3 to miss that.
-GRACE = 7
+# Seconds after which Sentinel gives up a silent primary: templates/redis/sentinel.conf.j2.
+DOWN_AFTER = 10
+# Seconds for which a replica stays eligible without its primary.
+GRACE = DOWN_AFTER + 4
 # Seconds for which a restarted primary waits for its successor.  Sentinel's TILT mode takes 30.
 PATIENCE = 45
 # Seconds for which a replica must follow to become eligible.  A failover that has begun before the primary

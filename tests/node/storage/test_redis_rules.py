@@ -4,6 +4,7 @@ import io
 
 import pytest
 
+from fabfile.core.templates import text
 from sirikata_node.redis import client, record, rules
 from sirikata_node.redis.record import Record
 from sirikata_node.redis.rules import Currency, Opinion
@@ -59,6 +60,12 @@ def test_a_replica_that_misses_writes_of_a_living_primary_loses_its_eligibility_
     assert currency.review(CUT_OFF, UP, rules.GRACE)
     assert not currency.review(CUT_OFF, UP, rules.GRACE + 1)
     assert not currency.review(CUT_OFF, DOWN, rules.GRACE + 2)
+
+
+def test_a_replica_stays_eligible_until_sentinel_has_missed_its_primary() -> None:
+    setting = f"down-after-milliseconds {{{{ redis.id }}}} {1000 * rules.DOWN_AFTER}\n"
+    assert setting in text("redis/sentinel.conf.j2")
+    assert current_replica().review(CUT_OFF, UP, rules.DOWN_AFTER + 2)
 
 
 def test_a_replica_stays_eligible_while_its_primary_is_down() -> None:
