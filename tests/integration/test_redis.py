@@ -55,6 +55,22 @@ def test_the_node_exporter_has_its_role_its_memory_and_all_that_the_rules_read(s
     await_metrics(address, metrics_of_the_rules(site.cluster.home, "sirikata_redis"))
 
 
+def test_up_gives_the_monitors_new_code_and_closes_no_connection(site: Stores) -> None:
+    primary = site.primary()
+
+    def connections() -> set[str]:
+        clients = site.redis_cli(primary, "client", "list").out.splitlines()
+        return {client.split()[0] for client in clients if "cmd=sadd user=default" in client}
+
+    before = connections()
+    assert len(before) == len(site.nodes)
+    for node in site.nodes:
+        site.machine(node).said("echo earlier >/run/sirikata-redis-queue.release")
+    assert "reload its monitors" in site.up().err
+    assert site.steps() == []
+    assert connections() == before
+
+
 def test_a_planned_switch_loses_nothing_and_raises_no_alert(site: Stores) -> None:
     former = site.primary()
     began = time.time()

@@ -103,6 +103,17 @@ def test_the_upgrade_loses_no_entry_and_restarts_no_copy(upgraded: Upgraded) -> 
     upgraded.operator.cluster.ok("cluster.status", "--check")
 
 
+def test_no_monitor_keeps_the_code_of_the_previous_release(upgraded: Upgraded) -> None:
+    for index in range(3):
+        node = upgraded.operator.cluster.machine(index)
+        installed = int(node.said("stat --format=%Y /usr/lib/sirikata-cluster/launch"))
+        for unit in ("events", "names", "proxy-watch", "patroni-monitor@db"):
+            show = (
+                f"systemctl show --value --timestamp=unix --property=ExecMainStartTimestamp sirikata-{unit}"
+            )
+            assert int(node.said(show).removeprefix("@")) >= installed, unit
+
+
 @pytest.mark.last
 def test_the_database_and_the_site_fail_over_after_the_upgrade(upgraded: Upgraded) -> None:
     cluster = upgraded.operator.cluster

@@ -23,6 +23,11 @@ def serve(service: str, port: str) -> None:
     _update({service: port, _ready_key(service): "1", _unready_key(service): ""})
 
 
+def is_served(service: str) -> bool:
+    """Whether a copy gets requests."""
+    return _ready_key(service) in _read()
+
+
 def hold_back(service: str, port: str) -> None:
     """Let a copy get requests only while no copy is ready."""
     _update({service: port, _unready_key(service): "1", _ready_key(service): ""})

@@ -101,6 +101,11 @@ def restart(redis_id: str, program: str) -> None:
     must("systemctl", "restart", "--", member.unit(program, redis_id))
 
 
+def reload_monitor(redis_id: str) -> None:
+    """A monitor that does not know this signal ends, and systemd starts it again."""
+    must("systemctl", "kill", "--signal=HUP", "--", member.unit("monitor", redis_id))
+
+
 def expect_switch(redis_id: str, former: str) -> None:
     """For a minute, a promotion in the place of that host raises no alert."""
     files.replace(Member.load(redis_id).planned_file, former.encode())
@@ -122,5 +127,6 @@ def main(arguments: list[str]) -> int:
     os.umask(0o022)
     data = (clear_incoming, seed, snapshot, delete)
     return actions.dispatch(
-        (refusal, configure, name_primary, start, stop, restart, expect_switch, *data), arguments
+        (refusal, configure, name_primary, start, stop, restart, reload_monitor, expect_switch, *data),
+        arguments,
     )

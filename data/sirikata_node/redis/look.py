@@ -28,6 +28,8 @@ def state(own: Member) -> State:
         for program in ("sentinel", "server")
         if files.read_bytes(own.loaded_file(program)) not in (b"", own.digest(program))
     ]
+    if info and files.read_text(own.release_file) != member.RELEASE:
+        outdated.append("monitor")
     found = State(
         has_data=own.has_data(),
         damaged=own.is_damaged(),

@@ -10,6 +10,8 @@ from .. import files
 ETC = "/etc/sirikata-cluster/redis"
 ROOT = "/var/lib/sirikata-redis"
 USER = "sirikata-redis"
+# Identifies the code that runs, since each release of this package has a folder of its own.
+RELEASE = os.path.dirname(__file__)
 
 # The files that each program reads only when it starts.  The monitor restarts with the server.
 _READ_AT_START = {
@@ -99,6 +101,11 @@ class Member:
     def planned_file(self) -> str:
         """Has the host of the last server whose restart a command has announced."""
         return f"{self.runtime}.planned"
+
+    @property
+    def release_file(self) -> str:
+        """Has the RELEASE of the monitor."""
+        return f"{self.runtime}.release"
 
     @property
     def promoted_file(self) -> str:

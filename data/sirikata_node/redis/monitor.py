@@ -1,16 +1,23 @@
-"""redis.monitor ID: tells the proxy whether this node has the primary, and Sentinel whether it may get it."""
+"""redis.monitor ID: tells the proxy whether this node has the primary, and Sentinel whether it may get it.
+
+After SIGHUP it continues with the newest release of this package.  Unlike a restart, that keeps the route.
+"""
 
 import os
+import signal
 import threading
 import time
 from contextlib import suppress
+from typing import NoReturn
 
 from .. import files
 from ..proxy import copies
 from . import client, rules
 from .client import Unavailable
-from .member import Member
+from .member import RELEASE, Member
 from .rules import Currency, Info, Opinion
+
+_LAUNCHER = "/usr/lib/sirikata-cluster/launch"
 
 # All in seconds.
 _INTERVAL = 0.25
@@ -36,6 +43,12 @@ class Sentinels:
             [opinion if asked > oldest else None for asked, opinion in self._answers.values()]
         )
 
+    def await_majority(self) -> None:
+        """Wait for the first answers, at most for as long as an answer counts."""
+        deadline = time.monotonic() + _FRESH
+        while self.elected() is None and time.monotonic() < deadline:
+            time.sleep(_INTERVAL / 10)
+
     def _follow(self, host: str) -> None:
         sentinel = client.sentinel(self._member, host)
         while True:
@@ -46,17 +59,17 @@ class Sentinels:
 
 
 class Monitor:
-    def __init__(self, member: Member) -> None:
+    def __init__(self, member: Member, sentinels: Sentinels) -> None:
         self._member = member
         self._server = client.server(member, member.host)
         self._peers = {host: client.server(member, host) for host in member.hosts if host != member.host}
-        self._sentinels = Sentinels(member)
+        self._sentinels = sentinels
         self._own_sentinel = client.sentinel(member, member.host)
         self._down_after = 0
         self._last: Info = {}
         self._currency = Currency(member.host)
         self._priority = ""
-        self._leads = False
+        self._leads = copies.is_served(member.id)
         self._synced = 0.0
 
     def review(self) -> None:
@@ -141,8 +154,19 @@ class Monitor:
             os.utime(self._member.synced_file, follow_symlinks=False)
 
 
-def main(arguments: list[str]) -> int:
-    monitor = Monitor(Member.load(arguments[0]))
-    while True:
-        monitor.review()
+def main(arguments: list[str]) -> NoReturn:
+    outdated = threading.Event()
+    signal.signal(signal.SIGHUP, lambda *_: outdated.set())
+    member = Member.load(arguments[0])
+    sentinels = Sentinels(member)
+    sentinels.await_majority()
+
+    monitor = Monitor(member, sentinels)
+    monitor.review()
+    # Only now, since that review makes a replica ineligible, and `up` must wait for it.
+    files.replace(member.release_file, RELEASE.encode())
+
+    while not outdated.is_set():
         time.sleep(_INTERVAL)
+        monitor.review()
+    os.execv(_LAUNCHER, [_LAUNCHER, "redis.monitor", member.id])

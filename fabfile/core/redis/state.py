@@ -15,7 +15,7 @@ class State:
     """A node's server and Sentinel.  Servers are named by the host names of their replicas.
 
     files     the checksums of its files, by path
-    active    its units that run; `outdated`: `sentinel` or `server`, if that runs with earlier files
+    active    its units that run; `outdated`: `sentinel`, `server` or `monitor`, if it has earlier files
     has_data  whether its disk has data, which was current at the time `synced`
     damaged   whether it has files that its server cannot load, which do not count as data
     recorded  the primary that its Sentinel has on its disk, elected in that `epoch`; empty: it has no record

@@ -73,8 +73,10 @@ def _plan_one(spec: ClusterSpec, redis: Redis, found: RedisFacts) -> list[Operat
     has_changed = any(operation.steps for operation in operations)
     if _restarts_server(found):
         steps = [Step(redis.id, "restart its servers, one at a time", effect="restart")]
-    elif has_changed or any(node.outdated for node in found.states.values()):
+    elif has_changed or any("sentinel" in node.outdated for node in found.states.values()):
         steps = [Step(redis.id, "start its servers and Sentinels")]
+    elif any("monitor" in node.outdated for node in found.states.values()):
+        steps = [Step(redis.id, "reload its monitors, one at a time")]
     elif not (redis.created and is_whole and has_all_units):
         steps = [Step(redis.id, "wait for its primary and its replicas")]
     else:

@@ -111,6 +111,12 @@ def restart_outdated(session: Session, redis: Redis) -> None:
         restart_server(session, redis, node)
     require_current(session, redis, states)
 
+    # A replica cannot be promoted during the first seconds of its monitor.
+    for node, found in facts.states(session, redis).items():
+        if "monitor" in found.outdated:
+            REDIS.call(session, node, "reload_monitor", redis_id=redis.id)
+            _require_updated(session, redis, node)
+
 
 def _has_sentinel(session: Session, states: States, node: str) -> bool:
     hosts = replicas.hosts(session.spec)
@@ -122,6 +128,10 @@ def restart_server(session: Session, redis: Redis, node: str) -> None:
     nodes = list(facts.states(session, redis))
     REDIS.call_on(session, nodes, "expect_switch", redis_id=redis.id, former=_host(session, node))
     REDIS.call(session, node, "restart", redis_id=redis.id, program="server")
+    _require_updated(session, redis, node)
+
+
+def _require_updated(session: Session, redis: Redis, node: str) -> None:
     _require(session, redis, lambda now: node in state.current(session.spec, now) and not now[node].outdated)
 
 

@@ -74,3 +74,8 @@ def test_the_network_is_not_blamed_for_a_stopped_server_that_reaches_all_sentine
     stopped = replace(REPLICA, role="stopped")
     cut_off = replace(stopped, sentinels=HOSTS[2:])
     assert state.failing(SPEC, by_node(PRIMARY, stopped, cut_off)) == ["node1"]
+
+
+def test_a_monitor_with_earlier_code_is_reloaded() -> None:
+    outdated = replace(REPLICA, outdated=("monitor",))
+    assert steps(PRIMARY, outdated, REPLICA) == [Step("queue", "reload its monitors, one at a time")]

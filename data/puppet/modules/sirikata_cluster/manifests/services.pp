@@ -44,4 +44,14 @@ class sirikata_cluster::services {
       subscribe => File["/usr/lib/sirikata-cluster/${program}"],
     }
   }
+
+  # Others start these units, and no client notices their restart.  The copy of the launcher records it, so the next run
+  # completes an interrupted one.  The monitors of Redis take turns: fabfile/flows/redis/servers.py.
+  $launcher = '/usr/lib/sirikata-cluster/launch'
+  $monitors = "'sirikata-proxy-watch*' 'sirikata-patroni-monitor@*'"
+  exec { 'sirikata_cluster: restart the monitors':
+    command  => "systemctl try-restart --no-block ${monitors} && cp ${launcher} ${launcher}.loaded",
+    unless   => "cmp -s ${launcher} ${launcher}.loaded",
+    provider => shell,
+  }
 }
