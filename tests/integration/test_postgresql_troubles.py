@@ -246,6 +246,19 @@ def test_a_patroni_that_ignores_the_replaced_method_does_not_start(db: Running) 
     db.await_whole()
 
 
+def test_pacemaker_leaves_a_slow_restart_of_patroni_alone(db: Running) -> None:
+    standby = roles(db)[1]
+    drop_in = "/run/systemd/system/sirikata-patroni@db.service.d"
+    ordering = f"mkdir -p {drop_in}; printf '[Unit]\\nAfter=slow.service\\n' >{drop_in}/slow.conf"
+    with undone(standby, f"{ordering}; systemctl daemon-reload", f"rm -r {drop_in}; systemctl daemon-reload"):
+        # The start waits for this unit, for two intervals of Pacemaker's monitor.
+        standby.machine.said("systemd-run --no-block --unit=slow --service-type=oneshot sleep 25")
+        began = time.time()
+        standby.machine.said("systemctl try-restart sirikata-patroni@db")
+    assert "not running" not in standby.machine.said(f"journalctl -q --since=@{began:.0f} -u pacemaker")
+    db.await_whole()
+
+
 def test_a_version_of_patroni_that_was_not_tested_is_named(db: Running) -> None:
     standby = roles(db)[1]
     source = "/usr/lib/python3/dist-packages/patroni/version.py"

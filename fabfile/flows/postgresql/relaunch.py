@@ -3,12 +3,14 @@
 from ...core.errors import ClusterError
 from ...core.postgresql import etcd, resources
 from ...core.spec.database import Database
+from ...core.templates import script
 from ..facts import pacemaker, patroni, postgresql
 from ..pacemaker import primaries
 from ..session import Session
 from . import copies
 
-_TIMEOUT = 120  # seconds
+# Seconds.  The unit limits its stop, but not its start, which may first delete an unfinished clone.
+_TIMEOUT = 3600
 
 
 def is_possible(session: Session, database: Database) -> bool:
@@ -52,6 +54,5 @@ def _restart(session: Session, database: Database, name: str) -> None:
 
     [node] = [node for node in session.running() if node.name == name]
     with session.report.step(f"restart the Patroni of {database.id} on {name}"):
-        command = f"systemctl try-restart sirikata-patroni@{database.id}.service"
-        session.remote.sudo(node, command, timeout=_TIMEOUT)
+        session.remote.sudo(node, script("patroni/restart.sh", id=database.id), timeout=_TIMEOUT)
     copies.wait(session, database)
