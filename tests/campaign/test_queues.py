@@ -15,6 +15,7 @@ SERVICES = {
     "celery": {
         "source": "./jobs",
         "command": "/usr/bin/celery -A tasks worker --concurrency=1",
+        "kill-mode": "mixed",
         "user": "shop",
         "env": {"LOGS": "WORKDIR"},
         "redis": "queue",
@@ -37,10 +38,10 @@ def await_jobs(site: Stores, nodes: list[str]) -> None:
     eventually(lambda: all(map(flows, SYSTEMS)), within=40, what=f"{', '.join(nodes)} do jobs")
 
 
-def count(site: Stores, since: float, until: float) -> list[str]:
+def count(site: Stores, since: float, until: float, *, is_planned: bool) -> list[str]:
     """For each system, the fate of the jobs that were queued between those times.
 
-    A worker that ends may drop the job that it is fetching, so one in a hundred may be lost.
+    A planned change loses none.  A worker that loses power drops its jobs, so one in a hundred may be lost.
     """
     results = []
     for system in SYSTEMS:
@@ -48,7 +49,8 @@ def count(site: Stores, since: float, until: float) -> list[str]:
         runs = Counter(job for job, _ in site.all_logs(f"{system}-done"))
         lost = sum(runs[job] == 0 for job in queued)
         twice = sum(runs[job] > 1 for job in queued)
-        assert lost <= len(queued) / 100, f"{system} has lost {lost} of {len(queued)} jobs"
+        allowed = 0 if is_planned else len(queued) / 100
+        assert lost <= allowed, f"{system} has lost {lost} of {len(queued)} jobs"
         results.append(f"{system}: of {len(queued)}, {lost} lost and {twice} ran twice")
     return results
 
@@ -78,12 +80,13 @@ def test_jobs_flow_through_power_cuts_a_roll_and_a_deployment(
     ended = time.time()
 
     # Celery delivers a lost worker's jobs again when a worker looks, every 100 s.
-    eventually(lambda: time.time() > rolled + 150, within=30, what="the jobs of lost workers are due")
+    eventually(lambda: time.time() > deployed + 150, within=30, what="the jobs of lost workers are due")
     await_jobs(site, site.nodes)
     for event, since, until in (
         ("3 power cuts", began, rolled),
         ("a roll", rolled, deployed),
         ("a deployment", deployed, ended),
     ):
-        table.append((event, until - since, "; ".join(count(site, since, until))))
+        results = count(site, since, until, is_planned=since >= rolled)
+        table.append((event, until - since, "; ".join(results)))
     site.cluster.ok("down", "--delete-data")

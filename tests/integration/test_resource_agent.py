@@ -972,6 +972,18 @@ def test_a_stop_sends_the_signal_that_was_asked_for(
     assert node.sudo(f"cat {place}/got").out == f"{name}\n"
 
 
+@pytest.mark.parametrize(("kill_mode", "code"), [("control-group", 143), ("mixed", 0)])
+def test_a_child_finishes_its_work_if_only_the_main_process_gets_the_signal(
+    node: Node, service: Callable[..., Service], place: str, kill_mode: str, code: int
+) -> None:
+    work = f": >{place}/up; until test -e {place}/stopping; do sleep 0.1; done; sleep 1"
+    inner = f"trap ': >{place}/stopping' TERM; ({work}) & sleep 600 & wait $!; wait %1; echo $? >{place}/got"
+    worker = service(f"/bin/sh -c {quoted(inner)}", kill_mode=kill_mode, ready=f"test -e {place}/up")
+    worker.must("start")
+    worker.must("stop")
+    assert node.sudo(f"cat {place}/got").out == f"{code}\n"
+
+
 @pytest.mark.parametrize(
     ("stop_timeout", "limit"), [("1", 40), ("60", 4)], ids=["own limit", "limit of the operation"]
 )

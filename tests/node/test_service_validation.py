@@ -29,6 +29,7 @@ from sirikata_node.service.validation import validate
         ("cwd", "tmp", ocf.ERR_CONFIGURED, "cwd"),
         ("pidfile", "pid", ocf.ERR_CONFIGURED, "pidfile"),
         ("log", "log", ocf.ERR_CONFIGURED, "log"),
+        ("kill_mode", "none", ocf.ERR_CONFIGURED, "kill_mode"),
         ("stop_signal", "SIGNOTHING", ocf.ERR_CONFIGURED, "stop_signal"),
         ("start_timeout", "soon", ocf.ERR_CONFIGURED, "start_timeout"),
         ("memory", "much", ocf.ERR_CONFIGURED, "memory"),

@@ -120,9 +120,12 @@ def test_a_file_has_every_option() -> None:
         scratch_size="64M",
     )
     job = Service("job", "/bin/d", extends="db", schedule="@daily", timezone="Asia/Tokyo", time_limit=1)
-    text = file.write([whole, job, Service("db", "/bin/b"), Service("oh", "/bin/c")])
+    worker = Service("oh", "/bin/c", kill_mode="mixed")
+    text = file.write([whole, job, Service("db", "/bin/b"), worker])
     assert services_of(text, databases=(Database(id="pg", address="auto"),))[1::2] == [job, whole]
-    assert {*file.plain(whole), *file.plain(job)} == {each.word for each in OPTIONS.values()} - {
+    assert {*file.plain(whole), *file.plain(job), *file.plain(worker)} == {
+        each.word for each in OPTIONS.values()
+    } - {
         "id",
         "copies",
         "redis",

@@ -11,7 +11,13 @@ from ..files import read_text
 from ..releases import layout
 from . import words
 
-DEFAULTS = {"user": "root", "stop_signal": "TERM", "stop_timeout": "20", "start_timeout": "60"}
+DEFAULTS = {
+    "user": "root",
+    "stop_signal": "TERM",
+    "kill_mode": "control-group",
+    "stop_timeout": "20",
+    "start_timeout": "60",
+}
 SHORTEST_SECRET = 4  # a shorter one would be found in any text
 # As in fabfile/core/spec/placeholders.py.
 PLACEHOLDER = re.compile(r"(?<![A-Za-z0-9_$])(?<!\$\{)(PIDFILE|FQDN|NODE|ADDRESS|WORKDIR)(?![A-Za-z0-9_])")

@@ -35,6 +35,7 @@ _ALSO = {
     "start_timeout": "TimeoutStartSec",
     "stop_timeout": "stop_grace_period TimeoutStopSec",
     "stop_signal": "KillSignal",
+    "kill_mode": "KillMode",
     "memory": "mem_limit MemoryMax",
     "cpu": "cpus CPUQuota",
 }

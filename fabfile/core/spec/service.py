@@ -245,6 +245,12 @@ class Service:
     start_timeout: int = _option(60, "seconds to become ready", **_SECONDS)
     stop_timeout: int = _option(20, "seconds to stop, before it is killed", **_SECONDS)
     stop_signal: str = _option("TERM", "the signal that stops it", metavar="SIGNAL", check=checks.signal)
+    kill_mode: str = _option(
+        "control-group",
+        "which processes get the stop signal: all (control-group), or only the main one (mixed)",
+        metavar="MODE",
+        check=checks.kill_mode,
+    )
     memory: str = _option("", "the memory limit, such as 512M", metavar="SIZE", check=checks.memory)
     cpu: str = _option(
         "", "the CPU limit, in cores (1.5) or percent of one core (150%)", metavar="CORES", check=checks.cpu
@@ -416,6 +422,7 @@ def validate(service: Service, nodes: Collection[int], holders: Holders | None =
     texts += _deployment_problems(service)
     texts += _variable_problems(service)
     texts += _redis_problems(service)
+    texts += _stop_problems(service)
     texts += _job_problems(service)
     texts += _folder_problems(service)
     has_http_probe = (
@@ -521,6 +528,13 @@ def _folder_problems(service: Service) -> Iterator[tuple[str, str]]:
         file = getattr(service, name)
         if file and any(mounts.contains(path, file) for path in fields_by_path):
             yield name, f"{named(name)} cannot be in a volume or a scratch folder: choose another path"
+
+
+def _stop_problems(service: Service) -> Iterator[tuple[str, str]]:
+    """The options with which the command is not the main process of its unit: each field, and a sentence."""
+    if service.kill_mode == "mixed" and (service.schedule or service.pidfile or "PIDFILE" in service.command):
+        text = "is for a command that keeps running in the foreground, not for a job or one with a PID file"
+        yield "kill_mode", f"{named('kill_mode')} mixed {text}: leave it out"
 
 
 def _job_problems(service: Service) -> Iterator[tuple[str, str]]:

@@ -48,6 +48,8 @@ signal = _form(
     r"|URG|XCPU|XFSZ|VTALRM|PROF|WINCH|IO|PWR|SYS|RTMIN(\+([1-9]|[12][0-9]|30))?|RTMAX(-([1-9]|[12][0-9]|30))?)",
     "a signal, such as TERM, INT or QUIT",
 )
+# systemd.kill(5).  Its other modes leave processes behind.
+kill_mode = _form("control-group|mixed", "control-group or mixed")
 # Copies run on all nodes, in the second case with one that leads.
 copies = _form("all|promotable", "all or promotable")
 # As systemd reads it (systemd.resource-control(5), MemoryMax=).

@@ -11,7 +11,7 @@ _AGENT = "/usr/lib/ocf/resource.d/sirikata/address"
 _HAS_PROGRAMS = f"test -x {LAUNCH} && test -e {_UNIT} && test -x {_AGENT}"
 INSTALLED = Question(_HAS_PROGRAMS, lambda done: done.ok, checked=False)
 # The latest of them: an earlier agent would ignore this parameter.
-_HAS_LATEST = "grep -qs 'name=\"scratch_size\"' /usr/lib/ocf/resource.d/sirikata/service"
+_HAS_LATEST = "grep -qs 'name=\"kill_mode\"' /usr/lib/ocf/resource.d/sirikata/service"
 _COMPLETE = Question(f"{_HAS_PROGRAMS} && {_HAS_LATEST}", lambda done: done.ok, checked=False)
 
 

@@ -171,7 +171,7 @@ def _giving_up_on_error(session: Session, steps: Sequence[Step]) -> Iterator[Non
 
 def _needs_latest_programs(service: Service) -> bool:
     """Whether a node of an earlier version would lack an agent for a service, or ignore an option."""
-    has_limits = service.open_files or service.low_ports
+    has_limits = service.open_files or service.low_ports or service.kill_mode == "mixed"
     return bool(service.address or service.schedule or service.extends or has_limits or service.scratch)
 
 

@@ -3,7 +3,10 @@ require "securerandom"
 require "sidekiq"
 
 def log(name, job)
-  File.write("#{ENV["LOGS"]}/#{name}", "#{job} #{Time.now.to_f}\n", mode: "a")
+  File.open("#{ENV["LOGS"]}/#{name}", "a") do |file|
+    file.write("#{job} #{Time.now.to_f}\n")
+    file.fsync
+  end
 end
 
 class Work

@@ -14,11 +14,13 @@ app.conf.update(task_acks_late=True, broker_transport_options={"visibility_timeo
 def log(name: str, job: str) -> None:
     with Path(os.environ["LOGS"], name).open("a") as file:
         file.write(f"{job} {time.time()}\n")
+        file.flush()
+        os.fsync(file.fileno())
 
 
 @app.task(name="work")
 def work(job: str) -> None:
-    time.sleep(0.1)
+    time.sleep(0.25)  # so that half of all stops meet a running job
     log("celery-done", job)
 
 

@@ -203,6 +203,7 @@ SERVICE: dict[str, Any] = {
     "address": "10.0.0.9",
     "copies": "all",
     "stop-signal": "INT",
+    "kill-mode": "mixed",
     "memory": "1G",
     "cpu": "1",
     "database": "db",
