@@ -6,6 +6,5 @@ export LC_ALL=C TZ=UTC0
 fail() { printf '%s\n' "$*" >&2; exit 1; }
 # Whole seconds since boot: the clock of a node may be set while a script waits.
 uptime() { read -r up rest </proc/uptime; printf '%s\n' "${up%%.*}"; }
-# flush: makes system files outlive a power cut, also those that other programs have written.  A plain `sync` would
-# wait for volumes and network file systems, too.
+# A plain sync would wait for volumes.
 flush() { stat --dereference --format=%m /etc /usr /var/lib | sort -u | xargs sync --file-system; }
