@@ -13,6 +13,7 @@ from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from dataclasses import dataclass
+from itertools import product
 from pathlib import Path
 
 import pytest
@@ -65,16 +66,21 @@ class Workshop:
         eventually(have_worked, within=60, what=f"{', '.join(nodes)} change files")
 
     def await_whole(self) -> None:
+        refusals = []
+
         def all_serve() -> bool:
-            try:
-                for node in self.site.nodes:
-                    self.customers.add_row(node)
-                    self.customers.add_key(node)
-            except (NotSent, Unanswered):
-                return False
+            for node, add in product(self.site.nodes, (self.customers.add_row, self.customers.add_key)):
+                try:
+                    add(node)
+                except (NotSent, Unanswered) as error:
+                    refusals.append(f"{add.__name__} on {node}: {error!r}")
+                    return False
             return True
 
-        eventually(all_serve, within=60, what="all nodes take rows and keys")
+        try:
+            eventually(all_serve, within=60, what="all nodes take rows and keys")
+        except AssertionError as error:
+            raise AssertionError(f"{error}\n{refusals[-1]}") from error
         self.site.await_whole()
         Running(self.site.cluster, url="").await_whole()
 

@@ -9,6 +9,7 @@ proxy.copies end ID    after a copy has ended by itself
 """
 
 import time
+from collections.abc import Iterable
 
 from .. import files
 from . import control, layout
@@ -92,17 +93,20 @@ def _tell(worker: str, changes: dict[str, str]) -> None:
             control.send(f"@!{worker} add map {layout.COPIES} {key} {value}")
 
 
-def _load() -> None:
-    with control.locked():
-        for worker in control.workers():
-            rows = (control.send(f"@!{worker} show map {layout.COPIES}") or "").splitlines()
-            known = [row.split()[1] for row in rows if row.startswith("0x")]
-            _tell(worker, dict.fromkeys(known, "") | _read())
+def catch_up(workers: Iterable[str]) -> None:
+    """Give workers the changes that they have missed, while they started or were busy.  Needs the lock."""
+    wanted = _read()
+    for worker in workers:
+        rows = (control.send(f"@!{worker} show map {layout.COPIES}") or "").splitlines()
+        known = {row.split()[1]: row.split()[-1] for row in rows if row.startswith("0x")}
+        if known != wanted:
+            _tell(worker, dict.fromkeys(known, "") | wanted)
 
 
 def main(arguments: list[str]) -> int:
     if arguments[0] == "load":
-        _load()
+        with control.locked():
+            catch_up(control.workers())
     else:
         end(arguments[1])
     return 0

@@ -8,7 +8,7 @@ import time
 from collections import Counter
 from collections.abc import Iterable, Sequence
 
-from . import control
+from . import control, copies
 from .control import Server
 
 INTERVAL = 0.5  # seconds between two looks
@@ -58,10 +58,12 @@ def non_primaries(servers: Sequence[Server]) -> set[str]:
 
 
 def look(silence: Silence) -> None:
-    """Close the connections that the checks of the current worker condemn."""
+    """Close the connections that the checks of the current worker condemn, and keep its map current."""
     with control.locked():
         servers = {worker: control.servers(worker) for worker in control.workers()}
         current = next(iter(servers.values()), [])
+        if current:
+            copies.catch_up(list(servers)[:1])
         lost = silence.lost_nodes(current)
         deposed = non_primaries(current)
 

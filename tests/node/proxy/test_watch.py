@@ -67,6 +67,14 @@ def stalled(near: Proxy, far: Proxy, backend: str) -> Iterator[None]:
         yield
 
 
+def test_a_proxy_that_was_too_busy_to_hear_of_a_promotion_is_told_again(session: Session) -> None:
+    near, far = session.proxies
+    with near.frozen():
+        promote(near)
+    look(near)
+    until(lambda: "node0" in far.passing(BACKEND))
+
+
 @pytest.mark.parametrize("reloads", [0, 2])
 def test_a_demotion_closes_the_connections_of_every_worker(session: Session, reloads: int) -> None:
     near, far = session.proxies
