@@ -33,8 +33,8 @@ def with_service(*left_out: str) -> dict[str, Any]:
 
 FILES: dict[str, dict[str, Any]] = {
     "sections": samples.SECTIONS,
-    "a bound service": with_service("copies"),
-    "copies": with_service("data", "failover", "apart-from", "on"),
+    "a bound service": with_service("copies", "kill-mode"),
+    "copies": with_service("data", "failover", "apart-from", "on", "pidfile"),
 }
 
 
