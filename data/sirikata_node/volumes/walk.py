@@ -123,6 +123,9 @@ class Walk:
         if looks_equal and not (first and stat.S_ISREG(first.mode) and self.reads(path, first)):
             return
         if not looks_equal and self._is_left_to_healer(outline):
+            # The healer copies only the names that are marked, and this one may not be among them.
+            if not is_one_file and not self._look_later(path):
+                self.unhealed.add(os.path.dirname(path))
             return
         if self._is_too_early(path, entries):
             self._later.add(path)
