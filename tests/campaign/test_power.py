@@ -84,6 +84,15 @@ class Workshop:
         self.site.await_whole()
         Running(self.site.cluster, url="").await_whole()
 
+    def await_git(self) -> None:
+        """A push goes on after its client has given up, and would change the replicas while they are read."""
+
+        def has_ended() -> bool:
+            nodes = map(self.site.machine, self.site.nodes)
+            return all(node.sudo("pgrep --uid shop git").exit == 1 for node in nodes)
+
+        eventually(has_ended, within=60, what="git has ended on all nodes")
+
     def listings(self, folder: str, *tops: str) -> dict[str, dict[str, str]]:
         def listing(node: str) -> dict[str, str]:
             done = self.site.machine(node).sudo(f"python3 - {folder} {' '.join(tops)}", LISTING.encode())
@@ -156,6 +165,7 @@ class Workshop:
                 ended = time.time()  # it may take itself for the primary of Redis when it wakes
             self.await_operations(site.nodes, 3)
 
+        self.await_git()
         self.await_whole()
         self.require_files()
         self.require_commits()
