@@ -19,7 +19,10 @@ _CONNECTING = re.compile(r" scb=\[[0-7],")
 
 
 class Server(NamedTuple):
-    """A server of a backend in one worker.  `check`: the result of its last check; empty if it has none."""
+    """A server of a backend in one worker.
+
+    check  the result of its last check, or of the one that it tracks; empty if it has neither
+    """
 
     backend: str
     name: str
@@ -81,16 +84,18 @@ def servers(worker: str) -> list[Server]:
     columns = header.removeprefix("# ").split(",")
     # Only later columns have quoted commas.
     rows = [dict(zip(columns, line.split(","), strict=False)) for line in lines]
+    rows = [row for row in rows if "check_code" in row]
+    # A star marks a check in progress.
+    checks = {f"{row['pxname']}/{row['svname']}": row["check_status"].removeprefix("* ") for row in rows}
     return [
         Server(
             backend=row["pxname"],
             name=row["svname"],
             sessions=int(row["scur"]),
             is_down=row["status"].startswith("DOWN"),
-            check=row["check_status"].removeprefix("* "),  # the mark of a check in progress
+            check=checks.get(row["tracked"] or f"{row['pxname']}/{row['svname']}", ""),
         )
         for row in rows
-        if "check_code" in row
     ]
 
 

@@ -69,7 +69,10 @@ class Proxy:
                 yield
             finally:
                 if master.poll() is None:
-                    os.killpg(master.pid, signal.SIGKILL)
+                    self.kill()
+
+    def kill(self) -> None:
+        os.killpg(self._pid, signal.SIGKILL)
 
     @contextmanager
     def frozen(self) -> Iterator[None]:
@@ -92,8 +95,9 @@ class Proxy:
             return [server for server in control.servers(control.workers()[0]) if server.backend == backend]
 
     def passing(self, backend: str) -> set[str]:
-        """The servers of a backend that have passed their last check."""
-        return {server.name for server in self.servers(backend) if server.check == "L7OK"}
+        """The servers of a backend that have passed their last check, without the fallbacks."""
+        servers = [server for server in self.servers(backend) if server.name == server.node]
+        return {server.name for server in servers if server.check == "L7OK"}
 
     def down(self, backend: str) -> set[str]:
         return {server.name for server in self.servers(backend) if server.is_down}
@@ -159,7 +163,6 @@ def _moved(configuration: str, own: Proxy, members: list[Node], everyone: list[P
     text = text.replace("log /dev/log", f"log {own.folder}/log").replace("limit 50000", "limit 1000")
     text = re.sub(r"bind [0-9.]*:(\d+)", lambda match: f"bind 127.0.0.1:{own.ports[int(match[1])]}", text)
     for node, proxy in zip(members, everyone, strict=True):
-        checked = f"127.0.0.1:{proxy.ports.get(routes.DATABASE_PEERS)} port {proxy.ports[routes.PEERS]}"
-        text = text.replace(f"{node.address}:{routes.DATABASE_PEERS}", checked)
-        text = text.replace(f"{node.address}:{routes.PEERS}", f"127.0.0.1:{proxy.ports[routes.PEERS]}")
+        for port in (routes.PEERS, routes.DATABASE_PEERS):
+            text = text.replace(f"{node.address}:{port}", f"127.0.0.1:{proxy.ports.get(port)}")
     return text

@@ -75,6 +75,28 @@ def test_a_proxy_that_was_too_busy_to_hear_of_a_promotion_is_told_again(session:
     until(lambda: "node0" in far.passing(BACKEND))
 
 
+def test_checks_share_their_connections(session: Session) -> None:
+    near = session.proxies[0]
+
+    def connections_and_checks() -> tuple[int, int]:
+        with near.here():
+            header, *lines = (control.send("@1 show stat") or "").splitlines()
+        [line] = [line for line in lines if line.startswith("peer:node1,relay,")]
+        row = dict(zip(header.split(","), line.split(","), strict=False))
+        return int(row["connect"]), int(row["hrsp_2xx"])
+
+    connections, checks = connections_and_checks()
+    until(lambda: connections_and_checks()[1] >= checks + 6)
+    assert connections_and_checks()[0] <= connections + 1
+
+
+def test_a_proxy_that_has_ended_does_not_count_as_saying_that_it_has_no_primary(session: Session) -> None:
+    near, far = session.proxies
+    far.kill()
+    until(lambda: "node1" in near.down(BACKEND))
+    assert watch.non_primaries(near.servers(BACKEND)) == {f"{BACKEND}/node0"}
+
+
 @pytest.mark.parametrize("reloads", [0, 2])
 def test_a_demotion_closes_the_connections_of_every_worker(session: Session, reloads: int) -> None:
     near, far = session.proxies
@@ -153,6 +175,9 @@ def test_a_node_that_stays_silent_loses_the_requests_of_a_former_worker(shop: Sh
         (["L7OKC"] * 40, False),
         (["L6TOUT L7TOUT"] * 29, False),
         (["L4CON L4CON"] * 30, True),
+        (["L4TOUT L7TOUT"] * 4, True),
+        (["L4OK L7TOUT"] * 29, False),
+        (["L4OK L7TOUT"] * 30, True),
     ],
 )
 def test_a_node_that_accepts_no_connection_is_lost_sooner_than_a_slow_one(
