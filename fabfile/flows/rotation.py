@@ -27,10 +27,12 @@ from .puppet import provision
 from .redis import phase as redis_phase
 from .session import Session
 from .volumes import phase as volumes_phase
+from .volumes import remount
 
 _SERVERS: Sequence[Phase[Any]] = (
     databases_phase.PHASE,
     volumes_phase.PHASE,
+    remount.PHASE,
     redis_phase.PHASE,
     routing.PHASE,
 )

@@ -30,6 +30,7 @@ from .software import phase as software
 from .team import operators
 from .volumes import edits as wanted_volumes
 from .volumes import phase as volumes
+from .volumes import remount
 
 SAVED = Wanted()
 
@@ -72,6 +73,7 @@ def prepare(
         wanted_databases.additions(wanted, added),
         wanted_volumes.changes(wanted.volumes),
         volumes.PHASE,
+        remount.PHASE,
         wanted_redis.changes(wanted.redis),
         redis.PHASE,
         releases.PHASE,

@@ -10,10 +10,14 @@ import yaml
 from tests.releases.record import is_in_history, unpack
 
 from .damage import REPLICA, damage, require_everywhere, require_losing_versions
-from .lab import FAB, Home, call
-from .stores import described
+from .lab import FAB, Home, call, eventually
+from .stores import Stores, described
 
 RELEASE = "ab75f813"
+
+
+def has_ban(site: Stores) -> bool:
+    return "sirikata.remount." in site.machine("node0").said("cibadmin --query --scope constraints")
 
 
 def test_up_repairs_the_files_and_remounts_one_node_at_a_time(home: Home, suite: str, tmp_path: Path) -> None:
@@ -33,6 +37,10 @@ def test_up_repairs_the_files_and_remounts_one_node_at_a_time(home: Home, suite:
     assert "compare the replicas" in str(site.steps())
 
     began = time.time()
+    with home.start("up", f"--file={file}") as command:
+        eventually(lambda: has_ban(site), within=120, what="up takes the services off a node")
+        command.kill()
+    assert "interrupted remount" in str(site.steps())
     site.up()
 
     status = site.cluster.status()
@@ -48,4 +56,5 @@ def test_up_repairs_the_files_and_remounts_one_node_at_a_time(home: Home, suite:
     site.require_no_stale_read()
     assert site.lost_keys(began) == []
     assert site.steps() == []
+    assert site.cluster.runs_on("files") == site.nodes
     site.cluster.ok("down", "--delete-data")
