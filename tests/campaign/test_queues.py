@@ -16,6 +16,7 @@ SERVICES = {
         "source": "./jobs",
         "command": "/usr/bin/celery -A tasks worker --concurrency=1",
         "kill-mode": "mixed",
+        "stop-timeout": 60,
         "user": "shop",
         "env": {"LOGS": "WORKDIR"},
         "redis": "queue",
