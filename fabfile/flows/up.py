@@ -9,7 +9,7 @@ from . import account, rotation, settings
 from .alerts import phase as alerts
 from .fencing import phase as fencing
 from .loop import Loop
-from .machines import access, data_restore, firewall, names
+from .machines import access, data_restore, exposure, firewall, names
 from .machines import phase as machines
 from .membership import phase as membership
 from .membership import release, shrink, votes
@@ -56,6 +56,7 @@ def prepare(
         machines.phase(wanted, timeout),
         operators.PHASE,
         access.PHASE,
+        firewall.PHASE,
         software.before_puppet(wanted.software),
         rotation.BEFORE_PUPPET,
         membership.phase(meanwhile=loop.take_before_puppet),
@@ -105,7 +106,7 @@ def bring_up(loop: Loop) -> None:
     loop.converge()
 
     loop.warn()
-    firewall.warn(loop.session)
+    exposure.warn(loop.session)
     _report(loop, is_new=is_new)
 
 

@@ -126,7 +126,10 @@ class Cluster:
             flows.team.lock.held(unshared, task, wait) as session,
             nullcontext() if ending else flows.alerts.history.recording(session, task),
         ):
+            before = session.spec
             yield session
+            if not ending:
+                flows.machines.firewall.follow(session, before)
         changes.begin()  # a dry run ends here if the flow had nothing to do
 
     @contextmanager

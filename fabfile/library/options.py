@@ -13,6 +13,7 @@ class Options(TypedDict, total=False):
     sirikata_sha256: str
     link: str
     outbound: bool
+    firewall: bool | None
     metrics: bool
     proxy_address: str
     acme: str

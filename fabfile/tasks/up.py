@@ -50,7 +50,8 @@ def up(c: Any, name: str, *, force: bool, yes: bool, file: str, delete_data: boo
     needs_provider = any(flag.option.provider and arguments[flag.parameter] for flag in flags.of_task("up"))
     if needs_provider and not arguments["provider"]:
         with suppress(UsageError):  # an invalid name, which is reported below
-            if cluster.exists:
+            # Flags cannot describe own hosts, and their cluster checks each option itself.
+            if cluster.exists and cluster.spec().provider != "adhoc":
                 arguments["provider"] = cluster.spec().provider
     request = options.parse.request("up", name, arguments, partial(options.defaults.with_ec2, c, only=True))
     show.clusters.brought_up(cluster.bring_up(request.wanted, request.stated, force=force, shrink=yes))

@@ -33,6 +33,7 @@ echo "free $(df -Pm / | awk 'NR == 2 { print $4 }') $(df -Pm /var | awk 'NR == 2
 
 [ ! -s "$home/cluster" ] || echo "member $(head -n 1 "$home/cluster")"
 echo "joined $(whether test -d "$home/before" -a ! -e "$home/leaving")"
+echo "firewall $(whether nft list table inet sirikata_cluster)"
 
 conf=/etc/corosync/corosync.conf
 echo "corosync_active $(whether systemctl --quiet is-active corosync)"

@@ -1,6 +1,7 @@
 """The plan of each phase: facts, and the steps that follow from them."""
 
 from dataclasses import replace
+from hashlib import sha256
 from typing import Any
 
 import pytest
@@ -11,6 +12,8 @@ from fabfile.core.corosync.status import MemberStatus
 from fabfile.core.errors import NodeError
 from fabfile.core.fencing import configuration
 from fabfile.core.fencing.device import Device, Fencing
+from fabfile.core.firewall import State as FirewallState
+from fabfile.core.firewall import files as firewall_files
 from fabfile.core.pacemaker.status import ClusterStatus, MemberState, ResourceState
 from fabfile.core.preview import Preview, Step
 from fabfile.core.services import plan as planner
@@ -18,7 +21,7 @@ from fabfile.core.spec.ec2 import Ec2Options
 from fabfile.core.spec.request import new_request
 from fabfile.flows import settings
 from fabfile.flows.fencing import phase as fencing
-from fabfile.flows.machines import names
+from fabfile.flows.machines import firewall, names
 from fabfile.flows.machines import phase as machines
 from fabfile.flows.membership import phase as membership
 from fabfile.flows.membership import release, shrink, votes
@@ -27,7 +30,7 @@ from fabfile.flows.phase import Operation, steps_of
 from fabfile.flows.puppet import phase as puppet
 from fabfile.flows.services import network
 from fabfile.flows.services import phase as services
-from tests.builders import nodes, service, spec
+from tests.builders import adhoc, nodes, service, spec
 
 from .fakes import opened
 
@@ -125,6 +128,20 @@ def test_all_nodes_are_members_with_the_same_configuration(facts: dict[str, Any]
 def test_hosts_files_have_all_names_and_may_have_others() -> None:
     facts = names.Facts(["10.0.0.1 node0"], {"node0": ["::1 localhost", "10.0.0.1 node0"], "node1": []})
     assert lines(names.plan(PAIR, facts)) == ["node1: repair /etc/hosts", "  10.0.0.1 node0"]
+
+
+def test_the_firewall_keeps_admitting_a_node_that_is_off() -> None:
+    cluster = replace(adhoc(), firewall=True)
+    members = nodes()
+    files = firewall_files(cluster, members[0], [*(node.address for node in members), "192.0.2.9"], [])
+    checksums = {path: sha256(text.encode()).hexdigest() for path, (text, _) in files.items()}
+    current = FirewallState(files=checksums, is_active=True, has_table=True)
+    states = {"node0": current, "node1": FirewallState(files={})}
+    facts = firewall.Facts(nodes=members, states=states, sources={"node2": ("192.0.2.9",)})
+
+    assert lines(firewall.plan(cluster, facts)) == ["node1: set up the firewall"]
+    assert "node0: update the firewall" in lines(firewall.plan(cluster, replace(facts, sources={})))
+    assert lines(firewall.plan(adhoc(), facts)) == ["node0: remove the firewall"]
 
 
 @pytest.mark.parametrize(

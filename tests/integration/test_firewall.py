@@ -1,4 +1,4 @@
-"""The check for a firewall, against one host at an address that is not private."""
+"""The firewall of own hosts while nodes join and leave, and the check for one.  No address is private."""
 
 import os
 from collections.abc import Iterator
@@ -9,13 +9,15 @@ import pytest
 
 from fabfile.core.report import Silent
 from fabfile.core.spec.host import AdhocOptions, Host
+from fabfile.effects.host import reaches as is_open
 from fabfile.effects.providers.adhoc.provider import AdhocProvider
 from fabfile.effects.store.store import Store
 from fabfile.flows import session
-from fabfile.flows.machines import firewall
+from fabfile.flows.machines import exposure
 from tests import dry
 from tests.builders import service, spec
 
+from .hosts import Host as Machine
 from .lab import eventually
 from .rig import Rig, rig
 
@@ -49,7 +51,7 @@ def warnings(hosts: Rig) -> list[str]:
     opened = session.reading(cluster.name, report)
     assert isinstance(opened.provider, AdhocProvider)
     opened.provider.trusted_nodes()
-    firewall.warn(opened)
+    exposure.warn(opened)
     return report.texts
 
 
@@ -64,3 +66,70 @@ def test_an_internal_port_is_named_until_a_firewall_closes_it(hosts: Rig) -> Non
 
     host.said(f"ip rule add ipproto tcp sport 12443 to {hosts.gate} blackhole")
     assert warnings(hosts) == []
+
+
+THEIRS = (
+    "table inet theirs {\n\tchain input {\n\t\ttype filter hook input priority filter; policy accept;\n\t}\n}"
+)
+
+
+def reaches(source: Machine, address: str, port: int) -> bool:
+    return source.sudo(f"timeout 5 bash -c ': </dev/tcp/{address}/{port}'").exit == 0
+
+
+def test_the_firewall_follows_the_nodes(real_machines: None, tmp_path: Path) -> None:
+    wanted = [{"name": name, "packages": True} for name in ("one", "two", "three")]
+    with rig(f"hosts-{os.getpid()}", tmp_path / "person", *wanted) as hosts:
+        hosts.know("one", "two", "three")
+        home = hosts.owner(tmp_path / "home")
+        master = hosts.hosts["one"].address
+        hosts["one"].said("ip address add 2001:db8::1/64 dev eth0 nodad")
+        hosts["three"].said("ip address add 2001:db8::3/64 dev eth0 nodad")
+        # This host connects from another address than the one by which the cluster knows it.
+        second = f"{master.rpartition('.')[0]}.99"
+        hosts["two"].said(
+            f"ip address add {second}/24 dev eth0 && ip route add {master} dev eth0 src {second}"
+        )
+
+        home.ok("adhoc.create", "own", "--host=debian@one", "--host=debian@two")
+        created = home.ok("up", "own")
+        assert "a firewall closes the cluster's internal ports" in created.out + created.err
+        assert "nothing to do" in home.ok("--dry", "up", "own").out
+        assert reaches(hosts["two"], master, 8140)
+        assert reaches(hosts["one"], "2001:db8::1", 8140)
+        for address in (master, "2001:db8::1"):
+            assert reaches(hosts["three"], address, 22)
+            assert not reaches(hosts["three"], address, 8140)
+
+        hosts["one"].said("nft flush ruleset")
+        eventually(lambda: not reaches(hosts["three"], master, 8140), within=40, what="the rules are back")
+
+        assert "3 of 3 nodes online" in home.ok("cluster.nodes.add", "own", "--host=debian@three").out
+        assert reaches(hosts["three"], master, 8140)
+
+        home.ok("cluster.nodes.remove", "own", "2")
+        assert not reaches(hosts["three"], master, 8140)
+        assert hosts["three"].sudo("ls /etc/systemd/system/sirikata-firewall.service").exit != 0
+        assert "nothing to do" in home.ok("--dry", "up", "own").out
+
+
+def test_the_firewall_is_switched_and_released_beside_the_rules_of_others(hosts: Rig, tmp_path: Path) -> None:
+    home = hosts.owner(tmp_path / "home")
+    one = hosts["one"]
+    address = hosts.hosts["one"].address
+    one.said(
+        f"apt-get -qq update && apt-get -qq install nftables >/dev/null && echo '{THEIRS}' | nft --file -"
+    )
+
+    home.ok("adhoc.create", "own", "--host=debian@one", "up", "own", "--no-firewall")
+    assert is_open(address, 8140)
+
+    assert "node0: set up the firewall" in home.ok("up", "own", "--firewall").err
+    assert not is_open(address, 8140)
+
+    assert "node0: remove the firewall" in home.ok("up", "own", "--no-firewall").err
+    assert is_open(address, 8140)
+    assert one.said("nft list ruleset") == THEIRS
+
+    home.ok("up", "own", "--firewall", "cluster.nodes.terminate", "own")
+    assert one.said("nft list ruleset") == THEIRS

@@ -15,6 +15,7 @@ from itertools import pairwise
 import psycopg
 import pytest
 
+from fabfile.effects.host import reaches
 from tests.campaign.faults import KINDS, Victim
 from tests.pages import DOCS
 
@@ -45,6 +46,23 @@ class Rented:
 
     def site(self, host: str) -> Site:
         return Site("guestbook.example.org", self.rig.hosts[host].address, own_authority(self.owner.cluster))
+
+    def open_ports(self, host: str) -> set[int]:
+        """The TCP ports of the page's table to which this machine, which is no node, can connect."""
+        address = self.rig.hosts[host].address
+        ports = [port for protocol, port in documented_ports() if protocol == "tcp"]
+        return {port for port in ports if reaches(address, port)}
+
+    @contextmanager
+    def edited(self, before: str, after: str) -> Iterator[None]:
+        """Apply an edit of the cluster file, and undo it after the block."""
+        self.owner.edit(before, after)
+        try:
+            self.owner.up()
+            yield
+        finally:
+            self.owner.edit(after, before)
+            self.owner.up()
 
     def primary(self) -> str:
         """The host whose server takes writes."""
@@ -137,20 +155,38 @@ def test_the_table_has_every_port_that_a_host_opens(rented: Rented) -> None:
         assert not opened & {("tcp", port) for port in (9100, 9101, 9187, 9664)}
 
 
-@pytest.mark.parametrize("port", [12379, 12380, 12443, 12444, 25432])
-def test_a_stranger_needs_a_certificate(rented: Rented, port: int) -> None:
+def test_a_stranger_reaches_only_ssh_and_the_application(rented: Rented) -> None:
+    for host in HOSTS:
+        assert rented.open_ports(host) == {22, 80, 443}
+
+
+def test_a_client_of_the_database_reaches_only_its_port(rented: Rented) -> None:
+    clients = f"      clients: [{rented.rig.gate}/32, '2001:db8::/32']\n"
+    with rented.edited("  web:\n", f"{clients}  web:\n"):
+        assert rented.open_ports("two") == {22, 80, 443, 5432}
+    assert rented.open_ports("two") == {22, 80, 443}
+
+
+def test_without_the_firewall_a_stranger_needs_a_certificate_and_is_asked_for_no_password(
+    rented: Rented,
+) -> None:
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
     context.check_hostname = False
     context.verify_mode = ssl.CERT_NONE
-    plain = socket.create_connection((rented.rig.hosts["two"].address, port), timeout=10)
-    with context.wrap_socket(plain) as connection, pytest.raises(ssl.SSLError, match=r"(?i)certificate"):
-        connection.recv(1)
-
-
-def test_the_database_asks_no_stranger_for_a_password(rented: Rented) -> None:
     address = rented.rig.hosts[rented.primary()].address
-    with pytest.raises(psycopg.OperationalError, match=r"no pg_hba\.conf entry"):
-        psycopg.connect(host=address, user="db", password="guess", dbname="db")
+
+    rented.owner.edit("metrics: true\n", "metrics: true\nfirewall: false\n")
+    try:
+        assert "this host is no node, but it can connect to TCP 12379" in rented.owner.up().err
+        for port in (12379, 12380, 12443, 12444, 25432):
+            plain = socket.create_connection((address, port), timeout=10)
+            with context.wrap_socket(plain) as tls, pytest.raises(ssl.SSLError, match=r"(?i)certificate"):
+                tls.recv(1)
+        with pytest.raises(psycopg.OperationalError, match=r"no pg_hba\.conf entry"):
+            psycopg.connect(host=address, user="db", password="guess", dbname="db")
+    finally:
+        rented.owner.edit("firewall: false\n", "firewall: true\n")
+        rented.owner.up()
 
 
 def test_unattended_upgrades_leave_the_packages_of_the_cluster_alone(rented: Rented) -> None:
@@ -226,6 +262,7 @@ def test_no_acknowledged_entry_is_lost(rented: Rented, fault: str, role: str) ->
     assert silence < 40 * BUSY
     assert rented.site(lost).request("/", b"back")[0] == 201
     assert rented.rig[lost].said("getent hosts node0 node1 node2 | wc -l") == "3"
+    assert rented.open_ports(lost) == {22, 80, 443}
 
 
 def test_a_frozen_coordinator_returns_without_erasing_the_primary(rented: Rented) -> None:

@@ -6,6 +6,8 @@ from pathlib import Path
 
 import pytest
 
+from fabfile.effects.host import reaches
+
 from . import test_ec2
 from .rig import rig
 from .stores import FAULTS, described
@@ -26,7 +28,9 @@ def test_rented_hosts_keep_the_data_through_a_power_cut_of_each_and_are_released
         logins = [f"debian@{host}" for host in HOSTS]
         site = described(hosts.owner(tmp_path / "home"), tmp_path, volume=True, redis=True, hosts=logins)
         site.machines = {f"node{index}": hosts[host] for index, host in enumerate(HOSTS)}
-        assert "12450, 12460, 24007" in site.up().err
+        site.up()
+        address = hosts.hosts["one"].address
+        assert not [port for port in (12450, 12460, 24007) if reaches(address, port)]
         assert site.steps() == []
 
         cuts = []

@@ -26,6 +26,7 @@ class Survey:
     free           megabytes on `/` and on /var
     member         the id of the cluster that it is a member of, empty if none
     joined         whether its state before is recorded, and its release has not begun
+    firewall       whether it has the firewall of a cluster
     cluster_name   in corosync.conf; `corosync_active`: whether it runs, as `puppetserver_active`
     agent_server   the `server` in puppet.conf, whose path is `agent_conf`
     ports          the processes that hold UDP 5405 and TCP 8140: `("udp", 5405): "corosync"`
@@ -44,6 +45,7 @@ class Survey:
     free: tuple[int, int] = (0, 0)
     member: str = ""
     joined: bool = False
+    firewall: bool = False
     corosync_active: bool = False
     cluster_name: str = ""
     agent_conf: str = ""

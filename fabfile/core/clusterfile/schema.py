@@ -87,7 +87,7 @@ def _option(option: Option) -> Schema:
     elif option.is_list:
         kind = _TEXTS
     else:
-        kind = {bool: _SWITCH, int: _INTEGER}.get(option.type, _SCALAR)
+        kind = {bool: _SWITCH, bool | None: _SWITCH, int: _INTEGER}.get(option.type, _SCALAR)
     default = option.unset or ("" if option.is_list else option.default)
     return {"description": f"{option.help} (default: {default})" if default else option.help, **kind}
 

@@ -171,6 +171,16 @@ class Specification:
         provider="local",
         in_place=True,
     )
+    # None until the hosts of a new cluster are checked.
+    firewall: bool | None = option(
+        False,
+        "close the internal ports of your own hosts to all but the nodes and declared clients",
+        unset="on if a host of a new cluster has a public address",
+        provider="adhoc",
+        tasks=("up",),
+        in_place=True,
+        pinned=True,
+    )
     metrics: bool = option(
         False,
         "run Prometheus exporters for the nodes, the cluster and its databases",
@@ -382,6 +392,8 @@ def new_spec(
     if provider in ("ec2", "adhoc"):
         # Virtual machines, as most rented hosts are, may pause for a moment without being dead.
         stated.setdefault("profile", "cloud")
+    if provider == "adhoc":
+        stated.setdefault("firewall", None)
     return ClusterSpec(name=name, uid="0000", provider=provider, size=size, **stated)
 
 

@@ -28,7 +28,7 @@ def _is_compared(option: Option, wanted: Specification) -> bool:
         return wanted.provider != "adhoc"  # its hosts are compared instead
     # A repeated command does not ask to undo what was set since its first run.
     may_be_set_since = option.in_place or option.command or option.pinned
-    return not may_be_set_since or option.value_in(wanted) != option.default
+    return not may_be_set_since or option.value_in(wanted) not in (option.default, None)
 
 
 def _host_differences(existing: Sequence[Host], wanted: Sequence[Host]) -> list[str]:

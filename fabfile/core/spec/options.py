@@ -153,6 +153,8 @@ def _invalid(declaration: Option, value: object, verb: str) -> Problem:
 
 def as_text(value: object) -> str:
     """The value of an option, for the user to read."""
+    if value is None:
+        return ""
     if isinstance(value, bool):
         return "yes" if value else "no"
     if isinstance(value, tuple):

@@ -89,7 +89,9 @@ def provider_problems(spec: Specification, options: Iterable[Option]) -> list[Pr
     for option in options:
         if option.applies_to(spec.provider) or option.value_in(spec) == option.default:
             continue
-        remedy = f"leave it out, or add {named('provider')}={option.provider}"
+        remedy = "leave it out"
+        if option.provider != "adhoc":  # which follows from the hosts
+            remedy += f", or add {named('provider')}={option.provider}"
         text = f"{named(option.name)} applies to {_MACHINES[option.provider]}: {remedy}"
         problems.append(Problem("", option.name, text))
     return problems

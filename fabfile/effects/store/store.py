@@ -47,6 +47,7 @@ class ClusterState:
     taken            ad-hoc hosts that are (being) taken in: their addresses, by node index
     quorum_device    the address of the quorum device that corosync.conf names; empty: none
     links            by machine id, its address on the members' second link
+    sources          by node name, the addresses from which it connects to the others, for the firewall
     account          whether a security group or an instance profile was created for it on EC2
     """
 
@@ -59,6 +60,7 @@ class ClusterState:
     taken: dict[str, str] = field(default_factory=dict)
     quorum_device: str = ""
     links: dict[str, str] = field(default_factory=dict)
+    sources: dict[str, tuple[str, ...]] = field(default_factory=dict)
     account: bool = False
 
     @property
@@ -79,6 +81,7 @@ class StateChanges(TypedDict, total=False):
     taken: dict[str, str]
     quorum_device: str
     links: dict[str, str]
+    sources: dict[str, tuple[str, ...]]
     account: bool
 
 

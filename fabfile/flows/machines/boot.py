@@ -102,10 +102,21 @@ def launch(
         with session.changing_machines():
             machines = list(session.provider.boot(make_user_data, session.report, roles))
         elsewhere.refuse(session, machines)
+    if spec.firewall is None:
+        _choose_firewall(session)
     contact.require_living(session, machines)
     verb = "joined" if spec.provider == "adhoc" else "booted"
     started = [node for node in machines if node.id not in before and node.role in roles]
     return machines, [f"{verb} {node.name}" for node in started]
+
+
+def _choose_firewall(session: Session) -> None:
+    """Save whether a new cluster of own hosts gets a firewall, now that their addresses are known."""
+    session.save_spec(session.provider.pinned())
+    if session.spec.firewall:
+        session.report.note(
+            "the hosts have public addresses, so a firewall closes the cluster's internal ports"
+        )
 
 
 def _preinstall(session: Session, spec: ClusterSpec) -> None:

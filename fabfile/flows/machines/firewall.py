@@ -1,73 +1,118 @@
-"""The check that a firewall keeps strangers from the internal ports of own hosts.
-
-These ports ask for a certificate, but only after they have accepted the connection, and enough idle
-connections leave their programs without descriptors.  A mere check cannot lock anyone out.
-"""
+"""The phase of the firewall: own hosts admit only nodes and declared clients to the internal ports."""
 
 from collections.abc import Mapping, Sequence
+from dataclasses import dataclass, field
+from functools import partial
+from typing import Any
 
-from ...core.postgresql import etcd, patroni
-from ...core.report import listed
-from ...core.spec import replicas
+from ...core import firewall
+from ...core.firewall import State
+from ...core.look import Question
+from ...core.postgresql.files import Files, packed
+from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
-from ...core.spec.names import is_loopback, is_private
-from ...core.spec.routes import DATABASE_PEERS, PEERS
-from ...effects import host
-from ...effects.ssh.fan_out import at_once
+from ...core.spec.node import Node
+from ...effects import changes
+from .. import loop
+from ..facts import subnets
+from ..phase import Operation, Phase
 from ..session import Session
 
-_AT_ONCE = 128  # connections; a firewall that drops them costs a second
+_INSTALL_TIMEOUT = 900  # seconds; apt may wait ten minutes for a lock
 
 
-def warn(session: Session) -> None:
-    """Warn of internal ports that accept this host at a public address, though it is no node."""
-    ports = _internal_ports(session.spec)
-    if session.spec.provider != "adhoc" or not ports:
-        return
-    open_ports = _open_ports(_public_addresses(session), ports)
-    if not open_ports:
-        return
+@dataclass(frozen=True, kw_only=True)
+class Facts:
+    """The firewalls of a cluster.
 
-    numbers = sorted({port for node_ports in open_ports.values() for port in node_ports})
-    session.report.warn(
-        f"this host is no node, but it can connect to TCP {', '.join(map(str, numbers))} of"
-        f" {listed(list(open_ports))}. A stranger's idle connections there can stop failovers and requests."
-        " Let a firewall admit only the nodes: see docs/production.md"
+    nodes    all members, also those that are off
+    states   the firewall of each node that responds, by name
+    sources  the addresses from which each node connects to the others, by name
+    subnets  those of the nodes
+    """
+
+    nodes: Sequence[Node] = ()
+    states: Mapping[str, State] = field(default_factory=dict)
+    sources: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
+    subnets: Sequence[str] = ()
+
+
+def questions(session: Session, node: Node) -> list[Question[Any]]:
+    if session.spec.provider != "adhoc":
+        return []
+    return [firewall.question(session.members())]
+
+
+def gather(session: Session) -> Facts:
+    if session.spec.provider != "adhoc":
+        return Facts()
+    nodes = session.members()
+    states = session.patient().answers(session.running(), firewall.question(nodes))
+    # A node that is off must be admitted when it returns.
+    sources = session.store.state().sources | {name: state.sources for name, state in states.items()}
+    return Facts(
+        nodes=nodes,
+        states=states,
+        sources={node.name: sources.get(node.name, ()) for node in nodes},
+        subnets=subnets.known(session),
     )
 
 
-def _internal_ports(spec: ClusterSpec) -> list[int]:
-    ports = [patroni.api_port(database) for database in spec.databases]
-    if spec.databases:
-        ports += etcd.PORTS
-    if any(service.domains for service in spec.services):
-        ports.append(PEERS)
-    if spec.proxied_servers:
-        ports.append(DATABASE_PEERS)
-    return ports + replicas.ports(spec)
+def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
+    if not spec.firewall:
+        names = [name for name, state in facts.states.items() if state.is_present]
+        return [
+            Operation([Step(name, "remove the firewall") for name in names], partial(_remove, names=names))
+        ]
+
+    members = _member_addresses(spec, facts)
+    outdated = {}
+    steps = []
+    for node in facts.nodes:
+        state = facts.states.get(node.name)
+        files = firewall.files(spec, node, members, facts.subnets)
+        if state and not state.is_current(files):
+            outdated[node.name] = files
+            steps.append(
+                Step(node.name, "update the firewall" if state.is_present else "set up the firewall")
+            )
+    return [Operation(steps, partial(_set_up, files=outdated, sources=facts.sources))]
 
 
-def _public_addresses(session: Session) -> dict[str, str]:
-    """Those at which SSH reaches nodes directly, by name.  The ports are open on every address of a node."""
-    nodes = session.running()
-    answers = session.remote.ask(nodes, lambda node: session.remote.connect(node).addresses())
-    direct = {name: answer for name, answer in answers.items() if isinstance(answer, tuple)}
-
-    ours = {local for local, _ in direct.values()}
-    theirs = {name: remote for name, (_, remote) in direct.items()}
-    if ours & {*theirs.values(), *(node.address for node in nodes)}:
-        return {}  # this host is a node, which a firewall admits
-    return {name: ip for name, ip in theirs.items() if not (is_private(ip) or is_loopback(ip))}
+def _member_addresses(spec: ClusterSpec, facts: Facts) -> list[str]:
+    addresses = [node.address for node in facts.nodes]
+    addresses += [source for sources in facts.sources.values() for source in sources]
+    # A node has its address on a second link before this tool has looked it up.
+    if spec.link:
+        addresses += [network.strip() for network in spec.link.split(",")]
+    return addresses
 
 
-def _open_ports(addresses: Mapping[str, str], ports: Sequence[int]) -> dict[str, list[int]]:
-    def accepts(target: tuple[str, int]) -> bool:
-        name, port = target
-        return host.reaches(addresses[name], port)
+def _set_up(session: Session, files: Mapping[str, Files], sources: Mapping[str, tuple[str, ...]]) -> None:
+    def set_up(node: Node) -> None:
+        archive = packed(files[node.name])
+        session.remote.sudo(node, firewall.set_up_script(), stdin=archive, timeout=_INSTALL_TIMEOUT)
 
-    targets = [(name, port) for name in addresses for port in ports]
-    open_ports: dict[str, list[int]] = {}
-    for (name, port), is_open in zip(targets, at_once(targets, accepts, max_workers=_AT_ONCE), strict=True):
-        if is_open:
-            open_ports.setdefault(name, []).append(port)
-    return open_ports
+    session.store.update_state(sources=dict(sources))
+    nodes = [node for node in session.running() if node.name in files]
+    with session.report.step("set up the firewall"):
+        session.remote.fan_out(nodes, "set up the firewall", set_up)
+
+
+def _remove(session: Session, names: Sequence[str]) -> None:
+    def remove(node: Node) -> None:
+        session.remote.sudo(node, firewall.remove_script())
+
+    nodes = [node for node in session.running() if node.name in names]
+    session.remote.fan_out(nodes, "remove the firewall", remove)
+
+
+PHASE = Phase(questions=questions, gather=gather, plan=plan)
+
+
+def follow(session: Session, before: ClusterSpec) -> None:
+    """Update the firewall after any command that has changed the nodes, the ports or their clients."""
+    if changes.active() or not session.spec.firewall or not firewall.rules_differ(before, session.spec):
+        return
+    if any(node.running for node in session.members()):
+        loop.take(session, PHASE)

@@ -8,8 +8,10 @@ from ...core.puppet.runs import agent_setup, install_script
 from ...core.spec import replicas
 from ...core.spec.node import Node, master
 from ...effects.ssh.runner import Remote
+from .. import loop
 from ..puppet import master as puppet_master
 from ..session import Session
+from . import firewall
 
 SET_UP_TIMEOUT = 900.0  # seconds without output from a machine that installs packages
 
@@ -40,6 +42,8 @@ def join(session: Session, nodes: Sequence[Node]) -> list[Node]:
 
     with session.report.step("join the hosts"):
         session.remote.fan_out(fresh, "join", record)
+        # Before a port opens on a new host, and before that host first connects to the others.
+        loop.take(session, firewall.PHASE)
         session.remote.fan_out(fresh, "install", install)
         write_names(session, nodes, nodes)
         session.remote.fan_out(fresh, "set up", lambda node: set_up_agent(session, session.remote, node))

@@ -89,7 +89,7 @@ OPTIONS: dict[str, tuple[Any, str]] = {
 }
 
 
-@pytest.mark.parametrize("key", keys.OPTIONS)
+@pytest.mark.parametrize("key", [key for key in keys.OPTIONS if key != "firewall"])
 def test_an_option(key: str) -> None:
     value, expected = OPTIONS[key]
     after = LOCAL | {key: value}
@@ -98,6 +98,13 @@ def test_an_option(key: str) -> None:
     if key.startswith("acme-"):
         after["acme"] = "letsencrypt"
     assert_edit(LOCAL, after, expected)
+
+
+def test_the_firewall_of_own_hosts_stays_unless_the_file_states_it() -> None:
+    hosts = {"name": "demo", "hosts": ["one", "two"]}
+    assert_edit(hosts | {"firewall": False}, hosts | {"firewall": True}, "applied")
+    assert outcome(hosts | {"firewall": False}, hosts) == ""
+    assert outcome(hosts | {"firewall": True}, hosts) == ""
 
 
 EC2_OPTIONS: dict[str, Any] = {

@@ -46,6 +46,11 @@ class AdhocProvider(Provider):
         self._found: Cached[list[Node]] | None = None
         self._checked = survey.Checked()
 
+    def pinned(self) -> ClusterSpec:
+        if self.spec.firewall is not None or not self._checked.addresses:
+            return self.spec
+        return replace(self.spec, firewall=self._checked.has_public_address)
+
     def preflight(self, roles: Collection[Role] = ROLES) -> list[Problem]:
         # The private keys that definitions name.  Hosts with others are checked all the same.
         problems, unusable = [], set()

@@ -18,7 +18,7 @@ from ....core.adhoc.requirements import clock_problems, host_requirements, name_
 from ....core.adhoc.survey import Survey, parse_survey, survey_script
 from ....core.errors import NodeError, Problem
 from ....core.spec.cluster import ClusterSpec
-from ....core.spec.names import is_address
+from ....core.spec.names import is_address, is_private
 from ....core.spec.node import Node, Role
 from ...ssh.config import of_node
 from ...ssh.fan_out import fan_out
@@ -107,11 +107,13 @@ class Checked:
     problems    all problems of the hosts
     addresses   the address at which the others reach each host, by the index of its node
     members     the indices of the nodes whose hosts are members of the cluster already
+    has_public_address  whether any address of any host is outside of the ranges for private networks
     """
 
     problems: list[Problem] = field(default_factory=list)
     addresses: dict[int, str] = field(default_factory=dict)
     members: frozenset[int] = frozenset()
+    has_public_address: bool = False
 
 
 def check(
@@ -159,7 +161,9 @@ def check(
         problems += name_problems({host.label: replace(host.survey, names=names)}, expected)
     if not problems:
         problems = _probe(remote, spec, found, {host.label: addresses[host.node.index] for host in found})
-    return Checked(problems, addresses, frozenset(host.node.index for host in found if host.survey.member))
+    members = frozenset(host.node.index for host in found if host.survey.member)
+    is_public = any(not is_private(address) for host in found for address in host.survey.addresses)
+    return Checked(problems, addresses, members, is_public)
 
 
 def _address(spec: ClusterSpec, host: Surveyed, found: Sequence[Surveyed]) -> str:
@@ -215,13 +219,17 @@ def _probe(
         return []
     hosts = {host.label: host for host in found}
     server = next((name for name, host in hosts.items() if host.node.ssh_host == spec.puppet_master), "")
-    held = [name for name, host in hosts.items() if ("udp", UDP_PORT) in host.survey.ports]
+    # Our firewall admits a new host only when it joins.
+    guarded = [name for name, host in hosts.items() if host.survey.firewall]
+    held = [name for name, host in hosts.items() if ("udp", UDP_PORT) in host.survey.ports or name in guarded]
 
     def probe(node: Node) -> Probe:
         name = label(node)
         served = ("tcp", TCP_PORT) in hosts[name].survey.ports
         text = probe_input(name, addresses, server=server, udp_held=held, tcp_held=served)
-        return parse_probe(remote.sudo(node, probe_script(), stdin=text.encode(), timeout=TIMEOUT).out)
+        result = parse_probe(remote.sudo(node, probe_script(), stdin=text.encode(), timeout=TIMEOUT).out)
+        is_ours = server in guarded and result.server == "refused"
+        return replace(result, server="") if is_ours else result
 
     results = fan_out([host.node for host in found], "reach each other", probe)
     probes = {host.label: results[host.node.name] for host in found}
