@@ -16,8 +16,8 @@ def _used(cluster: Cluster) -> float:
     return used / 1e6
 
 
-def idle(cluster: Cluster) -> float:
+def idle(cluster: Cluster, seconds: float = IDLE) -> float:
     """Seconds of processor time a second."""
     before = _used(cluster)
-    time.sleep(IDLE)
-    return (_used(cluster) - before) / IDLE
+    time.sleep(seconds)
+    return (_used(cluster) - before) / seconds

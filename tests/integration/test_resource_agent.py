@@ -884,6 +884,27 @@ def test_a_service_that_lives_and_does_not_serve_is_seen(
     assert "probe" not in node.sudo(f"ls /run/resource-agents | grep {sick.name}").out
 
 
+def test_a_monitor_needs_no_python_while_the_service_is_as_it_was(
+    node: Node, service: Callable[..., Service], place: str
+) -> None:
+    program = write(node, f"{place}/server", SERVER)
+    write(node, f"{place}/answer", "HTTP/1.1 200 OK\r\n\r\n")
+    recurring = {"CRM_meta_on_node": "node2", "CRM_meta_interval": "10000"}
+    web = service(f"{program} 7814 {place}/answer 0", health="http://127.0.0.1:7814/health", **recurring)
+    web.must("start")
+    web.must("monitor")
+
+    without_python = "exec unshare --mount sh -c 'mount --bind /bin/false /usr/bin/python3 && exec sh -s'"
+    assert node.sudo(without_python, web.script("monitor").encode()).exit == SUCCESS
+
+    write(node, f"{place}/answer", "HTTP/1.1 500 Sorry\r\n\r\n")
+    assert "HTTP/1.1 500 Sorry" in reason(web.run("monitor", limit=20))
+    write(node, f"{place}/answer", "HTTP/1.1 200 OK\r\n\r\n")
+    web.must("monitor")
+    web.parameters["health"] = "tcp:7815"
+    assert web.run("monitor", limit=20).exit == GENERIC
+
+
 def test_a_hiccup_is_no_reason_to_restart(node: Node, service: Callable[..., Service], place: str) -> None:
     tries = f"n=$(cat {place}/tries); echo $((n + 1)) >{place}/tries; test $n != 1"
     node.sudo(f"echo 0 >{place}/tries; chmod 666 {place}/tries")

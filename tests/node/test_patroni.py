@@ -121,3 +121,9 @@ def test_data_is_deleted_only_after_half_a_rewind(
     assert data.rewind(directory, ["sh", "-c", script]) == code
     data.clean(directory)
     assert any(directory.iterdir()) == kept
+
+
+def test_pacemaker_is_steady_two_minutes_after_its_last_change() -> None:
+    steadiness = role.Steadiness()
+    looks = [("a", 1000), ("a", 1119), ("a", 1120), ("b", 1121), ("b", 1240), ("b", 1241)]
+    assert [steadiness.review(*look) for look in looks] == [False, False, True, False, False, True]

@@ -9,20 +9,18 @@ The first line of a file says what follows:
 A notice names an occurrence, whose time is that of the file.
 """
 
-import ctypes
 import json
 import os
 import pwd
 from contextlib import suppress
 from dataclasses import asdict, dataclass, field
 
-from .. import files
+from .. import files, inotify
 from .review import Event
 from .state import instance
 
 FOLDER = "/run/sirikata-events"
 _LARGEST = 1 << 20  # bytes
-_WRITTEN_OR_MOVED = 0x08 | 0x80  # inotify(7): IN_CLOSE_WRITE, IN_MOVED_TO
 
 
 @dataclass
@@ -81,16 +79,15 @@ class Spool:
     def __init__(self, *others: str) -> None:
         os.makedirs(FOLDER, mode=0o700, exist_ok=True)
         os.chown(FOLDER, pwd.getpwnam("hacluster").pw_uid, -1)
-        library = ctypes.CDLL(None, use_errno=True)
         # If the user has no watches left, the monitor only notices files later.
-        self.descriptor: int = library.inotify_init1(os.O_NONBLOCK | os.O_CLOEXEC)
+        self._watch = inotify.Watch(inotify.WRITTEN | inotify.MOVED_HERE)
+        self.descriptor = self._watch.descriptor
         for folder in (FOLDER, *others):
-            library.inotify_add_watch(self.descriptor, folder.encode(), _WRITTEN_OR_MOVED)
+            self._watch.add(folder)
 
     def take(self) -> News:
         """Read and remove the files."""
-        with suppress(OSError):
-            os.read(self.descriptor, _LARGEST)
+        self._watch.clear()
         news = News()
         for name in os.listdir(FOLDER):
             if name.startswith("."):

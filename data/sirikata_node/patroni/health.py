@@ -46,6 +46,29 @@ def activity(pid: str) -> tuple[str, ...] | None:
     return pid, *re.findall(r"ctxt_switches:\s+(\d+)", status)
 
 
+class Patroni:
+    """The process of this node's Patroni."""
+
+    def __init__(self, server: Server) -> None:
+        self._server = server
+        self._pid = ""
+        self._activity: tuple[str, ...] | None = None
+
+    def silent_activity(self) -> tuple[str, ...] | None:
+        """Its activity, unless it answers.  It is asked only if it has not run since the last call."""
+        if not self._pid or self._server.unit not in _read(Path("/proc", self._pid, "cgroup")):
+            self._pid = _run("systemctl", "show", "--value", "--property=MainPID", self._server.unit)
+        before = self._activity
+        self._activity = activity(self._pid)
+        if self._activity != before:
+            return self._activity
+        try:
+            self._server.ask("GET", "/liveness")
+        except Unavailable:
+            return self._activity
+        return None
+
+
 def replayed_segment(titles: Sequence[str]) -> str | None:
     """The WAL segment that a standby replays or waits for, by the titles of its processes.
 
@@ -70,6 +93,7 @@ def follow(server: Server) -> NoReturn:
     frozen_postmaster = Stall()
     frozen_patroni = Stall()
     replay = Stall()
+    patroni = Patroni(server)
     while True:
         time.sleep(_INTERVAL)
         postmaster = _postmaster(server)
@@ -77,7 +101,7 @@ def follow(server: Server) -> NoReturn:
         woken = _knock(server)
         if frozen_postmaster.lasts(activity(postmaster) if woken else None, time.monotonic()):
             _kill(server, "PostgreSQL")
-        if frozen_patroni.lasts(_silent_patroni(server), time.monotonic()):
+        if frozen_patroni.lasts(patroni.silent_activity(), time.monotonic()):
             _kill(server, "Patroni")
 
         segment = replayed_segment(_titles(postmaster))
@@ -103,15 +127,6 @@ def _knock(server: Server) -> bool:
     with socket.socket(socket.AF_UNIX, socket.SOCK_STREAM | socket.SOCK_NONBLOCK) as connection:
         # EAGAIN: its queue of connections is full.
         return connection.connect_ex(f"/run/postgresql/.s.PGSQL.{server.port}") in (0, errno.EAGAIN)
-
-
-def _silent_patroni(server: Server) -> tuple[str, ...] | None:
-    """The activity of a Patroni that does not answer."""
-    try:
-        server.ask("GET", "/liveness")
-    except Unavailable:
-        return activity(_run("systemctl", "show", "--value", "--property=MainPID", server.unit))
-    return None
 
 
 def _kill(server: Server, frozen: str) -> None:

@@ -6,18 +6,18 @@ This only saves time.  A primary cannot commit without the standbys that may suc
 import logging
 import time
 from collections.abc import Mapping
-from contextlib import suppress
 from dataclasses import dataclass
 from pathlib import Path
 from typing import NoReturn
 
+from .. import inotify
 from . import etcd
 from .https import Unavailable
 from .server import Server
 
 # Pacemaker's alert agent gives each fenced node a file here, with the time of the fencing as its mtime.
 _FENCED = Path("/run/sirikata-fenced")
-_TICK = 0.1  # seconds between two looks at that folder
+_RETRY = 0.1  # seconds, while etcd does not answer
 _INTERVAL = 2  # seconds between two looks at etcd
 
 
@@ -52,15 +52,18 @@ def follow(server: Server) -> NoReturn:
     """Watch the leases, and revoke those of fenced nodes."""
     leases: dict[str, Lease] = {}
     look_at = 0.0
+    fencings = inotify.Watch(inotify.CREATED | inotify.MOVED_HERE | inotify.WRITTEN | inotify.ATTRIBUTES)
     while True:
-        time.sleep(_TICK)
-        with suppress(Unavailable):
+        fencings.wait(str(_FENCED), look_at - time.monotonic())
+        try:
             fenced = {file.name: file.stat().st_mtime for file in _FENCED.glob("node*")}
             for lease_id in orphaned(leases, fenced):
                 etcd.call("lease/revoke", {"ID": lease_id})
                 logging.info("revoked the lease of %s, which was fenced", leases.pop(lease_id).node)
             if time.monotonic() >= look_at:
-                look_at = time.monotonic() + _INTERVAL
                 # A read that needs the majority would block just when a node has died.
                 keys = etcd.read(f"{server.id}/", stale=True)
                 leases = observe(leases, keys, time.time())
+                look_at = time.monotonic() + _INTERVAL
+        except Unavailable:
+            look_at = time.monotonic() + _RETRY

@@ -8,17 +8,24 @@ from http import HTTPStatus
 from pathlib import Path
 from typing import NoReturn
 
+from .. import inotify
+from ..fencing import wake
+from ..files import read_bytes
 from ..proxy import copies
 from . import etcd
 from .https import Unavailable
 from .server import Server
 
 _SCORES = {True: "10000", False: "-INFINITY"}
-_TICK = 0.1  # seconds between two looks at the data directory
-_INTERVAL = 1  # seconds between two requests to Patroni
-_EAGER = 5  # seconds with a request at each tick, after the server has stopped or was promoted
-# Seconds after which the score is written again.  Pacemaker forgets it when one of its daemons restarts.
-_REPEAT = {True: 2, False: 30}
+# All in seconds.
+_INTERVAL = 1  # between two requests to Patroni
+_TICK = 0.1  # the same, during _EAGER
+_EAGER = 5  # after the server has stopped or was promoted
+# Pacemaker forgets the score when one of its daemons restarts, or when the node rejoins.  So it is written
+# again and again: by a primary often, until Pacemaker has been steady for a while.
+_REPEAT = 30
+_REPEAT_UNSTEADY = 2
+_STEADY_AFTER = 120
 
 
 def by_patroni(status: int, role: str, *, was_primary: bool) -> bool:
@@ -30,32 +37,62 @@ def by_patroni(status: int, role: str, *, was_primary: bool) -> bool:
     return status == HTTPStatus.OK and (was_primary or role in ("primary", "master"))
 
 
+class Steadiness:
+    """Whether Pacemaker has kept its daemons and its members for so long that it has the score."""
+
+    def __init__(self) -> None:
+        self._marks: object = None
+        self._since = 0.0
+
+    def review(self, marks: object, now: float) -> bool:
+        """`marks`: a value that changes with the daemons, the members, and the role of this node."""
+        if marks != self._marks:
+            self._marks = marks
+            self._since = now
+        return now - self._since >= _STEADY_AFTER
+
+
 def follow(server: Server) -> NoReturn:
     """Keep this node's promotion score up to date."""
     # The resource agent keeps this file while the node has the promoted role.
-    published = Path(f"/run/sirikata-patroni-promoted.{server.id}").exists()
+    promoted_file = Path(f"/run/sirikata-patroni-promoted.{server.id}")
+    published = promoted_file.exists()
     is_served: bool | None = None
-    repeat_at = 0.0
+    published_at = float("-inf")
     eager_until = 0.0
+    steadiness = Steadiness()
+    changes = inotify.Watch(inotify.CREATED | inotify.DELETED | inotify.MOVED_AWAY | inotify.MOVED_HERE)
+    changes.add(str(server.data))
     while True:
         files = _files(server)
         primary = _is_primary(server, was_primary=published)
         if primary != is_served:
             _tell_proxy(server, primary=primary)
             is_served = primary
-        due = primary != published or time.monotonic() >= repeat_at
+
+        repeat = _REPEAT
+        if primary:
+            is_promoted = promoted_file.exists()
+            is_steady = steadiness.review((is_promoted, wake.daemons(), _rings()), time.monotonic())
+            repeat = _REPEAT if is_steady and is_promoted else _REPEAT_UNSTEADY
+        due = primary != published or time.monotonic() >= published_at + repeat
         if due and _publish(server, _SCORES[primary]):
             if primary != published:
                 logging.info("this node is %s the primary", "now" if primary else "no longer")
                 eager_until = 0
             published = primary
-            repeat_at = time.monotonic() + _REPEAT[primary]
+            published_at = time.monotonic()
 
         deadline = time.monotonic() + (_TICK if time.monotonic() < eager_until else _INTERVAL)
         while time.monotonic() < deadline and _files(server) == files:
-            time.sleep(_TICK)
+            changes.wait(str(server.data), deadline - time.monotonic())
         if _files(server) != files:
             eager_until = time.monotonic() + _EAGER
+
+
+def _rings() -> list[bytes]:
+    """Corosync saves the number of each new membership."""
+    return [read_bytes(str(path)) for path in Path("/var/lib/corosync").glob("ringid_*")]
 
 
 def _tell_proxy(server: Server, *, primary: bool) -> None:

@@ -21,6 +21,8 @@ _LAUNCHER = "/usr/lib/sirikata-cluster/launch"
 
 # All in seconds.
 _INTERVAL = 0.25
+# For a current replica that hears the primary.  It has no clients, and a failover takes seconds to begin.
+_CALM_INTERVAL = 1.0
 # An older answer does not count: a primary that is cut off loses its clients before another one is elected.
 _FRESH = 2.0
 _SYNCED_INTERVAL = 1
@@ -34,6 +36,8 @@ class Sentinels:
     def __init__(self, member: Member) -> None:
         self._member = member
         self._answers: dict[str, tuple[float, Opinion | None]] = dict.fromkeys(member.hosts, (0, None))
+        self._urgent = threading.Event()
+        self._urgent.set()
         for host in member.hosts:
             threading.Thread(target=self._follow, args=(host,), daemon=True).start()
 
@@ -42,6 +46,12 @@ class Sentinels:
         return rules.majority(
             [opinion if asked > oldest else None for asked, opinion in self._answers.values()]
         )
+
+    def set_pace(self, *, is_calm: bool) -> None:
+        if is_calm:
+            self._urgent.clear()
+        else:
+            self._urgent.set()
 
     def await_majority(self) -> None:
         """Wait for the first answers, at most for as long as an answer counts."""
@@ -55,7 +65,10 @@ class Sentinels:
             asked = time.monotonic()
             if opinion := client.opinion(self._member, sentinel):
                 self._answers[host] = (asked, opinion)
-            time.sleep(_INTERVAL)
+            if self._urgent.is_set():
+                time.sleep(_INTERVAL)
+            else:
+                self._urgent.wait(_CALM_INTERVAL)
 
 
 class Monitor:
@@ -72,7 +85,8 @@ class Monitor:
         self._leads = copies.is_served(member.id)
         self._synced = 0.0
 
-    def review(self) -> None:
+    def review(self) -> bool:
+        """Returns whether this server is a current replica that hears the primary."""
         info = client.info(self._server)
         elected = self._sentinels.elected()
         # A primary may be busy with one command; Sentinel decides when that is too long.
@@ -80,7 +94,7 @@ class Monitor:
             self._route(leads=rules.leads(self._member.host, info, elected))
         self._set_down_after(info)
         if not info:
-            return
+            return False
 
         if info["run_id"] != self._last.get("run_id"):
             self._currency = Currency(self._member.host)
@@ -96,6 +110,7 @@ class Monitor:
             self._offer("100" if is_current else "0")
             if elected and not is_current and rules.is_deposed(self._member.host, info, elected):
                 self._demote(elected.primary)
+        return is_current and rules.follows(info, elected) and not (elected and elected.is_down)
 
     def _others(self, info: Info, elected: Opinion | None) -> list[Info]:
         """The other replicas, if this one has lost the elected primary."""
@@ -166,7 +181,9 @@ def main(arguments: list[str]) -> NoReturn:
     # Only now, since that review makes a replica ineligible, and `up` must wait for it.
     files.replace(member.release_file, RELEASE.encode())
 
+    is_calm = False
     while not outdated.is_set():
-        time.sleep(_INTERVAL)
-        monitor.review()
+        time.sleep(_CALM_INTERVAL if is_calm else _INTERVAL)
+        is_calm = monitor.review()
+        sentinels.set_pace(is_calm=is_calm)
     os.execv(_LAUNCHER, [_LAUNCHER, "redis.monitor", member.id])

@@ -6,7 +6,7 @@ from contextlib import suppress
 
 from .. import files, ocf
 from ..commands import run
-from . import doubts, folders, interpreters, logs, processes, readiness, routing, startup
+from . import doubts, folders, interpreters, logs, processes, readiness, routing, shortcut, startup
 from .parameters import Service, megabytes, parameter
 from .probes import Probe
 from .state import State, verdict
@@ -18,6 +18,7 @@ def start(service: Service) -> None:
     output = logs.Output(service)
     output.note_start()
     validate(service)
+    files.remove(service.shortcut_file)
     routing.prepare(service)
     start_timeout = int(parameter("start_timeout"))
     deadline = Deadline(ocf.timeout(start_timeout + 10), at_most=start_timeout)
@@ -77,15 +78,23 @@ def _abandon_start(
 
 def monitor(service: Service) -> None:
     deadline = Deadline(ocf.timeout(20))
+    files.remove(service.shortcut_file)
     try:
         state = _check_running(service, deadline)
+        health = _check_health(service, deadline)
     except ocf.Failed:
         readiness.withdraw(service)
         routing.withdraw(service)
         raise
     readiness.announce(service)
-    readiness.check(service, state, deadline)
+    ready = readiness.check(service, state, deadline)
     doubts.review(service, state)
+
+    with suppress(OSError):
+        if ready:
+            shortcut.save(service, state, [health, ready])
+        elif not parameter("ready"):
+            shortcut.save(service, state, [health])
 
 
 def _check_running(service: Service, deadline: Deadline) -> State:
@@ -102,7 +111,6 @@ def _check_running(service: Service, deadline: Deadline) -> State:
     logs.shorten(service)
     folders.check(service, state)
     _check_memory(state)
-    _check_health(service, deadline)
     return state
 
 
@@ -115,16 +123,18 @@ def _check_memory(state: State) -> None:
         raise ocf.Failed(f"the service uses {used}M of memory, more than its limit of {limit}")
 
 
-def _check_health(service: Service, deadline: Deadline) -> None:
+def _check_health(service: Service, deadline: Deadline) -> Probe:
     probe = Probe(service, "health")
     if probe.words and (failure := probe.lasting_failure(deadline.remaining())):
         raise ocf.Failed(service.masked(f"the service is not healthy: {failure}"))
+    return probe
 
 
 def stop(service: Service) -> None:
     deadline = Deadline(ocf.timeout(40))
     unit = Unit(service.unit, deadline)
     files.remove(service.running_file)
+    files.remove(service.shortcut_file)
     readiness.withdraw(service)
     doubts.clear(service)
     with suppress(OSError):  # a failed stop would get the node fenced

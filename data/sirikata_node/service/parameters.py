@@ -61,6 +61,7 @@ class Service:
         self.ready_file = f"{prefix}.runs.ready"
         self.unready_file = f"{prefix}.unready"
         self.doubt_file = f"{prefix}.doubt"
+        self.shortcut_file = f"{prefix}.shortcut"
         self.host_file = f"{prefix}.host"
         self.starts_file = f"{self.state_folder}/sirikata-starts/{escaped_name}"
 

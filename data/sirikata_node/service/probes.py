@@ -14,6 +14,8 @@ CONNECT_TIMEOUT = 5
 # One failed attempt does not count against a service that runs.
 ATTEMPTS = 3
 PAUSE = 1  # seconds
+# Seconds for a repetition.  If it fails, they are missing from the time of the monitor that follows.
+_QUICK = 1.5
 _TCP = r"tcp:(?:(?P<host>.+):)?(?P<port>[0-9]{1,5})"
 _HTTP = r"http://(?P<host>\[.+\]|[^/:]+)(?::(?P<port>[0-9]{1,5}))?(?P<path>/.*)?"
 # A probe, before its placeholders are replaced, whose host is the node of the service wherever that runs.
@@ -61,6 +63,7 @@ class Probe:
     """The probe in the parameter `name`; it has no `words` if that is not set.  Raises Invalid.
 
     The probe of `port` takes any response: a server may accept connections before its application is loaded.
+    `repetition` is a command that repeats its last attempt, if that was a quick and successful connection.
     """
 
     def __init__(self, service: Service, name: str) -> None:
@@ -74,6 +77,7 @@ class Probe:
             self._is_on_this_node = True
         self._endpoint = endpoint(name, self.words)
         self._service = service
+        self.repetition: list[str] = []
 
     @property
     def program(self) -> str:
@@ -105,20 +109,21 @@ class Probe:
 
     def false_success(self, state: State) -> str:
         """Why the proxy would lead the service's requests to another program; empty if it would not."""
-        port = self._local_port
+        port = self.local_port
         if not port or port != self._service.port:
             return ""
         return sockets.obstacle(int(port), state, has_address=False)
 
     def doubt(self, state: State) -> str:
         """Why its success does not show that clients reach the service; empty if it does."""
-        port = self._local_port
+        port = self.local_port
         if not port:
             return ""
         return sockets.obstacle(int(port), state, has_address=bool(parameter("address")))
 
     @property
-    def _local_port(self) -> str:
+    def local_port(self) -> str:
+        """The port of this node to which it connects; empty if it is a command, or asks another host."""
         return self._endpoint[1] if self._endpoint and self._is_on_this_node else ""
 
     def _connect(self, target: tuple[str, str, str], timeout: float) -> str:
@@ -129,7 +134,12 @@ class Probe:
 
         def request(*headers: str) -> Result:
             lines = "\r\n".join([f"Host: {header}", *headers])
-            return _run_limited(["bash", "-c", _CONNECT, "probe", *target, lines, self._statuses], timeout)
+            command = ["bash", "-c", _CONNECT, "probe", *target, lines, self._statuses]
+            began = time.monotonic()
+            result = _run_limited(command, timeout)
+            is_quick = result.ok and time.monotonic() - began < _QUICK
+            self.repetition = _limited(command, _QUICK) if is_quick else []
+            return result
 
         result = request(*_forwarded_headers(header)) if is_proxied else request()
         if result.ok:
@@ -182,6 +192,10 @@ def _forwarded_headers(host: str) -> list[str]:
     ]
 
 
+def _limited(command: list[str], seconds: float) -> list[str]:
+    return ["/usr/bin/timeout", "--kill-after=1", f"{seconds:.2f}", *command]
+
+
 def _run_limited(
     command: list[str],
     timeout: float,
@@ -190,7 +204,7 @@ def _run_limited(
     env: dict[str, str] | None = None,
 ) -> Result:
     """Run a command under timeout(1), which also ends its children.  Its errors are joined in one line."""
-    command = ["/usr/bin/timeout", "--kill-after=1", f"{timeout:.2f}", *command]
+    command = _limited(command, timeout)
     # Not a pipe, which a process that the probe leaves behind would keep open.
     with open(os.memfd_create("probe"), "w+b") as errors:
         result = run(*command, account=account, cwd=cwd or "/", env=env, errors_to=errors.fileno())

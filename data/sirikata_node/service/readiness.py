@@ -43,14 +43,17 @@ def withdraw(service: Service) -> None:
     _clear_failure(service)
 
 
-def check(service: Service, state: State, deadline: Deadline) -> None:
-    """Run the probe `ready` of a running service, and publish its failure.  The monitor never fails by it."""
+def check(service: Service, state: State, deadline: Deadline) -> Probe | None:
+    """Run the probe `ready` of a running service, and publish its failure.  The monitor never fails by it.
+
+    Returns the probe if it has succeeded, and the cluster and the proxy know that.
+    """
     # The cluster waits for a monitor without an interval.
     if parameter("CRM_meta_interval") in ("", "0") or not parameter("ready"):
-        return
+        return None
     seconds = min(deadline.remaining() - TIMEOUT, _LONGEST_CHECK)
     if seconds < 1:
-        return
+        return None
 
     objection = ""
     try:
@@ -71,6 +74,8 @@ def check(service: Service, state: State, deadline: Deadline) -> None:
         else:
             routing.serve(service)
             _clear_failure(service)
+            return None if os.path.exists(service.unready_file) else probe
+    return None
 
 
 def _publish_failure(service: Service, failure: str) -> None:

@@ -36,6 +36,27 @@ class Listener:
         return self.address == _IPV6_LOOPBACK or (len(self.address) == 4 and self.address[0] == 127)
 
 
+class Held:
+    """A socket on which a service listens.  `info_file` shows its inode for as long as one process has it."""
+
+    def __init__(self, listener: Listener, pid: str, descriptor: str) -> None:
+        self.port = listener.port
+        self.inode = listener.link.removeprefix("socket:[").removesuffix("]")
+        self.info_file = f"/proc/{pid}/fdinfo/{descriptor}"
+
+
+def held(state: State) -> list[Held]:
+    """The sockets on which a service listens, each with the oldest process that has it."""
+    listeners = _listeners("tcp", _TCP_LISTENING) + _listeners("udp", _UDP_UNCONNECTED)
+    unclaimed = {listener.link: listener for listener in listeners}
+    sockets = []
+    for pid in sorted(processes.pids(state), key=_start_time):
+        for link, descriptor in _links(pid).items():
+            if link in unclaimed:
+                sockets.append(Held(unclaimed.pop(link), pid, descriptor))
+    return sockets
+
+
 def obstacle(port: int, state: State, *, has_address: bool) -> str:
     """Why a port of its node that accepts connections leads no client to a service; empty if it does."""
     listeners = _listeners("tcp", _TCP_LISTENING)
@@ -72,13 +93,13 @@ def _listeners(protocol: str, wanted_state: str) -> list[Listener]:
     return listeners
 
 
-def _links(pid: str) -> set[str]:
-    """The open files of a process, which may close them or end meanwhile."""
-    links = set()
+def _links(pid: str) -> dict[str, str]:
+    """The open files of a process, each with a descriptor.  It may close them or end meanwhile."""
+    links = {}
     with suppress(OSError):
         for descriptor in os.listdir(f"/proc/{pid}/fd"):
             with suppress(OSError):
-                links.add(os.readlink(f"/proc/{pid}/fd/{descriptor}"))
+                links[os.readlink(f"/proc/{pid}/fd/{descriptor}")] = descriptor
     return links
 
 
