@@ -1,6 +1,7 @@
 """Boot the machines of a specification."""
 
 from collections.abc import Collection, Sequence
+from dataclasses import replace
 
 from ...core import preinstall
 from ...core.cloud_init import Login, user_data
@@ -112,8 +113,10 @@ def launch(
 
 def _choose_firewall(session: Session) -> None:
     """Save whether a new cluster of own hosts gets a firewall, now that their addresses are known."""
-    session.save_spec(session.provider.pinned())
-    if session.spec.firewall:
+    # The provider's specification lacks what this command has saved since, such as volumes.
+    is_wanted = session.provider.pinned().firewall
+    session.save_spec(replace(session.spec, firewall=is_wanted))
+    if is_wanted:
         session.report.note(
             "the hosts have public addresses, so a firewall closes the cluster's internal ports"
         )
