@@ -81,6 +81,14 @@ def test_all_nodes_see_the_same_times_and_a_change_that_keeps_the_size(site: Sto
     assert len({site.machine(node).said(f"stat --format=%y%z {file}") for node in site.nodes}) == 1
 
 
+def test_no_node_keeps_the_old_content_of_a_file_whose_time_is_set_back(site: Stores) -> None:
+    """The healer does that to a file which is written while it heals, and so does `cp --preserve`."""
+    file = f"{MEDIA}/set-back"
+    for content in ("old", "new", "own"):
+        site.machine("node0").said(f"printf {content} | dd of={file} conv=notrunc && touch -d @1000 {file}")
+        assert [site.machine(node).said(f"cat {file}") for node in site.nodes] == [content] * 3
+
+
 def test_sqlite_can_map_its_write_ahead_log(site: Stores) -> None:
     script = "pragma journal_mode=wal; create table t (n); insert into t values (1), (2)"
     program = f"""import sqlite3

@@ -218,13 +218,17 @@ def test_a_replica_whose_disk_is_lost_serves_nothing_until_up_has_filled_it(site
 def test_a_split_brain_is_named_and_the_pages_remedy_ends_it(site: Stores) -> None:
     site.await_whole()
     site.machine("node0").said(f"echo one >{MEDIA}/split")
+    for node in site.nodes:
+        site.machine(node).said("systemctl stop sirikata-volumes-heal")
     for number, node in enumerate(site.nodes):
-        blame = f"-n trusted.afr.replica-{(number + 1) % 3} -v 0x000000010000000000000000"
         file = f"{BRICK}/volumes/media/files/split"
         site.machine(node).said(f"truncate --size=+{number} {file}")  # or a majority would decide
         digits = site.machine(node).said(f"getfattr -e hex -n trusted.gfid {file}").partition("=0x")[2]
         gfid = uuid.UUID(digits)
-        site.machine(node).said(f"systemctl stop sirikata-volumes-heal; setfattr {blame} {file}")
+        # The healer resolves a file by itself unless a majority blames each replica.
+        for other in {0, 1, 2} - {number}:
+            blame = f"-n trusted.afr.replica-{other} -v 0x000000010000000000000000"
+            site.machine(node).said(f"setfattr {blame} {file}")
         site.machine(node).said(f"touch {BRICK}/.glusterfs/indices/xattrop/{gfid}")
     for node in site.nodes:
         site.machine(node).said("systemctl start sirikata-volumes-heal")
