@@ -10,12 +10,15 @@ from .. import files
 
 _MIB = 1 << 20
 # A local machine sees the memory of the whole host, which it shares with all other machines.
-_LOCAL_MACHINE = 1024  # MiB
+_LOCAL_MACHINE = 2048  # MiB
+# For the cluster's own programs, the Puppet master and a small application.
+_RESERVED = 1536  # MiB
 
 
 def settings(memory: int, databases: int) -> dict[str, int]:
     """The settings in MiB, on a node whose `memory` in MiB serves so many databases."""
-    share = memory // databases
+    usable = max(memory - _RESERVED, memory // 4)
+    share = usable // databases
     return {
         "shared_buffers": max(share // 4, 32),
         "effective_cache_size": max(share // 2, 64),

@@ -15,6 +15,7 @@ from ..service import environment, interpreters, once
 FOLDER = "/run/sirikata-cluster"
 TIMEOUT = 3600  # seconds
 STOP_TIMEOUT = 10  # seconds
+OOM_SCORE = "600"  # above that of services, so that a build which takes all memory is the one that fails
 KEPT_LINES = 40
 KEPT_BYTES = 16_000
 
@@ -51,6 +52,7 @@ def run_job(job: Job, properties: dict[str, str]) -> Result:
         "StandardError": "inherit",
         "RuntimeMaxSec": str(TIMEOUT),
         "TimeoutStopSec": str(STOP_TIMEOUT),
+        "OOMScoreAdjust": OOM_SCORE,
         **environment.restrictions(job.user, job.variables),
         **properties,
     }

@@ -14,6 +14,9 @@ from .systemd import POLL_INTERVAL, Deadline, Unit
 SETTLE_TIME = 0.3  # for which a service without a probe must stay up
 # Seconds in which a service that cannot have the port of its probe is expected to end.
 DOUBT_TIME = 3
+# When memory ends, the kernel kills the process with the most thousandths of it, plus this number:
+# proc_pid_oom_score_adj(5).  So a service goes first, unless another program has taken a third of the memory.
+OOM_SCORE = "300"
 
 
 class NotStarted(Exception):
@@ -34,6 +37,7 @@ def execution_properties(service: Service) -> dict[str, str]:
         "Environment": environment.DEFAULTS,
         # By default, the journal drops all but about 10,000 lines in 30 s.  Older systemds take 0 for unset.
         "LogRateLimitBurst": "100000000",
+        "OOMScoreAdjust": OOM_SCORE,
     }
     if int(parameter("open_files") or 0):
         properties["LimitNOFILE"] = parameter("open_files")

@@ -27,7 +27,7 @@ from ...effects.providers import provider_for, room_problems
 from ...effects.store import log
 from .. import settings
 from ..alerts import phase as alerts
-from ..machines import boot, data_restore
+from ..machines import boot, data_restore, memory
 from ..proxy import certificates
 from ..releases import secrets
 from ..services import goals
@@ -79,6 +79,7 @@ def checked(session: Session, file: ClusterFile, *, force: bool) -> Wanted:
         raise file.error(as_problems(problems))
     if not force:
         boot.require_room(target, session)
+    memory.warn(session, edits(session.spec, file).final)
     return wanted
 
 

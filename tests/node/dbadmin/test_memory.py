@@ -7,9 +7,9 @@ from sirikata_node.dbadmin.memory import settings
 
 @pytest.mark.parametrize(
     ("memory", "databases", "shared_buffers", "work_mem"),
-    [(450, 1, 112, 4), (16384, 1, 4096, 20), (16384, 2, 2048, 10), (524288, 1, 131072, 64)],
+    [(450, 1, 32, 4), (2048, 1, 128, 4), (16384, 1, 3712, 18), (16384, 2, 1856, 9), (524288, 1, 130688, 64)],
 )
-def test_databases_share_a_quarter_for_buffers(
+def test_databases_share_a_quarter_of_what_the_other_programs_leave(
     memory: int, databases: int, shared_buffers: int, work_mem: int
 ) -> None:
     values = settings(memory, databases)
