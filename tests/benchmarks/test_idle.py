@@ -58,14 +58,18 @@ def test_idle_nodes_beside_an_earlier_commit(home: Home, table: list[Row], tmp_p
             return list(pool.map(work, (earlier, present)))
 
     try:
-        for name, more_services in (("idle nodes", 0), ("with ten more services", 10)):
-            file.write_text(yaml.safe_dump(document(more_services)))
-            on_both(lambda checkout: checkout.ok("up", f"--file={file}", timeout=1800))
-            time.sleep(SETTLING)
-            then, now = on_both(lambda checkout: idle(Cluster(checkout, "idle"), seconds=40))
-            table.append(
-                (f"processor time a second, {name}", now, f"{COMMIT}: {then:.2f}, ratio {now / then:.2f}")
-            )
+        file.write_text(yaml.safe_dump(document(more_services=0)))
+        on_both(lambda checkout: checkout.ok("up", f"--file={file}", timeout=1800))
+        time.sleep(SETTLING)
+        then, now = on_both(lambda checkout: idle(Cluster(checkout, "idle"), seconds=40))
+        table.append(("processor time a second, idle", now, f"{COMMIT}: {then:.2f}, ratio {now / then:.2f}"))
+
+        # Two cores do not bear two clusters of that size.
+        machine("purge", Cluster(earlier, "idle").id)
+        file.write_text(yaml.safe_dump(document(more_services=10)))
+        present.ok("up", f"--file={file}", timeout=1800)
+        time.sleep(SETTLING)
+        table.append(("with ten more services", idle(Cluster(present, "idle"), seconds=40), ""))
     finally:
         for checkout in (earlier, present):
             machine("purge", Cluster(checkout, "idle").id)
