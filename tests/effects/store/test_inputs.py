@@ -42,6 +42,8 @@ def values(field_type: Any) -> st.SearchStrategy[Any]:
         return number
     if field_type in (bool, "bool"):
         return st.booleans()
+    if field_type == bool | None:
+        return st.none() | st.booleans()
     if "tuple[int" in str(field_type):
         return st.lists(number, max_size=3).map(tuple)
     if field_type in (Ids, "tuple[str, ...]") or "tuple" in str(field_type):
