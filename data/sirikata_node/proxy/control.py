@@ -83,8 +83,7 @@ def servers(worker: str) -> list[Server]:
     header, *lines = (send(f"@!{worker} show stat -1 4 -1") or "").split("\n")
     columns = header.removeprefix("# ").split(",")
     # Only later columns have quoted commas.
-    needed = columns.index("check_code") + 1 if "check_code" in columns else 0
-    rows = [dict(zip(columns[:needed], line.split(",", needed), strict=False)) for line in lines]
+    rows = [dict(zip(columns, line.split(","), strict=False)) for line in lines]
     rows = [row for row in rows if "check_code" in row]
     # A star marks a check in progress.
     checks = {f"{row['pxname']}/{row['svname']}": row["check_status"].removeprefix("* ") for row in rows}

@@ -74,7 +74,8 @@ def check(service: Service, state: State, deadline: Deadline) -> Probe | None:
         else:
             routing.serve(service)
             _clear_failure(service)
-            return None if os.path.exists(service.unready_file) else probe
+            if not os.path.exists(service.unready_file):
+                return probe
     return None
 
 
