@@ -43,7 +43,7 @@ def apply(db: Running, folder: Path, text: str) -> Done:
 
 
 def test_its_memory_fits_a_local_machine(db: Running) -> None:
-    assert everywhere(db, "show shared_buffers") == {"256MB"}
+    assert everywhere(db, "show shared_buffers") == {"128MB"}
 
 
 def test_harmful_settings_are_refused_with_their_lines_and_not_saved(db: Running, tmp_path: Path) -> None:

@@ -117,6 +117,7 @@ def test_the_firewall_is_switched_and_released_beside_the_rules_of_others(hosts:
     home = hosts.owner(tmp_path / "home")
     one = hosts["one"]
     address = hosts.hosts["one"].address
+    # The owner has nftables and a table already.  On other hosts, `up` installs the package.
     one.said(
         f"apt-get -qq update && apt-get -qq install nftables >/dev/null && echo '{THEIRS}' | nft --file -"
     )
