@@ -61,9 +61,13 @@ def look(proxy: Proxy, times: int = 1) -> None:
 
 @contextmanager
 def stalled(near: Proxy, far: Proxy, backend: str) -> Iterator[None]:
-    """Give one proxy no time until the other has marked it down."""
+    """Give one proxy no time until the other has marked it down.  The check of a fallback fails later."""
+
+    def is_marked_down() -> bool:
+        return {server.is_down for server in near.servers(backend) if server.node == far.name} == {True}
+
     with far.frozen():
-        until(lambda: far.name in near.down(backend))
+        until(is_marked_down)
         yield
 
 
