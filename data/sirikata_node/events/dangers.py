@@ -21,7 +21,16 @@ _GRACE = {
     "redis": 30,  # an election takes seconds
 }
 # The other kinds are those of a resource: a database or a job.
-_OF_A_NODE = ("disk", "proxy", "mount", "volume-space", "healing", "split-brain")
+_OF_A_NODE = (
+    "disk",
+    "out-of-disk",
+    "out-of-memory",
+    "proxy",
+    "mount",
+    "volume-space",
+    "healing",
+    "split-brain",
+)
 _OF_THE_CLUSTER = (
     *("master", "certificate", "replica", "volume-backup"),
     *("redis", "redis-failover", "memory", "persistence"),
@@ -31,6 +40,8 @@ _CRITICAL = ("split-brain", "redis")
 _CALM = 30
 _RESOLUTIONS = {
     "disk": "the disks of {0} have room again",
+    "out-of-disk": "{0} has room for applications again",
+    "out-of-memory": "{0} has killed nothing for lack of memory for a minute",
     "master": "the Puppet master responds again",
     "proxy": "the proxy of {0} responds again",
     "certificate": "{0} has no expiring certificate any more",

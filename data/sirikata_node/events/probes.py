@@ -17,11 +17,12 @@ from .. import corosync
 from ..commands import one_line, run
 from ..dbadmin.server import Failure, Server, installed
 from ..files import read_text
+from ..guard import kills, units
 from . import filesystems, proxy, puppet, storage
 from .databases import SlowChecks, etcd_dangers
 from .filesystems import Usage
 from .jobs import Jobs
-from .review import Danger
+from .review import Danger, listed
 from .thresholds import BACKUP_OVERDUE, FULL
 
 _DATABASES = "/etc/sirikata-cluster/postgresql"
@@ -52,6 +53,19 @@ def disk_dangers(node: str, usage: Mapping[str, Usage]) -> list[Danger]:
         if used.inodes >= FULL:
             full.append(f"{folder} uses {used.inodes:.0%} of its inodes")
     return [Danger("disk", node, node, f"a disk of {node} is nearly full: {', '.join(full)}")] if full else []
+
+
+def kill_dangers(node: str, recent: Sequence[kills.Kill]) -> list[Danger]:
+    texts = {
+        kills.MEMORY: "{node} has killed {victims} for lack of memory",
+        kills.DISK: "{node} has killed {victims} for filling its disk",
+    }
+    dangers = []
+    for cause, text in texts.items():
+        victims = sorted({units.title(kill.unit) for kill in recent if kill.cause == cause})
+        if victims:
+            dangers.append(Danger(cause, node, node, text.format(node=node, victims=listed(victims))))
+    return dangers
 
 
 def server_dangers(database: str, node: str, nodes: Sequence[str], server: Mapping[str, Any]) -> list[Danger]:
@@ -99,6 +113,7 @@ class Probes:
                 server = installed(database, int(values["version"]), int(values["port"]))
                 dangers += self._of_database(replace(server, patience=_TIMEOUT), node)
         dangers += proxy.dangers(node) + self._jobs.dangers(node) + storage.dangers()
+        dangers += kill_dangers(node, kills.recent())
         return disk_dangers(node, filesystems.usages()) + puppet.dangers(node) + dangers
 
     def _of_database(self, server: Server, node: str) -> list[Danger]:

@@ -4,12 +4,14 @@ import os
 import re
 import subprocess
 import sys
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext
 from typing import NamedTuple
 
 from .. import files
 from ..commands import NOT_FOUND, Result, run
+from ..guard import kills
 from ..service import environment, interpreters, once
 
 FOLDER = "/run/sirikata-cluster"
@@ -60,13 +62,16 @@ def run_job(job: Job, properties: dict[str, str]) -> Result:
     request += [f"--property={name}={value}" for name, value in properties.items()]
     command = [*once.REPORTING, "/bin/sh", "-ec", job.script]
     request += ["--", *(word.replace("$", "$$") for word in command)]  # systemd expands variables
+    started = time.time()
     try:
         with _showing(output_file) if job.is_shown else nullcontext():
             result = run(*request)
         lines = [_last_lines(output_file) or result.err.strip()]
         if result.code == NOT_FOUND:
             lines += _script_problems(job)
-        return Result(result.code, "\n".join(lines))
+        if not result.ok:
+            lines.append(kills.reason(unit, started))
+        return Result(result.code, "\n".join(filter(None, lines)))
     finally:
         files.remove(variables_file)
         files.remove(output_file)

@@ -7,6 +7,7 @@ from typing import TypedDict
 
 from .. import files
 from ..commands import run
+from ..guard import disk
 from . import archives, jobs, layout
 from .archives import Rejected
 
@@ -119,6 +120,8 @@ def _build(release: Release, folder: str) -> None:
     cache_properties = {"CacheDirectory": cache.removeprefix("/var/cache/"), "CacheDirectoryMode": "0700"}
     result = jobs.run_job(job, {"PrivateTmp": "yes", **cache_properties})
     if not result.ok:
+        if disk.space().is_short:
+            archives.remove(cache)
         raise Rejected(f"the build of {release['service']} exited with {result.code}:\n{result.out}")
     _give(folder, "root:root")
     run("chmod", "-R", "go=u,go-w", "--", folder)

@@ -140,6 +140,8 @@ def _execute(service: Service, unit: str, *, attached: bool) -> tuple[int, str]:
 
     try:
         code = once.execute(service, unit, service.command, attached=attached)
+    except once.Killed as error:
+        return error.code, str(error)
     except (ocf.Failed, OSError) as error:
         return 1, service.masked(str(error))
     if reasons:

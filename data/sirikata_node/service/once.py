@@ -5,17 +5,23 @@ import os
 import select
 import signal
 import subprocess
+import time
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 
-from .. import files
+from .. import files, ocf
 from ..commands import run
+from ..guard import kills
 from . import environment, folders, startup
 from .parameters import Service
 
 # systemd counts an end by these signals as a success.  A shell that stays reports them in its exit code.
 REPORTING = ["/bin/sh", "-c", 'trap : HUP INT TERM PIPE; "$@"; exit $?', "sh"]
 _POLL_INTERVAL = 200  # milliseconds
+
+
+class Killed(ocf.Failed):
+    """The node has run out of memory or disk space.  `code` is the exit code of the command."""
 
 
 def configure(parameters: dict[str, str]) -> None:
@@ -44,7 +50,9 @@ def execute(service: Service, unit: str, command: list[str], *, attached: bool) 
     """Run a command to its end.  Returns its exit code, or 128 and the number of the signal that ended it.
 
     `attached`: it has the input and the output of this process, and ends when nobody reads that any more.
+    Raises Killed, and Failed if it cannot start.
     """
+    startup.require_room(unit)
     folders.prepare(service)
     variables_file = f"{service.state_folder}/{unit}.env"
     os.makedirs(service.state_folder, exist_ok=True)
@@ -61,13 +69,19 @@ def execute(service: Service, unit: str, command: list[str], *, attached: bool) 
         request.append("--pty" if os.isatty(0) and os.isatty(1) else "--pipe")
     request += [f"--property={name}={value}" for name, value in properties.items()]
     request += ["--", *(word.replace("$", "$$") for word in (*REPORTING, *command))]
+    started = time.time()
     try:
         with subprocess.Popen(request) as process:
             if attached:
                 _stop_when_abandoned(process, unit)
-            return process.wait()
+            code = process.wait()
     finally:
         files.remove(variables_file)
+
+    reason = kills.reason(unit, started) if code else ""
+    if reason:
+        raise Killed(reason, code)
+    return code
 
 
 def _stop_when_abandoned(process: "subprocess.Popen[bytes]", unit: str) -> None:

@@ -38,4 +38,4 @@ def main(arguments: list[str]) -> int:
             return once.execute(service, unit, command, attached=True)
     except (ocf.Failed, OSError) as error:
         print(f"{service.name}: {error}", file=sys.stderr)
-        return 1
+        return error.code if isinstance(error, once.Killed) else 1

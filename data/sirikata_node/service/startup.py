@@ -5,8 +5,9 @@ import time
 
 from .. import ocf
 from ..commands import one_line, run
+from ..guard import kills
 from . import environment, folders, logs, processes
-from .parameters import Service, cpu_quota, parameter
+from .parameters import Missing, Service, cpu_quota, parameter
 from .probes import Probe, start_probe
 from .state import State
 from .systemd import POLL_INTERVAL, Deadline, Unit
@@ -93,8 +94,16 @@ def with_log(service: Service, command: list[str]) -> tuple[list[str], dict[str,
     return command, {"StandardOutput": f"append:{service.log}", "StandardError": "inherit"}
 
 
+def require_room(unit: str) -> None:
+    """Raise Missing while the disk that a unit has filled is still full."""
+    refusal = kills.refusal(unit)
+    if refusal:
+        raise Missing(refusal)
+
+
 def launch(service: Service, unit: Unit, deadline: Deadline) -> None:
     """Have systemd start the unit.  Raises NotStarted, Failed."""
+    require_room(unit.name)
     folders.prepare(service, min(folders.PATIENCE, deadline.remaining() / 2))
     _create_pid_folder(service)
     if variables := service.variables():

@@ -21,6 +21,7 @@ class sirikata_cluster::services {
   # The unit of each, and the program whose change restarts it.
   $everywhere = {
     'tools/sirikata-events'     => 'events',
+    'tools/sirikata-guard'      => 'launch',
     'tools/sirikata-names'      => 'names',
     'tools/sirikata-membership' => 'membership',
   }
