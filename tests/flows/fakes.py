@@ -59,6 +59,9 @@ class FakeProvider:
     def preflight(self, roles: Any = ()) -> Sequence[str]:
         return self.problems
 
+    def warnings(self) -> Sequence[str]:
+        return ()
+
     def nodes(self) -> Sequence[Node]:
         return self.machines
 

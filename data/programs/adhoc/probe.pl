@@ -4,7 +4,8 @@
 #   master NAME ADDRESS         who is to answer on the TCP port of Puppet's server, which may be this host
 #   held udp|tcp                here that port is taken by who is to have it
 # Everybody asks everybody until all have answered, and continues to answer until all say that they have all answers.
-# Output: "udp NAME silent|heard reached|unreached", "tcp NAME refused|silent", "port udp|tcp ERROR".
+# Output: "udp NAME silent|heard reached|unreached", "tcp NAME refused|silent", "port udp|tcp ERROR",
+# "round-trip NAME MILLISECONDS".
 use strict;
 use warnings;
 use Errno qw(EINPROGRESS ECONNREFUSED);
@@ -12,6 +13,7 @@ use IO::Handle;
 use Socket qw(getaddrinfo getnameinfo AI_NUMERICHOST NI_NUMERICHOST SOCK_DGRAM SOCK_STREAM SOL_SOCKET SO_REUSEADDR SO_ERROR);
 
 my ($udp_port, $tcp_port, $every, $within, $patience) = (5405, 8140, 0.2, 6, 1.5);
+my ($proxy_port, $longest_trip) = (12443, 0.3);
 my (%held, %peers, $me, $master, $master_name);
 my $mark = "sirikata-cluster-probe";
 
@@ -66,6 +68,15 @@ sub connecting {
     else { $tell->($! + 0) }
 }
 
+sub finish {    # the bits of select(): tells the results of those connections
+    my @open = @tries;
+    @tries = ();
+    for my $try (@open) {
+        if (!vec($_[0], fileno($try->[0]), 1)) { push @tries, $try; next }
+        $try->[1]->(unpack("i", getsockopt($try->[0], SOL_SOCKET, SO_ERROR)));
+    }
+}
+
 my ($begun, $asked, $tcp, $tcp_busy, $done) = (now(), 0, "silent", 0, 0);
 $tcp = "answered" if !defined $master || $master eq $me;
 while (1) {
@@ -107,13 +118,32 @@ while (1) {
         send($udp, "$mark answer", 0, $from);
     }
     if ($listening) { while (accept(my $guest, $listening)) { close($guest) } }
-    my @open = @tries;
+    finish($write);
+}
+
+# The shortest of three round trips, to ports that a firewall between nodes admits.  A refusal takes one, too.
+# The time that select() has left is the only precise clock of this Perl.
+my %trips;
+for (1 .. 3) {
+    my $left = $longest_trip;
     @tries = ();
-    for my $try (@open) {
-        if (!vec($write, fileno($try->[0]), 1)) { push @tries, $try; next }
-        $try->[1]->(unpack("i", getsockopt($try->[0], SOL_SOCKET, SO_ERROR)));
+    for my $address (keys %peers) {
+        my $name = $peers{$address}{name};
+        my $note = sub {
+            return if $_[0] && $_[0] != ECONNREFUSED;
+            my $trip = $longest_trip - $left;
+            $trips{$name} = $trip if $trip < ($trips{$name} // $longest_trip);
+        };
+        connecting($address, $_, $note) for $tcp_port, $proxy_port;
+    }
+    while (@tries && $left > 0) {
+        my $write = "";
+        vec($write, fileno($_->[0]), 1) = 1 for @tries;
+        (undef, $left) = select(undef, $write, undef, $left);
+        finish($write);
     }
 }
+printf("round-trip %s %.1f\n", $_, 1000 * $trips{$_}) for sort keys %trips;
 
 for my $peer (sort { $a->{name} cmp $b->{name} } values %peers) {
     next if $peer->{answered} || $peer->{held};

@@ -17,6 +17,9 @@ from ..templates import program, script
 
 UDP_PORT: Final = 5405
 TCP_PORT: Final = 8140
+# Milliseconds: "Networks with delay" in docs/performance.md.
+TESTED_ROUND_TRIP: Final = 25
+_MEASURING_ERROR: Final = 5
 _CLUSTER: Final = f"UDP port {UDP_PORT} (corosync)"
 _SERVER: Final = f"TCP port {TCP_PORT} (Puppet server)"
 
@@ -29,6 +32,7 @@ class Probe:
     reached         those of them that replied on some port, if only by a refusal
     server          how the Puppet server's host fails on TCP 8140: `refused` or `silent`, empty: not
     ports           why a port here could not be opened: `{"udp": "Address already in use"}`
+    round_trips     the milliseconds to each host that has accepted or refused a connection
     """
 
     silent: frozenset[str] = frozenset()
@@ -36,10 +40,11 @@ class Probe:
     reached: frozenset[str] = frozenset()
     server: str = ""
     ports: Mapping[str, str] = field(default_factory=dict)
+    round_trips: Mapping[str, float] = field(default_factory=dict)
 
 
 def probe_script() -> str:
-    """Asks the other hosts, and replies to them, for at most 6 s.  Standard input: `probe_input`."""
+    """Asks the other hosts, and replies to them, for at most 7 s.  Standard input: `probe_input`."""
     return script("adhoc/probe.sh", program=program("adhoc/probe.pl"))
 
 
@@ -82,7 +87,21 @@ def parse_probe(text: str) -> Probe:
         reached=frozenset(name for _, name, _, way in udp if way == "reached"),
         server=next((line[2] for line in lines if line[0] == "tcp"), ""),
         ports={kind: why for _, kind, why in ports},
+        round_trips={line[1]: float(line[2]) for line in lines if line[0] == "round-trip"},
     )
+
+
+def distance_warnings(probes: Mapping[str, Probe]) -> list[str]:
+    """A warning about the two hosts that are furthest apart, if that is further than was tested."""
+    trips = [(time, host, peer) for host, probe in probes.items() for peer, time in probe.round_trips.items()]
+    time, host, peer = max(trips, default=(0.0, "", ""))
+    if time <= TESTED_ROUND_TRIP + _MEASURING_ERROR:
+        return []
+    return [
+        f"a round trip from {host} to {peer} takes {time:.0f} ms, and clusters are tested up to"
+        f" {TESTED_ROUND_TRIP} ms. Commits and volumes will be slow, and nodes may be given up by mistake."
+        " Use hosts in one region"
+    ]
 
 
 def connectivity_problems(

@@ -48,6 +48,10 @@ class Provider(Protocol):
     def preflight(self, roles: Collection[Role] = ROLES) -> Sequence[str | Problem]:
         """Every obstacle to `boot`, each with the next step; changes nothing."""
 
+    def warnings(self) -> Sequence[str]:
+        """The shortcomings that the last `preflight` has found, and that are no obstacles."""
+        return ()
+
     def launching(self, machines: Sequence[tuple[Role, int]]) -> list[Step]:
         """The steps of `boot` for machines that do not exist yet, by role and index; changes nothing."""
 

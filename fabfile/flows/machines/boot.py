@@ -30,6 +30,8 @@ _EC2_USER_DATA_LIMIT = 16384  # bytes, before encoding (EC2 User Guide, "Instanc
 def check(session: Session, roles: Collection[Role] = ROLES) -> None:
     """Raise Preflight with every obstacle to launching machines of those roles."""
     if not (problems := session.provider.preflight(roles)):
+        for text in session.provider.warnings():
+            session.report.warn(text)
         return
     error = Preflight(problems)
     if session.unused and any(problem.field not in ("", "name") for problem in error.problems):
@@ -87,6 +89,8 @@ def launch(
         data_restore.require_present(session)
     if steps := planned(session, existing, roles):
         changes.leave(spec.name, None)
+        if spec.provider == "adhoc" and session.provider.pinned().firewall:
+            steps.append(Step(spec.name, "set up the firewall"))
         steps.append(Step(spec.name, "set up the booted machines; the changes depend on their state"))
     changes.begin(*steps)
 

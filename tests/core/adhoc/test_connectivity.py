@@ -1,5 +1,6 @@
 """Whether hosts reach each other: the program that probes, and what its results mean."""
 
+import re
 import subprocess
 from dataclasses import replace
 
@@ -8,6 +9,7 @@ import pytest
 from fabfile.core.adhoc.connectivity import (
     Probe,
     connectivity_problems,
+    distance_warnings,
     parse_probe,
     probe_input,
     probe_script,
@@ -50,11 +52,20 @@ def test_the_program_reaches_itself() -> None:
         assert process.stdin
         process.stdin.write(probe_input(name, addresses, server="db2"))
         process.stdin.close()
-    for process in processes:
+    for process, peer in zip(processes, reversed(addresses), strict=True):
         assert process.stdout
-        assert process.stdout.read() == ""
+        assert re.fullmatch(rf"round-trip {peer} [0-9.]+\n", process.stdout.read())
         process.stdout.close()
         assert process.wait(10) == 0
+
+
+def test_only_hosts_that_are_further_apart_than_was_tested_get_a_warning() -> None:
+    probes = {"db1": parse_probe("round-trip db2 26.4\n"), "db2": parse_probe("")}
+    assert distance_warnings(probes) == []
+
+    probes["db3"] = parse_probe("round-trip db1 41.0\nround-trip db2 88.2\n")
+    [warning] = distance_warnings(probes)
+    assert warning.startswith("a round trip from db3 to db2 takes 88 ms, and clusters are tested up to 25 ms")
 
 
 def found(*, db1: Probe | None = None, db2: Probe | None = None) -> list[str]:

@@ -68,6 +68,9 @@ class AdhocProvider(Provider):
         self._checked = survey.check(self._remote(), self.spec, nodes, server, advice)
         return [*problems, *self._checked.problems]
 
+    def warnings(self) -> Sequence[str]:
+        return self._checked.warnings
+
     def trusted_nodes(self) -> list[Node]:
         """The hosts as nodes, with the host keys of the definition, else those of the user's known_hosts.
 

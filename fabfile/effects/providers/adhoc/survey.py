@@ -10,6 +10,7 @@ from ....core.adhoc.connectivity import (
     UDP_PORT,
     Probe,
     connectivity_problems,
+    distance_warnings,
     parse_probe,
     probe_input,
     probe_script,
@@ -108,12 +109,14 @@ class Checked:
     addresses   the address at which the others reach each host, by the index of its node
     members     the indices of the nodes whose hosts are members of the cluster already
     has_public_address  whether any address of any host is outside of the ranges for private networks
+    warnings    shortcomings that do not keep the hosts from joining
     """
 
     problems: list[Problem] = field(default_factory=list)
     addresses: dict[int, str] = field(default_factory=dict)
     members: frozenset[int] = frozenset()
     has_public_address: bool = False
+    warnings: list[str] = field(default_factory=list)
 
 
 def check(
@@ -159,11 +162,13 @@ def check(
         own = given.get(host.node.index)
         names = {name: at for name, at in host.survey.names.items() if name != own}
         problems += name_problems({host.label: replace(host.survey, names=names)}, expected)
+    warnings: list[str] = []
     if not problems:
-        problems = _probe(remote, spec, found, {host.label: addresses[host.node.index] for host in found})
+        by_label = {host.label: addresses[host.node.index] for host in found}
+        problems, warnings = _probe(remote, spec, found, by_label)
     members = frozenset(host.node.index for host in found if host.survey.member)
     is_public = any(not is_private(address) for host in found for address in host.survey.addresses)
-    return Checked(problems, addresses, members, is_public)
+    return Checked(problems, addresses, members, is_public, warnings)
 
 
 def _address(spec: ClusterSpec, host: Surveyed, found: Sequence[Surveyed]) -> str:
@@ -213,10 +218,10 @@ def _host_problems(
 
 def _probe(
     remote: Remote, spec: ClusterSpec, found: Sequence[Surveyed], addresses: Mapping[str, str]
-) -> list[Problem]:
-    """Check that the hosts reach each other on the ports that they will use, before they become members."""
+) -> tuple[list[Problem], list[str]]:
+    """The problems and the warnings about the network between hosts that are about to become members."""
     if len(found) < 2 or all(host.survey.member == spec.id for host in found):
-        return []
+        return [], []
     hosts = {host.label: host for host in found}
     server = next((name for name, host in hosts.items() if host.node.ssh_host == spec.puppet_master), "")
     # Our firewall admits a new host only when it joins.
@@ -233,4 +238,4 @@ def _probe(
 
     results = fan_out([host.node for host in found], "reach each other", probe)
     probes = {host.label: results[host.node.name] for host in found}
-    return connectivity_problems(probes, addresses, server=server)
+    return connectivity_problems(probes, addresses, server=server), distance_warnings(probes)
