@@ -142,6 +142,9 @@ class Ec2Provider:
         spec = replace(self.spec, ec2=replace(self.spec.ec2, instance_profile=profile))
         return checks.profile_problems(self.api, spec, self._timeouts)
 
+    def warnings(self) -> Sequence[str]:
+        return ()
+
     def launching(self, machines: Sequence[tuple[Role, int]]) -> list[Step]:
         steps = []
         for role, index in machines:
