@@ -392,3 +392,16 @@ def test_fabric_s_options_mean_what_they_mean_in_fabric(door: Door) -> None:
     done = cluster.home.fab("-H", "elsewhere", *run, "true")
     assert done.exit == 2
     assert "-H has no effect on these tasks" in done.err, done
+
+
+def test_a_server_that_allows_few_sessions_runs_commands_beside_the_lock(door: Door) -> None:
+    keys = door.machine.said("cat /run/door/keys").encode()
+    access = Access(door.known_hosts(), (door.ssh / "mine",))
+    assert door.machine.sudo(_SSHD.replace("MORE", "-o MaxSessions=3"), stdin=keys).exit == 0
+    try:
+        remote = Remote(access)
+        lock, _ = remote.converse(door.node(), "echo locked; cat", timeout=20)
+        assert [remote.run(door.node(), "echo done").out for _ in range(20)] == ["done\n"] * 20
+        assert lock.is_open
+    finally:
+        door.machine.sudo(_SSHD.replace("MORE", ""), stdin=keys)

@@ -168,7 +168,6 @@ class Conversation:
         self._received = b""
         with _as_connection_error():
             channel.settimeout(timeout)
-            channel.exec_command(call.command)
             channel.sendall(call.head)
 
     @property

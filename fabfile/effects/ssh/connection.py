@@ -19,6 +19,7 @@ from .known_hosts import KEY_TIMEOUT, KnownHost
 from .options import Access, fabric_config
 from .private_keys import Login
 from .reasons import unreachable
+from .sessions import Sessions
 
 # Nodes behind jump hosts that are connected to at once: a server drops some of the logins beyond ten that are
 # under way (sshd_config(5), MaxStartups).
@@ -40,6 +41,7 @@ class Connection(fabric.Connection):  # type: ignore[misc]
 
     # Real attributes: an Invoke context stores any other in its configuration, which connections share.
     inline_ssh_env: bool = True
+    sessions: Sessions
     _target: Destination
     _access: Access
     _program: host.Pipe | None = None
@@ -72,6 +74,7 @@ class Connection(fabric.Connection):  # type: ignore[misc]
                 self.connect_kwargs["sock"] = self._reach()
                 super().open()
             liveness.watch(self.transport)
+            self._set(sessions=Sessions(self.transport))
         except BaseException as error:
             if sock := self.connect_kwargs.pop("sock", None):
                 sock.close()
@@ -87,7 +90,10 @@ class Connection(fabric.Connection):  # type: ignore[misc]
         if not target.proxy:
             # Paramiko gives up at the first address without a route, even if another has one.
             source = (target.source, 0) if target.source else None
-            return socket.create_connection((target.host, target.port), target.timeout, source)
+            connected = socket.create_connection((target.host, target.port), target.timeout, source)
+            # Otherwise the second of two small messages waits for a round trip: tcp(7).
+            connected.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
+            return connected
         variables, options = {}, self._access.options
         if target.jump:  # ssh(1) asks our program, not the terminal, where many would ask at once
             given = {"SIRIKATA_PASSPHRASE": options.passphrase, "SIRIKATA_PASSWORD": options.password}

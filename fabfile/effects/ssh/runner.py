@@ -20,7 +20,7 @@ from ...core.templates import Script
 from .. import keys
 from . import connection as connections
 from .channel import Conversation, Exchange, Overlong
-from .config import CONNECT_TIMEOUT, of_node
+from .config import of_node
 from .connection import Connection
 from .fan_out import ask, fan_out
 from .options import Access, Pem
@@ -130,9 +130,10 @@ class Remote:
 
         `timeout`: seconds for each answer.  Raises NodeError.
         """
-        channel = self._channel(node)
+        call = Call(script, keys.mark(), root=True)
+        channel = self._channel(node, call)
         try:
-            conversation = Conversation(channel, Call(script, keys.mark(), root=True), timeout)
+            conversation = Conversation(channel, call, timeout)
             return conversation, conversation.read_line()
         except ConnectionError as error:
             self.forget(node)
@@ -211,14 +212,13 @@ class Remote:
             self.changed += 1
 
     def _execute(self, node: Node, call: Call, timeout: float, *, check: bool = True) -> Result:
-        channel = self._channel(node)
+        channel = self._channel(node, call)
         if self._echo is not None:
             title = call.script.summary if isinstance(call.script, Script) else call.script
             self._echo(f"{node.name}: {'sudo ' if call.root else ''}{title}")
         started = time.monotonic()
         try:
             channel.settimeout(timeout)
-            channel.exec_command(call.command)
             result = Exchange(channel, call, timeout).result()
         except TimeoutError as error:
             raise NodeError(node.name, f"was silent for {timeout:.0f} s") from error
@@ -242,11 +242,12 @@ class Remote:
             raise CommandFailed(node.name, result.ending, result.last_words)
         return result
 
-    def _channel(self, node: Node) -> paramiko.Channel:
+    def _channel(self, node: Node, call: Call) -> paramiko.Channel:
+        """A channel whose shell waits for the script of the call."""
         for last in (False, True):
-            transport: paramiko.Transport = self.connection(node).transport
+            sessions = self.connection(node).sessions
             try:
-                return transport.open_session(timeout=CONNECT_TIMEOUT)
+                return sessions.start(call.command)
             except (OSError, EOFError, paramiko.SSHException) as error:
                 # A connection that an earlier task opened may have ended with a reboot: open a new one, once.
                 self.forget(node)

@@ -116,7 +116,7 @@ def _download(session: Session, sha256: str, size: int) -> None:
         path = scratch / "archive"
         with writing(path), path.open("wb") as file:
             for offset in range(0, size, _PART):
-                result = master.look(archives.send_script(session.spec, sha256, offset, _PART))
+                [result] = master.look([archives.send_script(session.spec, sha256, offset, _PART)])
                 file.write(base64.b64decode(result.out))
         if archive.checksum(str(path)) != sha256:
             raise ClusterError(f"the archive {sha256} on {master.name} is damaged")

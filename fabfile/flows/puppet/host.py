@@ -1,7 +1,8 @@
 """The machine of the Puppet server: a machine of the cluster, a host of the user's, or this machine."""
 
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from typing import TypeVar
+from typing import Any, TypeVar
 
 from ...core.errors import ClusterError, CommandFailed
 from ...core.look import Question
@@ -44,11 +45,11 @@ class MasterHost:
             raise CommandFailed(self.name, result.ending, result.last_words)
         return result
 
-    def look(self, script: str) -> Result:
-        """Run a script that changes nothing, so that the cached answers of the nodes stay valid."""
+    def look(self, scripts: Sequence[str]) -> list[Result]:
+        """Run scripts that change nothing, so that the cached answers of the nodes stay valid."""
         if self.remote:
-            return self.remote.look(self.node, [script], timeout=_ANSWER_TIMEOUT)[0]
-        return host.run(host.as_root(["sh", "-c", script]), check=False)
+            return self.remote.look(self.node, scripts, timeout=_ANSWER_TIMEOUT)
+        return [host.run(host.as_root(["sh", "-c", script]), check=False) for script in scripts]
 
 
 def ask(session: Session, question: Question[T]) -> T:
@@ -62,8 +63,19 @@ def ask(session: Session, question: Question[T]) -> T:
 
     cache = session.known.master
     if question not in cache:
-        cache[question] = machine.look(question.script)
+        wanted = dict.fromkeys([question, *_batch(session, machine)])
+        missing = [asked for asked in wanted if asked not in cache]
+        results = machine.look([asked.script for asked in missing])
+        cache.update(zip(missing, results, strict=True))
     return question.answer(machine.name, cache[question])
+
+
+def _batch(session: Session, machine: MasterHost) -> list[Question[Any]]:
+    """The questions that all phases have for a master on one of the nodes, so that one command asks them."""
+    if not is_a_node(session.spec):
+        return []
+    as_master = replace(machine.node, role="master")
+    return [question for questions in session.batch for question in questions(session, as_master)]
 
 
 def find(session: Session) -> MasterHost:

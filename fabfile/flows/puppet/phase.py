@@ -34,9 +34,10 @@ class Facts:
 def questions(session: Session, node: Node) -> list[Question[Any]]:
     if node.role == "node":
         return [agents.drift(session)]
+    asked: list[Question[Any]] = [master.drift(session)] if session.spec.own_master else []
     if subjects(session.spec):
-        return [master.drift(session), archives.sizes(session.spec)]
-    return [master.drift(session)]
+        asked.append(archives.sizes(session.spec))
+    return asked
 
 
 def gather(session: Session) -> Facts:
