@@ -12,6 +12,9 @@ import pytest
 from . import lanes
 from .integration.lab import SUDO, Cluster, Command, Home, call, eventually, machine
 
+# Tests cut machines off from each other by nft(8), stand for controllers by ipmi_sim(1) and format disks.
+_PROGRAMS = {"nft": "nftables", "ipmi_sim": "openipmi", "mkfs.ext4": "e2fsprogs", "mkfs.xfs": "xfsprogs"}
+
 _homes: list[Home] = []
 # What tests share until their group ends: clusters by name, and what was put on them.
 _shared: dict[str, Cluster] = {}
@@ -28,7 +31,7 @@ def real_machines(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
         problems.append("root, or sudo without a password")
     else:
         with lanes.one_at_a_time(tmp_path_factory):
-            _install_programs()
+            install_programs(_PROGRAMS)
         checked = machine("check")
         problems += [line.replace("\t", " ") for line in (checked.out or checked.err).splitlines()]
     if problems:
@@ -37,10 +40,8 @@ def real_machines(tmp_path_factory: pytest.TempPathFactory) -> Iterator[None]:
     yield from lanes.beside(tmp_path_factory)
 
 
-def _install_programs() -> None:
-    """Tests cut machines off from each other by nft(8), stand for controllers by ipmi_sim(1) and format
-    disks.  A bare Debian lacks these programs."""
-    programs = {"nft": "nftables", "ipmi_sim": "openipmi", "mkfs.ext4": "e2fsprogs", "mkfs.xfs": "xfsprogs"}
+def install_programs(programs: dict[str, str]) -> None:
+    """Install the package of each program that this host lacks."""
     path = "/usr/sbin:/sbin:/usr/bin:/bin"
     lacking = [package for program, package in programs.items() if not shutil.which(program, path=path)]
     if not lacking:

@@ -12,9 +12,11 @@ import time
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
+from copy import deepcopy
 from dataclasses import dataclass
 from itertools import product
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -188,23 +190,31 @@ class Workshop:
         self.require_commits()
 
 
+def application(folder: Path) -> dict[str, Any]:
+    """Copy the source into a folder.  Returns the keys of its cluster file."""
+    shutil.copytree(Path(__file__).with_name("workshop"), folder / "workshop")
+    return {"packages": ["git", "python3-psycopg2", "python3-redis"], "services": deepcopy(SERVICES)}
+
+
+def furnished(site: Stores) -> Workshop:
+    """Give the running application its repository, its table and its folders."""
+    addresses = dict(zip(site.nodes, node_addresses(site.cluster), strict=True))
+    trees = [Tree(f"tree{number}", random.Random(f"{SEED} {number}")) for number in range(3)]
+    customers = Customers(addresses, site.folder / "authority.crt", site.folder / "clone", trees)
+    customers.authority.write_text(own_authority(site.cluster))
+    customers.clone.mkdir()
+    assert customers.git("node0", "init", "--bare").exit == 0
+    site.cluster.ok("service.run", "web", REPOSITORY)
+    customers.ask("node0", "sql", "create table ledger (entry text primary key)")
+    for tree in trees:
+        customers.ask("node0", "mkdir", tree.top)
+    return Workshop(site, customers)
+
+
 @contextmanager
 def opened(home: Home, folder: Path, suite: str) -> Iterator[Workshop]:
-    shutil.copytree(Path(__file__).with_name("workshop"), folder / "workshop")
-    packages = ["git", "python3-psycopg2", "python3-redis"]
-    keys = {"suite": suite, "fencing": False, "packages": packages, "services": SERVICES}
-    with stores(home, folder, volume=True, **keys) as site:
-        addresses = dict(zip(site.nodes, node_addresses(site.cluster), strict=True))
-        trees = [Tree(f"tree{number}", random.Random(f"{SEED} {number}")) for number in range(3)]
-        customers = Customers(addresses, folder / "authority.crt", folder / "clone", trees)
-        customers.authority.write_text(own_authority(site.cluster))
-        customers.clone.mkdir()
-        assert customers.git("node0", "init", "--bare").exit == 0
-        site.cluster.ok("service.run", "web", REPOSITORY)
-        customers.ask("node0", "sql", "create table ledger (entry text primary key)")
-        for tree in trees:
-            customers.ask("node0", "mkdir", tree.top)
-        yield Workshop(site, customers)
+    with stores(home, folder, volume=True, suite=suite, fencing=False, **application(folder)) as site:
+        yield furnished(site)
 
 
 @pytest.mark.parametrize(("suite", "disk"), [("bookworm", "ext4"), ("trixie", "ext4"), ("trixie", "xfs")])
