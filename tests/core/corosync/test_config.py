@@ -72,6 +72,12 @@ def test_the_profile_decides_how_soon_a_node_counts_as_lost(
     assert "consensus" not in totem
 
 
+def test_a_link_outside_of_this_host_outlasts_three_lost_pings() -> None:
+    keys = parse(conf(profile="cloud"))
+    timeout = int(keys["totem.token"]) / 2
+    assert 4 * int(keys["totem.interface[0].knet_ping_interval"]) < timeout
+
+
 @pytest.mark.parametrize(("provider", "found"), [("local", True), ("ec2", False), ("adhoc", False)])
 def test_members_that_share_a_host_run_in_its_containers(provider: str, found: bool) -> None:
     text = corosync.render(spec(provider=provider), nodes(3), config_version=1)
