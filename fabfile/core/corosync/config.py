@@ -22,7 +22,8 @@ KEY_BYTES = 256
 _TIMING: dict[str, tuple[int, int | None]] = {"lan": (1000, 100), "cloud": (3000, None)}
 # Milliseconds.  By default, only two pings fit into knet's timeout, so one lost packet takes a link down for
 # most of the token's time.  The timeout of `lan` has no room for more: knet checks its links every 200 ms.
-_PING_INTERVALS = {"cloud": 300}
+# The timeout is stated, since a reload would derive it from the former token.
+_PINGS = {"cloud": {"interval": 300, "timeout": 1800}}
 
 # Settings that a running corosync silently keeps when it reloads: remove_ro_entries() in its exec/cfg.c
 # (3.1.7 and 3.1.9 agree), and votequorum(5), "only votes, quorum_votes, expected_votes and two_node can be
@@ -76,7 +77,7 @@ def render(spec: ClusterSpec, nodes: Sequence[Node], *, config_version: int, dev
         linked=all(node.link for node in member_nodes),
         token=token,
         token_coefficient=coefficient,
-        ping_interval=_PING_INTERVALS.get(spec.profile),
+        pings=_PINGS.get(spec.profile),
         device=device,
         two_node=len(member_nodes) == 2 and not device,
         # Also for odd numbers, which ignore it: it is read at the start only, and the cluster may grow.  It

@@ -74,8 +74,8 @@ def test_the_profile_decides_how_soon_a_node_counts_as_lost(
 
 def test_a_link_outside_of_this_host_outlasts_three_lost_pings() -> None:
     keys = corosync.parse(conf(profile="cloud"))
-    timeout = int(keys["totem.token"]) / 2
-    assert 4 * int(keys["totem.interface[0].knet_ping_interval"]) < timeout
+    timeout = int(keys["totem.interface[0].knet_ping_timeout"])
+    assert 4 * int(keys["totem.interface[0].knet_ping_interval"]) < timeout < int(keys["totem.token"])
 
 
 @pytest.mark.parametrize(("provider", "found"), [("local", True), ("ec2", False), ("adhoc", False)])
