@@ -130,6 +130,7 @@ DOORS = {
                 "connection",
                 "known_hosts",
                 "liveness",
+                "sessions",
                 "options",
                 "private_keys",
                 "reasons",
@@ -140,7 +141,10 @@ DOORS = {
     "threads": (
         {"concurrent.futures", "threading"},
         # A report and lines are written to from every thread, and so hold a lock.
-        {f"effects/ssh/{module}.py" for module in ("channel", "connection", "fan_out", "lease", "liveness")}
+        {
+            f"effects/ssh/{module}.py"
+            for module in ("channel", "connection", "fan_out", "lease", "liveness", "sessions")
+        }
         | {"effects/waiting.py", "tasks/show/progress.py", "tasks/show/lines.py"}
         # The dashboard's queries and its server run beside each other.
         | {"effects/feed.py", "effects/web.py"}
