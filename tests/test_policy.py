@@ -9,7 +9,7 @@ import pytest
 from botocore.session import Session
 
 from fabfile.effects.providers.ec2.api import forget_sessions
-from fabfile.flows import ec2
+from fabfile.flows import policies
 from tests.paths import ROOT
 
 SOURCES = ROOT / "fabfile"
@@ -47,7 +47,7 @@ ANYWHERE = (
 
 
 def statements() -> list[dict[str, Any]]:
-    documents = (ec2.policy(), ec2.policy(imports=True))
+    documents = (policies.policy(), policies.policy(imports=True))
     return [statement for text in documents for statement in json.loads(text)["Statement"]]
 
 
@@ -56,7 +56,7 @@ def listed(value: str | list[str]) -> list[str]:
 
 
 def allowed() -> set[str]:
-    printed = [*statements(), *json.loads(ec2.profile_policy())["Statement"]]
+    printed = [*statements(), *json.loads(policies.profile_policy())["Statement"]]
     return {action for statement in printed for action in listed(statement["Action"])}
 
 
@@ -95,7 +95,7 @@ def test_what_the_nodes_call_is_allowed_by_their_policy_and_nothing_else() -> No
             node.value for node in ast.walk(ast.parse(path.read_text())) if isinstance(node, ast.Constant)
         ]
         used |= {f"ec2:{name}" for name in known.intersection(constants)}
-    printed = json.loads(ec2.limited_policy("web"))["Statement"]
+    printed = json.loads(policies.limited_policy("web"))["Statement"]
     assert {action for statement in printed for action in listed(statement["Action"])} == used
 
 
@@ -124,11 +124,11 @@ def test_every_statement_can_be_found_again() -> None:
     names = [statement["Sid"] for statement in statements()]
     assert len(set(names)) == len(names)
     assert all(name.isalnum() for name in names)
-    assert len(ec2.policy().replace(" ", "").replace("\n", "")) < 6144, "a managed policy holds no more"
+    assert len(policies.policy().replace(" ", "").replace("\n", "")) < 6144, "a managed policy holds no more"
 
 
 def test_only_the_policy_for_imports_lets_instances_of_others_be_tagged() -> None:
-    for statement in json.loads(ec2.policy())["Statement"]:
+    for statement in json.loads(policies.policy())["Statement"]:
         if "ec2:CreateTags" in listed(statement["Action"]) and ":instance/" in str(statement["Resource"]):
             condition = statement["Condition"]
             assert "ec2:CreateAction" in str(condition) or (
@@ -140,8 +140,8 @@ def test_resources_are_named_as_in_the_partition_of_the_region(monkeypatch: pyte
     monkeypatch.setenv("AWS_DEFAULT_REGION", "cn-north-1")
     forget_sessions()
     try:
-        assert "arn:aws-cn:ec2" in ec2.policy()
-        assert "arn:aws:" not in ec2.policy()
+        assert "arn:aws-cn:ec2" in policies.policy()
+        assert "arn:aws:" not in policies.policy()
     finally:
         monkeypatch.undo()
         forget_sessions()

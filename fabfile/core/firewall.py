@@ -9,14 +9,15 @@ from dataclasses import dataclass
 from ipaddress import collapse_addresses, ip_network
 from typing import Final
 
+from . import storage
 from .adhoc.connectivity import TCP_PORT as PUPPET_PORT
 from .adhoc.connectivity import UDP_PORT as COROSYNC_PORT
 from .look import Question
 from .metrics import exporters
-from .postgresql import answers, etcd, patroni
+from .postgresql import answers
 from .postgresql.files import Files
 from .result import Result
-from .spec import replicas, routes
+from .spec import routes
 from .spec.cluster import ClusterSpec
 from .spec.node import Node
 from .templates import Script, render, script, text
@@ -67,14 +68,12 @@ def question(nodes: Sequence[Node]) -> Question[State]:
 
 def certificate_ports(spec: ClusterSpec) -> list[int]:
     """The TCP ports on every node that accept only the cluster's certificate."""
-    ports = [patroni.api_port(database) for database in spec.databases]
-    if spec.databases:
-        ports += etcd.PORTS
+    ports = storage.member_ports(spec)
     if spec.proxied_servers or any(service.domains for service in spec.services):
         ports.append(routes.PEERS)
     if spec.proxied_servers:
         ports.append(routes.DATABASE_PEERS)
-    return ports + replicas.ports(spec)
+    return ports
 
 
 def tcp_clients(spec: ClusterSpec, subnets: Collection[str] = ()) -> dict[int, list[str]]:
@@ -83,8 +82,7 @@ def tcp_clients(spec: ClusterSpec, subnets: Collection[str] = ()) -> dict[int, l
     `subnets` are those of the nodes, from which a database with an address accepts clients.
     """
     clients: dict[int, list[str]] = {port: [] for port in certificate_ports(spec)}
-    for database in spec.databases:
-        clients[database.port] = [*database.clients, *subnets] if database.ip else list(database.clients)
+    clients |= storage.client_ports(spec, subnets)
     # Without clients, exporters listen only on private addresses, and anyone there may read them.
     if spec.metrics and spec.metrics_clients:
         for port in (routes.METRICS, *(exporter.port for exporter in exporters.wanted(spec))):

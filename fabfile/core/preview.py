@@ -34,6 +34,10 @@ class Step:
         return Step(self.subject, self.action, self.details, self.effect, self.consent)
 
 
+class Recreation(Step):
+    """Creates something empty whose data are lost.  `delete_data` allows it; `yes` does so with a warning."""
+
+
 Kind = TypeVar("Kind", bound=Step)
 
 

@@ -30,6 +30,7 @@ if TYPE_CHECKING:
     from . import nodes as nodes
     from . import overview as overview
     from . import pacemaker as pacemaker
+    from . import policies as policies
     from . import postgresql as postgresql
     from . import puppet as puppet
     from . import releases as releases

@@ -24,7 +24,7 @@ from ..effects.providers import is_ec2, on_ec2
 from ..effects.providers.ec2 import checks, profiles, security_groups
 from ..effects.providers.ec2.api import partition
 from ..effects.providers.ec2.catalog import network
-from . import ec2
+from . import ec2, policies
 from .phase import UNSTATED, Operation, Phase
 from .session import Session
 
@@ -170,7 +170,7 @@ def allow_backups(session: Session, owner: BackedUp) -> None:
 def _policy(session: Session, owners: Sequence[BackedUp]) -> str:
     """The policy of the nodes, with the buckets of what is saved and of those."""
     spec = session.spec
-    policy = json.loads(ec2.node_policy(spec.name))
+    policy = json.loads(policies.node_policy(spec.name))
     places = set(account.buckets(owners)).difference(account.buckets(account.backed_up(spec)))
     policy["Statement"] += account.bucket_statements(sorted(places), partition(spec.ec2.region))
     return json.dumps(policy)

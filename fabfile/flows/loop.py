@@ -59,7 +59,7 @@ class Loop:
     def ask(self) -> None:
         """Raise UsageError unless the user allows all steps that can be foreseen."""
         foreseen = self._forecast()
-        self.consent.require([step for operations in foreseen.values() for step in steps_of(operations)])
+        self._require_consent([step for operations in foreseen.values() for step in steps_of(operations)])
 
     def converge(self) -> None:
         """Take the phases until none has a step left.  Raises ClusterError with the steps that remain."""
@@ -92,6 +92,10 @@ class Loop:
             for text in self._warnings.get(phase, ()):
                 self.session.report.warn(text)
 
+    def _require_consent(self, steps: Sequence[Step]) -> None:
+        for warning in self.consent.require(steps):
+            self.session.report.warn(warning)
+
     def _plan(self, phase: Phase[Any], session: Session) -> list[Operation]:
         facts = phase.gather(session)
         self._warnings[phase] = phase.warnings(session.spec, facts)
@@ -101,7 +105,7 @@ class Loop:
         """Plan a phase, and run its operations.  A step that could not be foreseen needs consent, too."""
         with self._locating(phase):
             operations = [operation for operation in self._plan(phase, looking) if operation.steps]
-        self.consent.require(steps_of(operations))
+        self._require_consent(steps_of(operations))
 
         for operation in operations:
             shown = [step.shown() for step in operation.steps]

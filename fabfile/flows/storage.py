@@ -1,25 +1,23 @@
-"""Databases, volumes and Redis together, for the commands that take nodes away or bring them back."""
+"""All kinds of state together, for the commands that take nodes away or bring them back."""
 
-from dataclasses import replace
+from collections.abc import Sequence
+from typing import Final
 
-from ..core.errors import ClusterError, UsageError
+from ..core.errors import UsageError
 from ..core.pacemaker.views import ServiceView
 from ..core.preview import Step
 from ..core.spec.node import Node
-from ..core.spec.volume import users
 from ..effects import changes
 from .facts import pacemaker
-from .loop import Loop
 from .pacemaker import configuration, standby
-from .redis import keeping as kept_redis
-from .redis import phase as redis_phase
-from .redis import servers as redis
-from .replicas import databases
-from .replicas.archives import Archive
+from .postgresql.kind import Databases
+from .redis.kind import RedisServers
+from .replicas.kind import Kind
 from .session import Session
-from .volumes import keeping as kept_volumes
-from .volumes import phase as volumes_phase
-from .volumes import replicas as volumes
+from .volumes.kind import Volumes
+
+# In the order in which they start.
+KINDS: Final[Sequence[Kind]] = (Databases(), Volumes(), RedisServers())
 
 
 def loss(session: Session, node: Node, *, for_good: bool = False, keeps_disk: bool = False) -> str:
@@ -27,30 +25,30 @@ def loss(session: Session, node: Node, *, for_good: bool = False, keeps_disk: bo
 
     `for_good`: the cluster then has a node less.  `keeps_disk`: the node returns with its files.
     """
-    spec = session.spec
-    if problem := databases.loss(session, node, for_good=for_good):
-        return problem
-    if spec.holders != (node.index,):
-        return volumes.loss(session, node) or redis.loss(session, node)
-    if keeps_disk:
-        return ""
-    return (
-        f"{node.name} has the only replica of {'the volumes' if spec.volumes else spec.redis[0].id}. To keep"
-        f" the data, replace all machines: fab down {spec.name} up {spec.name}"
-    )
+    name = session.spec.name
+    for kind in KINDS:
+        if problem := kind.loss(session, node, for_good=for_good):
+            return problem
+        data = kind.only_replica(session, node)
+        if data and not keeps_disk:
+            return (
+                f"{node.name} has the only replica of {data}. To keep the data, replace all machines:"
+                f" fab down {name} up {name}"
+            )
+    return ""
 
 
 def wait(session: Session) -> None:
-    """Wait until the replicas of volumes and Redis are current; not in a dry run."""
+    """Wait until the replicas that also run in standby are current; not in a dry run."""
     if not changes.active():
-        volumes.wait(session)
-        redis.wait(session)
+        for kind in KINDS:
+            kind.wait(session)
 
 
-def restart(session: Session, node: Node) -> None:
-    """Restart the programs of volumes and Redis on a node in standby, as after an upgrade."""
-    volumes.restart(session, node)
-    redis.restart(session, node)
+def hand_over(session: Session, node: Node) -> None:
+    """Move the remaining primaries off a node whose services have left."""
+    for kind in KINDS:
+        kind.hand_over(session, node)
 
 
 def switch_standby(session: Session, index: int, *, on: bool) -> list[ServiceView]:
@@ -60,66 +58,28 @@ def switch_standby(session: Session, index: int, *, on: bool) -> list[ServiceVie
         wait(session)
     views = standby.switch(session, index, on=on)
     if on:
-        redis.hand_over(session, node)
+        hand_over(session, node)
     return views
 
 
-def prepare_joining(session: Session) -> None:
-    """Give new nodes what their copies need at once.  The phases report failures."""
-    if not any(volume.created for volume in session.spec.volumes):
-        return
-    try:
-        Loop(session, volumes_phase.BEFORE_JOINING).take_once()
-    except (ClusterError, UsageError) as error:
-        session.report.warn(str(error))
-
-
-def replace_replicas(session: Session) -> None:
-    """Let the nodes that have taken over from a removed one get their replicas."""
-    if session.spec.holders:
-        Loop(session, [volumes_phase.PHASE, redis_phase.PHASE]).take_once()
-
-
-def saving_steps(session: Session) -> list[Step]:
-    """The steps of save().  Raises UsageError with the volumes and Redis servers that cannot be saved."""
-    if not session.spec.holders:
-        return []
-    if problems := kept_volumes.problems(session) + kept_redis.problems(session):
+def saving_steps(session: Session, kinds: Sequence[Kind]) -> list[Step]:
+    """The steps of save().  Raises UsageError with all data that cannot be saved."""
+    if problems := [problem for kind in kinds for problem in kind.saving_problems(session)]:
         raise UsageError(problems)
-    steps = [kept_volumes.step(session, volume) for volume in kept_volumes.present(session)]
-    return steps + [kept_redis.step(server) for server in kept_redis.present(session)]
+    return [step for kind in kinds for step in kind.saving_steps(session)]
 
 
-def save(session: Session) -> None:
-    """Stop the services of volumes and Redis, and save their data for `up`, which also starts them again."""
-    spec = session.spec
-    present_volumes = kept_volumes.present(session)
-    present_redis = kept_redis.present(session)
-    if not (present_volumes or present_redis):
-        return
+def save(session: Session, kinds: Sequence[Kind]) -> None:
+    """Stop the services that write, and save all data for `up`, which also starts the services again."""
+    writers = {service_id for kind in kinds for service_id in kind.writers(session)}
+    if writers:
+        writers.intersection_update(pacemaker.services(session, session.running()))
+    if writers:
+        with session.report.step(f"stop {', '.join(sorted(writers))}"):
+            configuration.remove(session, sorted(writers))
 
-    ids = {service.id for volume in present_volumes for service in users(volume.name, spec.services)}
-    ids |= {service.id for service in spec.services if service.redis}
-    if to_stop := sorted(ids.intersection(pacemaker.services(session, session.running()))):
-        with session.report.step(f"stop {', '.join(to_stop)}"):
-            configuration.remove(session, to_stop)
-    for volume in present_volumes:
-        kept_volumes.save(session, volume)
-    for server in present_redis:
-        kept_redis.save(session, server)
-
-
-def give_up(session: Session) -> None:
-    """Let `up` create the volumes and Redis servers empty that have neither an archive nor backups."""
-    spec = session.spec
-    remaining_volumes = []
-    for volume in spec.volumes:
-        is_kept = volume.backup or Archive("volume", volume.name).exists(session)
-        remaining_volumes.append(volume if is_kept else replace(volume, created=False))
-    remaining_redis = []
-    for server in spec.redis:
-        is_saved = Archive("redis", server.id).exists(session)
-        remaining_redis.append(server if is_saved else replace(server, created=False))
-    given_up = replace(spec, volumes=tuple(remaining_volumes), redis=tuple(remaining_redis))
-    if given_up != spec:
-        session.save_spec(given_up)
+    for kind in reversed(kinds):
+        # A node may have failed meanwhile, and save() leaves out what no node can deliver.
+        if problems := kind.saving_problems(session):
+            raise UsageError(problems)
+        kind.save(session)

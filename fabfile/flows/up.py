@@ -15,22 +15,16 @@ from .membership import phase as membership
 from .membership import release, shrink, votes
 from .metrics import phase as metrics
 from .pacemaker import capabilities
-from .postgresql import edits as wanted_databases
-from .postgresql import phase as databases
-from .postgresql.edits import Added
 from .proxy import routing
 from .puppet import phase as puppet
-from .redis import edits as wanted_redis
-from .redis import phase as redis
 from .releases import phase as releases
+from .replicas.kind import Added
 from .services import network
 from .services import phase as services
 from .session import Session
 from .software import phase as software
+from .storage import KINDS
 from .team import operators
-from .volumes import edits as wanted_volumes
-from .volumes import phase as volumes
-from .volumes import remount
 
 SAVED = Wanted()
 
@@ -69,20 +63,13 @@ def prepare(
         network.PHASE,
         data_restore.PHASE,
         release.PHASE,
-        databases.PHASE,
+        *(phase for kind in KINDS for phase in kind.before_software()),
         software.additions(wanted.software),
-        wanted_databases.additions(wanted, added),
-        wanted_volumes.changes(wanted.volumes),
-        volumes.PHASE,
-        remount.PHASE,
-        wanted_redis.changes(wanted.redis),
-        redis.PHASE,
+        *(phase for kind in KINDS for phase in kind.before_services(wanted, added)),
         releases.PHASE,
         routing.PHASE,
         services.phase(wanted.services),
-        wanted_databases.removals(wanted.databases),
-        wanted_volumes.removals(wanted.volumes),
-        wanted_redis.removals(wanted.redis),
+        *(phase for kind in KINDS for phase in kind.after_services(wanted)),
         software.removals(wanted.software),
         shrink.after_services(wanted),
         metrics.PHASE,

@@ -11,7 +11,7 @@ from fabric import Group, ThreadingGroup
 
 from .. import flows
 from ..core.consent import Consent
-from ..core.errors import UsageError
+from ..core.errors import Problem, UsageError, named
 from ..core.pacemaker.rolling import Kind, Work
 from ..core.preview import FilePlan, summary
 from ..core.report import Report, Silent
@@ -233,6 +233,7 @@ class Cluster:
         *,
         yes: bool = False,
         delete_data: bool = False,
+        keep_data: bool = False,
         force: bool = False,
         confirm: "Callable[[Sequence[Step]], bool] | None" = None,
         added: "Callable[[DatabaseView, Mapping[str, str]], None]" = lambda found, passwords: None,
@@ -242,8 +243,12 @@ class Cluster:
         `yes`: allow the steps that delete something or undo a command; otherwise `confirm` is asked,
         also before a secret is replaced.  `delete_data`: allow the removal of data.  `added` receives
         each new database with its passwords.  Raises UsageError with every edit that cannot be applied.
+        `keep_data`: `yes` does not create a lost database again, empty.
         """
-        consent = Consent(yes=yes, delete_data=delete_data, confirm=confirm)
+        if keep_data and delete_data:
+            text = f"{named('keep_data')} contradicts {named('delete_data')}: leave one out"
+            raise UsageError(Problem("", "keep_data", text))
+        consent = Consent(yes=yes, delete_data=delete_data, keep_data=keep_data, confirm=confirm)
         self._open_for(file, delete_data=delete_data)
         with self._launch("up", force=True) as session:
             flows.clusterfile.apply.apply(session, file, consent, added, force=force)
@@ -671,12 +676,12 @@ class Cluster:
 
         `show` receives the differences before the change, `added` each new database with its passwords.
         """
-        apply = flows.postgresql.apply.apply_file
+        apply = flows.clusterfile.services_file.apply_file
         return self._do("service.apply", apply, path, keep_others=keep, show=show, added=added)
 
     def export_services(self) -> str:
         """The services and databases of the cluster, as a file for apply_file()."""
-        return flows.postgresql.apply.export(self._look())
+        return flows.clusterfile.services_file.export(self._look())
 
     def service_url(self, service_id: str) -> str:
         """The URL of a running service, at the address that follows it or at that of its node."""

@@ -51,17 +51,17 @@ def policy(*, imports: bool = False) -> str:
 
     `imports`: instead, the additional policy to import instances that other tools launched.
     """
-    return flows.ec2.policy(imports=imports)
+    return flows.policies.policy(imports=imports)
 
 
 def profile_policy() -> str:
     """The additional IAM policy to create and delete instance profiles, as JSON."""
-    return flows.ec2.profile_policy()
+    return flows.policies.profile_policy()
 
 
 def node_policy(name: str) -> str:
     """The IAM policy of the instance profile of that cluster's nodes, as JSON."""
-    return flows.ec2.node_policy(name)
+    return flows.policies.node_policy(name)
 
 
 def create_profile(name: str, region: str = "") -> str:

@@ -21,11 +21,31 @@ if TYPE_CHECKING:
         "file": "make the cluster match this cluster file, which also has its name",
         "yes": "confirm the steps of --size or --file that delete something, or undo a command",
         "delete_data": "confirm that the data of what --file lacks is deleted, or that saved data is lost",
+        "keep_data": "even with --yes, never create a lost database again, empty",
     },
     iterable=flags.repeatable("up"),
 )
-@accepts({**flags.defaults("up"), "force": False, "yes": False, "file": "", "delete_data": False})
-def up(c: Any, name: str, *, force: bool, yes: bool, file: str, delete_data: bool, **arguments: Any) -> None:
+@accepts(
+    {
+        **flags.defaults("up"),
+        "force": False,
+        "yes": False,
+        "file": "",
+        "delete_data": False,
+        "keep_data": False,
+    }
+)
+def up(
+    c: Any,
+    name: str,
+    *,
+    force: bool,
+    yes: bool,
+    file: str,
+    delete_data: bool,
+    keep_data: bool,
+    **arguments: Any,
+) -> None:
     """Create or repair a cluster; show its status.
 
     Boots, provisions and forms the cluster, and adds its missing services.  If you run it again, it
@@ -37,14 +57,16 @@ def up(c: Any, name: str, *, force: bool, yes: bool, file: str, delete_data: boo
             described,
             yes=yes,
             delete_data=delete_data,
+            keep_data=keep_data,
             force=force,
             confirm=clusterfile.confirm if clusterfile.has_terminal() else None,
             added=clusterfile.show_database,
         )
         show.clusters.brought_up(status)
         return
-    if delete_data:
-        raise UsageError(Problem("", "delete_data", f"{named('delete_data')} needs {named('file')}"))
+    of_file = {"delete_data": delete_data, "keep_data": keep_data}
+    if given := [flag for flag, value in of_file.items() if value]:
+        raise UsageError(Problem("", flag, f"{named(flag)} needs {named('file')}") for flag in given)
 
     cluster = cluster_named(c, name)
     needs_provider = any(flag.option.provider and arguments[flag.parameter] for flag in flags.of_task("up"))

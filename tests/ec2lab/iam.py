@@ -12,7 +12,7 @@ from typing import Any
 
 from moto.iam.models import iam_backends
 
-from fabfile.flows import ec2
+from fabfile.flows import policies
 
 from .account import ACCOUNT, Account
 from .wire import Call, Refused
@@ -93,7 +93,7 @@ class Iam:
         self.delay = 0.5
         self.profiles: dict[str, Profile] = {}
         iam_backends[ACCOUNT]["aws"].reset()
-        self.add(PROFILE, json.loads(ec2.limited_policy(CLUSTER)))
+        self.add(PROFILE, json.loads(policies.limited_policy(CLUSTER)))
 
     def add(self, name: str, policy: Mapping[str, Any]) -> Profile:
         """Make a profile, or give the one of that name another policy."""

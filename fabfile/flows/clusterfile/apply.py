@@ -10,7 +10,7 @@ from ...core.report import Report
 from ...core.services import change
 from .. import cluster, up
 from ..facts import pacemaker
-from ..postgresql.edits import Added
+from ..replicas.kind import Added
 from ..session import Session, unsaved
 from . import wanted
 

@@ -1,5 +1,6 @@
 """Terminate a cluster's machines, or the machine of one node."""
 
+from collections.abc import Sequence
 from dataclasses import replace
 
 from ...core.errors import NodeError, Problem, UsageError, named
@@ -13,46 +14,40 @@ from ..nodes import charges
 from ..pacemaker import quorum, settling
 from ..proxy import acme
 from ..puppet import cleanup
-from ..redis import servers as redis
-from ..replicas import backups
+from ..replicas.kind import Kind
 from ..session import Session
 from . import data_removals, data_save
 
 
-def terminate(session: Session, *, delete_data: bool = False) -> list[Node]:
+def terminate(
+    session: Session, kinds: Sequence[Kind] = storage.KINDS, *, delete_data: bool = False
+) -> list[Node]:
     """Terminate every machine of the cluster; the specification and the services' definitions stay.
 
-    Returns the terminated machines, by index, including those that were already terminating.
+    The `kinds` save their data first.  Returns the terminated machines, by index, including those that were
+    already terminating.
     """
     with charges.report_costs_on_error(session):
         listed = [] if session.unused else session.machines()
         machines = [node for node in listed if node.state != "terminated"]
         keep = bool(machines) and not delete_data
-        if keep:
-            backups.require_kept(session)
+        saving = storage.saving_steps(session, kinds) if keep else []
         given_up = data_save.unsaved(session, session.spec.indexes) if delete_data else []
         data_steps = (
             data_save.check(session, machines) if keep else data_save.deletion_steps(session, given_up)
         )
 
-        if keep:
-            data_steps += storage.saving_steps(session)
         changes.leave(session.spec.name, ())
-        stored = session.spec.databases if keep else ()
-        storing = [
-            Step(database.id, f"stop it, and complete its backups in {database.backup}")
-            for database in stored
-        ]
-        changes.begin(*storing, *data_steps, lambda: _steps(session, machines))
+        changes.begin(*saving, *data_steps, lambda: _steps(session, machines))
         if keep:
-            storage.save(session)
-            backups.store(session, stored)
+            storage.save(session, kinds)
             data_save.save(session, machines)
         if machines:
             acme.save_before_removal(session)
         data_save.give_up(session, given_up)
         if delete_data:
-            storage.give_up(session)
+            for kind in kinds:
+                kind.give_up(session)
         data_removals.remember(session)
 
         cleanup.forget_nodes(session)
@@ -134,8 +129,9 @@ def terminate_node(session: Session, index: int, *, force: bool = False, delete_
         data_save.give_up(session, given_up)
     else:
         data_save.save(session, [node])
-    if delete_data and session.spec.holders == (index,):
-        storage.give_up(session)
+    for kind in storage.KINDS:
+        if delete_data and kind.only_replica(session, node):
+            kind.give_up(session)
     end_node(session, node)
     return replace(node, state="terminated")
 
@@ -147,7 +143,7 @@ def end_node(session: Session, node: Node) -> None:
             try:
                 with session.report.step(f"move the services of {node.name}"):
                     settling.leave(session, node)
-                redis.hand_over(session, node)
+                storage.hand_over(session, node)
             except NodeError as error:  # the others fence it instead
                 session.report.warn(f"{error}. Its services start elsewhere once it is terminated")
         session.remote.forget(node)

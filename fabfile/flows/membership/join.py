@@ -3,6 +3,7 @@
 from collections.abc import Callable, Sequence
 from copy import copy
 
+from ...core.errors import ClusterError
 from ...core.spec.node import Node
 from ...effects.ssh.fan_out import Milestone, at_once
 from .. import loop, storage
@@ -47,10 +48,20 @@ def _prepare(session: Session) -> list[str]:
     """Give all nodes what services need: Pacemaker starts a copy on a node as soon as that has joined."""
     changed = provision.provision(session) + releases.stage_before_joining(session)
     delivery.deliver_before_joining(session)
-    if session.spec.volumes:
-        loop.take(session, names.PHASE)
-        storage.prepare_joining(session)
+    _prepare_storage(session)
     return changed
+
+
+def _prepare_storage(session: Session) -> None:
+    """A failure is only a warning here: the later phases of `up` try again, and report it."""
+    phases = [phase for kind in storage.KINDS for phase in kind.before_joining(session)]
+    if not phases:
+        return
+    loop.take(session, names.PHASE)
+    try:
+        loop.Loop(session, phases).take_once()
+    except ClusterError as error:
+        session.report.warn(str(error))
 
 
 def _enlarge(session: Session, nodes: Sequence[Node], joining: Sequence[Node]) -> list[str]:

@@ -14,7 +14,6 @@ from ...effects import changes
 from ...effects.providers import is_ec2
 from .. import loop, storage
 from ..corosync import distribute, key
-from ..facts import patroni
 from ..fencing import setup as fencing
 from ..machines import hosts, terminate
 from ..nodes import credentials
@@ -23,7 +22,6 @@ from ..proxy import delivery
 from ..puppet import host, provision
 from ..puppet import master as puppet_master
 from ..releases import staging
-from ..replicas import etcd
 from ..session import Session
 from . import votes
 
@@ -97,7 +95,7 @@ def _adapt_to_size(session: Session, name: str) -> None:
     routes = routes_of(session.spec.services)
     if bundle.is_needed(session.spec, routes):
         delivery.deliver(session, routes)
-    if patroni.running(session):
-        etcd.reconcile_etcd(session)
+    for kind in storage.KINDS:
+        kind.replace_replicas(session)
+    # Last, since it may restart nodes, which needs current replicas.
     loop.take(session, votes.PHASE)
-    storage.replace_replicas(session)

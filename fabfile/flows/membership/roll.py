@@ -17,8 +17,6 @@ from ..facts import pacemaker
 from ..facts.corosync import known_statuses
 from ..nodes import commands, updates
 from ..pacemaker import member, quorum, settling, standby
-from ..redis import servers as redis
-from ..replicas import databases
 from ..session import Session
 
 # Receives the name of a node and lines of its output.
@@ -61,7 +59,8 @@ def roll(session: Session, work: Work, *, on: int | None = None, hear: Hear | No
     for node in nodes:
         _roll_node(session, node, work, hear, f"fab cluster.roll {session.spec.name} {work.option}{alone}")
     member.run(session, session.running(), mark_script([node.name for node in chosen.nodes], ""))
-    databases.warn_of_versions(session)
+    for kind in storage.KINDS:
+        kind.warn_after_upgrade(session)
     return [node.name for node in nodes]
 
 
@@ -122,7 +121,7 @@ def _roll_node(session: Session, node: Node, work: Work, hear: Hear | None, agai
                 _rejoin(session, node)
         if not held_by_user:
             standby.hold(session, node, roll=work.mark)
-        redis.hand_over(session, node)
+        storage.hand_over(session, node)
         with session.report.step(f"{node.name}: {work.title}"):
             if work.kind == "run":
                 result = commands.run(session, work.command, on=node.index, hear=hear)[node.name]
@@ -135,7 +134,8 @@ def _roll_node(session: Session, node: Node, work: Work, hear: Hear | None, agai
             if work.kind == "upgrade":
                 updates.take(session, node)
             if work.kind in ("restart", "upgrade"):
-                storage.restart(session, node)
+                for kind in storage.KINDS:
+                    kind.restart(session, node)
             _rejoin(session, node)
         # Its copies need the volumes.
         storage.wait(session)
@@ -148,7 +148,8 @@ def _roll_node(session: Session, node: Node, work: Work, hear: Hear | None, agai
         member.run(session, session.running(), mark_script([node.name], mark))
     else:
         standby.free(session, node, mark=mark)
-        databases.wait(session)
+        for kind in storage.KINDS:
+            kind.wait_after_standby(session)
 
 
 def _rejoin(session: Session, node: Node) -> None:

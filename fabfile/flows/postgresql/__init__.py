@@ -6,7 +6,6 @@ from ...core.lazy import loader
 
 if TYPE_CHECKING:
     from . import add as add
-    from . import apply as apply
     from . import backups as backups
     from . import conversion as conversion
     from . import copies as copies

@@ -1,6 +1,6 @@
 """The phases for the databases of a file: additions and changes before its services, removals after them."""
 
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
@@ -11,8 +11,8 @@ from ...core.clusterfile.edits import completed, unset
 from ...core.clusterfile.wanted import Wanted
 from ...core.look import Question
 from ...core.postgresql import options, status
-from ...core.postgresql.status import DatabaseView, Sight
-from ...core.preview import Step
+from ...core.postgresql.status import Sight
+from ...core.preview import Recreation, Step
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.database import NO_ADDRESS, Database
 from ...core.spec.node import Node
@@ -20,13 +20,11 @@ from ...core.spec.service import database_of
 from ...effects import changes
 from ..facts import pacemaker, postgresql
 from ..phase import UNSTATED, Operation, Phase, edit
+from ..replicas.kind import Added
 from ..session import Session
 from ..software import phase as software
 from . import add, backups, recovery, remove, restart, views
 from . import phase as repairs
-
-# Receives a new database, and its passwords by role.
-Added = Callable[[DatabaseView, Mapping[str, str]], None]
 
 
 @dataclass(frozen=True)
@@ -92,7 +90,9 @@ def _put_step(known: Database | None, wanted: Database, *, is_lost: bool, restar
     if known is None:
         return Step(wanted.id, "add this PostgreSQL server", details)
     if is_lost:
-        return Step(wanted.id, "create it again, empty: no machine has its data", details, consent="yes")
+        return Recreation(
+            wanted.id, "create it again, empty: no machine has its data", details, consent="yes"
+        )
     differences = tuple(options.differences(known, wanted))
     if not differences:
         return None

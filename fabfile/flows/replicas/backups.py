@@ -5,7 +5,7 @@ from dataclasses import asdict, dataclass
 from datetime import datetime
 from functools import partial
 
-from ...core.errors import ClusterError, Problem, UsageError, named
+from ...core.errors import ClusterError, Problem, named
 from ...core.postgresql import settings, timelines
 from ...core.postgresql.resources import present
 from ...core.postgresql.timelines import End
@@ -34,14 +34,14 @@ class Stopped:
     spare: bool
 
 
-def require_kept(session: Session) -> None:
-    """Raise UsageError if the cluster has databases that are lost with all machines.
+def problems(session: Session) -> list[Problem]:
+    """The databases that would be lost with all machines.
 
     Those with backups are not: store() completes them, also after an interrupted command has stopped them.
     """
     if all(node.gone for node in session.members()):
-        return
-    problems = []
+        return []
+    losses = []
     for database in session.spec.databases:
         if reason := _loss(session, database):
             place = "" if database.backup else " --to=FOLDER"
@@ -50,9 +50,8 @@ def require_kept(session: Session) -> None:
                 f" which `up` then restores: fab postgresql.backup {session.spec.name} {database.id}{place}."
                 f" To delete them, add {named('delete_data')}"
             )
-            problems.append(Problem(database.id, "delete_data", text))
-    if problems:
-        raise UsageError(problems)
+            losses.append(Problem(database.id, "delete_data", text))
+    return losses
 
 
 def _loss(session: Session, database: Database) -> str:

@@ -19,8 +19,8 @@ from fabfile.effects.ssh.fan_out import fan_out
 from fabfile.effects.ssh.options import Access
 from fabfile.effects.ssh.runner import Remote
 from fabfile.effects.store.store import Store
+from fabfile.flows.clusterfile import services_file
 from fabfile.flows.nodes import transfer
-from fabfile.flows.postgresql import apply
 from fabfile.flows.session import Session
 from fabfile.flows.sirikata import packages
 from tests.builders import nodes, spec
@@ -154,7 +154,7 @@ def test_a_fetch_that_fails_leaves_no_folder_behind(session: Session, tmp_path: 
         lambda session: transfer.put(session, "/etc/hostname", ""),
         lambda session: transfer.get(session, "", "here"),
         lambda session: transfer.get(session, "/x", ""),
-        lambda session: apply.apply_file(session, ""),
+        lambda session: services_file.apply_file(session, ""),
         lambda session: archive.read(""),
         lambda session: packages.pack("", "/tmp/archive.tar.bz2", session.report),
         lambda session: packages.pack("/opt", "", session.report),

@@ -8,7 +8,7 @@ import pytest
 from fabfile.core.errors import ClusterError, UsageError
 from fabfile.effects.changes import DryRun
 from fabfile.effects.store import log
-from fabfile.flows.postgresql.apply import apply_file
+from fabfile.flows.clusterfile.services_file import apply_file
 from fabfile.flows.services import apply
 from tests.builders import service
 from tests.flows.simulated import CONFIGURE, Cluster, actions

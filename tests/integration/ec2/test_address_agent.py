@@ -260,7 +260,7 @@ def test_a_look_names_who_has_an_address(pair: Pair) -> None:
 
 @pytest.mark.parametrize("missing", ["ec2:AssignPrivateIpAddresses", "ec2:DescribeNetworkInterfaces"])
 def test_a_profile_without_the_right_is_named_with_the_next_step(pair: Pair, missing: str) -> None:
-    ip, policy = f"{pair.subnet}.60", json.loads(flows.ec2.node_policy("web"))
+    ip, policy = f"{pair.subnet}.60", json.loads(flows.policies.node_policy("web"))
     for statement in policy["Statement"]:
         actions = statement["Action"]
         statement["Action"] = [

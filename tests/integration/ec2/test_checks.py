@@ -495,7 +495,7 @@ def test_an_instance_profile_is_checked_with_the_launch(lab: Laboratory) -> None
 
 def test_a_profile_that_was_just_created_is_waited_for_and_a_wrong_one_not_for_long(lab: Laboratory) -> None:
     lab.iam.delay = 0.3
-    profiles.ensure(Api(), "new-nodes", flows.ec2.node_policy("web"))
+    profiles.ensure(Api(), "new-nodes", flows.policies.node_policy("web"))
     assert problems(a_spec(instance_profile="new-nodes")) == []
     said: list[str] = []
     notices.listen(said.append)

@@ -42,7 +42,7 @@ def lab(ec2_lab: Laboratory, tmp_path: Path, monkeypatch: pytest.MonkeyPatch) ->
     ec2_lab.reset()
     forget_sessions()
     yield ec2_lab
-    allowed = {action.partition(":")[2] for action in re.findall(r'"(\w+:\w+)"', flows.ec2.policy())}
+    allowed = {action.partition(":")[2] for action in re.findall(r'"(\w+:\w+)"', flows.policies.policy())}
     forget_sessions()  # the policy opens one, with the environment that the test leaves
     assert set(ec2_lab.counts()) <= allowed, "the IAM policy allows every call"
 
@@ -470,7 +470,7 @@ def test_an_instance_profile_is_created_used_and_deleted_as_often_as_it_is_typed
     assert fab("ec2.profile-create", "db")[0] == 0
     assert fab("ec2.check", "db")[0] == 0
     role = Api().call("get_role_policy", service="iam", RoleName="db-nodes", PolicyName="fencing")
-    assert role["PolicyDocument"] == json.loads(flows.ec2.node_policy("db"))
+    assert role["PolicyDocument"] == json.loads(flows.policies.node_policy("db"))
     assert fab("cluster.nodes.boot", "db", "--wait-timeout=0")[0] == 0
     code, _, err = fab("ec2.profile-delete", "db")
     assert code == 1 and "is in use" in err and lab.living()[-1].id in err

@@ -82,7 +82,7 @@ def test_a_group_is_checked_before_the_public_address_is_looked_up(
 
 
 def test_the_policy_is_valid_json_and_allows_launches(lab: Laboratory) -> None:
-    statements = json.loads(flows.ec2.policy())["Statement"]
+    statements = json.loads(flows.policies.policy())["Statement"]
     assert any("ec2:RunInstances" in statement["Action"] for statement in statements)
 
 
@@ -97,7 +97,7 @@ def test_an_instance_profile_is_saved_for_a_cluster_that_exists(lab: Laboratory)
 
 def test_nodes_may_not_touch_a_cluster_of_the_same_name_or_another_vpc(lab: Laboratory) -> None:
     spec = opened(a_spec(2)).spec
-    policy = flows.ec2.node_policy("web")
+    policy = flows.policies.node_policy("web")
     assert "ec2:*" not in policy
     profile = lab.api.iam.add("limited", json.loads(policy))
     user = boto3.Session().client("ec2")
@@ -129,7 +129,7 @@ def test_nodes_may_not_touch_a_cluster_of_the_same_name_or_another_vpc(lab: Labo
 
     own = launch(spec.id, catalog.network(Api(), spec)[0].id)
     other = launch("web-0000", lab.account.other_subnet.id)
-    assert flows.ec2.node_policy("web") == policy
+    assert flows.policies.node_policy("web") == policy
     for change in (reroute, terminate):
         change(own)
         with pytest.raises(ClientError, match="UnauthorizedOperation"):
@@ -137,7 +137,7 @@ def test_nodes_may_not_touch_a_cluster_of_the_same_name_or_another_vpc(lab: Labo
 
 
 def test_the_policy_of_a_cluster_that_does_not_exist_yet_is_limited_to_its_name(lab: Laboratory) -> None:
-    policy = json.loads(flows.ec2.node_policy("web-2"))
+    policy = json.loads(flows.policies.node_policy("web-2"))
     own = [
         each
         for each in policy["Statement"]
@@ -146,4 +146,4 @@ def test_the_policy_of_a_cluster_that_does_not_exist_yet_is_limited_to_its_name(
     tags = {"aws:ResourceTag/sirikata-cluster:name": "web-2", "aws:ResourceTag/sirikata-cluster:role": "node"}
     assert [each["Condition"] for each in own] == [{"StringEquals": tags}] * 2
     with pytest.raises(UsageError, match="the cluster name 'web 2' is not valid"):
-        flows.ec2.node_policy("web 2")
+        flows.policies.node_policy("web 2")

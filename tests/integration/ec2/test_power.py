@@ -128,7 +128,7 @@ def test_a_profile_that_was_just_created_is_given_once_ec2_knows_it(lab: Laborat
     cluster = Cluster(lab, MASTERLESS)
     cluster.boot()
     lab.iam.delay = 1.5  # longer than a busy host takes from its creation to the first attempt
-    profiles.ensure(Api(), "new-nodes", flows.ec2.node_policy("web"))
+    profiles.ensure(Api(), "new-nodes", flows.policies.node_policy("web"))
     cluster.spec = replace(MASTERLESS, ec2=replace(MASTERLESS.ec2, instance_profile="new-nodes"))
     cluster.provider.prepare_fencing("")
     assert all(each.iam_instance_profile for each in lab.account.instances())

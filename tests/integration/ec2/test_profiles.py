@@ -10,7 +10,7 @@ from fabfile.effects.providers.ec2 import profiles
 from fabfile.effects.providers.ec2.api import Api
 from tests.ec2lab.laboratory import Laboratory
 
-NAME, POLICY = "db-nodes", flows.ec2.limited_policy("db")
+NAME, POLICY = "db-nodes", flows.policies.limited_policy("db")
 TRUST = "{}"
 
 

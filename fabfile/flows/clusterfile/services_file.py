@@ -14,11 +14,11 @@ from ...effects import changes
 from ...effects.files import surroundings
 from ...effects.files import text as files
 from ..loop import Loop
+from ..postgresql import edits
+from ..postgresql import phase as repairs
+from ..replicas.kind import Added
 from ..services import apply
 from ..session import Session
-from . import edits
-from . import phase as repairs
-from .edits import Added
 
 
 def apply_file(

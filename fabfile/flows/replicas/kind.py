@@ -1,0 +1,88 @@
+"""The questions that each kind of state answers: PostgreSQL, volumes and Redis."""
+
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from ...core.clusterfile.wanted import Wanted
+from ...core.errors import Problem
+from ...core.postgresql.status import DatabaseView
+from ...core.preview import Step
+from ...core.spec.node import Node
+from ..phase import Phase
+from ..session import Session
+
+# Receives a new database, and its passwords by role.
+Added = Callable[[DatabaseView, Mapping[str, str]], None]
+
+
+class Kind(ABC):
+    """A kind of replicated state.  Each method covers all entries of that kind; there may be none."""
+
+    # The phases of `up`
+
+    def before_software(self) -> list[Phase[Any]]:
+        """The repairs that must not wait for the user's new packages and Puppet code."""
+        return []
+
+    @abstractmethod
+    def before_services(self, wanted: Wanted, added: Added) -> list[Phase[Any]]:
+        """The phases after which each wanted entry runs with its data: kept, restored or new."""
+
+    @abstractmethod
+    def after_services(self, wanted: Wanted) -> list[Phase[Any]]:
+        """The phases that remove the other entries."""
+
+    # A node leaves, or returns
+
+    @abstractmethod
+    def loss(self, session: Session, node: Node, *, for_good: bool) -> str:
+        """Why data would be lost, or could not be written, without that node; empty if it may leave now."""
+
+    def only_replica(self, session: Session, node: Node) -> str:
+        """The name of data that no other node has; empty if there are none."""
+        return ""
+
+    def hand_over(self, session: Session, node: Node) -> None:
+        """Move the primaries that Pacemaker does not move off a node."""
+
+    def restart(self, session: Session, node: Node) -> None:
+        """Restart the programs that keep running on a node in standby."""
+
+    def wait(self, session: Session) -> None:
+        """Wait until the replicas that also run in standby are current."""
+
+    def wait_after_standby(self, session: Session) -> None:
+        """Wait until the replicas that Pacemaker starts are current."""
+
+    def warn_after_upgrade(self, session: Session) -> None:
+        """Report installed versions that were not tested."""
+
+    def before_joining(self, session: Session) -> list[Phase[Any]]:
+        """The phases that a new node needs before services start on it."""
+        return []
+
+    @abstractmethod
+    def replace_replicas(self, session: Session) -> None:
+        """Let the remaining nodes take over the part of a removed node."""
+
+    # All nodes go
+
+    @abstractmethod
+    def saving_problems(self, session: Session) -> list[Problem]:
+        """The entries whose data save() cannot keep."""
+
+    @abstractmethod
+    def saving_steps(self, session: Session) -> list[Step]:
+        """The steps of save()."""
+
+    def writers(self, session: Session) -> set[str]:
+        """The ids of the services that must have stopped before save()."""
+        return set()
+
+    @abstractmethod
+    def save(self, session: Session) -> None:
+        """Keep all data, in backups or on this computer, so that `up` restores them."""
+
+    def give_up(self, session: Session) -> None:
+        """Let `up` create those entries empty whose data are kept nowhere."""
