@@ -72,6 +72,8 @@ PARTS: dict[str, tuple[str, ...]] = {
     "postgresql-returns": ("test_returning_primary.py",),
     "postgresql-membership": ("test_postgresql_membership.py",),
     "restore": ("test_restore_after_down.py",),
+    "disaster": ("test_disaster.py",),
+    "postgresql-release": ("test_postgresql_release.py",),
     "upgrade": ("test_upgrade.py",),
     "conversion": ("test_conversion.py",),
     "data": ("test_data.py",),
@@ -145,13 +147,14 @@ ON_EACH_RELEASE = (
     "redis",
 )
 # These follow `--debian` too, and run on Debian 12 only on request.
-ON_ANY_RELEASE = ("proxy", "certificates", "handovers", "power-cuts", "rotation")
+ON_ANY_RELEASE = ("proxy", "certificates", "handovers", "power-cuts", "rotation", "disaster")
 WITHOUT_MACHINES = ("ec2-api", SLOW)
 TYPING_PAGES = ("tour", *(part for part in PARTS if part.startswith("pages-")))
 # The parts that choose other releases than the default themselves.
 _OWN_RELEASES = {
     "node-programs": "12, 13",
     "postgresql-membership": "12",
+    "postgresql-release": "12, 13",
     "conversion": "12",
     "storage-nodes": "12, 13",
     "debian-12": "12",

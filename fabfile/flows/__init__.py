@@ -12,6 +12,7 @@ if TYPE_CHECKING:
     from . import adopt as adopt
     from . import alerts as alerts
     from . import audit as audit
+    from . import backups as backups
     from . import checkup as checkup
     from . import cluster as cluster
     from . import clusterfile as clusterfile

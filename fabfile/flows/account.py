@@ -9,9 +9,9 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
 
+from ..core.backups.places import in_use
 from ..core.clusterfile.wanted import Wanted
 from ..core.ec2 import account
-from ..core.ec2.account import BackedUp
 from ..core.ec2.prices import total
 from ..core.ec2.rules import wanted_rules
 from ..core.errors import Preflight
@@ -24,7 +24,7 @@ from ..effects.providers import is_ec2, on_ec2
 from ..effects.providers.ec2 import checks, profiles, security_groups
 from ..effects.providers.ec2.api import partition
 from ..effects.providers.ec2.catalog import network
-from . import ec2, policies
+from . import policies
 from .phase import UNSTATED, Operation, Phase
 from .session import Session
 
@@ -49,19 +49,15 @@ class Facts:
 
 def phase(wanted: Wanted) -> Phase[Any]:
     """Only a file says all that a cluster will need."""
-    if wanted.databases is None or wanted.services is None:
+    final = wanted.final
+    if final is None:
         return UNSTATED
-    databases = wanted.databases
-    volumes = wanted.volumes or ()
-    owners: list[BackedUp] = [*databases, *volumes]
-    services = wanted.services.services
+    places = in_use(final)
+    services = final.services
     has_domains = any(service.domains for service in services)
     opened = (f"{HTTP}/tcp", f"{HTTPS}/tcp") if has_domains else ()
 
     def can_do_without_profile(session: Session) -> bool:
-        final = replace(
-            session.spec, databases=tuple(databases), volumes=tuple(volumes), services=tuple(services)
-        )
         return session.unused and not account.needs_profile(final)
 
     def gather(session: Session) -> Facts:
@@ -70,7 +66,7 @@ def phase(wanted: Wanted) -> Phase[Any]:
         needs_group = session.unused and checks.needs_own_group(session.provider.api, session.spec, opened)
         facts = Facts(ssh_from=security_groups.own_network() if needs_group else "")
         try:
-            facts = replace(facts, profile=_outdated_profile(session, owners))
+            facts = replace(facts, profile=_outdated_profile(session, places))
         except profiles.Forbidden as error:
             if not can_do_without_profile(session):
                 raise
@@ -82,7 +78,7 @@ def phase(wanted: Wanted) -> Phase[Any]:
 
     def put_profile(session: Session, name: str) -> None:
         try:
-            profiles.ensure(on_ec2(session.provider).api, name, _policy(session, owners))
+            profiles.ensure(on_ec2(session.provider).api, name, _policy(session, places))
         except profiles.Forbidden as error:
             if not can_do_without_profile(session):
                 raise
@@ -92,7 +88,7 @@ def phase(wanted: Wanted) -> Phase[Any]:
         actions: dict[Step, Callable[[Session], None]] = {}
         # The profile first: IAM has no trial calls, and its permissions are the likeliest to be missing.
         if facts.profile:
-            buckets = [f"use s3://{place}" for place in account.buckets(owners)]
+            buckets = [f"use s3://{place}" for place in account.buckets(places)]
             uses = ("fence nodes", "move addresses", *buckets)
             step = Step(facts.profile, "let the nodes have this instance profile", uses)
             actions[step] = partial(put_profile, name=facts.profile)
@@ -143,16 +139,16 @@ def _drop_profile(session: Session, refusal: str) -> None:
     session.save_spec(replace(spec, ec2=replace(spec.ec2, instance_profile="")))
 
 
-def _outdated_profile(session: Session, owners: Sequence[BackedUp]) -> str:
+def _outdated_profile(session: Session, places: Sequence[str]) -> str:
     """IAM is asked only when something may have changed, since most operators may not use it."""
     spec = session.spec
     name = spec.ec2.instance_profile
     is_own = name == account.own_name(spec)
-    has_new_bucket = not set(account.buckets(account.backed_up(spec))).issuperset(account.buckets(owners))
+    has_new_bucket = not set(account.buckets(in_use(spec))).issuperset(account.buckets(places))
     is_due = is_own and not session.store.state().account
     if not (is_due or (is_own and session.unused) or (has_new_bucket and name in _names_of_ours(spec))):
         return ""
-    has_policy = profiles.has_policy(on_ec2(session.provider).api, name, _policy(session, owners))
+    has_policy = profiles.has_policy(on_ec2(session.provider).api, name, _policy(session, places))
     return "" if has_policy else name
 
 
@@ -160,19 +156,19 @@ def _names_of_ours(spec: ClusterSpec) -> tuple[str, str]:
     return account.own_name(spec), f"{spec.name}-nodes"
 
 
-def allow_backups(session: Session, owner: BackedUp) -> None:
-    """Let a profile of this tool use the repository of a database or a volume, before that is saved."""
-    owners = [*account.backed_up(session.spec), owner]
-    if is_ec2(session.provider) and not changes.active() and (name := _outdated_profile(session, owners)):
-        profiles.ensure(session.provider.api, name, _policy(session, owners))
+def allow_backups(session: Session, place: str) -> None:
+    """Let a profile of this tool use a place of backups, before that is saved."""
+    places = [*in_use(session.spec), place]
+    if is_ec2(session.provider) and not changes.active() and (name := _outdated_profile(session, places)):
+        profiles.ensure(session.provider.api, name, _policy(session, places))
 
 
-def _policy(session: Session, owners: Sequence[BackedUp]) -> str:
+def _policy(session: Session, places: Sequence[str]) -> str:
     """The policy of the nodes, with the buckets of what is saved and of those."""
     spec = session.spec
     policy = json.loads(policies.node_policy(spec.name))
-    places = set(account.buckets(owners)).difference(account.buckets(account.backed_up(spec)))
-    policy["Statement"] += account.bucket_statements(sorted(places), partition(spec.ec2.region))
+    new = set(account.buckets(places)).difference(account.buckets(in_use(spec)))
+    policy["Statement"] += account.bucket_statements(sorted(new), partition(spec.ec2.region))
     return json.dumps(policy)
 
 
@@ -212,6 +208,6 @@ def remove(session: Session) -> None:
     api = on_ec2(session.provider).api
     name = account.own_name(session.spec)
     if security_groups.find_groups(api, name):
-        security_groups.delete(api, name, vpc="", timeout=ec2.WAIT_TIMEOUT, report=session.report)
+        security_groups.delete(api, name, vpc="", timeout=security_groups.WAIT_TIMEOUT, report=session.report)
     if session.spec.ec2.instance_profile == name:
         profiles.delete(api, name)

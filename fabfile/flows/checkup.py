@@ -8,6 +8,7 @@ from ..core.alerts.monitor import Danger, Monitor
 from ..core.errors import ClusterError
 from ..core.fencing.configuration import WITHOUT_DEVICES, turned_off
 from ..core.spec.cluster import ClusterSpec
+from .backups import secrets
 from .session import Session
 from .status import Status
 
@@ -43,6 +44,7 @@ def check(session: Session, status: Status) -> Checked:
     problems = status_problems(spec, status)
     problems += danger_problems(spec, dangers, active)
     problems += monitor_problems(spec, monitors)
+    problems += secrets.problems(session) if nodes else []
     return Checked(status, list(dict.fromkeys(problems)))
 
 
@@ -64,7 +66,7 @@ def danger_problems(
             problems.append(f"the disks and databases of {name} cannot be checked: {answer}")
             continue
         for danger in answer:
-            if danger.kind in ("disk", "out-of-disk", "out-of-memory"):
+            if danger.kind in ("disk", "out-of-disk", "out-of-memory", "hourly-backup"):
                 problems.append(danger.text)
             elif danger.kind in _IN_THE_STATUS:
                 continue

@@ -21,9 +21,6 @@ from .puppet import master as puppet_master
 from .puppet.master import MasterResult
 from .session import Session
 
-# Seconds for the last instance of a group to terminate, which takes one to two minutes.
-WAIT_TIMEOUT = 300.0
-
 
 def create_group(
     name: str, *, ssh_from: Sequence[str], opened: Sequence[str], vpc: str, region: str, narrow: bool = False
@@ -47,7 +44,7 @@ def delete_group(name: str, *, vpc: str, region: str, timeout: float | None, rep
     """Delete a group of this tool once its last instance is terminated, in `timeout` seconds; its id."""
     if problems := group_problems(name, vpc=vpc):
         raise UsageError(problems)
-    timeout = WAIT_TIMEOUT if timeout is None else timeout
+    timeout = security_groups.WAIT_TIMEOUT if timeout is None else timeout
     return security_groups.delete(in_region(region), name, vpc=vpc, timeout=timeout, report=report).id
 
 

@@ -3,7 +3,8 @@
 import json
 from string import Template
 
-from ..core.ec2.account import backed_up, bucket_statements, buckets
+from ..core.backups.places import in_use
+from ..core.ec2.account import bucket_statements, buckets
 from ..core.ec2.tags import TAG_ID
 from ..core.errors import ClusterError, UsageError
 from ..core.spec.cluster import ClusterSpec, name_problems
@@ -63,10 +64,10 @@ def node_policy(name: str, region: str = "") -> str:
         notices.tell(f"warning: the policy covers the route tables of every VPC: {error}")
         vpc = ""
     policy = limited_policy(name, cluster_id=spec.id, region=region, vpc=vpc)
-    if not buckets(backed_up(spec)):
+    if not buckets(in_use(spec)):
         return policy
     document = json.loads(policy)
-    document["Statement"] += bucket_statements(buckets(backed_up(spec)), partition(region))
+    document["Statement"] += bucket_statements(buckets(in_use(spec)), partition(region))
     return json.dumps(document, indent=2) + "\n"
 
 

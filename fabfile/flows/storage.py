@@ -3,9 +3,11 @@
 from collections.abc import Sequence
 from typing import Final
 
+from ..core.backups.places import Entry
 from ..core.errors import UsageError
 from ..core.pacemaker.views import ServiceView
 from ..core.preview import Step
+from ..core.spec.cluster import ClusterSpec
 from ..core.spec.node import Node
 from ..effects import changes
 from .facts import pacemaker
@@ -18,6 +20,11 @@ from .volumes.kind import Volumes
 
 # In the order in which they start.
 KINDS: Final[Sequence[Kind]] = (Databases(), Volumes(), RedisServers())
+
+
+def entries(spec: ClusterSpec) -> list[Entry]:
+    """All databases, volumes and Redis of a specification."""
+    return [entry for kind in KINDS for entry in kind.entries(spec)]
 
 
 def loss(session: Session, node: Node, *, for_good: bool = False, keeps_disk: bool = False) -> str:

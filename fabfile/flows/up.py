@@ -7,6 +7,9 @@ from ..core.printable import plural
 from ..effects import changes
 from . import account, rotation, settings
 from .alerts import phase as alerts
+from .backups import edits as wanted_backups
+from .backups import phase as backups
+from .backups import restore, secrets
 from .fencing import phase as fencing
 from .loop import Loop
 from .machines import access, data_restore, exposure, firewall, names
@@ -58,6 +61,8 @@ def prepare(
         puppet.PHASE,
         votes.PHASE,
         fencing.PHASE,
+        wanted_backups.phase(wanted),
+        backups.PHASE,
         alerts.PHASE,
         capabilities.PHASE,
         network.PHASE,
@@ -66,6 +71,7 @@ def prepare(
         *(phase for kind in KINDS for phase in kind.before_software()),
         software.additions(wanted.software),
         *(phase for kind in KINDS for phase in kind.before_services(wanted, added)),
+        restore.end(wanted.final),
         releases.PHASE,
         routing.PHASE,
         services.phase(wanted.services),
@@ -74,6 +80,7 @@ def prepare(
         shrink.after_services(wanted),
         metrics.PHASE,
         rotation.PHASE,
+        secrets.PHASE,
     ]
     return loop
 

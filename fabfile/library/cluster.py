@@ -15,6 +15,7 @@ from ..core.errors import Problem, UsageError, named
 from ..core.pacemaker.rolling import Kind, Work
 from ..core.preview import FilePlan, summary
 from ..core.report import Report, Silent
+from ..core.spec.backup import RestoreRequest
 from ..core.spec.cluster import DEFAULT_SIZE, ClusterSpec, ProviderName, new_spec, require_valid
 from ..core.spec.database import Database
 from ..core.spec.ec2 import Ec2Options
@@ -130,6 +131,7 @@ class Cluster:
             yield session
             if not ending:
                 flows.machines.firewall.follow(session, before)
+                flows.backups.secrets.follow(session)
         changes.begin()  # a dry run ends here if the flow had nothing to do
 
     @contextmanager
@@ -234,6 +236,8 @@ class Cluster:
         yes: bool = False,
         delete_data: bool = False,
         keep_data: bool = False,
+        restore: bool = False,
+        time: "datetime | None" = None,
         force: bool = False,
         confirm: "Callable[[Sequence[Step]], bool] | None" = None,
         added: "Callable[[DatabaseView, Mapping[str, str]], None]" = lambda found, passwords: None,
@@ -243,15 +247,27 @@ class Cluster:
         `yes`: allow the steps that delete something or undo a command; otherwise `confirm` is asked,
         also before a secret is replaced.  `delete_data`: allow the removal of data.  `added` receives
         each new database with its passwords.  Raises UsageError with every edit that cannot be applied.
-        `keep_data`: `yes` does not create a lost database again, empty.
+        `keep_data`: `yes` does not create a lost database again, empty.  `restore`: make a new cluster from
+        the file's backups, as they were at a `time`, or at their end.
         """
+        problems = []
         if keep_data and delete_data:
             text = f"{named('keep_data')} contradicts {named('delete_data')}: leave one out"
-            raise UsageError(Problem("", "keep_data", text))
+            problems.append(Problem("", "keep_data", text))
+        if time and not restore:
+            problems.append(Problem("", "time", f"{named('time')} needs {named('restore')}"))
+        if problems:
+            raise UsageError(problems)
+
+        request = None
+        if restore:
+            request = RestoreRequest(
+                time=time.astimezone().isoformat(sep=" ") if time else "", may_lack=delete_data
+            )
         consent = Consent(yes=yes, delete_data=delete_data, keep_data=keep_data, confirm=confirm)
-        self._open_for(file, delete_data=delete_data)
+        self._open_for(file, request, delete_data=delete_data)
         with self._launch("up", force=True) as session:
-            flows.clusterfile.apply.apply(session, file, consent, added, force=force)
+            flows.clusterfile.apply.apply(session, file, consent, added, force=force, restore=request)
             return flows.status.status(session)
 
     def plan(self, file: "ClusterFile") -> "FilePlan":
@@ -265,7 +281,9 @@ class Cluster:
 
         return FilePlan(preview(compare).steps, name=self.name, unmanaged=tuple(unmanaged))
 
-    def _open_for(self, file: "ClusterFile", *, delete_data: bool = False) -> None:
+    def _open_for(
+        self, file: "ClusterFile", restore: RestoreRequest | None = None, *, delete_data: bool = False
+    ) -> None:
         """Let this home have the cluster of a file."""
         if file.spec.name != self.name:
             raise UsageError(f"{file.path} describes the cluster {file.spec.name!r}, not {self.name!r}")
@@ -276,7 +294,7 @@ class Cluster:
             flows.adopt.adopt_if_present(store, wanted, self.report, self.options)
         if not self.exists:
             flows.machines.boot.require_host(wanted)
-            preview(lambda: flows.clusterfile.apply.require_new(file, Silent()))
+            preview(lambda: flows.clusterfile.apply.require_new(file, Silent(), restore))
             unsaved = flows.session.unsaved(wanted, self.report, self.options)
             flows.machines.data_restore.supersede_namesakes(unsaved, delete_data=delete_data)
             self._define(wanted)
@@ -488,12 +506,17 @@ class Cluster:
             flows.membership.replace.clear(session, index, host=host, instance_type=instance_type, disk=disk)
             return _status_after(flows.up.prepare(session))
 
-    def change_release(self, release: str) -> "Status":
+    def change_release(self, release: str, *, release_hosts: bool = False) -> "Status":
         """Replace all machines by machines of a newer Debian release, `trixie`.
 
         The services stop meanwhile, and are restored with the rest of Pacemaker's configuration.  Raises
-        UsageError for a cluster of existing hosts.
+        UsageError for a cluster of existing hosts; with `release_hosts`, their data are saved and they leave
+        the cluster, until you have upgraded them and call up().
         """
+        if release_hosts:
+            with self._change("cluster.roll", ending=True) as session:
+                flows.membership.release.clear(session, release, release_hosts=True)
+                return flows.status.status(session)
         with self._launch("cluster.roll") as session:
             flows.membership.release.clear(session, release)
             return _status_after(flows.up.prepare(session))

@@ -177,6 +177,8 @@ def maintenance(c: Any, name: str, state: str, node: str = "", service: str = ""
         "on": "only on this node; an index, from 0",
         "release": "replace all machines, at the same time, with new ones of this Debian release: trixie;"
         " services stop meanwhile, and files on the machines are lost",
+        "release_hosts": "with --release on your own hosts: save all data here, and stop the cluster until"
+        " you have upgraded them",
     },
 )
 def roll(
@@ -188,6 +190,7 @@ def roll(
     run: str = "",
     on: str = "",
     release: str = "",
+    release_hosts: bool = False,
 ) -> None:
     """Restart, reboot or upgrade nodes one by one.
 
@@ -200,8 +203,14 @@ def roll(
         if on or kinds:
             typed.problem("release", "replaces all machines at once: leave the other options out")
         typed.refuse(cluster.spec)
-        show.clusters.status(cluster.change_release(release))
+        status = cluster.change_release(release, release_hosts=release_hosts)
+        if release_hosts:
+            line(f"Give all hosts Debian {release}, then: fab up {name}")
+        else:
+            show.clusters.status(status)
         return
+    if release_hosts:
+        typed.problem("release_hosts", f"needs {named('release')}")
     work = typed.value(lambda: options.parse.chosen(kinds, run), instead=options.parse.Work("restart"))
     index = typed.number(on, "on") if on else None
     typed.refuse(cluster.spec)

@@ -22,6 +22,8 @@ if TYPE_CHECKING:
         "yes": "confirm the steps of --size or --file that delete something, or undo a command",
         "delete_data": "confirm that the data of what --file lacks is deleted, or that saved data is lost",
         "keep_data": "even with --yes, never create a lost database again, empty",
+        "restore": "make a new cluster from the backups that --file names",
+        "time": "the moment to restore: '2026-12-24 18:30' (default: the last one in the backups)",
     },
     iterable=flags.repeatable("up"),
 )
@@ -33,6 +35,8 @@ if TYPE_CHECKING:
         "file": "",
         "delete_data": False,
         "keep_data": False,
+        "restore": False,
+        "time": "",
     }
 )
 def up(
@@ -44,6 +48,8 @@ def up(
     file: str,
     delete_data: bool,
     keep_data: bool,
+    restore: bool,
+    time: str,
     **arguments: Any,
 ) -> None:
     """Create or repair a cluster; show its status.
@@ -52,19 +58,23 @@ def up(
     repairs only what is missing.  With --file, NAME may be left out.
     """
     if file:
-        described = _read(file, arguments)
+        typed = options.parse.Typed()
+        moment = options.parse.moment(typed, time)
+        described = _read(typed, file, arguments)
         status = cluster_named(c, name or described.spec.name).apply(
             described,
             yes=yes,
             delete_data=delete_data,
             keep_data=keep_data,
+            restore=restore,
+            time=moment,
             force=force,
             confirm=clusterfile.confirm if clusterfile.has_terminal() else None,
             added=clusterfile.show_database,
         )
         show.clusters.brought_up(status)
         return
-    of_file = {"delete_data": delete_data, "keep_data": keep_data}
+    of_file = {"delete_data": delete_data, "keep_data": keep_data, "restore": restore, "time": time}
     if given := [flag for flag, value in of_file.items() if value]:
         raise UsageError(Problem("", flag, f"{named(flag)} needs {named('file')}") for flag in given)
 
@@ -79,9 +89,8 @@ def up(
     show.clusters.brought_up(cluster.bring_up(request.wanted, request.stated, force=force, shrink=yes))
 
 
-def _read(file: str, arguments: Mapping[str, Any]) -> "ClusterFile":
+def _read(typed: "options.parse.Typed", file: str, arguments: Mapping[str, Any]) -> "ClusterFile":
     """The cluster of a file.  Raises UsageError with its problems, and with options beside it."""
-    typed = options.parse.Typed()
     for flag in flags.of_task("up"):
         if arguments[flag.parameter]:
             typed.problem(flag.parameter, f"cannot be combined with {named('file')}: set it in the file")

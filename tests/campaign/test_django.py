@@ -1,16 +1,21 @@
-"""The recipe for Django of docs/deploy.md on rented hosts, each of which loses its power in turn."""
+"""The recipe for Django of docs/deploy.md on rented hosts, which lose their power or are destroyed."""
 
+import json
 import os
 import re
+import shutil
 import sys
 from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
 
 from ..integration.lab import Cluster, call, eventually
+from ..integration.minio import Minio, minio
 from ..integration.rig import Rig, rig
+from ..integration.shop import Shop
 from ..integration.stores import FAULTS
 from ..integration.test_rented import HOSTS, documented_ports
 from ..pages import DOCS, examples
@@ -89,23 +94,47 @@ def write_source(folder: Path) -> None:
     (folder / "requirements.txt").write_text("\n".join(["--no-index", "--find-links=wheels", *REQUIREMENTS]))
 
 
-@pytest.fixture
-def talks(real_machines: None, tmp_path: Path) -> Iterator[Talks]:
+def write_repository(folder: Path, more: str = "") -> None:
     page = (DOCS / "deploy.md").read_text()
     assert all(f"`{requirement}`" in page for requirement in REQUIREMENTS)
     [recipe] = [block.text for block in examples(page) if block.heading == "Django"]
-    file = tmp_path / "cluster.yaml"
-    file.write_text(recipe.replace("size: 3", "hosts: [debian@one, debian@two, debian@three]"))
-    write_source(tmp_path / "talks")
+    text = recipe.replace("size: 3", "hosts: [debian@one, debian@two, debian@three]")
+    (folder / "cluster.yaml").write_text(f"{text}\n{more}")
+    write_source(folder / "talks")
 
+
+@contextmanager
+def deployed(laptop: Path, *options: str, s3: Minio | None = None) -> Iterator[Talks]:
+    """The repository in the folder above `laptop`, on new hosts and with a new state directory."""
     wanted = [{"name": host, "rented": True} for host in HOSTS]
-    with rig(f"rented-{os.getpid()}", tmp_path / "person", *wanted) as hosts:
+    with rig(f"rented-{os.getpid()}", laptop / "person", *wanted) as hosts:
         hosts.route(*(f"{protocol} dport {port}" for protocol, port in documented_ports()))
         hosts.know(*HOSTS)
-        home = hosts.owner(tmp_path / "home")
-        print(home.ok("up", f"--file={file}", timeout=3000).out)
+        home = hosts.owner(laptop / "home")
+        if s3:
+            s3.connect(hosts)
+            home.environment |= s3.environment
+        print(home.ok("up", f"--file={laptop.parent}/cluster.yaml", *options, timeout=3000))
         authority = home.path / "clusters/talks/secrets/proxy-authority.crt"
-        yield Talks(Cluster(home, "talks"), hosts, Browser(hosts, tmp_path, authority))
+        yield Talks(Cluster(home, "talks"), hosts, Browser(hosts, laptop, authority))
+
+
+@pytest.fixture
+def talks(real_machines: None, tmp_path: Path) -> Iterator[Talks]:
+    write_repository(tmp_path)
+    with deployed(tmp_path / "laptop") as made:
+        yield made
+
+
+def create_event(cluster: Cluster) -> None:
+    cluster.ok("service.run", "web", f"{ADMINISTRATOR} .venv/bin/python -m pretalx init --noinput")
+    cluster.ok(
+        "service.run", "web", f".venv/bin/python -m pretalx shell --unsafe-disable-scopes -c '{CREATE_EVENT}'"
+    )
+
+
+def log_in(browser: Browser) -> None:
+    assert browser.post("one", "/orga/login/", "login_email=admin@example.org", "login_password=secret")
 
 
 def upload_portrait(browser: Browser, host: str, name: str, earlier: set[str]) -> str:
@@ -128,11 +157,8 @@ def lacking(browser: Browser, host: str, uploads: dict[str, bytes]) -> list[str]
 
 def test_pretalx_keeps_its_session_rows_and_uploads_through_a_power_cut_of_each_host(talks: Talks) -> None:
     cluster, browser = talks.cluster, talks.browser
-    cluster.ok("service.run", "web", f"{ADMINISTRATOR} .venv/bin/python -m pretalx init --noinput")
-    cluster.ok(
-        "service.run", "web", f".venv/bin/python -m pretalx shell --unsafe-disable-scopes -c '{CREATE_EVENT}'"
-    )
-    assert browser.post("one", "/orga/login/", "login_email=admin@example.org", "login_password=secret")
+    create_event(cluster)
+    log_in(browser)
     name = "Speaker-0"
     path = upload_portrait(browser, "one", name, set())
     uploads = {path: browser.download("one", path)}
@@ -161,3 +187,26 @@ def test_pretalx_keeps_its_session_rows_and_uploads_through_a_power_cut_of_each_
     assert [content[8:12] for content in uploads.values()] == [b"WEBP"] * 4
     for host in HOSTS:
         assert not lacking(browser, host, uploads)
+
+
+def test_one_command_brings_pretalx_back_after_the_loss_of_everything(
+    real_machines: None, tmp_path: Path
+) -> None:
+    with minio(tmp_path / "minio") as s3:
+        write_repository(tmp_path, f"backup: {json.dumps(s3.backup)}\n")
+        with deployed(tmp_path / "lost", s3=s3) as old:
+            create_event(old.cluster)
+            log_in(old.browser)
+            path = upload_portrait(old.browser, "one", "Speaker-0", set())
+            upload = old.browser.download("one", path)
+            machines = {f"node{index}": old.hosts[host] for index, host in enumerate(HOSTS)}
+            Shop(old.cluster, tmp_path, {}, dict(machines)).back_up()
+        shutil.rmtree(tmp_path / "lost")
+        s3.require_encrypted("admin@example.org", "Speaker-0", "WEBPVP8", "PRIVATE KEY")
+
+        with deployed(tmp_path / "new", "--restore", s3=s3) as new:
+            log_in(new.browser)
+            assert "Speaker-0" in new.browser.get("two", "/days/me/")
+            assert upload[8:12] == b"WEBP"
+            assert new.browser.download("three", path) == upload
+            await_whole(new.cluster)

@@ -30,6 +30,8 @@ SERVANT = "while sleep 2; do if mv /tmp/order /tmp/taken 2>/dev/null; then sh /t
 GROUP = "/sys/fs/cgroup/system.slice/sirikata-service-limited.service"
 ESSENTIAL = "corosync pacemaker sirikata-redis-server@queue"
 ESSENTIAL += " sirikata-proxy sirikata-volumes sirikata-volumes-brick"
+# The emulator writes only a few MB each second.
+BALLAST = "fallocate -l $(($(df --output=avail -m / | tail -n 1) - 550))M /var/tmp/ballast"
 EXPORTERS = {9100: "node_memory_MemTotal_bytes", 9664: "ha_cluster_corosync_quorate 1"}
 
 
@@ -144,11 +146,13 @@ def test_a_command_that_takes_everything_is_the_one_that_fails(
     await_site(site, node)
     before = essential_processes(node)
     try:
+        if "disk" in cause:
+            node.said(BALLAST)
         done = site.run("web", command)
         assert (done.exit != 0, f"it was killed {cause}" in done.err) == (True, True), done
         await_site(site, node)
     finally:
-        node.said("rm -f /var/tmp/filler")
+        node.said("rm -f /var/tmp/filler /var/tmp/ballast")
     assert essential_processes(node) == before
 
 

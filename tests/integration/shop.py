@@ -1,62 +1,76 @@
-"""A cluster with every kind of server: a website with a secret, a database, a volume and a Redis."""
+"""The README's guestbook with every kind of state: rows, files, keys of Redis, and a secret."""
 
+import os
+import shlex
 import shutil
-from contextlib import suppress
-from http.client import HTTPException
+from copy import deepcopy
 from pathlib import Path
+from typing import Any
 
-from .lab import Home, eventually
-from .mirrored import DOMAIN
-from .stores import Stores, described
-from .web import Site, node_addresses, own_authority
+import yaml
 
-_WEB = {
-    "source": "./mirror",
-    "build": "cp app.py built.py && sleep 3",
-    "command": "/usr/bin/python3 built.py 8000 web",
-    "user": "shop",
-    "database": "db",
-    "secret": "API_KEY",
-    "ready": "http://127.0.0.1:8000/ready",
-    "min-uptime": 1,
-    "copies": "all",
-    "domain": DOMAIN,
-    "port": 8000,
-}
+from tests.pages import DOCS
+
+from .lab import Cluster, Home, eventually
+from .stores import Stores
+
+_SQL = 'psql -XAt "$DATABASE_URL" -c'
+_REDIS = 'redis-cli --no-auth-warning -u "$REDIS_URL"'
+_READ = (
+    f"{_SQL} 'select text from entries order by id'; cat media/notes; {_REDIS} lrange notes 0 -1; echo $TOKEN"
+)
 
 
-def describe_shop(home: Home, folder: Path, suite: str) -> Stores:
-    """Its cluster file and its sources, without machines."""
-    shutil.copytree(Path(__file__).with_name("mirror"), folder / "mirror")
-    operator = Home(home.path, home.environment | {"API_KEY": "first"})
-    shop = described(operator, folder, volume=True, redis=True, suite=suite)
-    shop.document["services"] |= {"db": {"postgresql": {"address": "none"}}, "web": dict(_WEB)}
-    return shop
+class Shop(Stores):
+    def write(self, word: str) -> None:
+        """Add a row, a line of a file, and an item of a list."""
+        insert = shlex.quote(f"insert into entries (text) values ('{word}')")
+        self.said(f"{_SQL} {insert} && echo {word} >>media/notes && {_REDIS} rpush notes {word}")
+
+    def read(self) -> list[str]:
+        """The rows, the lines, the items and the secret, as the application sees them."""
+        return self.said(_READ).split()
+
+    def said(self, command: str) -> str:
+        return self.cluster.ok("service.run", "web", command).out
+
+    def sql(self, statement: str) -> str:
+        """As the superuser, on the primary."""
+        [primary] = [node for node in self.nodes if self._query(node, "select pg_is_in_recovery()") == "f"]
+        return self._query(primary, statement)
+
+    def _query(self, node: str, statement: str) -> str:
+        return self.machine(node).said(
+            f"cd /; runuser -u postgres -- psql -XAt db -c {shlex.quote(statement)}"
+        )
+
+    def archive_wal(self) -> str:
+        """Do now what PostgreSQL does within a minute.  Returns the name of the segment."""
+        segment = self.sql("select pg_walfile_name(pg_switch_wal() - 1)")
+        query = f"select last_archived_wal >= '{segment}' from pg_stat_archiver"
+        eventually(lambda: self.sql(query) == "t", within=30, what=f"{segment} is archived")
+        return segment
+
+    def back_up(self) -> None:
+        """Do now what the timers do."""
+        self.cluster.ok("volume.backup", "media")
+        for node in self.nodes:
+            self.machine(node).said("systemctl start sirikata-backups.service")
+        self.archive_wal()
+
+    def clone(self, home: Home, **keys: Any) -> "Shop":
+        """The same repository for another state directory, with other keys in its file."""
+        document = deepcopy(self.document) | keys
+        return Shop(Cluster(home, document["name"]), self.folder, document)
 
 
-def sites(shop: Stores, authority: str = "") -> list[Site]:
-    """The website at each node."""
-    authority = authority or own_authority(shop.cluster)
-    return [Site(DOMAIN, address, authority) for address in node_addresses(shop.cluster)]
-
-
-def sql(shop: Stores, statement: str) -> str:
-    """The result of a statement, as the website gets it; empty if it fails."""
-    return shop.run("web", f"""sh -c 'psql "$DATABASE_URL" -XAtc "{statement}"'""").out.strip()
-
-
-def await_service(shop: Stores, authority: str = "") -> None:
-    """Wait until every node is a member, and runs all of its servers.  No command repairs anything."""
-    shop.cluster.await_online()
-    websites = sites(shop, authority)
-
-    def all_copies_answer() -> bool:
-        with suppress(OSError, HTTPException):
-            is_served = all(site.request()[0] == 200 for site in websites)
-            return is_served and shop.cluster.runs_on("web") == shop.nodes
-        return False
-
-    eventually(all_copies_answer, within=60, what="every node serves the website")
-    standbys = "select count(*) from pg_stat_replication"
-    eventually(lambda: sql(shop, standbys) == "2", within=60, what="the database has two standbys")
-    shop.await_whole()
+def shop(home: Home, folder: Path, **keys: Any) -> Shop:
+    home.ok("local.prepare", "--outbound")
+    shutil.copytree(DOCS / "examples/guestbook", folder / "guestbook")
+    document = yaml.safe_load((DOCS / "examples/cluster.yaml").read_text())
+    document |= {"name": f"shop-{os.getpid()}", "volumes": {"media": {}}, "outbound": True, **keys}
+    document["services"]["queue"] = {"redis": {}}
+    web = document["services"]["web"]
+    web |= {"volumes": ["media:./media"], "redis": "queue", "secret": "TOKEN"}
+    web["migrate"] += f" && touch media/notes && ({_READ}) >media/at-migration".replace("$", "$$")
+    return Shop(Cluster(home, document["name"]), folder, document)

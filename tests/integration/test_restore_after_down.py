@@ -9,10 +9,12 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
+import yaml
 
 from . import test_backups
 from .database import Running, url_in
 from .lab import Cluster, Home
+from .stores import Stores
 from .test_backups import numbers
 from .test_database_settings import sql
 from .writer import Writer
@@ -37,6 +39,14 @@ def restore_elsewhere(home: Home, suite: str, place: Path) -> None:
     sql(primary, "select pg_switch_wal()")
     refused = clone.cluster.fab("postgresql.backup", "db", f"--to={place}")
     assert (refused.exit, "the cluster kept-" in refused.err) == (2, True), refused
+
+    query = """psql -XAt "$DATABASE_URL" -c 'table counter'"""
+    lacking = clone.cluster.fab("service.add", "web", "/usr/bin/sleep infinity", "--database=db")
+    assert (lacking.exit, "--database=db" in lacking.err) == (2, True), lacking
+    document = yaml.safe_load(clone.cluster.ok("cluster.export").out)
+    document["services"]["web"] = {"command": "/usr/bin/sleep infinity", "database": "db"}
+    Stores(clone.cluster, home.path, document).up()
+    assert clone.cluster.ok("service.run", "web", query).out.split() == ["2"]
     clone.cluster.ok("down", "--delete-data")
     clone.cluster.ok("cluster.destroy")
     assert set(place.rglob("*")) == files

@@ -136,7 +136,7 @@ SERVICES_PAGES = (
     ),
 )
 DATABASES_PAGES = (Plan("postgresql"),)
-BACKUPS_PAGES = (Plan("backups"),)
+BACKUPS_PAGES = (Plan("backups", needs="nothing"),)
 STORAGE_PAGES = (
     Plan(
         "volumes",

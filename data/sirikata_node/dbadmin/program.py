@@ -13,7 +13,7 @@ from contextlib import ExitStack
 from dataclasses import replace
 from typing import Any
 
-from . import extensions, repository, restore, scratch, trial
+from . import dumps, extensions, repository, restore, scratch, trial
 from .repository import Repository
 from .server import Failure, Server, installed, write_file
 
@@ -30,6 +30,10 @@ _ACTIONS: dict[str, Callable[..., object]] = {
     "extensions": lambda backups: extensions.missing(replace(backups.server, patience=5)),
     "inventory": repository.inventory,
     "create": repository.create,
+    "upgrade": repository.upgrade,
+    "dump": lambda backups, **options: dumps.dump(backups.server, **options),
+    "clear-dump": lambda backups: str(dumps.clear(backups.server)),
+    "load": lambda backups, **options: dumps.load(backups.server, **options),
     "backup": repository.back_up,
     "nightly": _nightly,
     "finish": repository.finish,

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+from ..backups import places
 from ..files import read_text
 from .server import Failure, Server, make_folder, output, run
 
@@ -16,6 +17,8 @@ _SEGMENTS_IN_4_GIB = 256
 _WEEK = 7 * 86400 - 3600  # seconds; a nightly backup does not start at the same second
 # pgBackRest's exit code for a file that another primary has archived with other content.
 _DUPLICATE = 45
+# Its exit code for a file that does not exist.
+_ABSENT = 1
 # The status of a repository that pgBackRest cannot read.
 _UNREADABLE = 99
 
@@ -51,7 +54,28 @@ class Repository:
         for repository in stanza["repo"]:
             if repository["status"]["code"] == _UNREADABLE:
                 raise Failure(_error(repository["status"]["message"]))
+        # Backups from before a change of PostgreSQL's version stay until they expire, but cannot be used.
+        current = max((database["id"] for database in stanza["db"]), default=0)
+        stanza["backup"] = [backup for backup in stanza["backup"] if backup["database"]["id"] == current]
         return stanza
+
+    def successor(self) -> str:
+        """The cluster that has taken it over, if any: see backups/places.py.  Raises Failure."""
+        done = run(*self.server.client(*self.command, "--raw", "--ignore-missing", "repo-get", places.WRITER))
+        if done.returncode not in (0, _ABSENT):
+            raise Failure(_error(done.stdout + done.stderr))
+        return done.stdout.strip()
+
+    def takeover(self) -> str:
+        """A sentence if another cluster has taken it over.  Raises Failure."""
+        cluster = self.successor()
+        if cluster in ("", self.option("annotation=cluster=")):
+            return ""
+        return places.superseded(cluster, f"the backups of {self.server.id}")
+
+    def require_own(self) -> None:
+        if takeover := self.takeover():
+            raise Failure(takeover)
 
     def push(self, file: Path) -> None:
         """Archive a file of the WAL, however long the queue is."""
@@ -79,7 +103,7 @@ def inventory(repository: Repository) -> dict[str, Any]:
             if name.endswith(".history"):
                 text = repository.call("repo-get", f"{folder}/{name}")
                 histories[name] = {"time": file["time"], "text": text}
-    return {"info": info, "histories": histories, "runs": runs(listing)}
+    return {"info": info, "histories": histories, "runs": runs(listing), "successor": repository.successor()}
 
 
 def runs(listing: Mapping[str, Any]) -> list[dict[str, int]]:
@@ -108,6 +132,12 @@ def create(repository: Repository, is_new: bool = False) -> None:
     repository.call("stanza-create")
     if is_new:
         _require_same_history(repository)
+
+
+def upgrade(repository: Repository) -> None:
+    """Let the repository accept a primary that was loaded from a dump.  Raises Failure."""
+    repository.require_own()
+    repository.call("stanza-upgrade")
 
 
 def _require_same_history(repository: Repository) -> None:
@@ -148,7 +178,8 @@ def back_up(repository: Repository, full: bool = False) -> None:
     info = repository.info()
     if not info["archive"]:
         raise Failure(f"{repository.option('repo1-path=')} has no repository. Is its file system mounted?")
-    if owner(info) not in ("", repository.option("annotation=cluster=")):
+    repository.require_own()
+    if not repository.successor() and owner(info) not in ("", repository.option("annotation=cluster=")):
         raise Failure(f"the cluster {owner(info)} writes its backups to the same place. Choose another place")
     _push_histories(repository)
     kind = "full" if full else backup_type(info, time.time())
@@ -157,6 +188,7 @@ def back_up(repository: Repository, full: bool = False) -> None:
 
 def finish(repository: Repository) -> dict[str, str]:
     """Archive the WAL that the stopped server has left.  Returns its control data; none without data."""
+    repository.require_own()
     server = repository.server
     if not (server.data / "global/pg_control").exists() or Path(f"{server.data}.unfinished").exists():
         return {}

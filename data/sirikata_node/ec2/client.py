@@ -1,6 +1,5 @@
 """Calls of EC2's Query API with the credentials of the instance profile (EC2 API reference)."""
 
-import json
 import math
 import time
 from dataclasses import dataclass
@@ -120,11 +119,7 @@ class Client:
 
     @cached_property
     def _credentials(self) -> Credentials | None:
-        role = self.metadata.role()
-        if not role:
-            return None
-        document = json.loads(self.metadata.get(f"iam/security-credentials/{role}"))
-        return Credentials(document["AccessKeyId"], document["SecretAccessKey"], document["Token"])
+        return self.metadata.credentials()
 
     @cached_property
     def _region(self) -> str:

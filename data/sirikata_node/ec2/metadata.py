@@ -1,5 +1,8 @@
 """The instance metadata service, version 2 (EC2 User Guide, "Use the Instance Metadata Service")."""
 
+import json
+
+from .signature import Credentials
 from .transport import Response, send
 
 URL = "http://169.254.169.254"
@@ -30,6 +33,14 @@ class Metadata:
     def role(self) -> str:
         """The role of the instance profile; empty if there is none.  Raises OSError."""
         return self.get("iam/security-credentials/").partition("\n")[0]
+
+    def credentials(self) -> Credentials | None:
+        """The access key of the instance profile, if there is one.  Raises OSError, ValueError, KeyError."""
+        role = self.role()
+        if not role:
+            return None
+        document = json.loads(self.get(f"iam/security-credentials/{role}"))
+        return Credentials(document["AccessKeyId"], document["SecretAccessKey"], document["Token"])
 
     def _read(self, path: str) -> Response:
         return send("GET", f"{self._url}/latest/meta-data/{path}", {_TOKEN_HEADER: self._token}, _TIMEOUT)

@@ -32,7 +32,7 @@ _OF_A_NODE = (
     "split-brain",
 )
 _OF_THE_CLUSTER = (
-    *("master", "certificate", "replica", "volume-backup"),
+    *("master", "certificate", "replica", "volume-backup", "hourly-backup"),
     *("redis", "redis-failover", "memory", "persistence"),
 )
 _CRITICAL = ("split-brain", "redis")
@@ -59,6 +59,7 @@ _RESOLUTIONS = {
     "split-brain": "the replica of volumes on {0} has no split brain any more",
     "replica": "the replica of {0} on {1} is no longer missed",
     "volume-backup": "the volume {0} has a recent backup again",
+    "hourly-backup": "the hourly backup works again",
     "redis": "{0} has a primary again",
     "redis-failover": "{0} has had no failover for five minutes",
     "memory": "{0} has free memory again",

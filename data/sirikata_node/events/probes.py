@@ -14,7 +14,9 @@ from dataclasses import asdict, replace
 from typing import Any
 
 from .. import corosync
+from ..backups import settings as backups
 from ..commands import one_line, run
+from ..dbadmin.repository import Repository
 from ..dbadmin.server import Failure, Server, installed
 from ..files import read_text
 from ..guard import kills, units
@@ -113,6 +115,9 @@ class Probes:
                 server = installed(database, int(values["version"]), int(values["port"]))
                 dangers += self._of_database(replace(server, patience=_TIMEOUT), node)
         dangers += proxy.dangers(node) + self._jobs.dangers(node) + storage.dangers()
+        dangers += [
+            Danger("hourly-backup", subject, node, text) for subject, text in backups.problems().items()
+        ]
         dangers += kill_dangers(node, kills.recent())
         return disk_dangers(node, filesystems.usages()) + puppet.dangers(node) + dangers
 
@@ -141,7 +146,7 @@ class Probes:
         configuration = server.etc / "pgbackrest.conf"
         if not configuration.exists():
             return dangers
-        if problem := self._backup_problem(database, str(configuration)):
+        if problem := self._backup_problem(Repository(server, configuration)):
             dangers.append(Danger("backup", database, node, problem))
         if state:
             checks = self._slow_checks[database]
@@ -149,7 +154,8 @@ class Probes:
             dangers += checks.gap_dangers(server, node, state["last_archived"], is_behind=is_behind)
         return dangers
 
-    def _backup_problem(self, database: str, configuration: str) -> str:
+    def _backup_problem(self, repository: Repository) -> str:
+        database = repository.server.id
         due, problem = self._backups.get(database, (0, ""))
         if _is_backing_up(database):
             # A first backup may take hours; an overdue one stays overdue until this one has succeeded.
@@ -158,9 +164,11 @@ class Probes:
             return problem
         if time.monotonic() < due:
             return problem
-        command = ("pgbackrest", f"--config={configuration}", f"--stanza={database}", "info", "--output=json")
-        result = run(*_AS_POSTGRES, *command, timeout=_TIMEOUT, cwd="/")
+        result = run(*_AS_POSTGRES, *repository.command, "info", "--output=json", timeout=_TIMEOUT, cwd="/")
         problem = backup_problem(database, result.out, time.time())
+        if result.ok:
+            with suppress(Failure):
+                problem = repository.takeover() or problem
         self._backups[database] = (
             time.monotonic() + (_BACKUP_RETRY if problem else _BACKUP_INTERVAL),
             problem,
@@ -170,7 +178,7 @@ class Probes:
 
 def _databases() -> list[str]:
     try:
-        return sorted(name for name in os.listdir(_DATABASES) if name.isalnum())
+        return sorted(name for name in os.listdir(_DATABASES) if "." not in name)
     except FileNotFoundError:
         return []
 

@@ -8,8 +8,10 @@ from typing import Any
 
 from .. import actions, files
 from ..actions import Failure, must, remove_folder
+from ..backups import restic
+from ..backups.settings import Repository
 from ..commands import run
-from . import aof, client, member, record
+from . import aof, backups, client, member, record
 from .member import ETC, ROOT, USER, Member
 from .record import Record
 
@@ -55,6 +57,11 @@ def clear_incoming(redis_id: str) -> str:
     return folder
 
 
+def fetch(redis_id: str, repository: Repository, snapshot: str) -> None:
+    """Make a backup the incoming snapshot."""
+    restic.restore(repository, snapshot, clear_incoming(redis_id))
+
+
 def seed(redis_id: str, *, is_empty: bool) -> None:
     """Give the server, which does not run, its first data: none, or the incoming snapshot."""
     own = Member.load(redis_id)
@@ -78,13 +85,14 @@ def seed(redis_id: str, *, is_empty: bool) -> None:
 def snapshot(redis_id: str) -> str:
     """Save the server's data as files/dump.rdb of the folder that is returned."""
     own = Member.load(redis_id)
-    try:
-        client.server(own, own.host, _SNAPSHOT_TIMEOUT).call("SAVE")
-    except client.Unavailable as error:
-        raise Failure(f"{redis_id} cannot save its data: {error}") from error
-    folder = clear_incoming(redis_id)
-    os.mkdir(f"{folder}/files")
-    os.rename(f"{own.home}/dump.rdb", f"{folder}/files/dump.rdb")
+    with backups.snapshot_lock(redis_id):
+        try:
+            client.server(own, own.host, _SNAPSHOT_TIMEOUT).call("SAVE")
+        except client.Unavailable as error:
+            raise Failure(f"{redis_id} cannot save its data: {error}") from error
+        folder = clear_incoming(redis_id)
+        os.mkdir(f"{folder}/files")
+        os.rename(f"{own.home}/dump.rdb", f"{folder}/files/dump.rdb")
     return folder
 
 
@@ -114,7 +122,7 @@ def expect_switch(redis_id: str, former: str) -> None:
 def delete(redis_id: str) -> None:
     """Stop everything, and delete the data.  The package stays."""
     run("systemctl", "disable", "--quiet", "--now", "--", *member.units(redis_id))
-    for folder in (f"{ROOT}/{redis_id}", f"{ROOT}/{redis_id}.transfer", f"{ETC}/{redis_id}"):
+    for folder in (f"{ROOT}/{redis_id}", *glob.glob(f"{ROOT}/{redis_id}.*"), f"{ETC}/{redis_id}"):
         remove_folder(folder)
     if not member.ids():
         for path in glob.glob("/etc/systemd/system/sirikata-redis-*@.service"):
@@ -125,7 +133,7 @@ def delete(redis_id: str) -> None:
 
 def main(arguments: list[str]) -> int:
     os.umask(0o022)
-    data = (clear_incoming, seed, snapshot, delete)
+    data = (clear_incoming, seed, snapshot, delete, fetch, backups.back_up)
     return actions.dispatch(
         (refusal, configure, name_primary, start, stop, restart, reload_monitor, expect_switch, *data),
         arguments,

@@ -9,9 +9,10 @@ from typing import Any
 
 from .. import actions, files
 from ..actions import Failure, must, remove_folder
+from ..backups import restic
+from ..backups.settings import Repository
 from ..commands import run
-from . import backups, brick, compare, contents, layout, mount, restic, verdict
-from .settings import Repository
+from . import backups, brick, compare, contents, layout, mount, verdict
 
 # GF_CLIENT_PID_ADD_REPLICA_MOUNT: by it glusterd announces an empty replica.  It needs no quorum.
 _ANNOUNCER = -12
@@ -104,7 +105,7 @@ def uninstall() -> None:
 
 def open_repository(repository: Repository, *, may_create: bool = False) -> str:
     """The id of a repository; empty if there is none."""
-    if may_create and not restic.identity(repository):
+    if may_create:
         restic.create(repository)
     return restic.identity(repository)
 

@@ -8,10 +8,12 @@ from typing import TypedDict
 
 from .. import files, locks
 from ..actions import Failure
-from . import brick, compare, layout, mount, restic, settings, sizes
-from .settings import Repository
+from ..backups import restic
+from ..backups.settings import Repository
+from . import brick, compare, layout, mount, settings, sizes
 
 _HOUR = 2  # of the night, as for databases
+_RETENTION = ("--keep-within=7d", "--keep-weekly=5")
 
 
 class Record(TypedDict):
@@ -47,8 +49,9 @@ def back_up(volume: str, repository: Repository, *, tag: str = "", only_if_due: 
             return
         try:
             compare.call("--volume", volume)
-            restic.back_up(repository, volume, tag)
-        except Failure as error:
+            restic.back_up(repository, layout.home(volume), tag)
+            restic.maintain(repository, *_RETENTION)
+        except (Failure, OSError) as error:
             known["error"] = str(error)
             raise
         else:

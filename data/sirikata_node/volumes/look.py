@@ -13,10 +13,11 @@ import time
 from dataclasses import asdict, replace
 
 from .. import actions, files
+from ..backups.settings import Repository
 from ..commands import run
 from . import backups, brick, contents, disk, health, layout, mount, settings, sizes, verdict
 from .health import State, VolumeState
-from .settings import Repository, Settings
+from .settings import Settings
 
 # The most files that are tested for a split brain.  Those stay in the index when all others are healed.
 _SAMPLE = 20

@@ -4,15 +4,8 @@ import json
 from typing import TypedDict
 
 from .. import files
+from ..backups.settings import Repository
 from . import layout
-
-
-class Repository(TypedDict):
-    """The backups of a volume.  `variables` are those of restic; `cluster` is the only one that may write."""
-
-    place: str
-    cluster: str
-    variables: dict[str, str]
 
 
 class Settings(TypedDict):

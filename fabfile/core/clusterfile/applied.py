@@ -19,7 +19,7 @@ from .keys import word
 Values = dict[str, dict[str, str]]
 
 # Paths of an operator's computer, and what follows from other values.
-_IGNORED = ("id", "source", "secrets_version", "peers", "version")
+_IGNORED = ("id", "source", "secrets_version", "peers", "version", "restored")
 
 
 def values(spec: ClusterSpec, secrets: Mapping[str, str]) -> Values:

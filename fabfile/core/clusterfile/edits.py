@@ -51,7 +51,7 @@ def edits(existing: ClusterSpec, file: ClusterFile, *, is_new: bool = False) -> 
 
     `is_new`: the cluster has never had a machine.
     """
-    wanted = file.spec
+    wanted = replace(file.spec, databases=storage.with_used_databases(existing, file.spec))
     if wanted.provider != existing.provider:
         raise file.error([fixed_problem(CLUSTER_OPTIONS["provider"], existing, wanted.provider)])
 
@@ -76,7 +76,7 @@ def edits(existing: ClusterSpec, file: ClusterFile, *, is_new: bool = False) -> 
     for index in leaving:
         problems += [replace(problem, field="size") for problem in removal_problems(final, index)]
         final = without(final, index)
-    final = replace(final, services=wanted.services, software=wanted.software)
+    final = replace(final, services=wanted.services, software=wanted.software, backup=wanted.backup)
     problems += _final_problems(existing, final)
     if problems:
         raise file.error(dict.fromkeys(problems))
@@ -167,7 +167,7 @@ def _types(
 def completed(existing: ClusterSpec, entry: Database) -> Database:
     """A database of the file, with what the cluster has chosen for it."""
     known = existing.database(entry.id)
-    entry = _with_default_database(known, entry)
+    entry = _with_default_database(known, replace(entry, backup=existing.writable(entry.backup)))
     if known is None:
         return database_options.with_default_address(existing, entry)
     merged = database_options.merged(known, entry, unset(known, entry))
@@ -221,9 +221,7 @@ def _final_problems(existing: ClusterSpec, final: ClusterSpec) -> list[Problem]:
             text = f"a database needs {LEAST_NODES} nodes, but the file has {final.size}"
             problems.append(Problem(database.id, "", text))
         problems += _fencing_problems(existing, final, database)
-        problems += account.backup_problems(existing, database)
-    for volume in final.volumes:
-        problems += account.volume_backup_problems(existing, volume)
+    problems += account.file_problems(existing, final)
 
     for service in final.services:
         known = existing.service(service.id)

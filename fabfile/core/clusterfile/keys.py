@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from dataclasses import fields
 from typing import Final
 
-from ..spec import database, redis, volume
+from ..spec import backup, database, redis, volume
 from ..spec.alerts import Alert
 from ..spec.cluster import CLUSTER_OPTIONS
 from ..spec.options import Option
@@ -25,6 +25,7 @@ EC2_OPTIONS: Final[Mapping[str, Option]] = _options("ec2")
 DATABASE_OPTIONS: Final[Mapping[str, Option]] = {
     option.word or word(option.name): option for option in database.DATABASE_OPTIONS
 }
+BACKUP_OPTIONS: Final[Mapping[str, Option]] = {option.name: option for option in backup.BACKUP_OPTIONS}
 VOLUME_OPTIONS: Final[Mapping[str, Option]] = {option.name: option for option in volume.VOLUME_OPTIONS}
 REDIS_OPTIONS: Final[Mapping[str, Option]] = {option.name: option for option in redis.REDIS_OPTIONS}
 # The key that makes an entry of `services` a Redis.  In a service, it names one.
@@ -45,6 +46,7 @@ SECTIONS: Final[Mapping[str, str]] = {
     "files": "files and folders that the nodes keep",
     "volumes": "the folders that services share, with a replica on three nodes, by name",
     "services": "the services, databases and Redis servers, by id",
+    "backup": "where all databases, volumes, Redis, secrets and certificates are backed up",
     "alerts": "the receivers of alerts, by id",
     "heartbeat": "the name of the secret with a URL that the cluster requests each minute",
 }

@@ -8,7 +8,7 @@ from ..files.yaml import Path, line_of, load
 from ..postgresql import settings
 from ..postgresql.file import DATABASE
 from ..services.capacity import wish_problems
-from ..spec import family
+from ..spec import backup, family
 from ..spec import service as services
 from ..spec.capabilities import holders
 from ..spec.cluster import MAX_INDEX, ClusterSpec, storage_problems, validate
@@ -18,7 +18,7 @@ from ..spec.service import Service
 from ..spec.service_options import WORDS
 from ..spec.software import Software
 from ..spec.volume import owner_problems
-from . import keys, variables
+from . import keys, storage, variables
 from .sections import Reader
 from .services_file import as_cluster_file
 from .surroundings import Surroundings
@@ -30,7 +30,7 @@ _PATHS: Mapping[str, Path] = {
     "host": ("hosts",),
 }
 _DATABASE_WORDS = {option.flag or option.name: key for key, option in keys.DATABASE_OPTIONS.items()}
-_FLAGS = ("yes", "force", "delete_data")
+_FLAGS = ("yes", "force", "delete_data", "restore", "time")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -118,7 +118,10 @@ def read(path: str, text: str, surroundings: Surroundings) -> ClusterFile:
         databases=tuple(sorted(entries.databases, key=lambda database: database.id)),
         volumes=reader.volumes(),
         redis=tuple(sorted(entries.redis, key=lambda redis: redis.id)),
+        backup=reader.backup(),
     )
+    if not backup.problems(spec.backup):
+        spec = storage.with_place(spec, "", spec.backup.to)
     file = ClusterFile(
         path=path,
         spec=spec,

@@ -45,6 +45,7 @@ def schema() -> Schema:
         "volumes": {"type": ["object", "null"], "additionalProperties": _options(keys.VOLUME_OPTIONS)},
         "services": {"type": ["object", "null"], "additionalProperties": _service()},
         "alerts": {"type": "object", "additionalProperties": _object(alert | {"format": _choice(FORMATS)})},
+        "backup": _options(keys.BACKUP_OPTIONS) | {"type": ["object", "string", "null"]},
         "heartbeat": _TEXT,
     }
     properties = {key: _option(option) for key, option in keys.OPTIONS.items()}

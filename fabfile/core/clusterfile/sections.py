@@ -8,6 +8,7 @@ from ..adhoc import file as hosts_file
 from ..errors import Problem, UsageError, named, shown
 from ..files.yaml import Document, Path
 from ..spec.alerts import Alert
+from ..spec.backup import Backup
 from ..spec.cluster import CLUSTER_OPTIONS, MAX_INDEX, PROVIDERS, ClusterSpec
 from ..spec.ec2 import KEEP_QUORUM
 from ..spec.host import Host
@@ -205,6 +206,12 @@ class Reader:
                 given[key] = read_value((*path, key), item)
             alerts.append(Alert(id=alert_id, **given))
         return tuple(sorted(alerts, key=lambda alert: alert.id))
+
+    def backup(self) -> Backup:
+        value = self.top.get("backup")
+        section = {"to": value} if isinstance(value, str) else value
+        backup = Backup(**self.values.options(("backup",), section, keys.BACKUP_OPTIONS, "to: /mnt/backups"))
+        return replace(backup, to=backup.to.rstrip("/") or backup.to)
 
     def volumes(self) -> tuple[Volume, ...]:
         volumes = []

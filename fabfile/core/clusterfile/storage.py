@@ -5,7 +5,9 @@ from dataclasses import replace
 from itertools import count
 
 from ..spec.cluster import ClusterSpec
+from ..spec.database import Database
 from ..spec.redis import Redis
+from ..spec.service import database_of
 from ..spec.volume import Volume
 
 
@@ -33,3 +35,21 @@ def with_new(spec: ClusterSpec, volumes: Sequence[Volume], servers: Sequence[Red
     new_volumes = [Volume(name=volume.name) for volume in volumes if not spec.volume(volume.name)]
     new_servers = [replace(redis, settings=()) for redis in servers if not spec.redis_server(redis.id)]
     return replace(spec, volumes=(*spec.volumes, *new_volumes), redis=(*spec.redis, *new_servers))
+
+
+def with_place(spec: ClusterSpec, old: str, new: str) -> ClusterSpec:
+    """The specification in which the databases and volumes with one place of backups have another."""
+    databases = [replace(entry, backup=new) if entry.backup == old else entry for entry in spec.databases]
+    volumes = [replace(entry, backup=new) if entry.backup == old else entry for entry in spec.volumes]
+    return replace(spec, databases=tuple(databases), volumes=tuple(volumes))
+
+
+def with_used_databases(existing: ClusterSpec, wanted: ClusterSpec) -> tuple[Database, ...]:
+    """The databases of a file.  A restored server gets its default database once a service uses it."""
+    used = {database_of(service) for service in wanted.services}
+    databases = []
+    for entry in wanted.databases:
+        if entry.id in used and entry.id in existing.database_ids and not entry.databases:
+            entry = replace(entry, databases=(entry.default_database,))
+        databases.append(entry)
+    return tuple(databases)

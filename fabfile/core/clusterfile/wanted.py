@@ -3,9 +3,11 @@
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from ..backups.places import Access
 from ..errors import Problem, UsageError
 from ..preview import Step
 from ..services.plan import Goal
+from ..spec.backup import RestoreRequest
 from ..spec.cluster import ClusterSpec
 from ..spec.database import Database
 from ..spec.redis import Redis
@@ -25,6 +27,9 @@ class Wanted:
     leaving         the indexes of the nodes to remove, in that order
     databases       as the file has them; the cluster adds what it has chosen, such as addresses
     volumes, redis  as the cluster will have them; `settings` already has the new ones
+    final           the whole specification that a file leads to
+    access          for each place of its backups
+    restore         None unless the cluster is to be made from those backups
     undone          a step for each subject whose change by a command the file takes back
     error           gives problems of these parts the lines of their file
     """
@@ -38,5 +43,8 @@ class Wanted:
     volumes: Sequence[Volume] | None = None
     redis: Sequence[Redis] | None = None
     services: Goal | None = None
+    final: ClusterSpec | None = None
+    access: Mapping[str, Access] = field(default_factory=dict)
+    restore: RestoreRequest | None = None
     undone: Sequence[Step] = ()
     error: Callable[[Iterable[Problem]], UsageError] | None = None

@@ -16,7 +16,7 @@ from ..spec.options import Option
 from ..spec.service_checks import is_url
 from ..spec.software import KeptFile
 from ..spec.types import DEFAULT
-from . import keys
+from . import keys, storage
 from .variables import escape
 
 # Returns a path as the file has it.
@@ -33,6 +33,8 @@ def write(spec: ClusterSpec, relative: Relative = str, comments: Sequence[str] =
     if spec.ec2.pem:
         spec = replace(spec, ec2=replace(spec.ec2, pem=relative(spec.ec2.pem)))
 
+    spec = storage.with_place(spec, spec.backup.to, "")
+
     general = {"name": spec.name, "provider": spec.provider, **_options(spec, keys.OPTIONS.values())}
     sections = {
         "ec2": _options(spec, keys.EC2_OPTIONS.values()),
@@ -44,6 +46,7 @@ def write(spec: ClusterSpec, relative: Relative = str, comments: Sequence[str] =
         "files": [_file(kept, relative) for kept in spec.software.files],
         "volumes": {volume.name: _stated(volume, keys.VOLUME_OPTIONS) for volume in spec.volumes},
         "services": _services(spec, relative),
+        "backup": _stated(spec.backup, keys.BACKUP_OPTIONS),
         "alerts": {alert.id: _set_fields(alert, without="id") for alert in spec.alerts},
         "heartbeat": spec.heartbeat,
     }

@@ -3,16 +3,14 @@
 from collections.abc import Iterable
 from dataclasses import replace
 
+from ..backups.places import in_use
 from ..errors import Problem, named
 from ..spec.cluster import ClusterSpec
 from ..spec.database import Database
 from ..spec.proxy import NONE
-from ..spec.volume import Volume
 
 # The region of a repository without one.
 DEFAULT_REGION = "us-east-1"
-
-BackedUp = Database | Volume
 
 
 def own_name(spec: ClusterSpec) -> str:
@@ -23,7 +21,7 @@ def own_name(spec: ClusterSpec) -> str:
 def needs_profile(spec: ClusterSpec) -> bool:
     """Whether its nodes call AWS: to move an address, or for backups."""
     has_address = any(service.address for service in spec.services) or spec.proxy_address not in ("", NONE)
-    return has_address or any(database.ip for database in spec.databases) or bool(buckets(backed_up(spec)))
+    return has_address or any(database.ip for database in spec.databases) or bool(buckets(in_use(spec)))
 
 
 def with_profile(spec: ClusterSpec, final: ClusterSpec, *, to_fence: bool) -> ClusterSpec:
@@ -37,16 +35,11 @@ def with_profile(spec: ClusterSpec, final: ClusterSpec, *, to_fence: bool) -> Cl
     return replace(spec, ec2=replace(spec.ec2, instance_profile=own_name(spec)))
 
 
-def backed_up(spec: ClusterSpec) -> list[BackedUp]:
-    """All that may have backups."""
-    return [*spec.databases, *spec.volumes]
-
-
-def buckets(owners: Iterable[BackedUp]) -> list[str]:
+def buckets(of_backups: Iterable[str]) -> list[str]:
     """The places of backups in Amazon's S3, each as BUCKET or BUCKET/FOLDER."""
     places = set()
-    for owner in owners:
-        place, _, query = owner.backup.partition("?")
+    for text in of_backups:
+        place, _, query = text.partition("?")
         if place.startswith("s3://") and "endpoint=" not in query:
             places.add(place.removeprefix("s3://"))
     return sorted(places)
@@ -66,22 +59,30 @@ def bucket_statements(places: Iterable[str], partition: str) -> list[dict[str, o
 
 def backup_problems(spec: ClusterSpec, database: Database) -> list[Problem]:
     """Why the nodes could not use a new place for the backups of a database."""
-    text = _place_problem(spec, spec.database(database.id), database)
+    text = _place_problem(spec, database.backup)
     return [Problem(database.id, "to", f"{named('to')}: {text}")] if text else []
 
 
-def volume_backup_problems(spec: ClusterSpec, volume: Volume) -> list[Problem]:
-    """The same for a volume."""
-    text = _place_problem(spec, spec.volume(volume.name), volume)
-    return [Problem(volume.subject, "backup", f"{named('backup')}: {text}")] if text else []
+def file_problems(existing: ClusterSpec, final: ClusterSpec) -> list[Problem]:
+    """The same for all places of a cluster file."""
+    problems = []
+    if text := _place_problem(existing, final.backup.to):
+        problems.append(Problem("", "backup/to", f"backup: {text}"))
+    for database in final.databases:
+        if database.backup != final.backup.to:
+            problems += backup_problems(existing, database)
+    for volume in final.volumes:
+        text = _place_problem(existing, volume.backup)
+        if text and volume.backup != final.backup.to:
+            problems.append(Problem(volume.subject, "backup", f"{named('backup')}: {text}"))
+    return problems
 
 
-def _place_problem(spec: ClusterSpec, known: BackedUp | None, wanted: BackedUp) -> str:
-    is_new = wanted.backup != (known.backup if known else "")
-    if spec.provider != "ec2" or not (is_new and wanted.backup.startswith("s3://")):
+def _place_problem(spec: ClusterSpec, place: str) -> str:
+    if spec.provider != "ec2" or place in in_use(spec) or not place.startswith("s3://"):
         return ""
-    if not buckets([wanted]):
+    if not buckets([place]):
         return "nodes on EC2 log in with their role, which only AWS knows: use a bucket of AWS"
-    if "region=" not in wanted.backup and spec.ec2.region != DEFAULT_REGION:
-        return f"name the region of the bucket, as in {wanted.backup}?region={spec.ec2.region}"
+    if "region=" not in place and spec.ec2.region != DEFAULT_REGION:
+        return f"name the region of the bucket, as in {place}?region={spec.ec2.region}"
     return ""

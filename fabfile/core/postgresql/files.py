@@ -75,13 +75,14 @@ def verifier(password: str, salt: bytes) -> str:
 def statements(database: Database, verifiers: Mapping[str, str]) -> str:
     """The SQL for psql, which runs all of `\\gexec`.  `verifiers`: those of the passwords, by role."""
     lines = []
+    # A password that was changed by hand stays, but the password of another cluster does not.
+    condition = "" if database.restored else " and rolpassword is null"
     for role in (REPLICATOR, *database.logins):
         found = f"select from pg_roles where rolname = '{role}'"
         lines += [
             _unless(found, f'create role "{role}" login'),
-            # A password that was changed by hand stays.
             f"select $$alter role \"{role}\" password '{verifiers[role]}'$$ from pg_authid"
-            f" where rolname = '{role}' and rolpassword is null\\gexec",
+            f" where rolname = '{role}'{condition}\\gexec",
         ]
         if role == REPLICATOR:
             # By it copies are made, followed and rewound.  A restored one may have another password.

@@ -37,7 +37,9 @@ def merged(known: Database, given: Database, unset: Collection[str] = ()) -> Dat
         elif option.is_list:
             new = tuple(dict.fromkeys((*old, *new)))
         values[option.name] = new
-    return replace(known, **values)
+    # Only a restored database can be without databases, also in a specification without that field.
+    is_restored = known.restored or bool(given.logins and not known.databases)
+    return replace(known, restored=is_restored, **values)
 
 
 def _without(database: Database, unset: Collection[str]) -> Database:

@@ -8,6 +8,7 @@ from dataclasses import dataclass
 from datetime import UTC, datetime
 from typing import Any
 
+from ..backups.places import Access
 from ..errors import ClusterError
 from ..look import Question
 from ..result import Result
@@ -76,27 +77,22 @@ class BackupCheck:
     size: int
 
 
-def files(
-    database: Database, key: tuple[str, str] | None, owner: str, wal: int = MOST_WAL
-) -> dict[str, tuple[str, int]]:
+def files(database: Database, access: Access, owner: str, wal: int = MOST_WAL) -> dict[str, tuple[str, int]]:
     """The text and mode of each file that a node needs for backups, by its path."""
     if not database.backup:
         return {}
     folder = f"/etc/postgresql/{database.version}/{database.id}"
     unit = "/etc/systemd/system/sirikata-postgresql-backup@"
     return {
-        f"{folder}/pgbackrest.conf": (configuration(database, key, owner, wal), 0o600),
+        f"{folder}/pgbackrest.conf": (configuration(database, access, owner, wal), 0o600),
         ARCHIVER: (program("postgresql/archive"), 0o755),
         f"{unit}.service": (text("postgresql/backup.service"), 0o644),
         f"{unit}.timer": (text("postgresql/backup.timer"), 0o644),
     }
 
 
-def configuration(database: Database, key: tuple[str, str] | None, owner: str, wal: int = MOST_WAL) -> str:
-    """pgBackRest's configuration.
-
-    `key`: the access key of S3 and its secret; None: that of the instance.  `owner`: the cluster's id.
-    """
+def configuration(database: Database, access: Access, owner: str, wal: int = MOST_WAL) -> str:
+    """pgBackRest's configuration.  `owner`: the cluster's id."""
     place, _, query = database.backup.partition("?")
     options = dict(each.split("=", 1) for each in query.split("&") if each)
     bucket, slash, folder = place.removeprefix("s3://").partition("/")
@@ -109,7 +105,9 @@ def configuration(database: Database, key: tuple[str, str] | None, owner: str, w
         bucket=bucket,
         region=options.get("region", "us-east-1"),
         endpoint=options.get("endpoint", ""),
-        key=key,
+        key=access.key,
+        passphrase=access.passphrase,
+        ca_file=access.ca_file,
         owner=owner,
         locale=database.locale,
         wal=wal,

@@ -65,10 +65,12 @@ def database_problems(service: Service, servers: Sequence[Database]) -> list[Pro
     """The problem of a service whose server lacks the database that it names."""
     for server in servers:
         name = database_name(service, server)
-        if server.id == database_of(service) and name not in (server.databases or (server.default_database,)):
+        # A restored server has a version, and no password is known for the databases of its backup.
+        known = server.databases if server.databases or server.version else (server.default_database,)
+        if server.id == database_of(service) and name not in known:
             text = (
                 f"{named('database')} names {name!r}, which {server.id} does not have (known:"
-                f" {', '.join(server.databases)}). To add it: fab postgresql.add NAME {server.id}"
+                f" {', '.join(server.databases) or 'none'}). To add it: fab postgresql.add NAME {server.id}"
                 f" --database={name}"
             )
             return [Problem(service.id, "database", text)]

@@ -15,6 +15,8 @@ from . import link as links
 from . import quorum_device as devices
 from .alerts import Alert
 from .alerts import problems as alert_problems
+from .backup import Backup, Restore
+from .backup import problems as backup_problems
 from .database import Database
 from .ec2 import EC2_OPTIONS, Ec2Options, ec2_problems
 from .host import AdhocOptions, Host, adhoc_problems
@@ -73,6 +75,7 @@ class Specification:
     databases  its PostgreSQL servers
     volumes    the folders that its services share
     redis      its Redis servers
+    backup     where and how all its data and secrets are backed up
     software   the packages, users, files and Puppet code of its nodes
     operators  whose keys its machines accept
     alerts     the receivers of its alerts
@@ -254,6 +257,7 @@ class Specification:
     databases: tuple[Database, ...] = ()
     volumes: tuple[Volume, ...] = ()
     redis: tuple[Redis, ...] = ()
+    backup: Backup = field(default_factory=Backup)
     software: Software = field(default_factory=Software)
     operators: tuple[Operator, ...] = ()
     alerts: tuple[Alert, ...] = ()
@@ -278,6 +282,7 @@ class DurableState:
     revoked  the public keys of former operators, which no machine may accept
     proxy_ip  the address that the proxy has; empty if it has none
     replica_indexes  the nodes that have the replicas of volumes and Redis, unless those are the first ones
+    restore  how it was made from backups; None if it was not
     """
 
     uid: str
@@ -288,6 +293,7 @@ class DurableState:
     revoked: tuple[str, ...] = ()
     proxy_ip: str = ""
     replica_indexes: tuple[int, ...] = ()
+    restore: Restore | None = None
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -360,6 +366,14 @@ class ClusterSpec(DurableState, Specification):
     @property
     def holder_names(self) -> list[str]:
         return [node_name(index) for index in self.holders]
+
+    def writable(self, place: str) -> str:
+        """That place of backups; empty if this cluster only reads it."""
+        return "" if self.restore and place in self.restore.read_only else place
+
+    def source(self, repository: str) -> str:
+        """The place from which `up --restore` has yet to restore the repository of that name, if any."""
+        return dict(self.restore.sources).get(repository, "") if self.restore else ""
 
     def volume(self, name: str) -> Volume | None:
         """The volume of that name, or None."""
@@ -440,6 +454,7 @@ def validate(spec: ClusterSpec) -> list[Problem]:
     problems += set_problems(spec.services, spec.indexes, databases=spec.database_ids)
     problems += database.problems(spec.databases, {service.id for service in spec.services})
     problems += storage_problems(spec)
+    problems += backup_problems(spec.backup)
     problems += software_problems(spec.software)
     problems += operator_problems(spec.operators)
     problems += alert_problems(spec.alerts, spec.heartbeat)

@@ -56,8 +56,9 @@ _NAMES: Final[dict[str, Any]] = {
 class Database:
     """A PostgreSQL server with a copy on every node.
 
-    id       its name in the cluster
-    version  the major version of PostgreSQL, on which its files depend
+    id        its name in the cluster
+    version   the major version of PostgreSQL, on which its files depend
+    restored  whether it comes from the backups of another cluster, whose passwords its declared roles lose
 
     The other fields are options.  The flags of `postgresql.add`, the keys of files and their schema follow
     from these declarations.  `settings` and `files` are pairs of a name and a text.
@@ -71,6 +72,7 @@ class Database:
         unset="auto; on your own hosts or with fencing off, none",
     )
     version: int = 0
+    restored: bool = False
     port: int = option(
         PORT,
         "the port on every node",

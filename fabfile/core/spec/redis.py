@@ -72,6 +72,11 @@ class Redis:
         return FIRST_SENTINEL_PORT + self.number
 
     @property
+    def repository(self) -> str:
+        """The folder of its backups at their place."""
+        return f"redis.{self.id}"
+
+    @property
     def socket(self) -> str:
         """Where the proxy reaches the server of its node."""
         return f"/run/sirikata-redis-{self.id}/redis.sock"

@@ -18,8 +18,12 @@ def hosts(spec: ClusterSpec) -> dict[str, str]:
 
 def packages(spec: ClusterSpec) -> list[str]:
     """The Debian packages that every node needs."""
-    of_volumes = ["glusterfs-client", "restic"] if spec.volumes else []
-    return [*of_volumes, "redis-server"] if spec.redis else of_volumes
+    needed = {
+        "glusterfs-client": spec.volumes,
+        "restic": spec.volumes or spec.backup.to,
+        "redis-server": spec.redis,
+    }
+    return [package for package, reason in needed.items() if reason]
 
 
 def ports(spec: ClusterSpec) -> list[int]:

@@ -32,6 +32,11 @@ class Volume:
         """Its name in steps and problems, since a service may have the same one."""
         return f"volume {self.name}"
 
+    @property
+    def repository(self) -> str:
+        """The folder of its backups at their place."""
+        return f"volume.{self.name}"
+
 
 VOLUME_OPTIONS: Final = tuple(declared(Volume))
 

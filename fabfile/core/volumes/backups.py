@@ -3,21 +3,10 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import UTC, datetime
-from typing import Any, Final, TypedDict
+from typing import Any, Final
 
 # The tag of the backup that a restore makes of the files that it replaces.
 BEFORE_RESTORE: Final = "before-restore"
-# restic always encrypts.  With a known password, as with a database's backups, the repository alone is
-# enough for a restore.
-_PASSWORD = "sirikata-cluster"
-
-
-class Repository(TypedDict):
-    """sirikata_node/volumes/settings.py describes it."""
-
-    place: str
-    cluster: str
-    variables: dict[str, str]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -33,21 +22,6 @@ class VolumeBackup:
     time: str
     cluster: str
     before_restore: bool = False
-
-
-def repository(place: str, volume: str, cluster_id: str, key: tuple[str, str] | None) -> Repository:
-    """`key`: the access key of S3 and its secret; None: that of the instance."""
-    path, _, query = place.partition("?")
-    options = dict(option.split("=", 1) for option in query.split("&") if option)
-    variables = {"RESTIC_REPOSITORY": f"{path}/volume.{volume}", "RESTIC_PASSWORD": _PASSWORD}
-    if path.startswith("s3://"):
-        region = options.get("region", "us-east-1")
-        endpoint = options.get("endpoint", f"s3.{region}.amazonaws.com")
-        variables["RESTIC_REPOSITORY"] = f"s3:https://{endpoint}/{path.removeprefix('s3://')}/volume.{volume}"
-        variables["AWS_DEFAULT_REGION"] = region
-    if key:
-        variables |= {"AWS_ACCESS_KEY_ID": key[0], "AWS_SECRET_ACCESS_KEY": key[1]}
-    return Repository(place=place, cluster=cluster_id, variables=variables)
 
 
 def parse(snapshots: Sequence[Any]) -> list[VolumeBackup]:

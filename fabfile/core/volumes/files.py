@@ -9,12 +9,12 @@ import json
 from collections.abc import Collection, Mapping
 from typing import Final
 
+from ..backups.places import Repository
 from ..postgresql.files import Files
 from ..spec import replicas
 from ..spec.cluster import ClusterSpec
 from ..spec.node import Node
 from ..templates import render, text
-from .backups import Repository
 
 ETC: Final = "/etc/sirikata-cluster/volumes"
 MOUNT: Final = "/var/lib/sirikata-volumes/mount"

@@ -8,6 +8,7 @@ from ...core.preview import Step
 from ...core.puppet import archives
 from ...core.report import Report
 from ...core.services import change
+from ...core.spec.backup import RestoreRequest
 from .. import cluster, up
 from ..facts import pacemaker
 from ..replicas.kind import Added
@@ -15,7 +16,7 @@ from ..session import Session, unsaved
 from . import wanted
 
 
-def require_new(file: ClusterFile, report: Report) -> None:
+def require_new(file: ClusterFile, report: Report, restore: RestoreRequest | None = None) -> None:
     """In a dry run, raise UsageError with the problems of a file for a cluster that does not exist yet."""
     empty = wanted.without_contents(file)
     problems: list[Problem] = []
@@ -25,7 +26,7 @@ def require_new(file: ClusterFile, report: Report) -> None:
     except UsageError as error:
         problems += error.problems
     try:
-        wanted.read(unsaved(empty, report), file)
+        wanted.read(unsaved(empty, report), file, restore)
     except UsageError as error:
         problems += error.problems
     if problems:
@@ -44,12 +45,20 @@ def plan(session: Session, file: ClusterFile) -> list[str]:
     return others
 
 
-def apply(session: Session, file: ClusterFile, consent: Consent, added: Added, *, force: bool) -> list[Step]:
+def apply(
+    session: Session,
+    file: ClusterFile,
+    consent: Consent,
+    added: Added,
+    *,
+    force: bool,
+    restore: RestoreRequest | None = None,
+) -> list[Step]:
     """Make the cluster match a file, like up.bring_up().  Returns the steps.
 
     `force`: allow more nodes than this host bears.
     """
-    stated = wanted.checked(session, file, force=force)
+    stated = wanted.checked(session, file, force=force, restore=restore)
     wanted.save_local_parts(session, stated)
     loop = up.prepare(session, stated, consent, added=added)
     try:

@@ -11,6 +11,7 @@ from ...core.clusterfile import applied
 from ...core.clusterfile.edits import Edits, edits
 from ...core.clusterfile.plan import setting_steps
 from ...core.clusterfile.read import ClusterFile
+from ...core.clusterfile.storage import with_used_databases
 from ...core.clusterfile.wanted import Wanted
 from ...core.corosync.device import device_problems
 from ...core.errors import Problem, UsageError, as_problems
@@ -19,6 +20,7 @@ from ...core.proxy import bundle
 from ...core.releases import history
 from ...core.services.plan import Goal, with_known_source
 from ...core.spec import software as software_checks
+from ...core.spec.backup import RestoreRequest
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.routes import routes_of
 from ...core.spec.software import KeptFile, Software
@@ -27,6 +29,9 @@ from ...effects.providers import provider_for, room_problems
 from ...effects.store import log
 from .. import settings
 from ..alerts import phase as alerts
+from ..backups import access as backup_access
+from ..backups import restore as restores
+from ..backups import secrets as backed_up_secrets
 from ..machines import boot, data_restore, memory
 from ..proxy import certificates
 from ..releases import secrets
@@ -48,6 +53,7 @@ def without_contents(file: ClusterFile) -> ClusterSpec:
         "databases",
         "volumes",
         "redis",
+        "backup",
         "software",
         "operators",
         "alerts",
@@ -56,7 +62,9 @@ def without_contents(file: ClusterFile) -> ClusterSpec:
     return replace(file.spec, **{name: getattr(empty, name) for name in later})
 
 
-def checked(session: Session, file: ClusterFile, *, force: bool) -> Wanted:
+def checked(
+    session: Session, file: ClusterFile, *, force: bool, restore: RestoreRequest | None = None
+) -> Wanted:
     """Like read(), with the checks of the machines and their provider."""
     saved = session.spec
     if settings.is_unused(session) and not (saved.services or saved.software):
@@ -64,7 +72,7 @@ def checked(session: Session, file: ClusterFile, *, force: bool) -> Wanted:
         session = session.reopen(redefined)
     if ("ec2",) in file.lines and file.spec.provider == "local":
         session.report.warn("'ec2:' is empty, so the machines are on this host. For EC2, add its 'region'")
-    wanted = read(session, file)
+    wanted = read(session, file, restore)
     target = wanted.settings
     assert target is not None
 
@@ -83,15 +91,25 @@ def checked(session: Session, file: ClusterFile, *, force: bool) -> Wanted:
     return wanted
 
 
-def read(session: Session, file: ClusterFile) -> Wanted:
+def read(session: Session, file: ClusterFile, restore: RestoreRequest | None = None) -> Wanted:
     """What a file states.  Changes only archives of the home.  Raises UsageError with every problem."""
     existing = session.spec
     edited = edits(existing, file, is_new=session.unused)
     problems = data_restore.change_problems(session, file.spec.services)
-    cluster_secrets, refusals = certificates.offered(session, edited.grown)
+    access, refusals = backup_access.read(session, edited.final)
     problems += refusals
+    if restore:
+        problems += restores.problems(existing, edited.final, restore)
+    if existing.restore:  # it has begun, and the phases go on with it
+        restore = None
+    awaited = set()
+    if restore and file.spec.backup.key:
+        awaited = {(subject, field) for subject, field, _ in backed_up_secrets.unknown(session, edited.final)}
+
+    cluster_secrets, refusals = certificates.offered(session, edited.grown)
+    cluster_secrets |= _alert_secrets(session, edited, refusals)
+    problems += [problem for problem in refusals if (problem.subject, problem.field) not in awaited]
     problems += bundle.wildcard_problems(edited.final, routes_of(file.spec.services))
-    cluster_secrets |= _alert_secrets(session, edited, problems)
     software = existing.software
     with _collecting(problems):
         software = read_software(session, file.spec.software)
@@ -99,7 +117,7 @@ def read(session: Session, file: ClusterFile) -> Wanted:
     with _collecting(problems):
         suppliers = replace(existing, databases=tuple(edited.databases), redis=edited.final.redis)
         planned = replace(session, spec=suppliers)
-        goal = goals.read(planned, file.spec.services, renew_secrets=True, keep_others=False)
+        goal = goals.read(planned, file.spec.services, renew_secrets=True, keep_others=False, awaited=awaited)
     if problems:
         raise file.error(problems)
 
@@ -111,10 +129,13 @@ def read(session: Session, file: ClusterFile) -> Wanted:
         secrets=cluster_secrets,
         leaving=edited.leaving,
         software=software,
-        databases=file.spec.databases,
+        databases=with_used_databases(existing, file.spec),
         volumes=edited.final.volumes,
         redis=edited.final.redis,
         services=replace(goal, remove_others=True, remove_strays=True, start_stopped=True),
+        final=final,
+        access=access,
+        restore=restore,
         undone=_undone(session, final, {**cluster_secrets, **goal.secrets}),
         error=file.error,
     )

@@ -13,7 +13,7 @@ from ...core.spec.database import Database
 from ...core.spec.node import Node
 from ...effects.store import files
 from ..session import Session
-from . import postgresql
+from . import places, postgresql
 
 _LISTING_TIMEOUT = 600  # seconds
 
@@ -52,13 +52,10 @@ def forget_pending(session: Session, database: Database) -> None:
     files.remove(session.store.folder / _record_name(database))
 
 
-def configuration(session: Session, database: Database, key: tuple[str, str] | None = None) -> str:
-    """pgBackRest's configuration, with that access key of S3 or else the stored one."""
-    stored = session.store.secret(postgresql.key_of(database))
-    if key is None and stored:
-        key_id, secret = json.loads(stored)
-        key = (key_id, secret)
-    return repository.configuration(database, key, session.spec.id)
+def configuration(session: Session, database: Database) -> str:
+    """pgBackRest's configuration, with the stored access to its place."""
+    access = places.access(session, database.backup, database.id)
+    return repository.configuration(database, access, session.spec.id)
 
 
 def administer(session: Session, database: Database, node: Node, action: str, **options: object) -> Any:

@@ -12,7 +12,7 @@ from ...core.postgresql.status import DatabaseView, Sight
 from ...core.spec.database import Database
 from ...core.spec.node import Node
 from ..session import Session
-from . import subnets
+from . import places, subnets
 
 T = TypeVar("T")
 
@@ -24,11 +24,6 @@ def secret(database: Database) -> str:
     return f"postgresql-{database.id}.json"
 
 
-def key_of(database: Database) -> str:
-    """The name of the file with the access key of S3 for its backups."""
-    return f"postgresql-{database.id}-s3.json"
-
-
 def passwords(session: Session, database: Database) -> dict[str, str]:
     """Its passwords, by role; none before it was added."""
     found: dict[str, str] = json.loads(session.store.secret(secret(database)) or b"{}")
@@ -38,10 +33,10 @@ def passwords(session: Session, database: Database) -> dict[str, str]:
 def files_on(session: Session, database: Database, wal: int) -> files.Files:
     """The files that a node should have, which may keep that many MiB of WAL."""
     password = passwords(session, database).get(files.REPLICATOR, "")
-    key = json.loads(session.store.secret(key_of(database)) or b"null")
+    access = places.access(session, database.backup, database.id)
     return {
         **files.files(database, session.members(), subnets.known(session), password),
-        **repository.files(database, key and tuple(key), session.spec.id, wal),
+        **repository.files(database, access, session.spec.id, wal),
     }
 
 

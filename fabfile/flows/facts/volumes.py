@@ -1,15 +1,13 @@
 """What the nodes say of the volumes, and what they should have."""
 
-import json
-
+from ...core.backups.places import Repository
 from ...core.postgresql.files import Files
 from ...core.spec.node import Node
 from ...core.spec.volume import Volume
-from ...core.volumes import backups, files, state
-from ...core.volumes.backups import Repository
+from ...core.volumes import files, state
 from ...core.volumes.state import State
 from ..session import Session
-from . import authorities, pacemaker
+from . import authorities, pacemaker, places
 
 
 def states(session: Session) -> dict[str, State]:
@@ -28,13 +26,5 @@ def wanted_files(session: Session, node: Node) -> Files:
     )
 
 
-def key_of(volume: Volume) -> str:
-    """The name of the file with the access key of S3 for its backups."""
-    return f"volume.{volume.name}-s3.json"
-
-
 def repository(session: Session, volume: Volume) -> Repository:
-    """That of a volume's backups, with the stored access key."""
-    stored = session.store.secret(key_of(volume))
-    key = tuple(json.loads(stored)) if stored else None
-    return backups.repository(volume.backup, volume.name, session.spec.id, key)
+    return places.repository(session, volume.backup, volume.repository)

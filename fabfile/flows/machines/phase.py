@@ -83,4 +83,6 @@ def _expected(session: Session, wanted: Wanted) -> ClusterSpec:
     if not software.is_blank(session):
         return spec
     services = tuple(wanted.services.services)
+    if wanted.final:
+        spec = replace(spec, backup=wanted.final.backup)
     return replace(spec, software=wanted.software, databases=tuple(wanted.databases), services=services)

@@ -7,31 +7,36 @@ from ...core.errors import ClusterError, Preflight, Problem, UsageError, named, 
 from ...core.pacemaker import edit
 from ...core.pacemaker.foreign import carried
 from ...core.preview import Step
+from ...core.services import change
 from ...core.spec.cluster import RELEASES, SUITES, ClusterSpec
 from ...core.spec.node import Node
 from ...effects import changes
 from ...effects.providers import is_local, provider_for
+from .. import storage
 from ..facts import pacemaker
 from ..machines import data_restore, terminate
 from ..pacemaker import configuration, quorum, settling
 from ..phase import Operation, Phase, needs_no_puppet
 from ..session import Session
+from ..storage import KINDS
 
 # Pacemaker's configuration, until the new machines have it: the same command, or `up`, continues.
 KEPT = "configuration.xml"
 _RELEASE = "sed -n 's/^VERSION_CODENAME=//p' /etc/os-release"
 
 
-def clear(session: Session, release: str) -> None:
+def clear(session: Session, release: str, *, release_hosts: bool = False) -> None:
     """Terminate all machines of another release; `up` then launches new ones, and restores their services.
 
     Raises UsageError if the cluster cannot have that release, Preflight with everything that new machines
-    would lack.
+    would lack.  `release_hosts`: let the user's own hosts leave the cluster, to be upgraded by the user.
     """
-    if problems := _problems(session, release):
+    if problems := _problems(session, release, release_hosts=release_hosts):
         raise UsageError(problems)
     spec = session.spec
-    wanted = replace(session.spec, suite=release)
+    wanted = spec if spec.provider == "adhoc" else replace(spec, suite=release)
+    for kind in KINDS:
+        wanted = kind.for_release(wanted, release)
 
     def differs(node: Node) -> bool:
         """Whether a machine has another release, or does not report it."""
@@ -42,12 +47,21 @@ def clear(session: Session, release: str) -> None:
 
     running = [node for node in session.machines() if node.running]
     outdated = session.remote.fan_out(running, "check the Debian release", differs)
+    # The user may have upgraded the hosts already, which leaves the former PostgreSQL running.
+    if release_hosts and wanted != spec:
+        outdated = dict.fromkeys(outdated, True)
     if not any(outdated.values()):
         session.save_spec(wanted)
         return
     data_restore.require_present(session)
     action = f"replace the machine by one with Debian {RELEASES[release]}, {release}"
-    changes.begin(*(Step(name, action) for name, old in outdated.items() if old))
+    if spec.provider == "adhoc":
+        action = f"release the host, so that you can give it Debian {RELEASES[release]}"
+    exporting = [kind for kind in KINDS if kind.export_steps(session)]
+    saving = [kind for kind in KINDS if kind not in exporting]
+    steps = [step for kind in exporting for step in kind.export_steps(session)]
+    steps += storage.saving_steps(session, saving)
+    changes.begin(*steps, *(Step(name, action) for name, old in outdated.items() if old))
 
     # Prepare everything that new machines need, while the services run.
     provider = provider_for(wanted, session.store, session.remote.access.options)
@@ -58,25 +72,52 @@ def clear(session: Session, release: str) -> None:
     if session.store.secret(KEPT) is None:
         quorum.require(session)
         cib = pacemaker.cib(session, session.running())
-        session.store.save_secret(KEPT, carried(cib).encode())
+        session.store.save_secret(KEPT, carried(_without_state(spec, cib) if exporting else cib).encode())
     session.report.note(
         f"the services of {spec.name} stop now, until its new machines run: Pacemaker versions of different"
         " Debian releases are incompatible"
     )
-    terminate.terminate(session)
+    try:
+        for kind in exporting:
+            kind.export(session)
+    except ClusterError as error:
+        raise ClusterError(
+            f"{error}\nNo machine was deleted. To start everything again: fab up {spec.name}"
+        ) from error
+    terminate.terminate(session, saving)
     session.save_spec(wanted)
 
 
-def _problems(session: Session, release: str) -> list[Problem]:
+def _without_state(spec: ClusterSpec, cib: str) -> str:
+    """A configuration without our databases and services, which `up` adds once their data are there."""
+    root = edit.parse(cib)
+    change.drop(
+        root,
+        [*(entry.subject for entry in storage.entries(spec)), *(service.id for service in spec.services)],
+    )
+    return ET.tostring(root, encoding="unicode")
+
+
+def _problems(session: Session, release: str, *, release_hosts: bool) -> list[Problem]:
     spec = session.spec
     texts = []
+    # Data that wait in an export can still return to their former release: their kind decides that.
+    needs_export = any(kind.export_steps(session) for kind in KINDS)
     if release not in SUITES:
         texts.append(f"{named('release')} must be one of {', '.join(SUITES)}, got {shown(release)}")
-    elif int(RELEASES[release]) < int(RELEASES[spec.suite]):
+    elif int(RELEASES[release]) < int(RELEASES[spec.suite]) and not needs_export:
         texts.append(
             f"{spec.name!r} has Debian {spec.suite}, and its configuration cannot be downgraded to {release}"
         )
-    if spec.provider == "adhoc":
+    if release_hosts and spec.provider != "adhoc":
+        texts.append(f"{named('release_hosts')} applies only to your own hosts: leave it out")
+    if spec.provider == "adhoc" and needs_export and not release_hosts:
+        texts.append(
+            f"{spec.name!r} consists of your own hosts, which this tool cannot replace. To save all data on"
+            " this computer and stop the cluster until you have upgraded them, add"
+            f" {named('release_hosts')}"
+        )
+    elif spec.provider == "adhoc" and not release_hosts:
         texts.append(
             f"{spec.name!r} consists of your own hosts, which this tool cannot replace. Stop Pacemaker and"
             " Corosync on all of them, since a cluster of this tool has one Debian release; upgrade Debian on"
@@ -84,12 +125,8 @@ def _problems(session: Session, release: str) -> list[Problem]:
         )
     if spec.provider == "ec2" and spec.ec2.ami:
         texts.append(f"{spec.name!r} boots from the image {spec.ec2.ami}, which determines the release")
-    if spec.databases:
-        texts.append(
-            f"{spec.name!r} has the database {spec.databases[0].id}, whose files no other release can read."
-            f" Save its data (pg_dumpall), and remove it first: fab postgresql.remove {spec.name}"
-            f" {spec.databases[0].id}"
-        )
+    if release in SUITES:
+        texts += [text for kind in KINDS for text in kind.release_problems(session, release)]
     return [Problem("", "release", text) for text in texts]
 
 

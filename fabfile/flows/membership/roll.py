@@ -123,19 +123,7 @@ def _roll_node(session: Session, node: Node, work: Work, hear: Hear | None, agai
             standby.hold(session, node, roll=work.mark)
         storage.hand_over(session, node)
         with session.report.step(f"{node.name}: {work.title}"):
-            if work.kind == "run":
-                result = commands.run(session, work.command, on=node.index, hear=hear)[node.name]
-                if not result.ok:
-                    raise ClusterError(f"{node.name}: the command {result.ending}")
-            else:
-                settling.leave(session, node)
-            if work.kind == "reboot":
-                updates.restart(session, node)
-            if work.kind == "upgrade":
-                updates.take(session, node)
-            if work.kind in ("restart", "upgrade"):
-                for kind in storage.KINDS:
-                    kind.restart(session, node)
+            _do_work(session, node, work, hear)
             _rejoin(session, node)
         # Its copies need the volumes.
         storage.wait(session)
@@ -150,6 +138,22 @@ def _roll_node(session: Session, node: Node, work: Work, hear: Hear | None, agai
         standby.free(session, node, mark=mark)
         for kind in storage.KINDS:
             kind.wait_after_standby(session)
+
+
+def _do_work(session: Session, node: Node, work: Work, hear: Hear | None) -> None:
+    if work.kind == "run":
+        result = commands.run(session, work.command, on=node.index, hear=hear)[node.name]
+        if not result.ok:
+            raise ClusterError(f"{node.name}: the command {result.ending}")
+    else:
+        settling.leave(session, node)
+    if work.kind == "reboot":
+        updates.restart(session, node)
+    if work.kind == "upgrade":
+        updates.take(session, node)
+    if work.kind in ("restart", "upgrade"):
+        for kind in storage.KINDS:
+            kind.restart(session, node)
 
 
 def _rejoin(session: Session, node: Node) -> None:

@@ -8,7 +8,6 @@ from datetime import datetime
 
 from ...core.errors import ClusterError, Problem, UsageError, named
 from ...core.fencing.configuration import in_force
-from ...core.look import Question
 from ...core.postgresql import options, settings
 from ...core.postgresql.files import REPLICATOR
 from ...core.postgresql.resources import present
@@ -16,7 +15,7 @@ from ...core.postgresql.status import DatabaseView
 from ...core.preview import Step
 from ...core.report import listed
 from ...core.services.change import id_problems
-from ...core.spec.database import LEAST_NODES, NO_ADDRESS, VERSIONS, Database, problems
+from ...core.spec.database import LEAST_NODES, NO_ADDRESS, Database, problems
 from ...core.spec.node import Node
 from ...core.spec.routes import routes_of
 from ...effects import changes, keys
@@ -27,12 +26,9 @@ from ..facts import postgresql as facts
 from ..metrics.switch import follow_databases
 from ..pacemaker import addresses, quorum, settling
 from ..proxy import routing
+from ..replicas import places
 from ..session import Session
 from . import conversion, copies, declared_extensions, recovery, servers, trial
-
-_VERSION = Question(
-    "sed -n 's/^VERSION_CODENAME=//p' /etc/os-release", lambda done: VERSIONS.get(done.out.strip(), 0)
-)
 
 
 def add(
@@ -50,22 +46,20 @@ def add(
     nodes = _members(session, database, need_all=known is None)
     if known is None:
         database = _placed(session, database, nodes)
-    key = copies.s3_key(session, database, anew=known is None)
+    access = places.for_entry(session, database.backup, database.id, "to")
     is_new = not present(pacemaker.cib(session, nodes), database.id)
 
     _prepare(session, known, database, nodes)
     if known is None:
         backups.forget_pending(session, database)
         if database.backup and not changes.active():
-            database = recovery.plan_from_source(session, database, moment, key)
+            database = recovery.plan_from_source(session, database, moment, access)
 
     stored = facts.passwords(session, database)
     made = {role: keys.password() for role in (REPLICATOR, *database.logins) if role not in stored}
     log.conceal((*stored.values(), *made.values()))
     if made:
         session.store.save_secret(facts.secret(database), json.dumps(stored | made).encode())
-    if key:
-        session.store.save_secret(facts.key_of(database), json.dumps(key).encode())
     others = tuple(each for each in session.spec.databases if each != known)
     session.save_spec(replace(session.spec, databases=(*others, database)))
     changes.begin(*_steps(known, database, len(nodes)))
@@ -121,9 +115,7 @@ def _checked(session: Session, known: Database | None, wanted: Database, unset: 
 def _placed(session: Session, database: Database, nodes: list[Node]) -> Database:
     """A new database with its address and the nodes' version of PostgreSQL.  Raises UsageError."""
     [database] = addresses.chosen(session, [database])
-    versions = set(facts.answered(session.ask(nodes, _VERSION)).values())
-    if len(versions) != 1 or 0 in versions:
-        raise UsageError(f"PostgreSQL needs one Debian release on all nodes, {' or '.join(VERSIONS)}")
+    version = servers.version(session)
     taken = id_problems([database.id], pacemaker.cib(session, nodes))
     if database.ip:
         taken += addresses.problems(session, nodes, [database])
@@ -132,7 +124,7 @@ def _placed(session: Session, database: Database, nodes: list[Node]) -> Database
     if not database.ip:
         planned = replace(session.spec, databases=(*session.spec.databases, database))
         routing.require_ports(replace(session, spec=planned), routes_of(planned.services))
-    return replace(database, version=versions.pop())
+    return replace(database, version=version)
 
 
 def _steps(known: Database | None, database: Database, size: int) -> list[Step]:

@@ -1,10 +1,10 @@
 """Make backups of a database, and check them."""
 
-import json
 from dataclasses import asdict, replace
 from datetime import datetime
 from functools import partial
 
+from ...core.backups.places import Access
 from ...core.ec2.account import backup_problems
 from ...core.errors import ClusterError, Problem, UsageError, named
 from ...core.postgresql import settings
@@ -19,6 +19,7 @@ from ..facts import backups, patroni
 from ..facts import postgresql as facts
 from ..pacemaker import quorum, settling
 from ..puppet import programs
+from ..replicas import places
 from ..replicas.backups import back_up
 from ..session import Session
 from . import conversion, copies, servers, views
@@ -32,16 +33,14 @@ def backup(session: Session, database_id: str, to: str = "", *, full: bool = Fal
     known = views.find(session, database_id)
     database = replace(known, backup=to.rstrip("/") or known.backup)
     _require_valid(session, known, database)
-    key = copies.s3_key(session, database, anew=database != known)
+    access = places.for_entry(session, database.backup, database.id, "to")
     settling.require_free(session, quorum.require(session), [database_id])
     conversion.convert_first(session, known)
     primary = views.primary(session, known)
 
-    account.allow_backups(session, database)
+    account.allow_backups(session, database.backup)
     # The place is saved only if it works: archiving into a bad one would leave a gap in the WAL.
-    changes.do(partial(_prepare_place, session, database, primary, key, is_new=database != known))
-    if key:
-        session.store.save_secret(facts.key_of(database), json.dumps(key).encode())
+    changes.do(partial(_prepare_place, session, database, primary, access, is_new=database != known))
     databases = tuple(database if other == known else other for other in session.spec.databases)
     session.save_spec(replace(session.spec, databases=databases))
     changes.begin(Step(database_id, f"back it up to {database.backup}"))
@@ -71,14 +70,16 @@ def _require_valid(session: Session, known: Database, database: Database) -> Non
 
 
 def _prepare_place(
-    session: Session, database: Database, primary: Node, key: tuple[str, str] | None, *, is_new: bool
+    session: Session, database: Database, primary: Node, access: Access, *, is_new: bool
 ) -> None:
     """Create the repository, unless it is another's, and make sure that every node reaches it."""
+    if is_new:
+        places.connect(session, database.backup, access, database.id, writes=True)
     answering = patroni.servers(session, database)
     nodes = [node for node in session.running() if node.name in answering]
     servers.install(session, database, nodes)
-    servers.share_backups(session, database)
-    configuration = backups.configuration(session, database, key)
+    places.share(session, database.backup)
+    configuration = backups.configuration(session, database)
     read = partial(backups.inventory_at, session, database, configuration=configuration)
 
     with session.report.step(f"prepare {database.backup}"):

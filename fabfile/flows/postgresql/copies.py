@@ -12,9 +12,9 @@ from ...effects import keys
 from ..facts import backups, pacemaker, patroni
 from ..facts import postgresql as facts
 from ..pacemaker import addresses, configuration, primaries
-from ..replicas import etcd, s3
+from ..replicas import etcd
 from ..session import Session
-from . import conversion, recovery, servers
+from . import conversion, dumps, recovery, servers
 
 # Seconds for an election and for the standbys.  Those of a large database take longer, unattended.
 _TIMEOUT = 120
@@ -71,7 +71,9 @@ def _fill(session: Session, database: Database) -> None:
             f"{listed(silent)} may have data of {database.id}, and must answer first: fab up"
             f" {session.spec.name}"
         )
-    if recovery.is_possible(session, database):
+    if dumps.exists(session, database):
+        node = dumps.fill(session, database)
+    elif recovery.is_possible(session, database):
         node = recovery.fill(session, database)
     else:
         node = session.running()[0]
@@ -86,15 +88,6 @@ def adopt(session: Session, database: Database, node: Node) -> None:
     patroni.request(session, node.name, "forget", database=database.id)
     patroni.configure(session, database, leader=node.name)
     facts.run(session, database, node, "stop.sh", "fill.sh", stdin=statements(session, database))
-
-
-def s3_key(session: Session, database: Database, *, anew: bool = True) -> tuple[str, str] | None:
-    """The access key of S3 for nodes that have no role on EC2.  Raises UsageError.
-
-    It is that of the environment; unless `anew`, the one that was stored.
-    """
-    stored = "" if anew else facts.key_of(database)
-    return s3.access_key(session, database.backup, database.id, "to", stored=stored)
 
 
 def statements(session: Session, database: Database) -> bytes:

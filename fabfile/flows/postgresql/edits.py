@@ -117,9 +117,10 @@ def _put(step: Step, database: Database, added: Added, *, is_lost: bool, restart
         known = session.spec.database(database.id)
         if is_lost:
             session.save_spec(_without_releases(session.spec, database.id))
-        # With a place for backups, a new database would be restored from there.
-        entry = replace(database, backup="")
-        view, passwords = add.add(session, entry, unset=unset(known, database) if known else ())
+        # A new database is restored from the place that it is given.
+        entry = replace(database, backup="" if known else session.spec.source(database.id))
+        moment = session.spec.restore.moment if session.spec.restore else None
+        view, passwords = add.add(session, entry, moment, unset=unset(known, database) if known else ())
         if passwords or not restarts:
             added(view, passwords)
 
@@ -166,13 +167,13 @@ def can_precede_puppet(session: Session, wanted: Wanted) -> bool:
     """Whether the first databases of a cluster need nothing from its first Puppet run.
 
     A database may need any of the user's software.  Without an address it needs the proxy, whose files a node
-    gets only with its certificate.
+    gets only with its certificate.  Its place of backups is checked after that run, and may have its data.
     """
     spec = session.spec
     entries = [completed(spec, entry) for entry in wanted.databases or ()]
     if not entries or not software.is_blank(session) or spec.types or wanted.software != spec.software:
         return False
-    if any(entry.address == NO_ADDRESS for entry in entries):
+    if any(entry.address == NO_ADDRESS or entry.backup for entry in entries):
         return False
 
     answers = session.ask(session.running(), preinstall.has_database_packages(spec))

@@ -2,9 +2,12 @@
 
 from typing import Any
 
+from ...core.backups.places import Entry
 from ...core.clusterfile.wanted import Wanted
 from ...core.errors import Problem
 from ...core.preview import Step
+from ...core.spec.backup import Restore
+from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ..facts import patroni
 from ..phase import Phase
@@ -12,7 +15,7 @@ from ..replicas import backups as keeping
 from ..replicas import databases, etcd
 from ..replicas.kind import Added, Kind
 from ..session import Session
-from . import edits, phase
+from . import dumps, edits, phase, recovery
 
 
 class Databases(Kind):
@@ -49,3 +52,29 @@ class Databases(Kind):
 
     def save(self, session: Session) -> None:
         keeping.store(session, session.spec.databases)
+
+    def release_problems(self, session: Session, release: str) -> list[str]:
+        return [
+            text for database in session.spec.databases for text in dumps.problems(session, database, release)
+        ]
+
+    def export_steps(self, session: Session) -> list[Step]:
+        action = "stop its clients, and carry a dump to the new machines"
+        pause = "it is unavailable until the dump is loaded and checked; the dump stays here until then"
+        return [Step(database_id, action, (pause,), "restart") for database_id in session.spec.database_ids]
+
+    def export(self, session: Session) -> None:
+        for database in session.spec.databases:
+            dumps.export(session, database)
+
+    def for_release(self, spec: ClusterSpec, release: str) -> ClusterSpec:
+        return dumps.for_release(spec, release)
+
+    def entries(self, spec: ClusterSpec) -> list[Entry]:
+        return [
+            Entry(subject=database.id, repository=database.id, place=database.backup, created=True)
+            for database in spec.databases
+        ]
+
+    def backup_writer(self, session: Session, entry: Entry, restore: Restore | None) -> str | None:
+        return recovery.writer(session, entry, restore)

@@ -16,7 +16,7 @@ from ...core.spec.node import Node
 from ..facts import pacemaker, patroni, postgresql
 from ..phase import Operation, Phase
 from ..session import Session
-from . import copies, declared_extensions, placement, recovery, relaunch, servers
+from . import copies, declared_extensions, dumps, placement, recovery, relaunch, servers
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -35,6 +35,7 @@ class DatabaseFacts:
     extensions   the extensions that it uses and that are not installed, by node
     uncreated    the extensions that it declares and lacks
     servers      what each node has of it
+    is_dumped    whether its dump for another release of Debian is still kept
     restartable  whether its servers can restart, one at a time, while it takes writes
     """
 
@@ -50,6 +51,7 @@ class DatabaseFacts:
     extensions: Mapping[str, Sequence[str]] = field(default_factory=dict)
     uncreated: Sequence[str] = ()
     servers: Mapping[str, Server] = field(default_factory=dict)
+    is_dumped: bool = False
     restartable: bool = True
 
     @property
@@ -139,6 +141,7 @@ def _gather_database(session: Session, database: Database) -> DatabaseFacts:
         extensions=session.answers(session.running(), extensions.question(database)),
         uncreated=declared_extensions.absent(session, database),
         servers=patroni.servers(session, database),
+        is_dumped=dumps.is_pending(session, database),
         restartable=relaunch.is_possible(session, database),
     )
 
@@ -154,6 +157,11 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
 
     for database in databases:
         state = facts.databases[database.id]
+        if state.is_dumped:
+            action = "back it up, and delete its dump" if database.backup else "delete its dump, once it runs"
+            operations.append(
+                Operation([Step(database.id, action)], partial(dumps.finish, database=database))
+            )
         if state.uncreated:
             step = Step(database.id, "create its extensions", tuple(state.uncreated))
             operations.append(Operation([step], partial(declared_extensions.create, database=database)))

@@ -3,42 +3,61 @@
 from dataclasses import asdict, replace
 from datetime import datetime
 
+from ...core.backups.places import Access, Entry
 from ...core.postgresql import settings
-from ...core.spec.database import Database
+from ...core.spec.backup import Restore
+from ...core.spec.database import NO_ADDRESS, Database
 from ...core.spec.node import Node
 from ..facts import backups
 from ..facts import postgresql as facts
 from ..facts.backups import PendingRestore
+from ..replicas import places
 from ..session import Session
-from . import servers
+from . import dumps, servers
 
 
 def plan_from_source(
-    session: Session, database: Database, moment: datetime | None, key: tuple[str, str] | None
+    session: Session, database: Database, moment: datetime | None, access: Access
 ) -> Database:
     """Record the restore of a new database from the backups in `database.backup`.  Raises ClusterError.
 
     Returns the database with their locale.  It keeps that place only if this cluster made the backups.
     """
-    servers.share_backups(session, database)
-    configuration = backups.configuration(session, database, key)
+    places.connect(session, database.backup, access, database.id, writes=False)
+    configuration = backups.configuration(session, database)
     content = backups.inventory_at(session, database, session.running()[0], configuration)
     target = backups.target(database, content, moment)
     backups.save_pending(session, database, PendingRestore(source=database.backup, target=target))
 
-    restored = replace(database, locale=database.locale or content.repository.locale)
+    restored = replace(database, locale=database.locale or content.repository.locale, restored=True)
     if content.repository.owner == session.spec.id:
         return restored
-    session.report.warn(
-        f"{database.backup} is only read, since another cluster may write there. To back up the new database:"
-        f" fab postgresql.backup {session.spec.name} {database.id} --to=OTHER_PLACE"
-    )
+    if session.spec.writable(database.backup):
+        session.report.warn(
+            f"{database.backup} is only read, since another cluster may write there. To back up the new"
+            f" database: fab postgresql.backup {session.spec.name} {database.id} --to=OTHER_PLACE"
+        )
     return replace(restored, backup="")
+
+
+def writer(session: Session, entry: Entry, restore: Restore | None) -> str | None:
+    """See Kind.backup_writer()."""
+    node = session.running()[0]
+    known = session.spec.database(entry.subject)
+    new = Database(id=entry.subject, address=NO_ADDRESS, version=servers.version(session))
+    database = replace(known or new, backup=entry.place)
+    servers.install(session, database, session.running())
+    content = backups.inventory_at(session, database, node, backups.configuration(session, database))
+    if not content.repository.backups:
+        return None
+    if restore:
+        backups.target(database, content, restore.moment)
+    return content.repository.owner
 
 
 def is_possible(session: Session, database: Database) -> bool:
     """Whether a database without data is restored, instead of being created empty."""
-    return bool(database.backup or backups.pending(session, database))
+    return bool(database.backup or backups.pending(session, database) or dumps.exists(session, database))
 
 
 def discard_replaced(session: Session, database: Database) -> None:
@@ -66,7 +85,7 @@ def fill(session: Session, database: Database) -> Node:
     source = replace(database, backup=pending.source)
     if source != database:
         servers.install(session, source, [node])
-        servers.share_backups(session, source)
+        places.share(session, source.backup)
     with session.report.step(f"restore {database.id} on {node.name}"):
         facts.run(session, database, node, "stop.sh")
         options = {

@@ -8,14 +8,14 @@ from ...core.report import listed
 from ...core.spec.relations import needed_by
 from ...effects import changes
 from .. import loop
-from ..facts import backups, patroni
+from ..facts import backups, patroni, places
 from ..facts import postgresql as facts
 from ..metrics.switch import follow_databases
 from ..pacemaker import addresses, configuration, quorum, settling
 from ..proxy import routing
 from ..replicas import etcd
 from ..session import Session
-from . import views
+from . import dumps, views
 
 
 def remove(session: Session, database_id: str, *, delete_data: bool = False) -> None:
@@ -60,7 +60,8 @@ def remove(session: Session, database_id: str, *, delete_data: bool = False) -> 
     addresses.release(session, [database])
     backups.forget_pending(session, database)
     session.store.forget_secret(facts.secret(database))
-    session.store.forget_secret(facts.key_of(database))
+    session.store.forget_secret(places.key_file(database_id))
+    dumps.delete(session, database)
     session.store.forget_secret(patroni.server_secret(database))
     if nodes and not database.ip:
         loop.take(session, routing.PHASE)

@@ -16,6 +16,7 @@ from ..facts import postgresql as facts
 from ..facts.backups import PendingRestore
 from ..metrics.switch import follow_databases
 from ..pacemaker import quorum, settling
+from ..replicas import places
 from ..replicas.backups import back_up, require_clean, restore_beside, stop
 from ..session import Session
 from . import add, conversion, copies, servers, views
@@ -106,7 +107,7 @@ def _retarget(session: Session, source: Database, moment: datetime | None, ready
     """Record the restore of a database without data of its own.  `ready`: the node of an earlier attempt."""
     node = session.running()[0]
     servers.install(session, source, [node])
-    servers.share_backups(session, source)
+    places.share(session, source.backup)
     content = backups.inventory_at(session, source, node, backups.configuration(session, source))
     target = backups.target(source, content, moment)
     backups.save_pending(

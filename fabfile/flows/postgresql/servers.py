@@ -4,22 +4,34 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 
 from ...core.errors import ClusterError, Problem, UsageError, named
+from ...core.look import Question
 from ...core.postgresql import answers, etcd, patroni, status
 from ...core.postgresql.files import packed
 from ...core.report import listed
 from ...core.services import change
-from ...core.spec.database import Database
+from ...core.spec.database import VERSIONS, Database
 from ...core.spec.node import Node
 from ...core.templates import script
-from ...effects.providers import is_local
 from ..facts import patroni as facts
 from ..facts import postgresql, subnets
 from ..pacemaker import configuration
 from ..puppet import programs
+from ..replicas import places
 from ..session import Session
 
 # MiB for the packages, etcd, an empty database and the WAL of two checkpoints.
 _LEAST_FREE = 2048
+_VERSION = Question(
+    "sed -n 's/^VERSION_CODENAME=//p' /etc/os-release", lambda done: VERSIONS.get(done.out.strip(), 0)
+)
+
+
+def version(session: Session) -> int:
+    """The version of PostgreSQL in the nodes' release of Debian.  Raises UsageError."""
+    versions = set(postgresql.answered(session.ask(session.running(), _VERSION)).values())
+    if len(versions) != 1 or 0 in versions:
+        raise UsageError(f"PostgreSQL needs one Debian release on all nodes, {' or '.join(VERSIONS)}")
+    return versions.pop()
 
 
 def require_room(session: Session, database: Database) -> None:
@@ -117,12 +129,6 @@ def install(session: Session, database: Database, nodes: Sequence[Node]) -> list
     return changed + [f"installed PostgreSQL on {node.name}" for node in lacking]
 
 
-def share_backups(session: Session, database: Database) -> None:
-    """Give local machines the folder of this host that holds the backups."""
-    if database.backup.startswith("/") and is_local(session.provider):
-        session.provider.share(database.backup)
-
-
 def outdated(session: Session, database: Database) -> dict[str, list[str]]:
     """The nodes that must be configured, with the paths of the files that differ."""
     servers = facts.servers(session, database)
@@ -142,7 +148,7 @@ def configure(session: Session, database: Database) -> list[str]:
 
     A new port stops the database, since its servers find each other by their port.
     """
-    share_backups(session, database)
+    places.share(session, database.backup)
     subnets.save(session)
     servers = facts.servers(session, database).values()
     names = outdated(session, database)

@@ -78,7 +78,7 @@ def save(session: Session, names: Sequence[str]) -> dict[str, bytes]:
     for name in names:
         file = acme.file_name(spec, name)
         stored = session.store.secret(file)
-        pem = _latest([stored or b"", *(holding.get(file, b"") for holding in holdings)])
+        pem = newest([stored or b"", *(holding.get(file, b"") for holding in holdings)])
         if pem:
             latest[file] = pem
         if pem and pem != stored:
@@ -86,7 +86,8 @@ def save(session: Session, names: Sequence[str]) -> dict[str, bytes]:
     return latest
 
 
-def _latest(candidates: Sequence[bytes]) -> bytes:
+def newest(candidates: Sequence[bytes]) -> bytes:
+    """The certificate that was issued last; empty if none is valid."""
     starts = {}
     for pem in candidates:
         with suppress(ValueError):

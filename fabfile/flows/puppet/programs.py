@@ -10,8 +10,10 @@ _UNIT = "/etc/systemd/system/sirikata-job@.service"
 _AGENT = "/usr/lib/ocf/resource.d/sirikata/address"
 _HAS_PROGRAMS = f"test -x {LAUNCH} && test -e {_UNIT} && test -x {_AGENT}"
 INSTALLED = Question(_HAS_PROGRAMS, lambda done: done.ok, checked=False)
-# The latest of them: an earlier agent would ignore this parameter.
-_HAS_LATEST = "grep -qs 'name=\"kill_mode\"' /usr/lib/ocf/resource.d/sirikata/service"
+# The latest of them.  The launcher names the release of the package that is in use.
+_HAS_LATEST = (
+    f'test -d "$(grep -o \'/usr/lib/sirikata-cluster/python/[^"]*\' {LAUNCH})/sirikata_node/backups"'
+)
 _COMPLETE = Question(f"{_HAS_PROGRAMS} && {_HAS_LATEST}", lambda done: done.ok, checked=False)
 
 

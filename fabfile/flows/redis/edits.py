@@ -9,7 +9,7 @@ from ...core.preview import Step
 from ...core.redis.files import settings_text
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.redis import REDIS_OPTIONS, Redis
-from ..facts import pacemaker
+from ..facts import pacemaker, places
 from ..facts import redis as facts
 from ..phase import UNSTATED, Operation, Phase, edit
 from ..replicas.actions import REDIS
@@ -67,3 +67,4 @@ def _remove(session: Session, redis: Redis) -> None:
     rest = tuple(other for other in session.spec.redis if other.id != redis.id)
     session.save_spec(replace(session.spec, redis=rest))
     session.store.forget_secret(facts.secret(redis))
+    places.note_made(session, redis.repository, "")

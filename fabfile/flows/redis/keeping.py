@@ -8,6 +8,7 @@ from ..facts import redis as facts
 from ..replicas.actions import REDIS
 from ..replicas.archives import Archive
 from ..session import Session
+from . import backups
 
 
 def present(session: Session) -> list[Redis]:
@@ -48,3 +49,6 @@ def save(session: Session, redis: Redis) -> None:
     with session.report.step(f"save the data of {redis.id}"):
         folder = REDIS.call(session, primary, "snapshot", redis_id=redis.id)
         Archive("redis", redis.id).download(session, primary, folder)
+    # Other operators and `up --restore` do not have that archive.
+    if backups.place(session.spec):
+        backups.back_up(session, redis)

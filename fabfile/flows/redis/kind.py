@@ -3,16 +3,18 @@
 from dataclasses import replace
 from typing import Any
 
+from ...core.backups.places import Entry
 from ...core.clusterfile.wanted import Wanted
 from ...core.errors import Problem
 from ...core.preview import Step
+from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ..loop import Loop
 from ..phase import Phase
 from ..replicas.archives import Archive
 from ..replicas.kind import Added, Kind
 from ..session import Session
-from . import edits, keeping, phase, servers
+from . import backups, edits, keeping, phase, servers
 
 
 class RedisServers(Kind):
@@ -20,7 +22,7 @@ class RedisServers(Kind):
         return [edits.changes(wanted.redis), phase.PHASE]
 
     def after_services(self, wanted: Wanted) -> list[Phase[Any]]:
-        return [edits.removals(wanted.redis)]
+        return [edits.removals(wanted.redis), backups.FIRST_BACKUPS]
 
     def loss(self, session: Session, node: Node, *, for_good: bool) -> str:
         return servers.loss(session, node) if len(session.spec.holders) > 1 else ""
@@ -58,5 +60,11 @@ class RedisServers(Kind):
 
     def give_up(self, session: Session) -> None:
         for redis in session.spec.redis:
-            if not Archive("redis", redis.id).exists(session):
+            if not (backups.source(session, redis) or Archive("redis", redis.id).exists(session)):
                 servers.save(session, replace(redis, created=False))
+
+    def entries(self, spec: ClusterSpec) -> list[Entry]:
+        return [
+            Entry(subject=redis.id, repository=redis.repository, place=spec.backup.to, created=redis.created)
+            for redis in spec.redis
+        ]

@@ -18,16 +18,17 @@ from ..facts import redis as facts
 from ..phase import Operation, Phase
 from ..replicas.archives import Archive
 from ..session import Session
-from . import servers
+from . import backups, servers
 
 
 @dataclass(frozen=True, kw_only=True)
 class RedisFacts:
-    """One Redis.  `outdated`: the paths of the files that differ, by node."""
+    """One Redis.  `outdated`: the paths of the files that differ, by node.  `source`: of its backups."""
 
     states: States = field(default_factory=dict)
     outdated: Mapping[str, Sequence[str]] = field(default_factory=dict)
     is_archived: bool = False
+    source: str = ""
 
 
 def questions(session: Session, node: Node) -> list[Question[Any]]:
@@ -43,6 +44,7 @@ def gather(session: Session) -> dict[str, RedisFacts]:
             states=states,
             outdated=servers.outdated(session, redis, states),
             is_archived=Archive("redis", redis.id).exists(session),
+            source=backups.source(session, redis),
         )
     return by_id
 
@@ -86,12 +88,16 @@ def _plan_one(spec: ClusterSpec, redis: Redis, found: RedisFacts) -> list[Operat
 
 def _founding_step(redis: Redis, found: RedisFacts) -> Step:
     if not redis.created:
-        return Step(redis.id, "create it")
+        return Step(redis.id, f"restore it: {found.source}" if found.source else "create it")
     if found.is_archived:
         return Step(redis.id, "restore its data")
     hint = "if another operator's `down` has saved it, let that one run `up`"
     if damaged := [name for name, node in found.states.items() if node.damaged]:
         hint = f'its files on {listed(damaged)} are damaged: see "Damaged files" in docs/redis.md'
+    if found.source and damaged:
+        return Step(redis.id, f"restore its last backup: {found.source}", (hint,), consent="delete_data")
+    if found.source:
+        return Step(redis.id, f"restore its last backup: {found.source}")
     return Step(
         redis.id, "create it again, empty, since no node has its data", (hint,), consent="delete_data"
     )

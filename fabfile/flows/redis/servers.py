@@ -16,6 +16,7 @@ from ..replicas import ports
 from ..replicas.actions import REDIS
 from ..replicas.archives import Archive
 from ..session import Session
+from . import backups
 
 # Seconds, in which a server may have to load or copy gigabytes.
 _TIMEOUT = 180
@@ -53,14 +54,17 @@ def configure(session: Session, redis: Redis) -> None:
 
 
 def found(session: Session, redis: Redis) -> None:
-    """Give the first node the data of this home's archive, or none.  No node has any."""
+    """Give the first node the data of this home's archive, of a backup, or none.  No node has any."""
     first = session.spec.holder_names[0]
     archive = Archive("redis", redis.id)
     restores = redis.created and archive.exists(session)
+    source = backups.source(session, redis)
     REDIS.call_on(session, session.spec.holder_names, "stop", redis_id=redis.id)
     if restores:
         archive.upload(session, first, REDIS.call(session, first, "clear_incoming", redis_id=redis.id))
-    REDIS.call(session, first, "seed", redis_id=redis.id, is_empty=not restores)
+    elif source:
+        backups.fetch(session, redis, first)
+    REDIS.call(session, first, "seed", redis_id=redis.id, is_empty=not (restores or source))
     _appoint(session, redis, first)
     if restores:
         archive.delete(session)

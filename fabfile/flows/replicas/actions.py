@@ -1,4 +1,4 @@
-"""Calls of the nodes' programs for volumes and Redis: sirikata_node/actions.py."""
+"""Calls of the nodes' programs for volumes, Redis and backups: sirikata_node/actions.py."""
 
 import json
 from collections.abc import Collection
@@ -43,6 +43,7 @@ class Program:
 
 
 VOLUMES = Program("volumes.admin")
+BACKUPS = Program("backups.admin")
 REDIS = Program("redis.admin")
 
 

@@ -23,7 +23,7 @@ _PIECE = 1 << 20  # bytes
 
 @dataclass(frozen=True)
 class Archive:
-    """That of a `volume` or a `redis`, by its name.  It has one folder, `files`."""
+    """The archive of a `volume`, a `redis` or a `postgresql`, by its name.  It has one folder, `files`."""
 
     kind: str
     name: str

@@ -4,13 +4,17 @@ from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping
 from typing import Any
 
+from ...core.backups.places import Entry
 from ...core.clusterfile.wanted import Wanted
 from ...core.errors import Problem
 from ...core.postgresql.status import DatabaseView
 from ...core.preview import Step
+from ...core.spec.backup import Restore
+from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ..phase import Phase
 from ..session import Session
+from . import snapshots
 
 # Receives a new database, and its passwords by role.
 Added = Callable[[DatabaseView, Mapping[str, str]], None]
@@ -31,7 +35,7 @@ class Kind(ABC):
 
     @abstractmethod
     def after_services(self, wanted: Wanted) -> list[Phase[Any]]:
-        """The phases that remove the other entries."""
+        """The phases that remove the other entries, and those for which no service must wait."""
 
     # A node leaves, or returns
 
@@ -86,3 +90,33 @@ class Kind(ABC):
 
     def give_up(self, session: Session) -> None:
         """Let `up` create those entries empty whose data are kept nowhere."""
+
+    # The machines change to another release of Debian
+
+    def release_problems(self, session: Session, release: str) -> list[str]:
+        """Why the data cannot be carried to that release."""
+        return []
+
+    def export_steps(self, session: Session) -> list[Step]:
+        """The steps of export(); none if another release can read the result of save()."""
+        return []
+
+    def export(self, session: Session) -> None:
+        """Keep all data in a form that another release can read.  It takes the place of save()."""
+
+    def for_release(self, spec: ClusterSpec, release: str) -> ClusterSpec:
+        """The specification with the versions of that release."""
+        return spec
+
+    # Backups
+
+    @abstractmethod
+    def entries(self, spec: ClusterSpec) -> list[Entry]:
+        """Those of a specification, with or without backups."""
+
+    def backup_writer(self, session: Session, entry: Entry, restore: Restore | None) -> str | None:
+        """The id of the cluster that writes the backups of an entry; empty if unknown, None without backups.
+
+        Raises ClusterError if they cannot be read, or do not allow that restore.
+        """
+        return snapshots.writer(session, entry, restore.moment if restore else None)

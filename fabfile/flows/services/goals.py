@@ -1,6 +1,6 @@
 """Turn the services that a command names into its goal: read their sources and their secrets."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import replace
 from pathlib import Path
 
@@ -20,12 +20,18 @@ from ..session import Session
 
 
 def read(
-    session: Session, services: Sequence[Service], *, renew_secrets: bool = False, keep_others: bool = True
+    session: Session,
+    services: Sequence[Service],
+    *,
+    renew_secrets: bool = False,
+    keep_others: bool = True,
+    awaited: Collection[tuple[str, str]] = (),
 ) -> Goal:
     """The goal of running valid services.  Raises UsageError with every problem.
 
     `renew_secrets`: variables of the environment also replace the secrets that the cluster has.
     `keep_others`: the saved services stay, so those that extend one of these follow it.
+    `awaited`: the subjects and fields whose unknown secrets a restore is going to bring.
     """
     problems: list[Problem] = []
     unsaved: dict[str, str] = {}
@@ -34,7 +40,9 @@ def read(
     for service in services:
         problems += database_problems(service, session.spec.databases)
         problems += _zone_problems(session, service)
-        problems += _take_secrets(session, service, unsaved, renew=renew_secrets)
+        unknown = _take_secrets(session, service, unsaved, renew=renew_secrets)
+        if (service.id, "secrets") not in awaited:
+            problems += unknown
         service = replace(service, release="")
         if service.source and not service.extends:
             if not is_url(service.source):

@@ -1,18 +1,18 @@
 """The backups of a volume: prepare their repository, make one, list them."""
 
-import json
 from dataclasses import replace
 
+from ...core.backups.places import Entry, Repository
 from ...core.errors import ClusterError, NotFound, Problem, UsageError, named
 from ...core.preview import Step
 from ...core.report import listed
 from ...core.spec.volume import Volume
 from ...core.volumes import backups
-from ...core.volumes.backups import Repository, VolumeBackup
+from ...core.volumes.backups import VolumeBackup
 from ...effects import changes
 from ..facts import pacemaker
 from ..facts import volumes as facts
-from ..replicas import s3
+from ..replicas import places, snapshots
 from ..replicas.actions import VOLUMES
 from ..session import Session
 from . import replicas
@@ -33,6 +33,12 @@ def save(session: Session, volume: Volume) -> None:
     session.save_spec(replace(session.spec, volumes=volumes))
 
 
+def entry(volume: Volume) -> Entry:
+    return Entry(
+        subject=volume.subject, repository=volume.repository, place=volume.backup, created=volume.created
+    )
+
+
 def require_backups(volume: Volume) -> None:
     if not volume.backup:
         remedy = f"In the cluster file, write 'volumes: {{{volume.name}: {{backup: PLACE}}}}'"
@@ -42,24 +48,20 @@ def require_backups(volume: Volume) -> None:
 def move(session: Session, name: str, place: str) -> None:
     """Let the backups of a volume go to another place, which is saved only if it works; empty: to none."""
     volume = replace(find(session, name), backup=place)
-    key = s3.access_key(session, place, volume.subject, "backup")
     if place:
         with session.report.step(f"prepare {place}"):
-            _prepare(session, volume, backups.repository(place, name, session.spec.id, key))
-    if key:
-        session.store.save_secret(facts.key_of(volume), json.dumps(key).encode())
-    else:
-        session.store.forget_secret(facts.key_of(volume))
+            _prepare(session, volume, facts.repository(session, volume))
     save(session, volume)
 
 
 def _prepare(session: Session, volume: Volume, repository: Repository) -> None:
     """Create the repository, unless it is another cluster's, and make sure that every node reaches it."""
-    replicas.share(session, volume.backup)
+    places.share(session, volume.backup)
     first, *others = [node.name for node in pacemaker.responsive(session)]
-    if foreign := {backup.cluster for backup in listing(session, repository)} - {session.spec.id}:
+    writer = snapshots.writer(session, entry(volume))
+    if writer not in (None, session.spec.id):
         text = (
-            f"{volume.backup} has its backups from the cluster {min(foreign)}. Choose another place for"
+            f"{volume.backup} has its backups from the cluster {writer}. Choose another place for"
             f" {named('backup')}. To get those files then: fab volume.restore {session.spec.name}"
             f" {volume.name} --source={volume.backup}"
         )

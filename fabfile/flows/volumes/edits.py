@@ -14,6 +14,7 @@ from ...core.spec.cluster import ClusterSpec
 from ...core.spec.volume import Volume
 from ...core.volumes import state
 from ...core.volumes.state import States
+from ..facts import places
 from ..facts import volumes as facts
 from ..phase import UNSTATED, Operation, Phase, edit
 from ..replicas.actions import VOLUMES
@@ -29,6 +30,7 @@ def changes(entries: Sequence[Volume] | None) -> Phase[None]:
 def plan_changes(spec: ClusterSpec, entries: Sequence[Volume]) -> list[Operation]:
     operations = []
     for entry in entries:
+        entry = replace(entry, backup=spec.writable(entry.backup))
         known = spec.volume(entry.name)
         if known is None or known.backup == entry.backup:
             continue
@@ -97,4 +99,4 @@ def _remove(session: Session, volume: Volume) -> None:
             VOLUMES.call_on(session, spec.node_names, "uninstall")
     Archive("volume", volume.name).delete(session)
     session.save_spec(replace(spec, volumes=rest))
-    session.store.forget_secret(facts.key_of(volume))
+    session.store.forget_secret(places.key_file(volume.repository))

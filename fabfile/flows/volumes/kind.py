@@ -3,9 +3,11 @@
 from dataclasses import replace
 from typing import Any
 
+from ...core.backups.places import Entry
 from ...core.clusterfile.wanted import Wanted
 from ...core.errors import Problem
 from ...core.preview import Step
+from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ...core.spec.volume import users
 from ..loop import Loop
@@ -60,3 +62,6 @@ class Volumes(Kind):
         for volume in session.spec.volumes:
             if not (volume.backup or Archive("volume", volume.name).exists(session)):
                 backups.save(session, replace(volume, created=False))
+
+    def entries(self, spec: ClusterSpec) -> list[Entry]:
+        return [backups.entry(volume) for volume in spec.volumes]

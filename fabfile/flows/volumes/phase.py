@@ -60,7 +60,7 @@ def plan(spec: ClusterSpec, found: Facts) -> list[Operation]:
     for volume in spec.volumes:
         if existing is not None or not volume.created:
             own = (existing or {}).get(volume.name)
-            operations += _plan_volume(volume, own, is_archived=volume.name in found.archived)
+            operations += _plan_volume(spec, volume, own, is_archived=volume.name in found.archived)
     return operations + _plan_users(found.states)
 
 
@@ -131,10 +131,12 @@ def _filling_steps(spec: ClusterSpec, found: Facts, empty: Sequence[str]) -> lis
     return steps
 
 
-def _plan_volume(volume: Volume, present: VolumeState | None, *, is_archived: bool) -> list[Operation]:
+def _plan_volume(
+    spec: ClusterSpec, volume: Volume, present: VolumeState | None, *, is_archived: bool
+) -> list[Operation]:
     back_up = Operation([Step(volume.subject, "make a backup")], partial(_try_backup, name=volume.name))
     if present is None:
-        return [_creation(volume, is_archived=is_archived), *([back_up] if volume.backup else [])]
+        return [_creation(spec, volume, is_archived=is_archived), *([back_up] if volume.backup else [])]
 
     operations = []
     if is_archived:
@@ -147,7 +149,10 @@ def _plan_volume(volume: Volume, present: VolumeState | None, *, is_archived: bo
     return operations
 
 
-def _creation(volume: Volume, *, is_archived: bool) -> Operation:
+def _creation(spec: ClusterSpec, volume: Volume, *, is_archived: bool) -> Operation:
+    if not volume.created and spec.source(volume.repository):
+        step = Step(volume.subject, f"restore it: {spec.source(volume.repository)}")
+        return Operation([step], partial(restore.from_source, volume=volume))
     if volume.created and is_archived:
         return Operation(
             [Step(volume.subject, "restore its files")], partial(restore.from_archive, volume=volume)

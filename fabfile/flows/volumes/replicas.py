@@ -11,10 +11,9 @@ from ...core.spec.node import Node
 from ...core.spec.replicas import GLUSTER_PORT
 from ...core.volumes import files, state
 from ...core.volumes.state import State, States
-from ...effects.providers import is_local
 from ..facts import volumes as facts
 from ..puppet import provision
-from ..replicas import ports
+from ..replicas import places, ports
 from ..replicas.actions import VOLUMES
 from ..session import Session
 from . import remount
@@ -51,7 +50,7 @@ def configure(session: Session, differences: Mapping[str, Sequence[str]]) -> Non
         ports.require_free(session, idle, [GLUSTER_PORT], "volumes")
         ports.open_in_group(session, [GLUSTER_PORT])
     for volume in spec.volumes:
-        share(session, volume.backup)
+        places.share(session, volume.backup)
 
     nodes = [node for node in session.running() if node.name in differences]
     wanted = {node.name: facts.wanted_files(session, node) for node in nodes}
@@ -117,12 +116,6 @@ def _install_programs(session: Session) -> None:
         provision.provision(
             session, skipped=[node.name for node in session.members() if node.name not in states]
         )
-
-
-def share(session: Session, place: str) -> None:
-    """Give local machines the folder of this host that holds backups."""
-    if place.startswith("/") and is_local(session.provider):
-        session.provider.share(place)
 
 
 def fill(session: Session, empty: Sequence[str]) -> None:

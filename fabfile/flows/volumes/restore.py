@@ -8,18 +8,18 @@ from dataclasses import replace
 from datetime import datetime
 from functools import partial
 
+from ...core.backups.places import Repository
 from ...core.errors import Problem, UsageError, named, shown
 from ...core.preview import Step
 from ...core.services import change
 from ...core.spec import volume as volumes
 from ...core.spec.volume import Volume
-from ...core.volumes import backups as repositories
-from ...core.volumes.backups import BEFORE_RESTORE, Repository, VolumeBackup
+from ...core.volumes.backups import BEFORE_RESTORE, VolumeBackup
 from ...effects import changes
 from ..facts import pacemaker
 from ..facts import volumes as facts
 from ..pacemaker import configuration, quorum, settling
-from ..replicas import s3
+from ..replicas import places, snapshots
 from ..replicas.actions import VOLUMES
 from ..replicas.archives import Archive
 from ..session import Session
@@ -42,17 +42,22 @@ def restore(
     """
     volume = backups.find(session, name)
     path = _checked_path(volume, path, source)
-    repository = _repository(session, volume, source.rstrip("/"))
+    origin = replace(volume, backup=source.rstrip("/") or volume.backup)
+    backups.require_backups(origin)
+    access = places.for_entry(session, origin.backup, volume.subject, "source")
     node = replicas.working_node(session)
     users = [] if path else [service.id for service in volumes.users(name, session.spec.services)]
     if users:
         settling.require_free(session, quorum.require(session), users)
 
-    action = f"replace {path or 'all of its files'} by a backup in {repository['place']}"
+    action = f"replace {path or 'all of its files'} by a backup in {origin.backup}"
     stops = [Step(user, "stop it meanwhile", effect="restart") for user in users]
     changes.begin(Step(volume.subject, action, effect="delete"), *stops)
 
-    replicas.share(session, repository["place"])
+    places.share(session, origin.backup)
+    if origin != volume:
+        places.connect(session, origin.backup, access, volume.repository, writes=False)
+    repository = facts.repository(session, origin)
     backup = _choose(session, volume, repository, moment)
     is_occupied = VOLUMES.call(session, node, "is_occupied", volume=name, path=path)
     if is_occupied and not (volume.backup or delete_data):
@@ -85,25 +90,11 @@ def _checked_path(volume: Volume, path: str, source: str) -> str:
     return inner
 
 
-def _repository(session: Session, volume: Volume, source: str) -> Repository:
-    if source in ("", volume.backup):
-        backups.require_backups(volume)
-        return facts.repository(session, volume)
-    key = s3.access_key(session, source, volume.subject, "source")
-    return repositories.repository(source, volume.name, session.spec.id, key)
-
-
 def _choose(
     session: Session, volume: Volume, repository: Repository, moment: datetime | None
 ) -> VolumeBackup:
     listed = backups.listing(session, repository)
-    backup = repositories.choose(listed, moment)
-    if backup is None:
-        text = f"{repository['place']} has no backup of it"
-        if listed:
-            text += f" from that time. Its first one is from {listed[0].time}"
-        raise UsageError(Problem(volume.subject, "", text))
-    return backup
+    return snapshots.choose(listed, moment, volume.subject, repository["place"])
 
 
 def _fetch(session: Session, volume: Volume, repository: Repository, backup: VolumeBackup, path: str) -> None:
@@ -142,6 +133,16 @@ def from_last_backup(session: Session, volume: Volume) -> None:
     repository = facts.repository(session, volume)
     _fetch(session, volume, repository, _choose(session, volume, repository, None), "")
     _commit(session, volume)
+
+
+def from_source(session: Session, volume: Volume) -> None:
+    """Create a volume from the backups that `up --restore` has found."""
+    spec = session.spec
+    assert spec.restore
+    repository = facts.repository(session, replace(volume, backup=spec.source(volume.repository)))
+    _fetch(session, volume, repository, _choose(session, volume, repository, spec.restore.moment), "")
+    _commit(session, volume)
+    backups.save(session, replace(volume, created=True))
 
 
 def from_archive(session: Session, volume: Volume) -> None:

@@ -5,6 +5,7 @@ from typing import Any
 
 import pytest
 
+from fabfile.core.backups.places import in_use
 from fabfile.core.clusterfile.edits import edits
 from fabfile.core.ec2 import account
 from fabfile.core.errors import UsageError
@@ -48,7 +49,7 @@ def test_on_ec2_a_cluster_gets_its_own_profile_only_if_it_needs_one() -> None:
 
 def test_the_nodes_may_write_only_to_the_folder_of_their_backups() -> None:
     spec = final(EC2, backup="s3://my.bucket/shop?region=eu-west-1")
-    statements = account.bucket_statements(account.buckets(spec.databases), "aws")
+    statements = account.bucket_statements(account.buckets(in_use(spec)), "aws")
     assert [each["Resource"] for each in statements] == [
         "arn:aws:s3:::my.bucket",
         "arn:aws:s3:::my.bucket/shop/*",

@@ -1,4 +1,4 @@
-"""The page about backups of a database."""
+"""The page about backups."""
 
 import pytest
 
@@ -9,7 +9,7 @@ from ..lab import Home
 from .examples import follow_page
 
 
-@pytest.mark.timeout(2400)  # the page creates three clusters
+@pytest.mark.timeout(2400)  # the page creates four clusters
 @pytest.mark.parametrize("plan", plans.BACKUPS_PAGES, ids=lambda plan: plan.page)
 def test_the_examples_work(plan: plans.Plan, reader: Reader, home: Home) -> None:
     follow_page(plan, reader, home)

@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from fabfile.core.backups.places import Access
 from fabfile.core.errors import UsageError
 from fabfile.core.postgresql import timelines
 from fabfile.core.postgresql.repository import configuration
@@ -34,7 +35,7 @@ class History:
 
 def configure(server: Server, owner: str) -> Repository:
     database = Database(id="db", address="", version=server.version, backup=str(server.etc / "backups"))
-    text = configuration(database, None, owner)
+    text = configuration(database, Access(), owner)
     text = text.replace(f"/var/lib/postgresql/{server.version}/db", str(server.data))
     text = text.replace("[global]", f"[global]\nlock-path={server.etc}")
     write_file(server.etc / owner, f"{text}pg1-socket-path={server.sockets}\n")
@@ -150,3 +151,17 @@ def test_the_restored_data_replaces_the_present_on_an_unused_timeline(
     assert list(server.etc.rglob("*.restored*")) == []
     with scratch.running(server, {"enable_seqscan": "off"}) as restored:
         assert restored.query("select n from counter order by n").split() == ["1", "2"]
+
+
+def test_a_cluster_whose_repository_was_taken_over_writes_nothing(history: History, server: Server) -> None:
+    assert history.backups.takeover() == ""
+    writer = server.etc / "backups/db/writer"
+    writer.write_text("heir\n")
+    try:
+        for action in (repository.back_up, repository.finish, repository.upgrade):
+            with pytest.raises(Failure, match="the cluster heir has taken over"):
+                action(history.backups)
+        assert configure(server, "heir").takeover() == ""
+        assert timelines.inventory(repository.inventory(history.backups)).repository.owner == "heir"
+    finally:
+        writer.unlink()

@@ -36,6 +36,9 @@ _KIND = "security group"
 # This is Amazon's own (Amazon EC2 User Guide, "Security group rules for different use cases").
 CHECKIP, CHECKIP_VARIABLE = "https://checkip.amazonaws.com", "SIRIKATA_CLUSTER_CHECKIP"
 
+# Seconds for the last instance of a group to terminate, which takes one to two minutes.
+WAIT_TIMEOUT = 300.0
+
 
 @dataclass(frozen=True, kw_only=True)
 class Group:

@@ -1,4 +1,4 @@
-"""The repository of a volume.  Each snapshot has one folder, `files`.  restic's manual, "Scripting"."""
+"""A repository of restic.  Each snapshot has one folder, `files`.  restic's manual, "Scripting"."""
 
 import json
 import os
@@ -6,16 +6,17 @@ import re
 from datetime import datetime
 from typing import Any, TypedDict
 
+from .. import files
 from ..actions import Failure
 from ..commands import Result, run
-from . import bulk, layout
+from ..volumes import bulk, layout
+from . import places
 from .settings import Repository
 
 # The exit code of a backup that could not read everything.
 _INCOMPLETE = 3
 _VANISHED = re.compile("no such file or directory|stale (NFS )?file handle", re.IGNORECASE)
-_ABSENT = re.compile("no such file or directory|key does not exist|repository does not exist")
-_RETENTION = ("--keep-within=7d", "--keep-weekly=5")
+PROGRAM = "/usr/bin/restic"
 
 
 class Snapshot(TypedDict):
@@ -29,14 +30,26 @@ class Snapshot(TypedDict):
 
 def identity(repository: Repository) -> str:
     """The id of a repository; empty if there is none at its place.  Raises Failure."""
-    result = _run(repository, "--no-lock", "cat", "config")
-    if not result.ok and _ABSENT.search(result.err):
+    require_known_region(repository)
+    if not places.files_of(repository).read("config"):
         return ""
-    return str(json.loads(_output(repository, result))["id"])
+    return str(json.loads(_must(repository, "--no-lock", "cat", "config"))["id"])
+
+
+def require_known_region(repository: Repository) -> None:
+    """restic has a list of Amazon's endpoints, and sends the requests for any other region to us-east-1."""
+    location = repository["variables"]["RESTIC_REPOSITORY"]
+    amazon = re.match(r"s3:https://s3\.([a-z0-9-]+)\.amazonaws\.com/", location)
+    if amazon and f".{amazon[1]}.amazonaws.com".encode() not in files.read_bytes(PROGRAM):
+        raise Failure(
+            f"this node's restic does not know the region {amazon[1]}. Use a bucket in an older region"
+        )
 
 
 def create(repository: Repository) -> None:
-    _must(repository, "init")
+    """Create it, unless it exists."""
+    if not identity(repository):
+        _must(repository, "init")
 
 
 def snapshots(repository: Repository) -> list[Snapshot]:
@@ -60,21 +73,31 @@ def _seconds(text: str) -> int:
     return int(datetime.fromisoformat(re.sub(r"\.\d+", "", text).replace("Z", "+00:00")).timestamp())
 
 
-def back_up(repository: Repository, volume: str, tag: str = "") -> None:
-    """Make a snapshot, expire old ones, and verify the repository.  The caller is the only writer."""
-    # A node that was lost during a backup has left its lock.
-    _must(repository, "unlock", "--remove-all")
+def back_up(repository: Repository, folder: str, tag: str = "") -> None:
+    """Make a snapshot of FOLDER/files, unless another cluster has taken the repository over."""
+    places.require_own(repository)
+    # Only locks without a sign of life for 30 minutes: a node that is cut off may still be pruning.
+    _must(repository, "unlock")
     host = f"--host={repository['cluster']}"
     tags = [f"--tag={tag}"] if tag else []
-    result = _run(repository, "backup", "--quiet", "--json", host, *tags, "files", folder=layout.home(volume))
+    result = _run(repository, "backup", "--quiet", "--json", host, *tags, "files", folder=folder)
     if result.code == _INCOMPLETE:
         _require_whole(repository, result)
     else:
         _output(repository, result)
 
-    _must(repository, "forget", "--quiet", "--prune", host, *_RETENTION)
+
+def maintain(repository: Repository, *retention: str) -> None:
+    """Expire old snapshots, also of a cluster that this one has replaced, and verify the repository."""
+    # The backup before this may have taken hours.
+    places.require_own(repository)
+    result = _run(repository, "forget", "--quiet", "--prune", "--group-by=paths", *retention)
+    # The lock of a node that was lost during a backup only postpones that.
+    if "already locked" not in result.err:
+        _output(repository, result)
+    weekday = datetime.now().astimezone().isoweekday()
     # All structures, and in the course of a week all data.
-    _must(repository, "check", "--quiet", f"--read-data-subset={datetime.now().astimezone().isoweekday()}/7")
+    _must(repository, "--no-lock", "check", "--quiet", f"--read-data-subset={weekday}/7")
 
 
 def _require_whole(repository: Repository, result: Result) -> None:
@@ -97,14 +120,18 @@ def restore(repository: Repository, snapshot: str, folder: str, path: str = "") 
 
 
 def _run(repository: Repository, *arguments: str, folder: str = "") -> Result:
-    """`folder`: the one of a volume in which it works."""
+    """`folder`: where it works, which may be in a volume."""
+    # The cache grows with the volumes, which may have a disk of their own.
+    cache = f"{layout.ROOT}/cache" if os.path.isdir(layout.ROOT) else "/var/cache/sirikata-backups"
     variables = {
         "PATH": f"{os.defpath}:/usr/sbin",
-        "RESTIC_CACHE_DIR": f"{layout.ROOT}/cache",
+        "RESTIC_CACHE_DIR": cache,
         **repository["variables"],
     }
     words = ["nice", "restic", *arguments]
-    return run(*(bulk.command(*words, cwd=folder) if folder else words), cwd="/", env=variables)
+    if folder.startswith(layout.MOUNT):
+        return run(*bulk.command(*words, cwd=folder), cwd="/", env=variables)
+    return run(*words, cwd=folder or "/", env=variables)
 
 
 def _must(repository: Repository, *arguments: str) -> str:
@@ -114,5 +141,10 @@ def _must(repository: Repository, *arguments: str) -> str:
 def _output(repository: Repository, result: Result) -> str:
     if result.ok:
         return result.out
+    if "wrong password or no key found" in result.err:
+        raise Failure(
+            f"the backups in {repository['place']} have another key. Export the secret with which they were"
+            " made, and name it as 'key' of 'backup'. For new backups, choose another folder"
+        )
     fatal = [line for line in result.err.splitlines() if "Fatal: " in line]
     raise Failure(f"restic cannot use {repository['place']}: {fatal[0] if fatal else result.reason}")

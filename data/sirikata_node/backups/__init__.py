@@ -1,0 +1,1 @@
+"""The repositories of backups, and the backups of Redis, secrets and certificates."""

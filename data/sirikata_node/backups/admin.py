@@ -1,0 +1,58 @@
+"""backups.admin ACTION: what the operator's commands do to backups on this node: see actions.py."""
+
+import os
+from collections.abc import Mapping, Sequence
+from typing import Any
+
+from .. import actions, files
+from ..actions import must
+from ..commands import run
+from . import documents, places, restic, settings
+from .s3 import Bucket
+from .settings import Repository
+
+
+def install_restic() -> None:
+    if not os.path.exists(restic.PROGRAM):
+        must("/usr/local/lib/sirikata-cluster/install-packages", "restic")
+
+
+def configure(wanted: Mapping[str, Sequence[Any]]) -> None:
+    actions.install(wanted)
+    if settings.FILE in wanted:
+        files.remove(settings.PROBLEMS)
+        must("systemctl", "daemon-reload")
+        must("systemctl", "enable", "--quiet", "--no-reload", "--now", settings.TIMER)
+
+
+def uninstall() -> None:
+    """End the hourly backups.  The package stays."""
+    run("systemctl", "disable", "--quiet", "--now", *settings.UNITS)
+    for unit in settings.UNITS:
+        files.remove(f"/etc/systemd/system/{unit}")
+    files.remove(settings.FILE)
+    files.remove(settings.PROBLEMS)
+    must("systemctl", "daemon-reload")
+
+
+def try_bucket(repository: Repository, authority: Mapping[str, Sequence[Any]], *, writes: bool) -> None:
+    """Raise Failure unless this node can read a bucket, and write to it if it `writes`."""
+    actions.install(authority)
+    bucket = Bucket(repository)
+    bucket.is_empty()
+    if writes:
+        name = f"trial-{os.urandom(4).hex()}"
+        bucket.write(name, b"trial")
+        bucket.delete(name)
+
+
+def is_empty(repository: Repository) -> bool:
+    return places.files_of(repository).is_empty()
+
+
+def main(arguments: list[str]) -> int:
+    os.umask(0o022)
+    setup = (install_restic, configure, uninstall, try_bucket)
+    of_any = (is_empty, places.successor, places.take_over)
+    of_restic = (restic.create, restic.identity, restic.snapshots, documents.put, documents.get)
+    return actions.dispatch((*setup, *of_any, *of_restic), arguments)

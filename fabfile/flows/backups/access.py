@@ -1,0 +1,87 @@
+"""The keys that the environment offers for the places of a cluster file."""
+
+from dataclasses import replace
+
+from ...core.backups.places import Access, in_use
+from ...core.errors import Problem, UsageError
+from ...core.spec.backup import Backup
+from ...core.spec.cluster import ClusterSpec
+from ...effects import keys, web_certificates
+from ..facts import places as facts
+from ..releases import secrets
+from ..replicas import places
+from ..session import Session
+from ..storage import entries
+
+# pgBackRest derives its key by a single hash, so a short passphrase can be guessed.
+_SHORTEST_KEY = 16
+
+
+def read(session: Session, final: ClusterSpec) -> tuple[dict[str, Access], list[Problem]]:
+    """The access to each place of a file, and every problem of that."""
+    by_place = {}
+    problems: list[Problem] = []
+    subjects = {entry.place: entry.subject for entry in entries(final)} | {final.backup.to: ""}
+    subjects.pop("", None)
+    for place, subject in subjects.items():
+        access = facts.access(session, place)
+        try:
+            access = places.offered(session, place, subject, "backup")
+        except UsageError as error:
+            problems += error.problems
+        if place == final.backup.to:
+            access = _with_secrets(session, final.backup, access)
+            problems += _problems(session, final.backup, access)
+        elif place not in in_use(session.spec):
+            access = Access(key=access.key)
+        by_place[place] = access
+    return by_place, problems
+
+
+def _with_secrets(session: Session, backup: Backup, access: Access) -> Access:
+    """A secret that is neither exported nor set keeps its value at the cluster's present place."""
+    saved = session.spec.backup
+    present = facts.access(session, saved.to)
+
+    def value(name: str, saved_name: str, saved_value: str) -> str:
+        if not name:
+            return ""
+        kept = saved_value if name == saved_name else ""
+        return keys.of_environment(name) or secrets.value(session, name) or kept
+
+    passphrase = value(backup.key, saved.key, present.passphrase).strip()
+    access = replace(access, passphrase=passphrase, ca=value(backup.ca, saved.ca, present.ca))
+    facts.conceal(access)
+    return access
+
+
+def _problems(session: Session, backup: Backup, access: Access) -> list[Problem]:
+    texts = {"key": _key_problem(session, backup, access.passphrase), "ca": _ca_problem(backup, access.ca)}
+    return [Problem("", f"backup/{field}", f"backup: {text}") for field, text in texts.items() if text]
+
+
+def _key_problem(session: Session, backup: Backup, passphrase: str) -> str:
+    generate = "To generate a new one: openssl rand -hex 32"
+    if backup.key and not passphrase:
+        return f"key names {backup.key}, which is unknown. Export that variable. {generate}"
+    if backup.key and (len(passphrase) < _SHORTEST_KEY or not passphrase.isprintable()):
+        return f"the secret {backup.key} must be one line of {_SHORTEST_KEY} characters or more. {generate}"
+    stored = facts.access(session, backup.to).passphrase
+    if backup.to in in_use(session.spec) and passphrase != stored:
+        state = "are encrypted with another key" if stored else "are not encrypted"
+        return f"the backups in {backup.to} {state}, which cannot change. For a new key, name a new folder"
+    return ""
+
+
+def _ca_problem(backup: Backup, certificate: str) -> str:
+    if not backup.ca:
+        return ""
+    if not certificate:
+        return f"ca names {backup.ca}, which is unknown. Export that variable"
+    if "PRIVATE KEY" in certificate:
+        return f"the secret {backup.ca} has a private key. Export only the certificate"
+    try:
+        web_certificates.read_chain(certificate.encode())
+    except ValueError as error:
+        return f"the secret {backup.ca} {error}"
+    return ""

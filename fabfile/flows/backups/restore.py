@@ -1,0 +1,133 @@
+"""`up --restore`: record from where each entry comes.  The phases of the kinds then restore their data."""
+
+from collections.abc import Mapping
+from dataclasses import replace
+
+from ...core.backups.places import Entry
+from ...core.clusterfile.wanted import Wanted
+from ...core.errors import Problem, UsageError, named
+from ...core.preview import Step
+from ...core.report import listed
+from ...core.spec.backup import Restore, RestoreRequest
+from ...core.spec.cluster import ClusterSpec
+from ..facts import places
+from ..phase import Operation, Phase
+from ..replicas import snapshots
+from ..session import Session
+from ..storage import entries
+from . import secrets, survey
+
+
+def problems(spec: ClusterSpec, final: ClusterSpec, request: RestoreRequest) -> list[Problem]:
+    """Why a cluster cannot be made from the backups of a file.  The same request may be repeated."""
+    again = f"Remove it first: fab down {spec.name} cluster.destroy {spec.name}; or choose another name"
+    if spec.restore:
+        if spec.restore.moment == Restore(time=request.time).moment:
+            return []
+        text = f"{spec.name} is restored to {spec.restore.time or 'the last moment of its backups'}. {again}"
+    elif survey.has_data(spec) or spec.services:
+        text = (
+            f"{named('restore')} makes a new cluster, but {spec.name} exists. {again}. If only its machines"
+            " are lost, `up` restores their data without that flag"
+        )
+    elif not (final.backup.to or any(entry.place for entry in entries(final))):
+        text = f"{named('restore')} needs the place of the backups: add 'backup: {{to: PLACE, key: SECRET}}'"
+    else:
+        return []
+    return [Problem("", "backup", text)]
+
+
+def steps(final: ClusterSpec, request: RestoreRequest) -> list[Step]:
+    when = (f"as it was at {request.time}",) if request.time else ()
+    planned = [
+        Step(final.name, "take over the backups if their cluster has this name, and else only read them")
+    ]
+    if final.backup.key:
+        planned.append(Step(final.name, f"restore its secrets: {final.backup.to}"))
+    for entry in entries(final):
+        if entry.place:
+            planned.append(Step(entry.subject, f"restore it: {entry.place}", when))
+        else:
+            planned.append(Step(entry.subject, "create it empty, since the file gives it no backups"))
+    return planned
+
+
+def begin(session: Session, wanted: Wanted) -> None:
+    """Check all backups, take them over, and record the restore.  Raises UsageError before any change."""
+    final = wanted.final
+    assert final and wanted.restore and wanted.services
+    restore = Restore(time=wanted.restore.time)
+    with session.report.step("read the backups"):
+        writers = survey.writers(session, final, wanted.access, restore)
+        content = secrets.Content()
+        if final.backup.key:
+            content = secrets.fetch(session, final.backup.to, restore.moment)
+    if not writers:
+        where = listed(list(wanted.access))
+        text = f"there are no backups in {where}. Check the place, or leave {named('restore')} out"
+        raise UsageError(Problem("", "backup", text))
+    if refusals := _lacking_data(final, writers, wanted.restore) + _lacking_secrets(session, final, content):
+        raise UsageError(refusals)
+
+    read_only = {entry.place for entry, writer in writers.items() if writer.rpartition("-")[0] != final.name}
+    # Before the data are read: what a returning cluster added later would be a second history.
+    for entry in writers:
+        if entry.place not in read_only:
+            snapshots.call(session, "take_over", places.repository(session, entry.place, entry.repository))
+
+    secrets.install(session, content, wanted.services.secrets)
+    if final.backup.to not in read_only:
+        secrets.install_identity(session, content, final)
+    sources = tuple((entry.repository, entry.place) for entry in entries(final) if entry in writers)
+    restore = replace(restore, sources=sources, read_only=tuple(sorted(read_only)))
+    session.save_spec(replace(session.spec, restore=restore))
+
+
+def _lacking_data(final: ClusterSpec, writers: Mapping[Entry, str], request: RestoreRequest) -> list[Problem]:
+    if request.may_lack:
+        return []
+    remedy = f"Check its name. To create it empty, add {named('delete_data')}"
+    lacking = [entry for entry in entries(final) if entry.place and entry not in writers]
+    return [Problem(entry.subject, "", f"{entry.place} has no backup of it. {remedy}") for entry in lacking]
+
+
+def _lacking_secrets(session: Session, final: ClusterSpec, content: secrets.Content) -> list[Problem]:
+    return [
+        Problem(subject, field, f"{named(field)} names {name}, which is in no backup. Export that variable")
+        for subject, field, name in secrets.unknown(session, final)
+        if name not in content.secrets
+    ]
+
+
+def end(final: ClusterSpec | None) -> Phase[None]:
+    """The phase after those of the kinds.  It forgets the sources that no entry waits for any more."""
+
+    def plan(spec: ClusterSpec, _: None) -> list[Operation]:
+        if spec.restore is None:
+            return []
+        # Without a file, a database that is still to be added is unknown.
+        named_ones = (
+            {entry.repository for entry in entries(final)} if final else set(dict(spec.restore.sources))
+        )
+        waiting = named_ones - {entry.repository for entry in entries(spec) if entry.created}
+        rest = replace(
+            spec.restore, sources=tuple(pair for pair in spec.restore.sources if pair[0] in waiting)
+        )
+        if rest == spec.restore:
+            return []
+        step = Step(spec.name, "record what is restored")
+        return [Operation([step], lambda session: session.save_spec(replace(session.spec, restore=rest)))]
+
+    return Phase(gather=lambda session: None, plan=plan, warnings=_warnings)
+
+
+def _warnings(spec: ClusterSpec, _: None) -> list[str]:
+    lines = []
+    if spec.restore and spec.restore.sources:
+        lines.append(f"{spec.name} is not restored yet. To go on: fab up --file=FILE")
+    if spec.restore and spec.restore.read_only and not spec.writable(spec.backup.to):
+        lines.append(
+            f"{spec.name} only reads {listed(spec.restore.read_only)}, which belongs to a cluster with"
+            " another name. To give it backups, name another place in its file"
+        )
+    return lines

@@ -1,0 +1,84 @@
+"""What the state directory knows of the places of backups: how to use them, and what they have got."""
+
+import json
+from dataclasses import dataclass, field, replace
+
+from ...core.backups import places
+from ...core.backups.places import Access, Repository
+from ...effects.store import files, log
+from ..session import Session
+
+_FILE = "backups.json"
+
+
+@dataclass(frozen=True, kw_only=True)
+class _Places:
+    """`access` is by place.  `made` identifies the last backup that a command has made, by repository."""
+
+    access: dict[str, Access] = field(default_factory=dict)
+    made: dict[str, str] = field(default_factory=dict)
+
+
+def _read(session: Session) -> _Places:
+    path = session.store.secret_path(_FILE)
+    return files.read_document(path, _Places) if path.exists() else _Places()
+
+
+def _write(session: Session, known: _Places) -> None:
+    if known != _read(session):
+        files.write_document(session.store.secret_path(_FILE), known)
+
+
+def key_file(repository: str) -> str:
+    """The file in which earlier versions have stored the access key of one repository."""
+    return f"{repository}-s3.json" if "." in repository else f"postgresql-{repository}-s3.json"
+
+
+def access(session: Session, place: str, repository: str = "") -> Access:
+    """The stored access to a place, or to the repository of that name there."""
+    stored = _read(session).access.get(place)
+    if stored is None:
+        stored = Access(key=_key_of_an_entry(session, place, repository))
+    conceal(stored)
+    return stored
+
+
+def _key_of_an_entry(session: Session, place: str, repository: str) -> tuple[str, str] | None:
+    if not places.is_bucket(place):
+        return None
+    names = [repository]
+    names += [database.id for database in session.spec.databases if database.backup == place]
+    names += [volume.repository for volume in session.spec.volumes if volume.backup == place]
+    for name in names:
+        if content := session.store.secret(key_file(name)):
+            key_id, secret = json.loads(content)
+            return key_id, secret
+    return None
+
+
+def conceal(secrets: Access) -> None:
+    if secrets.key:
+        log.conceal([secrets.key[1]])
+    if secrets.passphrase:
+        log.conceal([secrets.passphrase])
+
+
+def save_access(session: Session, place: str, new: Access) -> None:
+    known = _read(session)
+    _write(session, replace(known, access=known.access | {place: new}))
+
+
+def repository(session: Session, place: str, name: str) -> Repository:
+    """The repository of that name, with the stored access."""
+    return places.repository(place, name, session.spec.id, access(session, place, name))
+
+
+def last_made(session: Session, name: str) -> str:
+    """The mark of the last backup that a command has made in the repository of that name, if any."""
+    return _read(session).made.get(name, "")
+
+
+def note_made(session: Session, name: str, mark: str) -> None:
+    known = _read(session)
+    if known.made.get(name, "") != mark:
+        _write(session, replace(known, made=known.made | {name: mark}))

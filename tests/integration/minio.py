@@ -1,0 +1,139 @@
+"""A real S3 server on this host: MinIO, with TLS from a private authority."""
+
+import os
+import shutil
+import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass, field
+from pathlib import Path
+from typing import Any
+
+import boto3
+from botocore.config import Config
+from botocore.exceptions import BotoCoreError, ClientError
+
+from fabfile.effects import certificates
+
+from .lab import SUDO, call, eventually
+from .rig import Rig
+
+BUCKET = "backups"
+_PORT = 9000
+_INSTALLED = Path("/var/cache/sirikata-cluster/minio")
+
+
+def _program() -> str:
+    """Debian has no package of it."""
+    path = shutil.which("minio") or shutil.which(_INSTALLED / "bin/minio")
+    if path:
+        return str(path)
+    micromamba = shutil.which("micromamba")
+    assert micromamba, "this test needs the program minio, or micromamba to install it"
+    done = call(
+        [*SUDO, micromamba, "create", "-qy", "-p", str(_INSTALLED), "-c", "conda-forge", "minio-server"]
+    )
+    assert done.exit == 0, done
+    return str(_INSTALLED / "bin/minio")
+
+
+@dataclass
+class Minio:
+    """`environment` has the variables that a user exports for it."""
+
+    folder: Path
+    address: str
+    environment: dict[str, str] = field(default_factory=dict)
+    process: "subprocess.Popen[bytes] | None" = None
+    client: Any = None
+
+    @property
+    def backup(self) -> dict[str, str]:
+        """The value of the key `backup`."""
+        return {
+            "to": f"s3://{BUCKET}/shop?endpoint={self.address}:{_PORT}",
+            "key": "BACKUP_KEY",
+            "ca": "S3_CA",
+        }
+
+    def start(self) -> None:
+        """Start it with a new access key, which is the only valid one."""
+        key_id = os.urandom(8).hex()
+        secret = f"{os.urandom(16).hex()}/+"
+        self.environment |= {"AWS_ACCESS_KEY_ID": key_id, "AWS_SECRET_ACCESS_KEY": secret}
+        variables = {"MINIO_ROOT_USER": key_id, "MINIO_ROOT_PASSWORD": secret, "HOME": str(self.folder)}
+        variables |= {"MINIO_BROWSER": "off", "MINIO_UPDATE": "off"}
+        command = [
+            _program(),
+            "server",
+            "--quiet",
+            f"--address={self.address}:{_PORT}",
+            "--certs-dir=.",
+            "data",
+        ]
+        with (self.folder / "log").open("a") as log:
+            self.process = subprocess.Popen(command, cwd=self.folder, env=variables, stdout=log, stderr=log)
+        self.client = boto3.Session(key_id, secret, region_name="us-east-1").client(
+            "s3",
+            endpoint_url=f"https://{self.address}:{_PORT}",
+            verify=str(self.folder / "ca.crt"),
+            config=Config(proxies={}, retries={"total_max_attempts": 1}),
+        )
+        eventually(self._answers, within=20, what="MinIO answers")
+
+    def _answers(self) -> bool:
+        with suppress(BotoCoreError, ClientError):
+            return bool(self.client.list_buckets())
+        return False
+
+    def stop(self) -> None:
+        if self.process:
+            self.process.terminate()
+            self.process.wait()
+
+    def names(self, prefix: str = "") -> set[str]:
+        pages = self.client.get_paginator("list_objects_v2").paginate(Bucket=BUCKET, Prefix=prefix)
+        return {item["Key"] for page in pages for item in page.get("Contents", ())}
+
+    def read(self, name: str) -> bytes:
+        return self.client.get_object(Bucket=BUCKET, Key=name)["Body"].read()
+
+    def require_encrypted(self, *texts: str) -> None:
+        """Compression also hides a text, so the files of pgBackRest must have the header of a cipher."""
+        assert self.names("shop/db/archive/") and self.names("shop/db/backup/")
+        for name in self.names():
+            with suppress(self.client.exceptions.NoSuchKey):  # the lock of an hourly backup
+                content = self.read(name)
+                assert not [text for text in texts if text.encode() in content or text in name], name
+                if name.startswith(("shop/db/archive/", "shop/db/backup/")):
+                    assert content.startswith(b"Salted__"), name
+
+    def connect(self, hosts: Rig) -> None:
+        """Put the server into the internet of those hosts, which is this machine."""
+        for name in hosts.hosts:
+            hosts[name].said(f"ip route replace {self.address} via {hosts.gate}")
+
+
+@contextmanager
+def minio(folder: Path) -> Iterator[Minio]:
+    """A server with an empty bucket, at an address of a network for examples (RFC 5737)."""
+    server = Minio(folder, f"203.0.113.{os.getpid() % 250 + 1}")
+    authority = certificates.authority("a private S3 server")
+    issued = certificates.issue(authority, [server.address], client=False)
+    folder.mkdir(mode=0o700)
+    (folder / "ca.crt").write_bytes(certificates.public(authority))
+    (folder / "public.crt").write_bytes(certificates.public(issued))
+    (folder / "private.key").write_bytes(issued.replace(certificates.public(issued), b""))
+    server.environment = {
+        "S3_CA": (folder / "ca.crt").read_text(),
+        "BACKUP_KEY": f"a #$ {os.urandom(12).hex()}=",
+    }
+
+    assert call([*SUDO, "ip", "address", "add", f"{server.address}/32", "dev", "lo"]).exit == 0
+    try:
+        server.start()
+        server.client.create_bucket(Bucket=BUCKET)
+        yield server
+    finally:
+        server.stop()
+        call([*SUDO, "ip", "address", "del", f"{server.address}/32", "dev", "lo"])
