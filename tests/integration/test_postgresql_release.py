@@ -11,6 +11,7 @@ from .lab import Cluster, Home
 from .minio import minio
 from .rig import rig
 from .shop import Shop, shop
+from .stores import MEDIA
 
 pytestmark = pytest.mark.timeout(3000)  # each test creates several clusters
 
@@ -69,6 +70,8 @@ def installed(suite: str, folder: Path) -> Iterator[Shop]:
         hosts.know(*HOSTS)
         document = {
             "name": "own",
+            "volumes": {"media": {}},
+            "firewall": True,
             "hosts": [f"debian@{host}" for host in HOSTS],
             "services": {"db": {"postgresql": {}}},
         }
@@ -83,9 +86,12 @@ def test_own_hosts_get_their_database_back_after_their_owner_has_upgraded_them(
     with installed("bookworm", tmp_path) as site:
         site.up()
         site.sql("create table notes as select 'kept' as text")
+        site.machine("node0").said(f"echo kept >{MEDIA}/file")
         refused = site.cluster.fab("cluster.roll", "--release=trixie")
         assert (refused.exit, "add --release-hosts" in refused.err) == (2, True), refused
         site.cluster.ok("cluster.roll", "--release=trixie", "--release-hosts")
     with installed("trixie", tmp_path) as site:
         site.up()
         assert (version(site), site.sql("table notes"), dumps(site)) == ("17", "kept", [])
+        assert site.machine("node1").said(f"cat {MEDIA}/file") == "kept"
+        assert "kept package e2fsprogs" in str(site.cluster.ok("down", "--delete-data"))

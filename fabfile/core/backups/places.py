@@ -38,12 +38,14 @@ class Entry:
 
     repository  the name of its folder at the `place`; that is empty if it has no backups
     created     whether the cluster has had its data
+    command     the command that restores it alone, with `{name}` for the cluster; empty if there is none
     """
 
     subject: str
     repository: str
     place: str
     created: bool
+    command: str = ""
 
 
 class Repository(TypedDict):

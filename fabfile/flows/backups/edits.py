@@ -114,7 +114,12 @@ def _check(session: Session, wanted: Wanted, new: Sequence[str]) -> None:
     for entry, writer in survey.writers(session, final, new).items():
         if writer != session.spec.id:
             whose = f"the cluster {writer}" if writer else "an unknown cluster"
-            problems.append(Problem("", "backup", f"{entry.place} has the backups of {whose}. {remedy}"))
+            text = f"{entry.place} has the backups of {whose}. {remedy}"
+            if entry.place == final.backup.to:
+                problems.append(Problem("", "backup", text))
+            else:
+                alone = f"{entry.command.format(name=final.name)} --source={entry.place}"
+                problems.append(Problem(entry.subject, "backup", f"{text}. To restore only this: {alone}"))
     if problems:
         raise UsageError(problems)
 

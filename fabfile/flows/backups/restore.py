@@ -25,7 +25,7 @@ def problems(spec: ClusterSpec, final: ClusterSpec, request: RestoreRequest) -> 
         if spec.restore.moment == Restore(time=request.time).moment:
             return []
         text = f"{spec.name} is restored to {spec.restore.time or 'the last moment of its backups'}. {again}"
-    elif survey.has_data(spec) or spec.services:
+    elif survey.has_data(spec):
         text = (
             f"{named('restore')} makes a new cluster, but {spec.name} exists. {again}. If only its machines"
             " are lost, `up` restores their data without that flag"

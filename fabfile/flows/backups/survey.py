@@ -14,7 +14,8 @@ from . import secrets
 
 
 def has_data(spec: ClusterSpec) -> bool:
-    return any(entry.created for entry in entries(spec))
+    """Whether a cluster has anything that a restore would replace, or come too late for."""
+    return bool(spec.services) or any(entry.created for entry in entries(spec))
 
 
 def writers(

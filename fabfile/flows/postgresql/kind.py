@@ -72,7 +72,13 @@ class Databases(Kind):
 
     def entries(self, spec: ClusterSpec) -> list[Entry]:
         return [
-            Entry(subject=database.id, repository=database.id, place=database.backup, created=True)
+            Entry(
+                subject=database.id,
+                repository=database.id,
+                place=database.backup,
+                created=True,
+                command=f"fab postgresql.restore {{name}} {database.id}",
+            )
             for database in spec.databases
         ]
 

@@ -35,7 +35,11 @@ def save(session: Session, volume: Volume) -> None:
 
 def entry(volume: Volume) -> Entry:
     return Entry(
-        subject=volume.subject, repository=volume.repository, place=volume.backup, created=volume.created
+        subject=volume.subject,
+        repository=volume.repository,
+        place=volume.backup,
+        created=volume.created,
+        command=f"fab volume.restore {{name}} {volume.name}",
     )
 
 
