@@ -57,6 +57,16 @@ def problems(site: Stores) -> str:
     return "\n".join(site.cluster.status()["problems"])
 
 
+def test_tar_finds_no_change_in_files_that_nobody_writes(site: Stores) -> None:
+    """`down` saves a volume so.  Of twenty files, some are read from another replica than their folder."""
+    site.machine("node1").said(f"mkdir {MEDIA}/still; for n in $(seq 20); do echo >{MEDIA}/still/$n; done")
+    done = site.machine("node0").sudo(
+        f"/usr/lib/sirikata-cluster/launch volumes.bulk tar -C {MEDIA} -c still"
+    )
+    site.machine("node1").said(f"rm -r {MEDIA}/still")
+    assert (done.exit, done.err) == (0, "")
+
+
 def test_the_release_fills_the_volume_once_and_the_plan_is_empty(site: Stores) -> None:
     assert site.run("files", "cat media/first.txt && rm media/first.txt").out == "from the release\n"
     site.cluster.ok("service.restart", "files")

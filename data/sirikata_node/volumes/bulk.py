@@ -13,13 +13,16 @@ from .layout import BULK_VOLFILE, MOUNT, MOUNT_VOLFILE
 UNSHARE = ("unshare", "--mount", "--pid", "--kill-child", "--")
 
 
-def command(*words: str, cwd: str = "/") -> list[str]:
-    """The command line that runs a program so, in that folder."""
+def command(*words: str, cwd: str = "/", options: str = "") -> list[str]:
+    """The command line that runs a program so, in that folder.  `options` are for glusterfs(8)."""
     # A node gets this program before `up` configures its volumes.
     volfile = BULK_VOLFILE if os.path.exists(BULK_VOLFILE) else MOUNT_VOLFILE
-    mount = f"glusterfs --secure-mgmt --log-file=/dev/null --volfile={volfile} {MOUNT} </dev/null >/dev/null"
+    options += f" --secure-mgmt --log-file=/dev/null --volfile={volfile}"
+    mount = f"glusterfs {options} {MOUNT} </dev/null >/dev/null"
     return [*UNSHARE, "sh", "-c", f'{mount} && cd "$0" && exec "$@"', cwd, *words]
 
 
 def main(arguments: list[str]) -> NoReturn:
-    os.execvp(UNSHARE[0], command(*arguments))
+    # A listing has the times of its folder's replica, which differ slightly from those of the replica that
+    # serves a file.  tar would take that for a change while it reads, and fail.
+    os.execvp(UNSHARE[0], command(*arguments, options="--use-readdirp=no"))
