@@ -42,6 +42,7 @@ from .tasks import (
 from .tasks.show.progress import reporter
 
 if TYPE_CHECKING:
+    from .core.consent import Consent
     from .core.preview import Preview, Step
     from .core.spec.alerts import Alert
     from .core.spec.ec2 import Ec2Options
@@ -58,6 +59,7 @@ __getattr__ = loader(
         **dict.fromkeys(("Cluster", "Ec2Options", "Host", "Service", "clusters", "preview"), ".library"),
         "read_cluster_file": ".library",
         **dict.fromkeys(("Preview", "Step"), ".core.preview"),
+        "Consent": ".core.consent",
         "Alert": ".core.spec.alerts",
     },
 )
@@ -118,6 +120,7 @@ __all__ = [
     "Alert",
     "Cluster",
     "ClusterError",
+    "Consent",
     "Ec2Options",
     "Host",
     "NodeError",

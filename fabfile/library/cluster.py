@@ -11,7 +11,7 @@ from fabric import Group, ThreadingGroup
 
 from .. import flows
 from ..core.consent import Consent
-from ..core.errors import Problem, UsageError, named
+from ..core.errors import UsageError
 from ..core.pacemaker.rolling import Kind, Work
 from ..core.preview import FilePlan, summary
 from ..core.report import Report, Silent
@@ -235,9 +235,6 @@ class Cluster:
         *,
         yes: bool = False,
         delete_data: bool = False,
-        keep_data: bool = False,
-        restore: bool = False,
-        time: "datetime | None" = None,
         force: bool = False,
         confirm: "Callable[[Sequence[Step]], bool] | None" = None,
         added: "Callable[[DatabaseView, Mapping[str, str]], None]" = lambda found, passwords: None,
@@ -247,25 +244,26 @@ class Cluster:
         `yes`: allow the steps that delete something or undo a command; otherwise `confirm` is asked,
         also before a secret is replaced.  `delete_data`: allow the removal of data.  `added` receives
         each new database with its passwords.  Raises UsageError with every edit that cannot be applied.
-        `keep_data`: `yes` does not create a lost database again, empty.  `restore`: make a new cluster from
-        the file's backups, as they were at a `time`, or at their end.
         """
-        problems = []
-        if keep_data and delete_data:
-            text = f"{named('keep_data')} contradicts {named('delete_data')}: leave one out"
-            problems.append(Problem("", "keep_data", text))
-        if time and not restore:
-            problems.append(Problem("", "time", f"{named('time')} needs {named('restore')}"))
-        if problems:
-            raise UsageError(problems)
+        consent = Consent(yes=yes, delete_data=delete_data, confirm=confirm)
+        return self.apply_with(file, consent, force=force, added=added)
 
-        request = None
-        if restore:
-            request = RestoreRequest(
-                time=time.astimezone().isoformat(sep=" ") if time else "", may_lack=delete_data
-            )
-        consent = Consent(yes=yes, delete_data=delete_data, keep_data=keep_data, confirm=confirm)
-        self._open_for(file, request, delete_data=delete_data)
+    def apply_with(
+        self,
+        file: "ClusterFile",
+        consent: Consent,
+        *,
+        restore: bool = False,
+        time: "datetime | None" = None,
+        force: bool = False,
+        added: "Callable[[DatabaseView, Mapping[str, str]], None]" = lambda found, passwords: None,
+    ) -> "Status":
+        """Like apply(), with the user's answers as one value, which can also say `keep_data`.
+
+        `restore`: make a new cluster from the file's backups, as they were at a `time`, or at their end.
+        """
+        request = flows.clusterfile.apply.checked_request(consent, restore=restore, time=time)
+        self._open_for(file, request, delete_data=consent.delete_data)
         with self._launch("up", force=True) as session:
             flows.clusterfile.apply.apply(session, file, consent, added, force=force, restore=request)
             return flows.status.status(session)

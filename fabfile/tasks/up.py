@@ -6,6 +6,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from .. import library
+from ..core.consent import Consent
 from ..core.errors import Problem, UsageError, named
 from . import accepts, cluster_named, clusterfile, options, show, task
 from .options import flags
@@ -61,16 +62,10 @@ def up(
         typed = options.parse.Typed()
         moment = options.parse.moment(typed, time)
         described = _read(typed, file, arguments)
-        status = cluster_named(c, name or described.spec.name).apply(
-            described,
-            yes=yes,
-            delete_data=delete_data,
-            keep_data=keep_data,
-            restore=restore,
-            time=moment,
-            force=force,
-            confirm=clusterfile.confirm if clusterfile.has_terminal() else None,
-            added=clusterfile.show_database,
+        confirm = clusterfile.confirm if clusterfile.has_terminal() else None
+        consent = Consent(yes=yes, delete_data=delete_data, keep_data=keep_data, confirm=confirm)
+        status = cluster_named(c, name or described.spec.name).apply_with(
+            described, consent, restore=restore, time=moment, force=force, added=clusterfile.show_database
         )
         show.clusters.brought_up(status)
         return

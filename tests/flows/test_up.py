@@ -14,6 +14,7 @@ from fabfile.core.spec.node import Node
 from fabfile.effects import changes
 from fabfile.flows import loop, up
 from fabfile.flows.phase import Operation, Phase
+from fabfile.flows.postgresql import phase as databases
 from fabfile.flows.session import Session
 from tests.builders import nodes, spec
 
@@ -138,7 +139,7 @@ def test_the_questions_of_all_phases_take_one_command_for_each_machine(phases: l
 
 def test_databases_start_before_the_services_that_may_need_them() -> None:
     ordered = up.prepare(opened(spec())).phases
-    assert ordered.index(up.databases.PHASE) < ordered.index(up.services.PHASE)
+    assert ordered.index(databases.PHASE) < ordered.index(up.services.PHASE)
 
 
 def test_a_machine_that_is_slower_than_the_others_is_waited_for(phases: list[Phase[Any]]) -> None:

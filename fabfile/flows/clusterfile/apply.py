@@ -1,8 +1,10 @@
 """Apply a cluster file: `up`, with all that the file states."""
 
+from datetime import datetime
+
 from ...core.clusterfile.read import ClusterFile
 from ...core.consent import Consent
-from ...core.errors import Problem, UsageError
+from ...core.errors import Problem, UsageError, named
 from ...core.pacemaker import foreign
 from ...core.preview import Step
 from ...core.puppet import archives
@@ -14,6 +16,22 @@ from ..facts import pacemaker
 from ..replicas.kind import Added
 from ..session import Session, unsaved
 from . import wanted
+
+
+def checked_request(consent: Consent, *, restore: bool, time: datetime | None) -> RestoreRequest | None:
+    """The restore that the flags of `up --file` ask for.  Raises UsageError if they do not fit together."""
+    problems = []
+    if consent.keep_data and consent.delete_data:
+        text = f"{named('keep_data')} contradicts {named('delete_data')}: leave one out"
+        problems.append(Problem("", "keep_data", text))
+    if time and not restore:
+        problems.append(Problem("", "time", f"{named('time')} needs {named('restore')}"))
+    if problems:
+        raise UsageError(problems)
+    if not restore:
+        return None
+    moment = time.astimezone().isoformat(sep=" ") if time else ""
+    return RestoreRequest(time=moment, may_lack=consent.delete_data)
 
 
 def require_new(file: ClusterFile, report: Report, restore: RestoreRequest | None = None) -> None:

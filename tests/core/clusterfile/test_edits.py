@@ -8,12 +8,14 @@ import pytest
 from fabfile.core.clusterfile import keys, plan
 from fabfile.core.clusterfile.edits import edits
 from fabfile.core.clusterfile.keys import DATABASE_OPTIONS
+from fabfile.core.clusterfile.wanted import Wanted
 from fabfile.core.errors import UsageError
 from fabfile.core.services import difference
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.host import Host
 from fabfile.core.spec.redis import REDIS_OPTIONS
 from fabfile.core.spec.service_options import WORDS
+from fabfile.flows.backups import edits as backups
 from fabfile.flows.membership import shrink
 from fabfile.flows.phase import steps_of
 from fabfile.flows.postgresql import edits as databases
@@ -53,6 +55,7 @@ def outcome(before: Content, after: Content) -> str:
     steps += steps_of(volumes.plan_removals(existing, {}, entries=file.spec.volumes))
     steps += steps_of(redis.plan_changes(existing, file.spec.redis))
     steps += steps_of(redis.plan_removals(existing, file.spec.redis))
+    steps += steps_of(backups.plan(existing, {}, Wanted(final=edited.final)))
     steps += plan.software_steps("demo", existing.software, file.spec.software)
     steps += difference.plan(file.spec.services, present, existing.services).steps()
     return "applied" if steps else ""
@@ -183,6 +186,7 @@ SECTIONS: dict[str, Any] = {
     "volumes": {"media": {}},
     "alerts": {"ops": {"webhook": "URL"}},
     "heartbeat": "URL",
+    "backup": {"to": "/srv/backups"},
 }
 # The name selects the cluster; Puppet code is compared by its content, on a cluster.
 ELSEWHERE = ("name", "puppet-code", "ec2", "hosts", "defaults")

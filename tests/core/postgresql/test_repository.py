@@ -4,6 +4,7 @@ import json
 
 import pytest
 
+from fabfile.core.backups.places import Access
 from fabfile.core.errors import ClusterError
 from fabfile.core.postgresql.repository import Repository, configuration, question
 from fabfile.core.result import Result
@@ -13,7 +14,9 @@ from fabfile.core.spec.database import Database
 def lines(backup: str, key: tuple[str, str] | None = None) -> set[str]:
     database = Database(id="db", address="198.18.0.100", version=17, backup=backup)
     return {
-        line for line in configuration(database, key, "demo-0000").splitlines() if line.startswith("repo1-")
+        line
+        for line in configuration(database, Access(key=key), "demo-0000").splitlines()
+        if line.startswith("repo1-")
     }
 
 

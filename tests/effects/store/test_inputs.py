@@ -10,6 +10,7 @@ from hypothesis import strategies as st
 
 from fabfile.core.errors import StoreError, UsageError
 from fabfile.core.spec.alerts import Alert
+from fabfile.core.spec.backup import Backup
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.database import Database
 from fabfile.core.spec.ec2 import Ec2Options
@@ -79,7 +80,7 @@ own = {
     each.name: values(each.type)
     for each in fields(ClusterSpec)
     if each.name not in ("services", "databases", "volumes", "redis", "ec2", "adhoc", "software")
-    and each.name not in ("releases", "operators", "alerts")
+    and each.name not in ("releases", "operators", "alerts", "backup", "restore")
 }
 pairs = st.lists(st.tuples(text, text), max_size=2).map(tuple)
 databases = mostly(
@@ -109,6 +110,7 @@ specs = st.one_of(
     mostly(whole_specs, own),
     st.lists(services, max_size=2).map(lambda some: spec(services=tuple(some))),
     st.lists(databases, max_size=2).map(lambda some: spec(databases=tuple(some))),
+    st.builds(Backup, to=text, key=text, ca=text).map(lambda backup: spec(backup=backup)),
     volumes.map(lambda volume: spec(volumes=(volume,))),
     redis.map(lambda server: spec(redis=(server,))),
     st.lists(alerts, max_size=2).map(lambda some: spec(alerts=tuple(some))),

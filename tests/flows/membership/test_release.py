@@ -47,7 +47,7 @@ def cluster(monkeypatch: pytest.MonkeyPatch) -> Cluster:
     found = Cluster(constraints=CONSTRAINT).with_services(service("web"))
     found.spec = spec(suite="bookworm", services=found.spec.services)
 
-    def end(session: Session) -> None:
+    def end(session: Session, kinds: object) -> None:
         assert found.secrets, "what it ran is kept first"
         assert session.spec.suite == "bookworm", "until its machines are gone, `up` repairs the old ones"
         found.releases = dict.fromkeys(found.releases, "trixie")
@@ -79,7 +79,7 @@ def test_what_is_kept_is_that_of_the_old_machines_also_after_an_interruption(clu
 
 def test_machines_that_have_the_release_stay(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
     cluster.releases = dict.fromkeys(cluster.releases, "trixie")
-    monkeypatch.setattr(release.terminate, "terminate", lambda session: pytest.fail("they end"))
+    monkeypatch.setattr(release.terminate, "terminate", lambda *_: pytest.fail("they end"))
     release.clear(cluster.session, "trixie")
     assert (cluster.spec.suite, cluster.secrets) == ("trixie", {})
 
