@@ -12,10 +12,10 @@ from typing import Final
 from . import storage
 from .adhoc.connectivity import TCP_PORT as PUPPET_PORT
 from .adhoc.connectivity import UDP_PORT as COROSYNC_PORT
+from .files import answers
+from .files.contents import Files
 from .look import Question
 from .metrics import exporters
-from .postgresql import answers
-from .postgresql.files import Files
 from .result import Result
 from .spec import routes
 from .spec.cluster import ClusterSpec

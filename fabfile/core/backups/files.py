@@ -3,6 +3,7 @@
 import json
 from collections.abc import Mapping
 
+from ..files.contents import Files
 from ..spec.cluster import ClusterSpec
 from ..templates import text
 from . import places
@@ -11,13 +12,13 @@ from .places import Access
 _UNIT = "/etc/systemd/system/sirikata-backups"
 
 
-def authority(access: Access) -> dict[str, tuple[str, int]]:
+def authority(access: Access) -> Files:
     return {access.ca_file: (access.ca, 0o644)} if access.ca else {}
 
 
-def files(spec: ClusterSpec, by_place: Mapping[str, Access]) -> dict[str, tuple[str, int]]:
+def files(spec: ClusterSpec, by_place: Mapping[str, Access]) -> Files:
     """The text and the mode of each file, by its path; none for most clusters without the key `backup`."""
-    wanted = {}
+    wanted: dict[str, tuple[str, int]] = {}
     for access in by_place.values():
         wanted.update(authority(access))
     place = spec.writable(spec.backup.to)

@@ -5,8 +5,8 @@ from dataclasses import dataclass, replace
 from typing import Literal
 
 from ..errors import Problem
+from ..files.contents import Files
 from ..pacemaker.addresses import bracketed
-from ..postgresql.files import Files
 from ..spec.cluster import Specification
 from ..spec.database import PORT, Database
 from ..spec.node import Node

@@ -3,8 +3,8 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
+from ..files import answers
 from ..look import Question
-from ..postgresql import answers
 from ..postgresql.status import script_about
 from ..result import Result
 from ..spec.database import Database

@@ -8,13 +8,13 @@ import json
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from ..files import answers
+from ..files.contents import Files
 from ..look import Question
 from ..report import listed
 from ..result import Result
 from ..spec.database import majority
 from ..templates import render, script
-from . import answers
-from .files import Files
 
 # Not 2379 and 2380: a host may have an etcd of its own.
 CLIENT_PORT = 12379

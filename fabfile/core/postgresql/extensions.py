@@ -4,11 +4,11 @@ import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 
+from ..files import answers
 from ..look import Question
 from ..report import listed
 from ..result import Result
 from ..spec.database import Database
-from . import answers
 from .status import script_about
 
 

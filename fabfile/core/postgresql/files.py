@@ -2,20 +2,15 @@
 
 import hashlib
 import hmac
-import io
-import tarfile
 from base64 import b64encode
 from collections.abc import Mapping, Sequence
 from ipaddress import ip_network
 
-from ..files import transfer
+from ..files.contents import Files
 from ..spec.database import LOCALE, Database
 from ..spec.node import Node
 from ..templates import render
 from . import settings
-
-# Text and mode of each file, by its path.
-Files = Mapping[str, tuple[str, int]]
 
 REPLICATOR = "replicator"
 MOST_WAL = 4096  # MiB: see Server.wal_limit in patroni.py
@@ -38,15 +33,6 @@ def files(database: Database, nodes: Sequence[Node], subnets: Sequence[str], pas
         f"{folder}/pg_hba.conf": (access, 0o640),
         f"{folder}/replication.pgpass": (f"*:*:*:{REPLICATOR}:{password}\n", 0o600),
     }
-
-
-def packed(files: Files) -> bytes:
-    """The files as a tar, for templates/postgresql/set-up.sh."""
-    written = io.BytesIO()
-    with tarfile.open(mode="w", fileobj=written, format=tarfile.GNU_FORMAT) as tar:
-        for path, (content, mode) in files.items():
-            transfer.add(tar, path.removeprefix("/"), content.encode(), mode=mode)
-    return written.getvalue()
 
 
 _SQL_ASCII = 0  # in pg_database.encoding

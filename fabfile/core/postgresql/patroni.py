@@ -9,14 +9,16 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..files import answers
+from ..files.contents import Files
 from ..look import Question
 from ..report import listed
 from ..result import Result
 from ..spec.database import LOCALE, Database
 from ..spec.node import Node
 from ..templates import program, render, script, text
-from . import answers, etcd, settings
-from .files import MOST_WAL, Files
+from . import etcd, settings
+from .files import MOST_WAL
 
 LAUNCH = "/usr/lib/sirikata-cluster/launch"
 ALERT = "/usr/local/lib/sirikata-cluster/patroni-alert"

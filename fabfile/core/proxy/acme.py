@@ -7,9 +7,9 @@ import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
+from ..files import answers
+from ..files.contents import Files
 from ..look import Question
-from ..postgresql import answers
-from ..postgresql.files import Files
 from ..puppet.master import FOUND
 from ..result import Result
 from ..spec.cluster import ClusterSpec

@@ -4,7 +4,7 @@ import hashlib
 import json
 from collections.abc import Mapping, Sequence
 
-from ..postgresql.files import Files
+from ..files.contents import Files
 from ..spec import replicas
 from ..spec.cluster import ClusterSpec
 from ..spec.node import Node

@@ -10,7 +10,7 @@ from collections.abc import Collection, Mapping
 from typing import Final
 
 from ..backups.places import Repository
-from ..postgresql.files import Files
+from ..files.contents import Files
 from ..spec import replicas
 from ..spec.cluster import ClusterSpec
 from ..spec.node import Node

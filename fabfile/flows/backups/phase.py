@@ -6,9 +6,9 @@ from typing import Any
 
 from ...core.backups import files
 from ...core.backups.places import in_use
+from ...core.files import answers
+from ...core.files.contents import Files
 from ...core.look import Question
-from ...core.postgresql import answers
-from ...core.postgresql.files import Files
 from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node

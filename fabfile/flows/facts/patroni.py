@@ -5,9 +5,10 @@ from collections.abc import Sequence
 from typing import Any, TypeVar
 
 from ...core.errors import ClusterError
+from ...core.files.contents import Files
 from ...core.look import Question
 from ...core.postgresql import etcd, handover, patroni, resources
-from ...core.postgresql.files import REPLICATOR, Files
+from ...core.postgresql.files import REPLICATOR
 from ...core.spec.database import Database
 from ...core.spec.node import Node
 from ..session import Session

@@ -6,6 +6,7 @@ from dataclasses import replace
 from typing import TypeVar
 
 from ...core.errors import ClusterError
+from ...core.files.contents import Files
 from ...core.postgresql import files, repository, status
 from ...core.postgresql.repository import Repository
 from ...core.postgresql.status import DatabaseView, Sight
@@ -30,7 +31,7 @@ def passwords(session: Session, database: Database) -> dict[str, str]:
     return found
 
 
-def files_on(session: Session, database: Database, wal: int) -> files.Files:
+def files_on(session: Session, database: Database, wal: int) -> Files:
     """The files that a node should have, which may keep that many MiB of WAL."""
     password = passwords(session, database).get(files.REPLICATOR, "")
     access = places.access(session, database.backup, database.id)

@@ -2,7 +2,7 @@
 
 import json
 
-from ...core.postgresql.files import Files
+from ...core.files.contents import Files
 from ...core.redis import files, state
 from ...core.redis.state import State
 from ...core.spec.redis import Redis

@@ -1,7 +1,7 @@
 """What the nodes say of the volumes, and what they should have."""
 
 from ...core.backups.places import Repository
-from ...core.postgresql.files import Files
+from ...core.files.contents import Files
 from ...core.spec.node import Node
 from ...core.spec.volume import Volume
 from ...core.volumes import files, state

@@ -6,9 +6,9 @@ from functools import partial
 from typing import Any
 
 from ...core import firewall
+from ...core.files.contents import Files, packed
 from ...core.firewall import State
 from ...core.look import Question
-from ...core.postgresql.files import Files, packed
 from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node

@@ -6,10 +6,10 @@ from functools import partial
 from typing import Any
 
 from ...core.errors import ClusterError, Problem, UsageError
+from ...core.files.contents import packed
 from ...core.look import Question
 from ...core.metrics import access, exporters, state
 from ...core.metrics.state import State
-from ...core.postgresql.files import packed
 from ...core.preview import Step
 from ...core.report import listed
 from ...core.spec.cluster import ClusterSpec

@@ -20,9 +20,9 @@ from ..facts import postgresql as facts
 from ..pacemaker import quorum, settling
 from ..puppet import programs
 from ..replicas import places
-from ..replicas.backups import back_up
 from ..session import Session
 from . import conversion, copies, servers, views
+from .keeping import back_up
 
 
 def backup(session: Session, database_id: str, to: str = "", *, full: bool = False) -> Repository:

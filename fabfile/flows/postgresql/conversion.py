@@ -20,9 +20,8 @@ from ...effects import changes
 from ..facts import pacemaker, patroni
 from ..facts import postgresql as facts
 from ..pacemaker import addresses, configuration, quorum, settling
-from ..replicas import etcd
 from ..session import Session
-from . import servers, trial, views
+from . import etcd, servers, trial, views
 
 _TIMEOUT = 120  # seconds for an election, or for a standby that is not being cloned
 

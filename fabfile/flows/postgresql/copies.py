@@ -12,9 +12,8 @@ from ...effects import keys
 from ..facts import backups, pacemaker, patroni
 from ..facts import postgresql as facts
 from ..pacemaker import addresses, configuration, primaries
-from ..replicas import etcd
 from ..session import Session
-from . import conversion, dumps, recovery, servers
+from . import conversion, dumps, etcd, recovery, servers
 
 # Seconds for an election and for the standbys.  Those of a large database take longer, unattended.
 _TIMEOUT = 120

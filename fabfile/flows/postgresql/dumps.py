@@ -14,9 +14,9 @@ from ..facts import postgresql as facts
 from ..pacemaker import configuration
 from ..puppet import programs
 from ..replicas.archives import Archive
-from ..replicas.backups import back_up
 from ..session import Session
 from . import views
+from .keeping import back_up
 
 # PostgreSQL 17 does not start with these settings of version 15: its release notes, "Migration".
 _REMOVED = {

@@ -11,11 +11,9 @@ from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ..facts import patroni
 from ..phase import Phase
-from ..replicas import backups as keeping
-from ..replicas import databases, etcd
 from ..replicas.kind import Added, Kind
 from ..session import Session
-from . import dumps, edits, phase, recovery
+from . import dumps, edits, etcd, keeping, leaving, phase, recovery
 
 
 class Databases(Kind):
@@ -29,13 +27,13 @@ class Databases(Kind):
         return [edits.removals(wanted.databases)]
 
     def loss(self, session: Session, node: Node, *, for_good: bool) -> str:
-        return databases.loss(session, node, for_good=for_good)
+        return leaving.loss(session, node, for_good=for_good)
 
     def wait_after_standby(self, session: Session) -> None:
-        databases.wait(session)
+        leaving.wait(session)
 
     def warn_after_upgrade(self, session: Session) -> None:
-        databases.warn_of_versions(session)
+        leaving.warn_of_versions(session)
 
     def replace_replicas(self, session: Session) -> None:
         if patroni.running(session):

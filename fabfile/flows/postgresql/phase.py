@@ -5,8 +5,9 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
+from ...core.files import answers
 from ...core.look import Question
-from ...core.postgresql import answers, etcd, extensions, resources, settings, status
+from ...core.postgresql import etcd, extensions, resources, settings, status
 from ...core.postgresql.patroni import Server, question, version_warnings
 from ...core.preview import Step
 from ...core.report import listed

@@ -13,9 +13,8 @@ from ..facts import postgresql as facts
 from ..metrics.switch import follow_databases
 from ..pacemaker import addresses, configuration, quorum, settling
 from ..proxy import routing
-from ..replicas import etcd
 from ..session import Session
-from . import dumps, views
+from . import dumps, etcd, views
 
 
 def remove(session: Session, database_id: str, *, delete_data: bool = False) -> None:

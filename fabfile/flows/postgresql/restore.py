@@ -17,9 +17,9 @@ from ..facts.backups import PendingRestore
 from ..metrics.switch import follow_databases
 from ..pacemaker import quorum, settling
 from ..replicas import places
-from ..replicas.backups import back_up, require_clean, restore_beside, stop
 from ..session import Session
 from . import add, conversion, copies, servers, views
+from .keeping import back_up, require_clean, restore_beside, stop
 
 
 def restore(

@@ -4,9 +4,10 @@ from collections.abc import Mapping, Sequence
 from functools import partial
 
 from ...core.errors import ClusterError, Problem, UsageError, named
+from ...core.files import answers
+from ...core.files.contents import packed
 from ...core.look import Question
-from ...core.postgresql import answers, etcd, patroni, status
-from ...core.postgresql.files import packed
+from ...core.postgresql import etcd, patroni, status
 from ...core.report import listed
 from ...core.services import change
 from ...core.spec.database import VERSIONS, Database

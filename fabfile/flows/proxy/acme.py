@@ -7,7 +7,7 @@ from collections.abc import Mapping, Sequence
 from contextlib import suppress
 
 from ...core.errors import ClusterError
-from ...core.postgresql.files import Files, packed
+from ...core.files.contents import Files, packed
 from ...core.proxy import acme
 from ...core.proxy.acme import Client
 from ...core.spec.routes import names_of, routes_of

@@ -4,7 +4,7 @@ from collections.abc import Callable, Collection
 from dataclasses import replace
 
 from ...core.errors import ClusterError
-from ...core.postgresql import answers
+from ...core.files import answers
 from ...core.redis import state
 from ...core.redis.state import States
 from ...core.report import listed

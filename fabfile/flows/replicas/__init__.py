@@ -1,1 +1,1 @@
-"""Replicated data while nodes come and go: databases, and what volumes and Redis share."""
+"""What the kinds of state share: their interface, archives, ports and places of backups."""

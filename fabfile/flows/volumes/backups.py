@@ -80,7 +80,10 @@ def _prepare(session: Session, volume: Volume, repository: Repository) -> None:
 
 
 def listing(session: Session, repository: Repository) -> list[VolumeBackup]:
-    """The backups in a repository, oldest first.  It changes nothing.  Raises ClusterError."""
+    """The backups in a repository, oldest first.  Raises ClusterError.
+
+    Unlike snapshots.listing(), this works on nodes of an earlier version.
+    """
     node = pacemaker.responsive(session)[0]
     return backups.parse(VOLUMES.call(session, node.name, "snapshots", repository=repository))
 

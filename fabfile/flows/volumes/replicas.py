@@ -5,7 +5,7 @@ from collections.abc import Collection, Mapping, Sequence
 from contextlib import nullcontext
 
 from ...core.errors import ClusterError
-from ...core.postgresql import answers
+from ...core.files import answers
 from ...core.report import listed
 from ...core.spec.node import Node
 from ...core.spec.replicas import GLUSTER_PORT

@@ -5,8 +5,9 @@ from collections.abc import Collection, Sequence
 from functools import partial
 
 from ...core.errors import ClusterError
-from ...core.postgresql import answers, etcd, resources
-from ...core.postgresql.files import packed
+from ...core.files import answers
+from ...core.files.contents import packed
+from ...core.postgresql import etcd, resources
 from ...core.report import listed
 from ...core.services import change
 from ...core.spec.database import majority

@@ -1,10 +1,10 @@
-"""What scripts about etcd and Patroni print: lines of key=value, among them the checksums of files."""
+"""What many scripts print: lines of key=value, among them the checksums of files."""
 
 import hashlib
 from collections import defaultdict
 from collections.abc import Mapping, Sequence
 
-from .files import Files
+from .contents import Files
 
 
 def parse(output: str) -> defaultdict[str, list[str]]:
