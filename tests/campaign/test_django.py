@@ -104,11 +104,14 @@ def write_repository(folder: Path, more: str = "") -> None:
 
 
 @contextmanager
-def deployed(laptop: Path, *options: str, s3: Minio | None = None) -> Iterator[Talks]:
+def deployed(laptop: Path, *options: str, s3: Minio | None = None, packages: bool = False) -> Iterator[Talks]:
     """The repository in the folder above `laptop`, on new hosts and with a new state directory."""
-    wanted = [{"name": host, "rented": True} for host in HOSTS]
+    wanted = [{"name": host, "rented": True, "packages": packages} for host in HOSTS]
     with rig(f"rented-{os.getpid()}", laptop / "person", *wanted) as hosts:
-        hosts.route(*(f"{protocol} dport {port}" for protocol, port in documented_ports()))
+        hosts.route(
+            *(f"{protocol} dport {port}" for protocol, port in documented_ports()),
+            internet=s3.address if s3 else "",
+        )
         hosts.know(*HOSTS)
         home = hosts.owner(laptop / "home")
         if s3:
@@ -194,7 +197,8 @@ def test_one_command_brings_pretalx_back_after_the_loss_of_everything(
 ) -> None:
     with minio(tmp_path / "minio") as s3:
         write_repository(tmp_path, f"backup: {json.dumps(s3.backup)}\n")
-        with deployed(tmp_path / "lost", s3=s3) as old:
+        # Puppet's packages save minutes here.  The hosts of the restore lack them.
+        with deployed(tmp_path / "lost", s3=s3, packages=True) as old:
             create_event(old.cluster)
             log_in(old.browser)
             path = upload_portrait(old.browser, "one", "Speaker-0", set())

@@ -112,6 +112,7 @@ class Minio:
         """Put the server into the internet of those hosts, which is this machine."""
         for name in hosts.hosts:
             hosts[name].said(f"ip route replace {self.address} via {hosts.gate}")
+            hosts[name].said(f"curl --silent --insecure --max-time 20 https://{self.address}:{_PORT}/")
 
 
 @contextmanager

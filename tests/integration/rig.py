@@ -87,8 +87,11 @@ class Rig:
         if one.behind:
             one.machine.said(f"ip rule add ipproto tcp sport {one.port} to {self.gate} blackhole")
 
-    def route(self, *allowed: str) -> None:
-        """Let the switch route between rented hosts: only their own addresses, and what nftables allows."""
+    def route(self, *allowed: str, internet: str = "") -> None:
+        """Let the switch route between rented hosts: only their own addresses, and what nftables allows.
+
+        `internet`: another address of this machine that they may reach.
+        """
         hosts = list(self.hosts.values())
         inside = [*SUDO, "ip", "netns", "exec", f"sirikata-{hosts[0].cluster}"]
         router = f"{self.gate.rpartition('.')[0]}.254/24"
@@ -97,6 +100,8 @@ class Rig:
         # This host serves their packages.  It passes the firewall, to play a stranger to hosts without one.
         rules = [f"ip saddr {self.gate} accept", f"ip saddr != {{ {sources} }} drop"]
         rules += [f"ip daddr {self.gate} accept", "ct state established,related accept"]
+        if internet:
+            rules[:0] = [f"ip saddr {internet} accept", f"ip daddr {internet} accept"]
         rules += [f"{match} accept" for match in allowed]
         chain = "\n".join(["type filter hook forward priority 0; policy drop", *rules])
         firewall = f"table ip provider {{\nchain forward {{\n{chain}\n}}\n}}\n"
