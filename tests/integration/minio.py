@@ -115,16 +115,25 @@ class Minio:
             hosts[name].said(f"curl --silent --insecure --max-time 20 https://{self.address}:{_PORT}/")
 
 
+def _make_certificates(folder: Path, address: str) -> None:
+    """Debian 12's pgBackRest checks only host names, and there is no DNS here, so the address is one."""
+    authority = certificates.authority("a private S3 server")
+    (folder / "ca.pem").write_bytes(authority)
+    (folder / "ca.crt").write_bytes(certificates.public(authority))
+    command = (
+        "openssl req -CA ca.pem -newkey rsa:2048 -noenc -subj /CN=s3 -keyout private.key -out public.crt"
+    )
+    command += f" -addext subjectAltName=IP:{address},DNS:{address} -addext basicConstraints=CA:false"
+    done = call(command.split(), cwd=folder)
+    assert done.exit == 0, done
+
+
 @contextmanager
 def minio(folder: Path) -> Iterator[Minio]:
     """A server with an empty bucket, at an address of a network for examples (RFC 5737)."""
     server = Minio(folder, f"203.0.113.{os.getpid() % 250 + 1}")
-    authority = certificates.authority("a private S3 server")
-    issued = certificates.issue(authority, [server.address], client=False)
     folder.mkdir(mode=0o700)
-    (folder / "ca.crt").write_bytes(certificates.public(authority))
-    (folder / "public.crt").write_bytes(certificates.public(issued))
-    (folder / "private.key").write_bytes(issued.replace(certificates.public(issued), b""))
+    _make_certificates(folder, server.address)
     server.environment = {
         "S3_CA": (folder / "ca.crt").read_text(),
         "BACKUP_KEY": f"a #$ {os.urandom(12).hex()}=",
