@@ -155,6 +155,8 @@ def _boot(own: Own, key: str) -> None:
     env = ["env", f"PATH={os.environ['PATH']}"]
     if not own.packages:
         env.append(f"SIRIKATA_LOCAL_IMAGE={stock.image(own.suite)}")
+    else:
+        assert machine("image", own.suite, timeout=1800).exit == 0
     done = call(
         [*SUDO, *env, str(MACHINE), "boot", own.cluster, own.name, own.address, own.suite],
         stdin=text.encode(),
