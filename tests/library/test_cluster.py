@@ -8,6 +8,7 @@ from typing import Any
 import pytest
 
 from fabfile import ns
+from fabfile.core.consent import Consent
 from fabfile.core.spec.database import Database
 from fabfile.library import Cluster, cluster
 from tests.builders import service, spec
@@ -71,6 +72,7 @@ alerts check follow_timeline run_as_service test_alerts timeline volume_backups
 """
 # Arguments by the name of the parameter, and by its type.
 NAMED: dict[str, Any] = {
+    "consent": Consent(),
     "database": Database(id="db", address="auto"),
     "file": parsed("name: demo"),
     "given": {},
