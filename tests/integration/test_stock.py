@@ -151,6 +151,7 @@ def test_a_machine_takes_its_name_by_its_place_in_the_launch(cluster: Cluster) -
     assert (
         node.sudo(f"cat >{seed}/user-data; rm -rf /var/lib/sirikata-cluster/*", stdin=text.encode()).exit == 0
     )
+    node.said("sync --file-system /var/lib")  # the reboot is a power cut
     for _ in range(2):
         assert machine("reboot", cluster.id, "node0").exit == 0
         eventually(
