@@ -62,6 +62,8 @@ PARTS: dict[str, tuple[str, ...]] = {
     "power-cuts": ("test_boot.py", "test_power_cuts.py"),
     "rotation": ("test_rotation.py",),
     "deploy": ("test_deploy.py",),
+    "images": ("test_images.py",),
+    "images-hosts": ("test_images_hosts.py",),
     "proxy": ("test_proxy.py",),
     "handovers": ("test_handover.py",),
     "certificates": ("test_certificates.py",),
@@ -147,7 +149,16 @@ ON_EACH_RELEASE = (
     "redis",
 )
 # These follow `--debian` too, and run on Debian 12 only on request.
-ON_ANY_RELEASE = ("proxy", "certificates", "handovers", "power-cuts", "rotation", "disaster")
+ON_ANY_RELEASE = (
+    "images",
+    "images-hosts",
+    "proxy",
+    "certificates",
+    "handovers",
+    "power-cuts",
+    "rotation",
+    "disaster",
+)
 WITHOUT_MACHINES = ("ec2-api", SLOW)
 TYPING_PAGES = ("tour", *(part for part in PARTS if part.startswith("pages-")))
 # The parts that choose other releases than the default themselves.

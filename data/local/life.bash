@@ -118,7 +118,7 @@ machine_host() {
 
 # machine_start CLUSTER MACHINE: boots it from its disk and prints its process 1.
 machine_start() {
-  local cluster=$1 machine=$2 dir root image lower leader try shared
+  local cluster=$1 machine=$2 dir root image lower leader try shared containers
   dir=$(machine_dir "$cluster" "$machine")
   root=$(machine_root "$cluster" "$machine")
   image=$(<"$dir/image")
@@ -133,10 +133,13 @@ machine_start() {
   cable_plug "$cluster" "$machine" "$(machine_address "$cluster" "$machine")"
   outbound_configure "$cluster" "$machine"
   mapfile -t shared < <(shared_binds "$cluster")
+  # Containers mount overlays, whose upper layers cannot be on the machine's own overlay.
+  containers=$(readlink -f "$dir/upper/..")/containers
+  mkdir -p "$containers"
   process_start "$cluster" "$machine" "$dir/console" systemd-nspawn --register=no --keep-unit --settings=no --directory="$root" \
     --machine="$(machine_host "$cluster" "$machine")" --hostname="$machine" --network-namespace-path="/run/netns/sirikata-$cluster.$machine" \
     --boot --console=pipe --link-journal=no --resolv-conf=off --timezone=off --capability=CAP_NET_ADMIN \
-    "${shared[@]}"
+    --bind="$containers:/var/lib/containers" "${shared[@]}"
   for ((try = 0; try < 500; try++)); do
     if leader=$(cgroup_leader "$(process_cgroup "$cluster" "$machine")"); then
       printf '%s\n' "$leader"

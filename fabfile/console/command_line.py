@@ -44,6 +44,7 @@ def rewrite(program: Program) -> None:
     join_parameters(typed)
     name_command(typed, tasks)
     omit_name(typed, tasks)
+    omit_command(typed, tasks)
 
 
 def name_command(typed: list[str], tasks: Collection[str]) -> None:
@@ -68,6 +69,17 @@ def omit_name(typed: list[str], tasks: Collection[str]) -> None:
         has_name = "--name" in flags or (end < len(typed) and typed[end] not in tasks)
         if "--file" in flags and not has_name:
             typed.insert(place + 1, "")
+
+
+def omit_command(typed: list[str], tasks: Collection[str]) -> None:
+    """Give `service.add NAME ID --image=IMAGE` an empty command."""
+    for place in reversed(range(len(typed))):
+        if typed[place].split(".")[-2:] != ["service", "add"] or typed[place] not in tasks:
+            continue
+        rest = list(takewhile(lambda word: word not in tasks, typed[place + 3 :]))
+        flags = [word.partition("=")[0] for word in rest]
+        if "--image" in flags and "--command" not in flags and rest[0].startswith("--"):
+            typed.insert(place + 3, "")
 
 
 def is_group(program: Program, word: str) -> bool:

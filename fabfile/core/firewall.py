@@ -69,9 +69,9 @@ def question(nodes: Sequence[Node]) -> Question[State]:
 def certificate_ports(spec: ClusterSpec) -> list[int]:
     """The TCP ports on every node that accept only the cluster's certificate."""
     ports = storage.member_ports(spec)
-    if spec.proxied_servers or any(service.domains for service in spec.services):
+    if spec.proxies_tcp or any(service.domains for service in spec.services):
         ports.append(routes.PEERS)
-    if spec.proxied_servers:
+    if spec.proxies_tcp:
         ports.append(routes.DATABASE_PEERS)
     return ports
 

@@ -18,10 +18,10 @@ def installation(spec: ClusterSpec) -> str:
     version = VERSIONS[spec.suite]
     databases = [database for database in spec.databases if database.version in (0, version)]
     packages = _users_packages(spec)
-    has_domains = any(service.domains for service in spec.services)
+    has_routes = any(service.domains or service.publish or service.image for service in spec.services)
     storage = replicas.packages(spec)
     is_proxied = (
-        has_domains or bool(spec.redis) or any(database.address == NO_ADDRESS for database in spec.databases)
+        has_routes or bool(spec.redis) or any(database.address == NO_ADDRESS for database in spec.databases)
     )
     if not (databases or packages or storage or is_proxied):
         return ""
@@ -37,6 +37,7 @@ def installation(spec: ClusterSpec) -> str:
         proxied="yes" if is_proxied else "",
         packages=",".join(packages),
         storage=storage,
+        images="yes" if any(service.image for service in spec.services) else "",
     )
 
 

@@ -16,9 +16,10 @@ from ..core.ec2.prices import total
 from ..core.ec2.rules import wanted_rules
 from ..core.errors import Preflight
 from ..core.preview import Step
+from ..core.proxy.bundle import public_ports
 from ..core.spec.cluster import ClusterSpec
 from ..core.spec.node import MASTER_INDEX, Role
-from ..core.spec.routes import HTTP, HTTPS
+from ..core.spec.routes import routes_of
 from ..effects import changes
 from ..effects.providers import is_ec2, on_ec2
 from ..effects.providers.ec2 import checks, profiles, security_groups
@@ -53,9 +54,7 @@ def phase(wanted: Wanted) -> Phase[Any]:
     if final is None:
         return UNSTATED
     places = in_use(final)
-    services = final.services
-    has_domains = any(service.domains for service in services)
-    opened = (f"{HTTP}/tcp", f"{HTTPS}/tcp") if has_domains else ()
+    opened = tuple(f"{port}/tcp" for port in public_ports(final, routes_of(final.services)))
 
     def can_do_without_profile(session: Session) -> bool:
         return session.unused and not account.needs_profile(final)

@@ -83,7 +83,7 @@ def edit(plan: Callable[[ClusterSpec], list[Operation]]) -> Phase[None]:
 def needs_no_puppet(session: Session) -> bool:
     """Whether the image of local nodes has all that the saved services need."""
     spec = session.spec
-    has_proxy = any(service.domains for service in spec.services)
+    has_proxy = any(service.domains or service.publish for service in spec.services)
     return not (
         spec.types or spec.databases or spec.holders or spec.software or has_proxy or manifest.is_needed(spec)
     )

@@ -78,7 +78,7 @@ _DEPLOY_OPTIONS: dict[str, object] = {
     changes=True,
     help={
         **_ID,
-        "source": OPTIONS["source"].option.help,
+        "source": f"{OPTIONS['source'].option.help}; for a service with an image, its next image",
         **{parameter(OPTIONS[name]): f"from now on, {OPTIONS[name].option.help}" for name in _SETTINGS},
     },
     iterable=[name for name in REPEATABLE if name in _DEPLOY_OPTIONS],

@@ -8,6 +8,7 @@ places='
   /opt/sirikata /opt/sirikata-cluster /run/sirikata-cluster-releases.lock /var/lib/sirikata /var/log/sirikata /run/sirikata /run/sirikata-cluster/maps /run/sirikata-cluster/applied
   /run/sirikata-cluster/accepted /run/sirikata-events /run/sirikata-cluster.apt-lists /usr/sbin/fence_sirikata_*
   /var/cache/sirikata-builds /run/sirikata-jobs /run/sirikata-cluster/migrations
+  /var/lib/containers/sirikata-cluster /run/sirikata-units /run/sirikata-container
   /run/sirikata-cluster-run.* /run/sirikata-cluster-puppet.lock /etc/hosts.sirikata
   /etc/apt/apt.conf.d/52sirikata-cluster /run/sirikata-cluster/security-updates
   /etc/needrestart/conf.d/sirikata-cluster.conf /etc/cloud/cloud.cfg.d/99_sirikata_*.cfg

@@ -115,7 +115,7 @@ class Minio:
             hosts[name].said(f"curl --silent --insecure --max-time 20 https://{self.address}:{_PORT}/")
 
 
-def _make_certificates(folder: Path, address: str) -> None:
+def make_certificates(folder: Path, address: str) -> None:
     """Debian 12's pgBackRest checks only host names, and there is no DNS here, so the address is one."""
     authority = certificates.authority("a private S3 server")
     (folder / "ca.pem").write_bytes(authority)
@@ -133,7 +133,7 @@ def minio(folder: Path) -> Iterator[Minio]:
     """A server with an empty bucket, at an address of a network for examples (RFC 5737)."""
     server = Minio(folder, f"203.0.113.{os.getpid() % 250 + 1}")
     folder.mkdir(mode=0o700)
-    _make_certificates(folder, server.address)
+    make_certificates(folder, server.address)
     server.environment = {
         "S3_CA": (folder / "ca.crt").read_text(),
         "BACKUP_KEY": f"a #$ {os.urandom(12).hex()}=",

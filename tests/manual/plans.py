@@ -143,6 +143,14 @@ STORAGE_PAGES = (
         skipped={"Wagtail": "tests/campaign/test_wagtail.py runs it"},
         undo="echo 'name: demo' >empty.yaml && fab up --file=empty.yaml --yes --delete-data",
     ),
+    Plan(
+        "images",
+        before={"fab up": f"{_CLONE_PYTHON} -m tests.integration.wiki"},
+        skipped={
+            "Private registries": "it names a foreign host; tests/integration/wiki.py has the same keys"
+        },
+        undo="echo 'name: demo' >empty.yaml && fab up --file=empty.yaml --yes --delete-data",
+    ),
     Plan("redis"),
 )
 HOSTS_PAGES = (

@@ -120,7 +120,19 @@ def test_a_file_has_every_option() -> None:
         scratch_size="64M",
     )
     job = Service("job", "/bin/d", extends="db", schedule="@daily", timezone="Asia/Tokyo", time_limit=1)
-    worker = Service("oh", "/bin/c", kill_mode="mixed")
+    worker = Service(
+        "oh",
+        "/bin/c",
+        kill_mode="mixed",
+        image="./wiki",
+        dockerfile="Containerfile",
+        entrypoint="start",
+        registry_login={"example.org": "LOGIN"},
+        publish=["2222:22"],
+        expose=["7700"],
+        links=["pg:wiki-db"],
+        configs={"/etc/a": "./a"},
+    )
     text = file.write([whole, job, Service("db", "/bin/b"), worker])
     assert services_of(text, databases=(Database(id="pg", address="auto"),))[1::2] == [job, whole]
     assert {*file.plain(whole), *file.plain(job), *file.plain(worker)} == {

@@ -1,6 +1,7 @@
 """The map that tells the proxy which services run on this node.  It is kept in a file and in each worker.
 
 ID           the port of a copy, from its start until it has ended
+ID.slot      the last byte of its address, if it is a container
 ID.ready     present while the proxies of all nodes are to choose that copy
 ID.unready   present while they are to choose it only if no copy is ready
 
@@ -19,9 +20,9 @@ NOTICE_TIME = 1.0
 _POLL_INTERVAL = 0.1
 
 
-def serve(service: str, port: str) -> None:
+def serve(service: str, port: str, slot: str = "") -> None:
     """Let a copy get requests."""
-    _update({service: port, _ready_key(service): "1", _unready_key(service): ""})
+    _update({_slot_key(service): slot, service: port, _ready_key(service): "1", _unready_key(service): ""})
 
 
 def is_served(service: str) -> bool:
@@ -29,9 +30,9 @@ def is_served(service: str) -> bool:
     return _ready_key(service) in _read()
 
 
-def hold_back(service: str, port: str) -> None:
+def hold_back(service: str, port: str, slot: str = "") -> None:
     """Let a copy get requests only while no copy is ready."""
-    _update({service: port, _unready_key(service): "1", _ready_key(service): ""})
+    _update({_slot_key(service): slot, service: port, _unready_key(service): "1", _ready_key(service): ""})
 
 
 def withdraw(service: str) -> bool:
@@ -57,7 +58,11 @@ def _await_answers(service: str, deadline: float) -> None:
 
 def end(service: str) -> None:
     """Forget a copy.  The proxies send the requests that still arrive for it to another one."""
-    _update({_ready_key(service): "", _unready_key(service): "", service: ""})
+    _update({_ready_key(service): "", _unready_key(service): "", service: "", _slot_key(service): ""})
+
+
+def _slot_key(service: str) -> str:
+    return f"{service}.slot"
 
 
 def _ready_key(service: str) -> str:

@@ -9,7 +9,10 @@ FOLDER = "/etc/sirikata-cluster/proxy"
 CONFIGURATION = f"{FOLDER}/haproxy.cfg"
 # What HAProxy has loaded: see Loaded in loaded.py.
 LOADED = f"{FOLDER}/loaded.json"
+# The address of each service, for containers.
+HOSTS = f"{FOLDER}/hosts"
 
 RUNTIME = "/run/sirikata-proxy"
 MASTER_SOCKET = f"{RUNTIME}/master.sock"
 COPIES = f"{RUNTIME}/copies.map"
+LINKS_SOCKET = f"{RUNTIME}/links.sock"

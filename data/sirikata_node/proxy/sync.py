@@ -13,6 +13,7 @@ from typing import Any
 
 from .. import files, master
 from ..commands import one_line, run
+from ..containers import hosts
 from . import certificates, control, layout, loaded
 from .loaded import Loaded
 
@@ -73,6 +74,7 @@ def _synchronize(settings: dict[str, str]) -> None:
         _check(contents)
         _place(contents)
         _load()
+    hosts.refresh()
     _start_watching(restart=not is_loaded)
     if is_loaded and present and present["bundle"] == loaded.checksum(text):
         return

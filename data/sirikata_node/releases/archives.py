@@ -25,6 +25,10 @@ class Rejected(Exception):
     """An archive or a release cannot be used."""
 
 
+class NoSpace(Rejected):
+    """The disk is too full to stage a release."""
+
+
 def install(url: str, sha256: str, folder: str, required: str = "") -> None:
     """Unpack the archive at a URL as that folder, unless it exists.  Raises Rejected, OSError.
 

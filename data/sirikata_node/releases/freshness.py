@@ -18,7 +18,7 @@ def refresh(release: Release) -> None:
     service = release["service"]
     names = archives.names_in(f"{layout.ROOT}/releases/{service}")
     ids = [name.removesuffix(".ready") for name in names if name.endswith(".ready")]
-    if release["id"] not in ids or len(ids) == 1:
+    if release["id"] not in ids or len(ids) == 1 or release.get("is_image"):
         return
     # A build may have very many files.  They are copies, so those of the latest build are the newest.
     latest = max(ids, key=lambda release_id: os.path.getmtime(layout.ready_file(service, release_id)))

@@ -5,14 +5,15 @@ import re
 import subprocess
 import sys
 import time
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
 from typing import NamedTuple
 
 from .. import files
 from ..commands import NOT_FOUND, Result, run
 from ..guard import kills
-from ..service import environment, interpreters, once
+from ..service import environment, interpreters
+from ..service.program import REPORTING, Program
 
 FOLDER = "/run/sirikata-cluster"
 TIMEOUT = 3600  # seconds
@@ -32,22 +33,25 @@ class Job(NamedTuple):
 
 
 def run_job(job: Job, properties: dict[str, str]) -> Result:
-    """Run a job to its end.  The result has the last lines of both of its outputs.
+    """Run a job on the node itself.  `properties`: more settings of its unit (systemd.exec(5))."""
+    own = {"User": job.user, "WorkingDirectory": job.cwd, **environment.restrictions(job.user, job.variables)}
+    program = Program([*REPORTING, "/bin/sh", "-ec", job.script], own | properties, job.variables)
+    return run_program(job, lambda unit: program)
 
-    `properties`: more settings of its unit (systemd.exec(5)).
-    """
+
+def run_program(job: Job, prepare: Callable[[str], Program]) -> Result:
+    """Run the program that `prepare` returns for a job's unit.  The result has its last lines."""
     unit = f"sirikata-{job.name}.service"
     variables_file = f"{FOLDER}/{unit}.env"
     output_file = f"{FOLDER}/{unit}.log"
     # Its caller may have been killed.
     run("systemctl", "stop", "--", unit)
 
+    program = prepare(unit)
     os.makedirs(FOLDER, exist_ok=True)
-    environment.write(variables_file, job.variables)
+    environment.write(variables_file, program.variables)
     files.replace(output_file, b"", 0o600)
     properties = {
-        "User": job.user,
-        "WorkingDirectory": job.cwd,
         "Environment": environment.DEFAULTS,
         "EnvironmentFile": variables_file,
         "StandardOutput": f"append:{output_file}",
@@ -55,13 +59,8 @@ def run_job(job: Job, properties: dict[str, str]) -> Result:
         "RuntimeMaxSec": str(TIMEOUT),
         "TimeoutStopSec": str(STOP_TIMEOUT),
         "OOMScoreAdjust": OOM_SCORE,
-        **environment.restrictions(job.user, job.variables),
-        **properties,
     }
-    request = ["systemd-run", "--quiet", "--wait", "--collect", f"--unit={unit}"]
-    request += [f"--property={name}={value}" for name, value in properties.items()]
-    command = [*once.REPORTING, "/bin/sh", "-ec", job.script]
-    request += ["--", *(word.replace("$", "$$") for word in command)]  # systemd expands variables
+    request = program.request(unit, properties, "--wait", "--collect")
     started = time.time()
     try:
         with _showing(output_file) if job.is_shown else nullcontext():

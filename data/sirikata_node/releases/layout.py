@@ -4,6 +4,7 @@ ROOT = "/opt/sirikata-cluster"
 SECRETS = "/etc/sirikata-cluster/secrets"
 BUILD_CACHES = "/var/cache/sirikata-builds"
 SIRIKATA = "/opt/sirikata"
+LOCK = "/run/sirikata-cluster-releases.lock"
 # Fetches what is missing, and repeats that until it succeeds.
 UNIT = "sirikata-releases.service"
 

@@ -11,8 +11,9 @@ import sys
 from typing import Any
 
 from .. import files, locks, ocf
-from ..service import folders, once
+from ..service import once, runtime
 from ..service.parameters import Service, parameter
+from ..service.program import STRICT
 from . import jobs, layout
 
 
@@ -39,15 +40,13 @@ def _migrate(service: Service, request: dict[str, Any]) -> int:
     if _is_abandoned():
         return 1
 
+    service.default_variables = request.get("defaults", {})
+    job = jobs.Job(f"migrate-{service.name}", request["script"], service.user, service.cwd or "/", {})
     try:
-        variables = request.get("defaults", {}) | service.variables()
-        folders.prepare(service)
+        result = jobs.run_program(job, lambda unit: runtime.prepare(service, unit, STRICT + job.script))
     except ocf.Failed as error:
         print(error)
         return 1
-    job = jobs.Job(f"migrate-{service.name}", request["script"], service.user, service.cwd or "/", variables)
-    properties = {"ReadOnlyPaths": service.release_folder} if service.release_folder else {}
-    result = jobs.run_job(job, properties | folders.properties(service))
     if result.ok:
         files.replace(done, deployment)
     print(result.out)

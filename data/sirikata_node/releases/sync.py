@@ -13,11 +13,13 @@ from typing import Any
 
 from .. import files, master
 from ..commands import run
+from ..containers import storage
+from ..containers.layout import BUILD_CACHES as IMAGE_CACHES
+from ..images import blobs
 from . import archives, freshness, layout, sirikata, tree
 from .archives import Rejected
 
 MANIFEST = "releases.json"
-LOCK = "/run/sirikata-cluster-releases.lock"
 # As in fabfile/core/releases/manifest.py.
 SIRIKATA = "Sirikata archive"
 
@@ -30,7 +32,7 @@ def main(_arguments: list[str]) -> int:
         return 0
 
     # Fetched under the lock, so that an older manifest never prunes what a newer one has staged.
-    fcntl.flock(os.open(LOCK, os.O_CREAT | os.O_RDONLY, 0o600), fcntl.LOCK_EX)
+    fcntl.flock(os.open(layout.LOCK, os.O_CREAT | os.O_RDONLY, 0o600), fcntl.LOCK_EX)
     try:
         text = master.fetch(settings, (MANIFEST,), archives.TIMEOUT).get(MANIFEST)
     except OSError as error:
@@ -55,10 +57,12 @@ def synchronize(manifest: dict[str, Any], node: str) -> dict[str, dict[str, obje
             if tree.stage(release):
                 staged.add(subject)
         except (Rejected, OSError) as error:
-            failures[subject] = {"reason": str(error), "no_space": isinstance(error, tree.NoSpace)}
+            failures[subject] = {"reason": str(error), "no_space": isinstance(error, archives.NoSpace)}
         if subject in staged:
             arrived.add(release.get("follower", release["service"]))
 
+    archives.remove(blobs.WORK)
+    storage.sweep()
     _refresh_current(manifest["releases"])
 
     if manifest["sirikata"]["url"]:
@@ -114,8 +118,12 @@ def prune(manifest: dict[str, Any], cib: str) -> None:
         if not archives.names_in(folder):
             os.rmdir(folder)
 
-    for service in set(archives.names_in(layout.BUILD_CACHES)).difference(_built(manifest)):
-        archives.remove(layout.build_cache(service))
+    for caches in (layout.BUILD_CACHES, IMAGE_CACHES):
+        for service in set(archives.names_in(caches)).difference(_built(manifest)):
+            archives.remove(f"{caches}/{service}")
+
+    for name in set(archives.names_in(blobs.FOLDER)).difference(manifest["kept_archives"]):
+        files.remove(blobs.path(name))
 
     for name in archives.names_in(f"{layout.ROOT}/archives"):
         if name not in manifest["kept_archives"] and os.path.exists(layout.archive_folder(name)):

@@ -8,8 +8,9 @@ from typing import TypedDict
 from .. import files
 from ..commands import run
 from ..guard import disk
+from ..images import unpack
 from . import archives, jobs, layout
-from .archives import Rejected
+from .archives import NoSpace, Rejected
 
 # Bytes that stay free: a full disk stops the database and Pacemaker.
 RESERVE = 100 << 20
@@ -17,6 +18,7 @@ RESERVE = 100 << 20
 
 class _Extras(TypedDict, total=False):
     build_env: dict[str, str]
+    is_image: bool
     follower: str  # the service that needs it, if that only extends its own
 
 
@@ -33,10 +35,6 @@ class Release(_Extras):
     nodes: list[str]
 
 
-class NoSpace(Rejected):
-    """The disk is too full to stage a release."""
-
-
 def stage(release: Release) -> bool:
     """Make a release ready, unless it is.  Returns whether it was missing.  Raises Rejected, OSError."""
     ready = layout.ready_file(release["service"], release["id"])
@@ -45,23 +43,30 @@ def stage(release: Release) -> bool:
         return False
 
     files.remove(ready)
-    # Only through a release can other users read the objects.
-    os.makedirs(f"{layout.ROOT}/archives", mode=0o700, exist_ok=True)
-    _require_space(release)
-    for sha256 in release["archives"]:
-        archives.install(f"{archives.SERVED}{sha256}", sha256, layout.archive_folder(sha256))
-
     archives.remove(folder)
     try:
-        assemble(release, folder)
-        if release["build"]:
-            _build(release, folder)
+        if release.get("is_image"):
+            unpack.unpack(release["index"], release["archives"], release["bytes"], folder)
+        else:
+            _make_from_source(release, folder)
     except (Rejected, OSError):
         archives.remove(folder)
         raise
     archives.flush(folder)
     files.replace(ready, b"")
     return True
+
+
+def _make_from_source(release: Release, folder: str) -> None:
+    # Only through a release can other users read the objects.
+    os.makedirs(f"{layout.ROOT}/archives", mode=0o700, exist_ok=True)
+    _require_space(release)
+    for sha256 in release["archives"]:
+        archives.install(f"{archives.SERVED}{sha256}", sha256, layout.archive_folder(sha256))
+
+    assemble(release, folder)
+    if release["build"]:
+        _build(release, folder)
 
 
 def needed_space(release: Release, present: set[str]) -> int:

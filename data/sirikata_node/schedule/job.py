@@ -139,7 +139,7 @@ def _execute(service: Service, unit: str, *, attached: bool) -> tuple[int, str]:
     signal.signal(signal.SIGTERM, lambda *_: stop_after(grace, "its node left the cluster"))
 
     try:
-        code = once.execute(service, unit, service.command, attached=attached)
+        code = once.execute(service, unit, None, attached=attached)
     except once.Killed as error:
         return error.code, str(error)
     except (ocf.Failed, OSError) as error:

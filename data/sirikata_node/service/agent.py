@@ -8,7 +8,7 @@ from .. import files, ocf
 from ..commands import run
 from . import doubts, folders, interpreters, logs, processes, readiness, routing, shortcut, startup
 from .parameters import Service, megabytes, parameter
-from .probes import Probe
+from .probes import Probe, has_ready_probe
 from .state import State, verdict
 from .systemd import Deadline, Unit
 from .validation import validate
@@ -45,6 +45,8 @@ def _reason(service: Service, error: startup.NotStarted) -> str:
     """Why a start has failed, with the cause first: Pacemaker keeps only 128 bytes."""
     if isinstance(error, startup.NotReady):
         return f"it {error}"
+    if service.is_container:
+        return f"its container {error}"
     if problem := interpreters.problem(service.program):
         return f"{problem}. {service.program} {error}"
     return f"{service.program} {error}"
@@ -93,7 +95,7 @@ def monitor(service: Service) -> None:
     with suppress(OSError):
         if ready:
             shortcut.save(service, state, [health, ready])
-        elif not parameter("ready"):
+        elif not has_ready_probe(service):
             shortcut.save(service, state, [health])
 
 

@@ -9,6 +9,8 @@ from .. import files
 # pipe or a file in a buffer, which is lost when a signal ends it.
 DEFAULTS = "PYTHONUNBUFFERED=1"
 
+WITHOUT_METADATA = {"IPAddressDeny": "169.254.169.254 fd00:ec2::254"}
+
 
 def write(path: str, variables: dict[str, str]) -> None:
     """Write a file for EnvironmentFile=.  Any user may read the properties of a unit, but not this file."""
@@ -25,6 +27,10 @@ def restrictions(user: str, variables: dict[str, str]) -> dict[str, str]:
     With the role of the instance, a program could terminate the nodes.  Root can do that anyway; a program
     that needs the role has boto3's own variable.
     """
-    if user == "root" or "false" in variables.get("AWS_EC2_METADATA_DISABLED", ""):
+    if user == "root" or needs_metadata(variables):
         return {}
-    return {"IPAddressDeny": "169.254.169.254 fd00:ec2::254"}
+    return WITHOUT_METADATA
+
+
+def needs_metadata(variables: dict[str, str]) -> bool:
+    return "false" in variables.get("AWS_EC2_METADATA_DISABLED", "")

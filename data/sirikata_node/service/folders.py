@@ -7,6 +7,7 @@ import os
 from typing import NamedTuple
 
 from .. import ocf
+from ..containers.layout import PID
 from ..volumes import layout
 from . import processes
 from .parameters import Invalid, Missing, Service, megabytes, parameter
@@ -27,12 +28,12 @@ def mounts(service: Service) -> list[Mount]:
     for word in parameter("volumes").split():
         volume, _, rest = word.partition(":")
         path, _, mode = rest.partition(":")
-        found.append(Mount(volume, _absolute(service, "volumes", path), mode == "ro"))
+        found.append(Mount(volume, absolute(service, "volumes", path), mode == "ro"))
     return found
 
 
 def scratch(service: Service) -> list[str]:
-    return [_absolute(service, "scratch", path) for path in parameter("scratch").split()]
+    return [absolute(service, "scratch", path) for path in parameter("scratch").split()]
 
 
 def covers(service: Service, path: str) -> bool:
@@ -41,8 +42,10 @@ def covers(service: Service, path: str) -> bool:
     return any(f"{path}/".startswith(f"{folder}/") for folder in folders)
 
 
-def _absolute(service: Service, name: str, path: str) -> str:
+def absolute(service: Service, name: str, path: str) -> str:
     """Without links, which systemd would follow."""
+    if service.is_container:
+        return os.path.normpath(path)
     if os.path.isabs(path):
         return os.path.realpath(path)
     if not service.release_folder:
@@ -60,12 +63,12 @@ def prepare(service: Service, seconds: float = PATIENCE) -> None:
     for path in [*(mount.path for mount in volumes), *scratch(service)]:
         if os.path.lexists(path) and not os.path.isdir(path):
             raise Missing(f"a volume or a scratch folder cannot replace the file {path}")
-        _make_mount_point(path)
+        make_mount_point(path)
     if volumes:
         _prepare_volumes(service, volumes, seconds)
 
 
-def _make_mount_point(path: str) -> None:
+def make_mount_point(path: str) -> None:
     umask = os.umask(0o022)
     try:
         os.makedirs(path, exist_ok=True)
@@ -73,16 +76,24 @@ def _make_mount_point(path: str) -> None:
         os.umask(umask)
 
 
-def _prepare_volumes(service: Service, volumes: list[Mount], seconds: float) -> None:
-    from ..actions import Failure
-    from ..volumes import contents, mount
+def await_volumes(service: Service, seconds: float) -> None:
+    """Raise Missing unless this node reaches the volumes of a service in time."""
+    from ..volumes import mount
 
-    if not mount.await_working(seconds):
+    if mounts(service) and not mount.await_working(seconds):
         raise Missing("volumes: this node reaches no majority of their replicas")
-    account = service.unprivileged_account
-    for volume, path, is_read_only in volumes:
+    for volume, _, _ in mounts(service):
         if not os.path.isdir(layout.files_of(volume)):
             raise Missing(f"volumes: this node reaches no current replica of {volume}")
+
+
+def _prepare_volumes(service: Service, volumes: list[Mount], seconds: float) -> None:
+    from ..actions import Failure
+    from ..volumes import contents
+
+    await_volumes(service, seconds)
+    account = service.unprivileged_account
+    for volume, path, is_read_only in volumes:
         try:
             contents.fill_once(volume, path)
             if account and account.pw_uid and not is_read_only:
@@ -111,8 +122,12 @@ def check(service: Service, state: State) -> None:
         return
     from ..volumes import mount
 
-    present = mount.device()
-    for pid in sorted(processes.pids(state))[:1]:
-        devices = mount.devices(pid)
-        if any(devices.get(volume.path, present) != present for volume in mounts(service)):
-            raise ocf.Failed("volumes: their mount has ended since the service has started")
+    used = set()
+    if service.is_container:
+        used = set(mount.devices(service.container_value(PID)).values())
+    else:
+        for pid in sorted(processes.pids(state))[:1]:
+            devices = mount.devices(pid)
+            used = {devices[volume.path] for volume in mounts(service) if volume.path in devices}
+    if used - {mount.device()}:
+        raise ocf.Failed("volumes: their mount has ended since the service has started")

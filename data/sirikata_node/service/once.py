@@ -12,11 +12,9 @@ from contextlib import contextmanager, suppress
 from .. import files, ocf
 from ..commands import run
 from ..guard import kills
-from . import environment, folders, startup
+from . import environment, runtime, startup
 from .parameters import Service
 
-# systemd counts an end by these signals as a success.  A shell that stays reports them in its exit code.
-REPORTING = ["/bin/sh", "-c", 'trap : HUP INT TERM PIPE; "$@"; exit $?', "sh"]
 _POLL_INTERVAL = 200  # milliseconds
 
 
@@ -46,29 +44,28 @@ def holding_release(service: Service) -> Iterator[None]:
         os.close(descriptor)
 
 
-def execute(service: Service, unit: str, command: list[str], *, attached: bool) -> int:
+def execute(service: Service, unit: str, script: str | None, *, attached: bool) -> int:
     """Run a command to its end.  Returns its exit code, or 128 and the number of the signal that ended it.
 
+    `script`: as for runtime.prepare().
     `attached`: it has the input and the output of this process, and ends when nobody reads that any more.
     Raises Killed, and Failed if it cannot start.
     """
     startup.require_room(unit)
-    folders.prepare(service)
+    program = runtime.prepare(service, unit, script)
     variables_file = f"{service.state_folder}/{unit}.env"
     os.makedirs(service.state_folder, exist_ok=True)
-    environment.write(variables_file, service.variables())
-    properties = startup.execution_properties(service) | {"EnvironmentFile": variables_file}
-    if not attached:
-        command, log_properties = startup.with_log(service, command)
+    environment.write(variables_file, program.variables)
+    properties = startup.execution_properties() | {"EnvironmentFile": variables_file}
+    options = ["--wait", "--collect", f"--description=Run of {service.name}"]
+    if attached:
+        options.append("--pty" if os.isatty(0) and os.isatty(1) else "--pipe")
+    else:
+        program.command, log_properties = startup.with_log(service, program.command)
         properties |= log_properties | startup.program_properties(service)
         properties["SyslogIdentifier"] = service.name
 
-    request = ["systemd-run", "--quiet", "--wait", "--collect", f"--unit={unit}"]
-    request.append(f"--description=Run of {service.name}")
-    if attached:
-        request.append("--pty" if os.isatty(0) and os.isatty(1) else "--pipe")
-    request += [f"--property={name}={value}" for name, value in properties.items()]
-    request += ["--", *(word.replace("$", "$$") for word in (*REPORTING, *command))]
+    request = program.request(unit, properties, *options)
     started = time.time()
     try:
         with subprocess.Popen(request) as process:

@@ -18,6 +18,7 @@ DEFAULTS = {
     "stop_timeout": "20",
     "start_timeout": "60",
 }
+UNIT_FOLDERS = "/run/sirikata-units"
 SHORTEST_SECRET = 4  # a shorter one would be found in any text
 # As in fabfile/core/spec/placeholders.py.
 PLACEHOLDER = re.compile(r"(?<![A-Za-z0-9_$])(?<!\$\{)(PIDFILE|FQDN|NODE|ADDRESS|WORKDIR)(?![A-Za-z0-9_])")
@@ -40,6 +41,11 @@ class Missing(ocf.Failed):
 def parameter(name: str) -> str:
     """A parameter, or its default."""
     return ocf.parameter(name) or DEFAULTS.get(name, "")
+
+
+def unit_folder(unit: str) -> str:
+    """The folder of a unit that has configs or runs a container."""
+    return f"{UNIT_FOLDERS}/{unit}".replace("\\", "+")
 
 
 class Service:
@@ -71,11 +77,15 @@ class Service:
         version = parameter("secrets_version")
         self.secrets_file = layout.secrets_file(name, version) if version else ""
 
-        self.user = parameter("user")
+        self.default_variables: dict[str, str] = {}
+
+        self.is_container = parameter("container") == "true"
+        self.user = "root" if self.is_container else parameter("user")  # on the node
         self.port = parameter("port").lstrip("0")
+        self.is_proxied = bool(self.port or self.is_container or parameter("publish") or parameter("expose"))
         self.stop_signal = "SIG" + parameter("stop_signal").removeprefix("SIG")
         self.pidfile = ""  # PIDFILE has no value in paths
-        self.cwd = self._in_release(self._path("cwd"))
+        self.cwd = "" if self.is_container else self._in_release(self._path("cwd"))
         self.log = self._path("log")
         self.pidfile = self._path("pidfile")
         self.pid_folder = ""  # only if the agent chooses the PID file
@@ -109,6 +119,10 @@ class Service:
         """The account, unless it is root's."""
         return None if self.user == "root" else self.account
 
+    def container_value(self, name: str) -> str:
+        """A file that the runner of its container has written; empty if it has no running container."""
+        return read_text(f"{unit_folder(self.unit)}/{name}").strip()
+
     def command_line(self, name: str) -> list[str]:
         """The words of a parameter, which is split as sh(1) does."""
         command = [self._fill(name, word) for word in _split(name)]
@@ -118,7 +132,7 @@ class Service:
 
     def variables(self) -> dict[str, str]:
         """Its environment variables.  Their values have placeholders, those of secrets have none."""
-        variables = self._secrets()
+        variables = self.default_variables | self._secrets()
         if self.release_folder:
             variables["SIRIKATA_RELEASE"] = parameter("release")
         for number, word in enumerate(_split("env"), 1):
@@ -142,7 +156,14 @@ class Service:
                 text = text.replace(secret, "...")
         return text
 
+    def configs(self) -> dict[str, str]:
+        """The text of each of its configs, by its path."""
+        return {name: text for name, text in self._private_values().items() if "/" in name}
+
     def _secrets(self) -> dict[str, str]:
+        return {name: value for name, value in self._private_values().items() if "/" not in name}
+
+    def _private_values(self) -> dict[str, str]:
         if not self.secrets_file:
             return {}
         import json  # slow to load
@@ -153,7 +174,7 @@ class Service:
             raise Missing("secrets_version: this node has not fetched these secrets yet") from error
 
     def _in_release(self, path: str) -> str:
-        if not self.release_folder:
+        if not self.release_folder or self.is_container:
             return path
         return os.path.normpath(os.path.join(self.release_folder, path))
 

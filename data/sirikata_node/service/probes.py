@@ -6,6 +6,7 @@ import re
 import time
 
 from ..commands import NOT_FOUND, TIMED_OUT, Result, one_line, run
+from ..containers.layout import PREFIX, SLOT
 from . import interpreters, sockets
 from .parameters import Invalid, Service, parameter
 from .state import State
@@ -69,6 +70,8 @@ class Probe:
     def __init__(self, service: Service, name: str) -> None:
         self.name = name
         self.words = service.command_line(name)
+        if name == "ready" and not self.words:
+            self.words = _health_check_of_image(service)
         self._statuses = "[23]"
         self._is_on_this_node = bool(re.fullmatch(_ON_THIS_NODE, parameter(name)))
         if name == "port" and service.port:
@@ -94,6 +97,8 @@ class Probe:
         timeout = max(timeout, 1)
         if self._endpoint:
             return self._connect(self._endpoint, min(timeout, CONNECT_TIMEOUT))
+        if self._service.is_container:
+            return self._run_in_container(timeout)
         return self._run_command(timeout)
 
     def lasting_failure(self, timeout: float) -> str:
@@ -124,13 +129,17 @@ class Probe:
     @property
     def local_port(self) -> str:
         """The port of this node to which it connects; empty if it is a command, or asks another host."""
+        if self._service.is_container:
+            return ""
         return self._endpoint[1] if self._endpoint and self._is_on_this_node else ""
 
     def _connect(self, target: tuple[str, str, str], timeout: float) -> str:
-        host, port, _ = target
+        host, port, path = target
         authority = f"[{host}]:{port}" if ":" in host else f"{host}:{port}"
         header = self._service.probe_host or authority
         is_proxied = bool(self._service.port) and self._is_on_this_node
+        if self._service.is_container and self._is_on_this_node:
+            target = (PREFIX + self._service.container_value(SLOT), port, path)
 
         def request(*headers: str) -> Result:
             lines = "\r\n".join([f"Host: {header}", *headers])
@@ -151,9 +160,24 @@ class Probe:
             return f"{self.words[0]}: no response within {timeout:.2f} s"
         last_line = result.err.rpartition(" | ")[2]
         reason = re.sub("^.*/dev/tcp/[^ ]*: |^probe: ", "", last_line)
+        if self._service.is_container and "refused" in reason:
+            reason += " (in a container, listen on 0.0.0.0)"
         if re.search(_UNKNOWN_HOST, reason):
             reason += f" (for Host: {header}; the option probe-host sets another)"
         return f"{self.words[0]}: {reason}"
+
+    def _run_in_container(self, timeout: float) -> str:
+        from . import container
+
+        command = container.probe_command(self._service, self.words)
+        began = time.monotonic()
+        result = _run_limited(command, timeout)
+        is_quick = result.ok and time.monotonic() - began < _QUICK
+        self.repetition = _limited(command, _QUICK) if is_quick else []
+        if result.ok:
+            return ""
+        ending = "timed out" if result.code == TIMED_OUT else f"exited with {result.code}"
+        return f"{' '.join(self.words)[:60]} {ending}: {result.err}".rstrip(": ")
 
     def _run_command(self, timeout: float) -> str:
         """Run it as the service would."""
@@ -177,9 +201,22 @@ class Probe:
         return f"exit status {result.code} {result.err}".rstrip(": ")
 
 
+def _health_check_of_image(service: Service) -> list[str]:
+    """It stands in for `ready`, unless the service has a probe of its own."""
+    if not service.is_container or parameter("health"):
+        return []
+    from ..containers.image import Image
+
+    return Image(service.release_folder).health_check
+
+
+def has_ready_probe(service: Service) -> bool:
+    return bool(parameter("ready") or _health_check_of_image(service))
+
+
 def start_probe(service: Service) -> Probe:
     """The probe that a start waits for.  Raises Invalid."""
-    return Probe(service, "ready" if parameter("ready") else "health")
+    return Probe(service, "ready" if has_ready_probe(service) else "health")
 
 
 def _forwarded_headers(host: str) -> list[str]:

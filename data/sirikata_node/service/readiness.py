@@ -15,7 +15,7 @@ from .. import files, ocf
 from ..commands import run
 from . import routing
 from .parameters import Service, parameter
-from .probes import Probe
+from .probes import Probe, has_ready_probe
 from .state import State
 from .systemd import Deadline
 
@@ -49,7 +49,7 @@ def check(service: Service, state: State, deadline: Deadline) -> Probe | None:
     Returns the probe if it has succeeded, and the cluster and the proxy know that.
     """
     # The cluster waits for a monitor without an interval.
-    if parameter("CRM_meta_interval") in ("", "0") or not parameter("ready"):
+    if parameter("CRM_meta_interval") in ("", "0") or not has_ready_probe(service):
         return None
     seconds = min(deadline.remaining() - TIMEOUT, _LONGEST_CHECK)
     if seconds < 1:

@@ -1,10 +1,11 @@
-"""What the agent does for a service behind the proxy, which is one with the parameter `port`.
+"""What the agent does for a service behind the proxy: a container, or one that names a port.
 
 The modules of the proxy are loaded only for those: each operation of each service would pay for them.
 """
 
 from .. import files
 from ..commands import run
+from ..containers.layout import SLOT
 from ..proxy import layout
 from .parameters import Service, parameter
 
@@ -28,23 +29,23 @@ def prepare(service: Service) -> None:
 
 def serve(service: Service) -> None:
     """Let the service get requests."""
-    if service.port:
+    if service.is_proxied:
         from ..proxy import copies
 
-        copies.serve(service.name, service.port)
+        copies.serve(service.name, service.port or "0", service.container_value(SLOT))
 
 
 def hold_back(service: Service) -> None:
     """Let the service get requests only while it is ready on no node."""
-    if service.port:
+    if service.is_proxied:
         from ..proxy import copies
 
-        copies.hold_back(service.name, service.port)
+        copies.hold_back(service.name, service.port or "0", service.container_value(SLOT))
 
 
 def withdraw(service: Service) -> None:
     """Let the service get no further requests."""
-    if service.port:
+    if service.is_proxied:
         from ..proxy import copies
 
         copies.withdraw(service.name)
@@ -52,7 +53,7 @@ def withdraw(service: Service) -> None:
 
 def drain(service: Service, at_most: float) -> None:
     """Wait until the service has answered its requests, or their time is over."""
-    if not service.port:
+    if not service.is_proxied:
         return
     from ..proxy import copies
 

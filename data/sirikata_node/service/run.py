@@ -11,18 +11,18 @@ import sys
 
 from .. import files, ocf
 from ..commands import run
+from ..containers.layout import REQUEST
 from ..schedule import job
 from . import once
-from .parameters import Service, parameter
-
-_SHELL = "/bin/bash"
+from .parameters import Service, parameter, unit_folder
 
 
 def main(arguments: list[str]) -> int:
     action, token = arguments
     unit = f"sirikata-run-{token}.service"
     if action == "interrupt":
-        run("systemctl", "kill", "--signal=INT", "--", unit)
+        whom = "main" if os.path.exists(f"{unit_folder(unit)}/{REQUEST}") else "all"
+        run("systemctl", "kill", "--signal=INT", f"--kill-who={whom}", "--", unit)
         return 0
 
     path = f"/run/sirikata-cluster/request-{token}"
@@ -33,9 +33,8 @@ def main(arguments: list[str]) -> int:
     try:
         if parameter("schedule") and not request["command"]:
             return job.run_now(service, unit)
-        command = ["/bin/sh", "-c", request["command"]] if request["command"] else [_SHELL]
         with once.holding_release(service):
-            return once.execute(service, unit, command, attached=True)
+            return once.execute(service, unit, request["command"], attached=True)
     except (ocf.Failed, OSError) as error:
         print(f"{service.name}: {error}", file=sys.stderr)
         return error.code if isinstance(error, once.Killed) else 1

@@ -6,7 +6,7 @@ import time
 from .. import ocf
 from ..commands import one_line, run
 from ..guard import kills
-from . import environment, folders, logs, processes
+from . import environment, folders, logs, processes, runtime
 from .parameters import Missing, Service, cpu_quota, parameter
 from .probes import Probe, start_probe
 from .state import State
@@ -28,11 +28,10 @@ class NotReady(NotStarted):
     """The service runs, but its time to become ready is over."""
 
 
-def execution_properties(service: Service) -> dict[str, str]:
+def execution_properties() -> dict[str, str]:
     """The settings of every unit that runs as the service (systemd.service(5), systemd.exec(5))."""
     properties = {
         "Type": "exec",
-        "User": service.user,
         "KillMode": "control-group",
         "TimeoutStopSec": parameter("stop_timeout"),
         "Environment": environment.DEFAULTS,
@@ -42,16 +41,7 @@ def execution_properties(service: Service) -> dict[str, str]:
     }
     if int(parameter("open_files") or 0):
         properties["LimitNOFILE"] = parameter("open_files")
-    if parameter("low_ports") == "true":
-        properties["AmbientCapabilities"] = "CAP_NET_BIND_SERVICE"
-    if service.cwd:
-        properties["WorkingDirectory"] = service.cwd
-    if service.release_folder:
-        # Releases share their files, and root could change them.
-        properties["ReadOnlyPaths"] = service.release_folder
-    return (
-        properties | folders.properties(service) | environment.restrictions(service.user, service.variables())
-    )
+    return properties
 
 
 def program_properties(service: Service) -> dict[str, str]:
@@ -71,15 +61,15 @@ def program_properties(service: Service) -> dict[str, str]:
 
 def unit_properties(service: Service) -> dict[str, str]:
     """The settings of the unit that keeps it running, apart from those for its log."""
-    properties = execution_properties(service) | program_properties(service)
+    properties = execution_properties() | program_properties(service)
     properties["TimeoutStartSec"] = "infinity"
     properties["KillMode"] = parameter("kill_mode")
     properties["ExecStopPost"] = f"-+/usr/lib/sirikata-cluster/service-ended {service.running_file}"
     if service.pidfile:
         properties["Type"] = "forking"
         properties["GuessMainPID"] = "no"
-    if service.variables():
-        properties["EnvironmentFile"] = f"-{service.environment_file}"
+    if service.is_container:
+        properties["Type"] = "notify"
     return properties
 
 
@@ -104,19 +94,16 @@ def require_room(unit: str) -> None:
 def launch(service: Service, unit: Unit, deadline: Deadline) -> None:
     """Have systemd start the unit.  Raises NotStarted, Failed."""
     require_room(unit.name)
-    folders.prepare(service, min(folders.PATIENCE, deadline.remaining() / 2))
+    program = runtime.prepare(service, unit.name, patience=min(folders.PATIENCE, deadline.remaining() / 2))
     _create_pid_folder(service)
-    if variables := service.variables():
-        environment.write(service.environment_file, variables)
+    properties = unit_properties(service)
+    if program.variables:
+        environment.write(service.environment_file, program.variables)
+        properties["EnvironmentFile"] = f"-{service.environment_file}"
 
-    command, log_properties = with_log(service, service.command)
-    properties = unit_properties(service) | log_properties
-    request = ["systemd-run", "--quiet", "--no-ask-password", f"--unit={unit.name}"]
-    request.append(f"--description=Cluster service {service.name}")
-    request += [f"--property={name}={value}" for name, value in properties.items()]
-    request += ["--", command[0]]
-    request += [word.replace("$", "$$") for word in command[1:]]  # systemd expands variables in arguments
-    _request_start(request, unit, deadline)
+    program.command, log_properties = with_log(service, program.command)
+    description = f"--description=Cluster service {service.name}"
+    _request_start(program.request(unit.name, properties | log_properties, description), unit, deadline)
 
 
 def _create_pid_folder(service: Service) -> None:

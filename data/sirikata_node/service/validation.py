@@ -16,9 +16,13 @@ def validate(service: Service) -> None:
     probes = [Probe(service, "ready"), Probe(service, "health")]
     _check_staged(service)
     service.variables()
-    _check_paths(service)
     _check_limits(service)
+    if service.is_container:
+        _check_log(service)
+        return
+    _check_paths(service)
     _check_node(service)
+    _check_log(service)
 
     for probe in probes:
         if probe.words and not run("sh", "-c", 'command -v "$0"', probe.program).ok:
@@ -87,6 +91,8 @@ def _check_node(service: Service) -> None:
     if service.cwd and not os.path.isdir(service.cwd) and not folders.covers(service, service.cwd):
         raise Missing(f"cwd: no such directory on this node: {service.cwd}")
 
+
+def _check_log(service: Service) -> None:
     log = service.log
     if log and not os.path.isdir(os.path.dirname(log)):
         raise Missing(f"log: no such directory on this node: {os.path.dirname(log)}/")

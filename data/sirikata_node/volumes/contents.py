@@ -74,8 +74,12 @@ def claim(volume: str, account: pwd.struct_passwd) -> None:
 
 
 def give(folder: str, account: pwd.struct_passwd) -> None:
+    give_to_ids(folder, account.pw_uid, account.pw_gid)
+
+
+def give_to_ids(folder: str, uid: int, gid: int) -> None:
     """Let a user have the files of a folder's owner.  The folder changes last, so this can be resumed."""
     former = os.stat(folder).st_uid
-    if former != account.pw_uid:
-        new = f"{account.pw_uid}:{account.pw_gid}"
+    if former != uid:
+        new = f"{uid}:{gid}"
         must(*bulk.command("chown", "-R", "--no-dereference", f"--from={former}", new, "--", folder))

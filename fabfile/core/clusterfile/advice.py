@@ -13,23 +13,19 @@ _MOST_LISTED = 12
 # difflib's default takes `secrets` for a misspelt `users`.
 _SIMILARITY = 0.7
 
-_NO_CONTAINER = "A service is a program on the nodes, not in a container"
 _AT_THE_TOP = {
     "version": "The format has no versions: leave it out",
     "secrets": "Name a secret in the service that needs it, as 'secret: API_KEY'",
-    "networks": "Services use the network of their nodes: leave it out",
-    "configs": "To keep a file on all nodes, write 'files: {/etc/app.conf: ./app.conf}' in a cluster file",
+    "networks": "Services reach each other without it: leave it out",
+    "configs": "Name a file in the service that needs it, as 'configs: {/etc/app.conf: ./app.conf}'",
 }
 _IN_A_SERVICE = {
-    "image": f"{_NO_CONTAINER}: name its files in 'source', or install it with 'packages'",
-    "entrypoint": "Write the whole command line in 'command'",
-    "ports": "A service listens on its node. For HTTPS, write 'domain' and 'port'; else see 'address'",
-    "expose": "A service listens on its node, so leave it out",
+    "ports": "For HTTPS, write 'domain' and 'port'; for other TCP ports, 'publish'",
     "networks": _AT_THE_TOP["networks"],
     "tmpfs": "Write its paths in 'scratch', and their size in 'scratch-size'",
     "healthcheck": "Write the probe in 'ready' or 'health', as 'health: http://localhost:8000/'",
     "deploy": "Use 'copies', 'memory' and 'cpu'",
-    "container-name": f"{_NO_CONTAINER}: leave it out",
+    "container-name": "Containers reach a service by its id: leave it out",
     "restart": "A service that ends is always started again: leave it out",
 }
 

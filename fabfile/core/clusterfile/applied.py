@@ -10,6 +10,7 @@ from ..preview import Step
 from ..spec.capabilities import node_type
 from ..spec.cluster import CLUSTER_OPTIONS, ClusterSpec
 from ..spec.database import Database
+from ..spec.images import is_path
 from ..spec.node import node_name
 from ..spec.service import Service
 from ..spec.service_options import WORDS
@@ -19,7 +20,7 @@ from .keys import word
 Values = dict[str, dict[str, str]]
 
 # Paths of an operator's computer, and what follows from other values.
-_IGNORED = ("id", "source", "secrets_version", "peers", "version", "restored")
+_IGNORED = ("id", "source", "configs", "secrets_version", "peers", "version", "restored")
 
 
 def values(spec: ClusterSpec, secrets: Mapping[str, str]) -> Values:
@@ -42,6 +43,8 @@ def values(spec: ClusterSpec, secrets: Mapping[str, str]) -> Values:
     for owner in owners:
         for member in fields(owner):
             value = getattr(owner, member.name)
+            if member.name == "image" and is_path(value):
+                continue
             if member.name not in _IGNORED and (member.default is MISSING or value != member.default):
                 key = WORDS.get(member.name, member.name)
                 plain.append((owner.id, key, sorted(value) if isinstance(value, tuple) else value))

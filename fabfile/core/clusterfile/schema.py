@@ -114,10 +114,15 @@ def _service() -> Schema:
         "items": _TEXT,
         "description": "with options, makes this entry a Redis; in a service, the ids of those it uses",
     }
+    options["image"] |= _object({"build": _TEXT}, required=("build",)) | {"type": ["string", "object"]}
+    template = _object({"template": _TEXT}, required=("template",))
+    options["configs"] |= {"additionalProperties": template | {"type": ["string", "object"]}}
+    for key in ("publish", "expose"):
+        options[key] |= {"type": ["array", "string", "integer"], "items": _SCALAR}
     is_redis = {"required": [keys.REDIS], "properties": {keys.REDIS: {"type": ["object", "null"]}}}
     return _object(options) | {
         "type": ["object", "string"],
-        "anyOf": [{"required": ["command"]}, {"required": [DATABASE]}, is_redis],
+        "anyOf": [*({"required": [key]} for key in ("command", "image", "extends", DATABASE)), is_redis],
     }
 
 

@@ -10,10 +10,12 @@ from ..errors import Problem, UsageError, shown
 from ..files.yaml import Path
 from ..postgresql.file import DATABASE
 from ..services import typed
+from ..spec.configs import TEMPLATE
 from ..spec.database import Database
+from ..spec.images import is_path
 from ..spec.redis import Redis
-from ..spec.service import DATABASE_URL, Service, Variables, redis_variables
-from ..spec.service_checks import AUTO, is_switch, is_url
+from ..spec.service import DATABASE_URL, Service, Variables, redis_variables, relocated
+from ..spec.service_checks import AUTO, is_switch
 from ..spec.service_options import OPTIONS, Field
 from . import advice, compose, dotenv, keys
 from .surroundings import Surroundings
@@ -94,15 +96,13 @@ class ServicesReader:
             given, from_files = self._options(service_id, entry)
         else:
             given = {"command": self._unfolded(("services", service_id), entry)}
-        if "command" not in given:
+        if given.keys().isdisjoint(("command", "image", "extends")):
             self._refuse(service_id, (), "has no command")
 
         service, problems = typed.service(service_id, given)
         self.problems += [replace(problem, subject=service_id) for problem in problems]
         service = _with_defaults(service, from_files)
-        if service.source and not is_url(service.source):
-            return replace(service, source=self._surroundings.absolute(service.source))
-        return service
+        return relocated(service, self._surroundings.absolute)
 
     def _options(self, service_id: str, entry: dict[str, Any]) -> tuple[dict[str, Any], dict[str, str]]:
         """The values of the options that are not empty, by field; and the variables of its `env-file`."""
@@ -160,6 +160,10 @@ class ServicesReader:
             return _OPPOSITE.get(str(value).lower(), value)
         if field.option.split:
             return self._unfolded(("services", service_id, key), value)
+        if field.name == "image" and isinstance(value, dict):
+            value = self._folder_to_build(service_id, key, value)
+        if field.name == "configs" and isinstance(value, dict):
+            value = {path: _config_file(file) for path, file in value.items()}
         if field.type == Variables:
             return self._variables(service_id, key, value)
         if field.name == "volumes" and isinstance(value, (list, dict)):
@@ -168,6 +172,14 @@ class ServicesReader:
         if isinstance(value, list):
             return [item for item in value if not is_empty(item)]
         return value
+
+    def _folder_to_build(self, service_id: str, key: str, value: dict[str, Any]) -> str:
+        folder = value.get("build")
+        if len(value) == 1 and folder and isinstance(folder, str):
+            return self._surroundings.absolute(folder if is_path(folder) else f"./{folder}")
+        text = "must be a name, a path or {build: FOLDER}. Write dockerfile and build-env beside it"
+        self._refuse(service_id, (key,), f"{key} {text}")
+        return "."
 
     def _unfolded(self, path: Path, command: Any) -> Any:
         """A command line after `>` as one line: YAML keeps the line breaks around further indented lines."""
@@ -224,6 +236,13 @@ class ServicesReader:
 
     def _refuse(self, entry_id: str, place: Path, text: str) -> None:
         self._values.refuse(("services", entry_id, *place), f"{entry_id}: {text}")
+
+
+def _config_file(value: Any) -> Any:
+    """`{template: FILE}` as `template:FILE`."""
+    if isinstance(value, dict) and list(value) == ["template"] and isinstance(value["template"], str):
+        return TEMPLATE + value["template"]
+    return value
 
 
 def _with_defaults(service: Service, variables: dict[str, str]) -> Service:

@@ -13,7 +13,7 @@ from ..spec.cluster import ClusterSpec, new_spec
 from ..spec.family import all_as_written
 from ..spec.host import Host
 from ..spec.options import Option
-from ..spec.service_checks import is_url
+from ..spec.service import relocated
 from ..spec.software import KeptFile
 from ..spec.types import DEFAULT
 from . import keys, storage
@@ -117,7 +117,5 @@ def _services(spec: ClusterSpec, relative: Relative) -> dict[str, Any]:
     for redis in spec.redis:
         section[redis.id] = {keys.REDIS: _stated(redis, keys.REDIS_OPTIONS)}
     for service in sorted(all_as_written(spec.services), key=lambda service: service.id):
-        if service.source and not is_url(service.source):
-            service = replace(service, source=relative(service.source))
-        section[service.id] = service_file.entry(service)
+        section[service.id] = service_file.entry(relocated(service, relative))
     return section

@@ -31,6 +31,7 @@ GLUSTER = ("tcp", GLUSTER_PORT, GLUSTER_PORT)
 REDIS = ("tcp", redis.FIRST_SERVER_PORT, redis.FIRST_SENTINEL_PORT + redis.MOST - 1)
 HTTP = ("tcp", routes.HTTP, routes.HTTP)
 HTTPS = ("tcp", routes.HTTPS, routes.HTTPS)
+WEB = (routes.HTTP, routes.HTTPS)
 SSH = ("tcp", 22, 22)
 ANYWHERE = "0.0.0.0/0"
 
@@ -139,10 +140,11 @@ def wanted_rules(group: str, ssh_from: Iterable[str], opened: Iterable[str]) -> 
     return tuple(sorted({*own, *ssh, *(_opening(word) for word in opened)}))
 
 
-def closed_web_ports(group: str, rules: Collection[Rule]) -> tuple[Rule, ...]:
+def closed_web_ports(group: str, rules: Collection[Rule], public: Sequence[int] = WEB) -> tuple[Rule, ...]:
     """The rules that a group lacks for the proxy.  A port that some clients may reach counts as open."""
     closed = []
-    for ports in (HTTP, HTTPS):
+    for port in public:
+        ports = ("tcp", port, port)
         if not any(rule.covers(Rule(*ports, rule.source)) for rule in rules if rule.source != group):
             closed.append(Rule(*ports, ANYWHERE))
     if not any(rule.covers(Rule(*PROXIES, rule.source)) for rule in rules):

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass
 
 from ..pacemaker.addresses import bracketed
-from ..spec import routes
+from ..spec import routes, streams
 from ..spec.cluster import Specification
 from ..spec.node import Node
 from ..templates import ROOT, render
@@ -34,7 +34,9 @@ def targets(spec: Specification, nodes: Sequence[Node]) -> list[Target]:
             if exporter.database:
                 labels["database"] = exporter.database.id
             found.append(Target([exporter.endpoint(node.address)], labels))
-    if spec.metrics and (routes.routes_of(spec.services) or _has_proxied_servers(spec)):
+    if spec.metrics and (
+        routes.routes_of(spec.services) or streams.of(spec.services) or _has_proxied_servers(spec)
+    ):
         for node in nodes:
             labels = {"job": "sirikata-proxy", "cluster": spec.name, "instance": node.name}
             found.append(Target([f"{bracketed(node.address)}:{routes.METRICS}"], labels))

@@ -94,6 +94,8 @@ def agent_parameters(service: Service) -> dict[str, str]:
     values |= {name: encode(values[name]) for name in _COMMANDS if name in values}
     values |= {name: "true" for name in _SWITCHES if getattr(service, name)}
     values |= {name: " ".join(getattr(service, name)) for name in _LISTS if getattr(service, name)}
+    if service.image:
+        values["container"] = "true"
     if service.env:
         values["env"] = variables(service.env)
     if service.schedule and not schedule.problems(service.schedule):

@@ -172,7 +172,7 @@ def unknown(service: Service, why: tuple[str, ...]) -> ServiceView:
         id=service.id,
         state="unknown",
         node="",
-        command=visible(service.command),
+        command=visible(service.command) or service.image,
         reasons=why,
         failover=service.failover,
         address=reached(service),

@@ -12,12 +12,16 @@ from ..errors import Problem, named
 from ..metrics import access
 from ..pacemaker.addresses import bracketed
 from ..spec import routes as ports
+from ..spec import streams
 from ..spec.cluster import ClusterSpec
+from ..spec.database import PORT
 from ..spec.node import Node
 from ..spec.previews import preview_ports
 from ..spec.proxy import trusted
+from ..spec.redis import USUAL_PORT
 from ..spec.routes import Route, is_wildcard, names_of
 from ..templates import render as render_template
+from ..templates import text
 from . import acme
 
 FILE: Final = "proxy.json"
@@ -38,6 +42,7 @@ class Credentials:
     peer        that of the proxies, with its key
     served      the one for each name, with its key; for those in `ordered` only until theirs has arrived
     thumbprint  of the key of the ACME account
+    redis       the password of services for each Redis
     """
 
     authority: bytes
@@ -45,6 +50,7 @@ class Credentials:
     served: Mapping[str, bytes] = field(repr=False)
     ordered: Sequence[str] = ()
     thumbprint: str = ""
+    redis: Mapping[str, str] = field(default_factory=dict, repr=False)
 
 
 def render(spec: ClusterSpec, routes: Sequence[Route], nodes: Sequence[Node], keys: Credentials) -> bytes:
@@ -56,13 +62,15 @@ def render(spec: ClusterSpec, routes: Sequence[Route], nodes: Sequence[Node], ke
         files[own] = keys.served[name].decode()
         candidates[name] = [acme.file_name(spec, name), own] if name in keys.ordered else [own]
 
+    files |= _files_for_containers(spec)
+
     hosts: dict[str, str] = {}
     for route in sorted(routes, key=lambda route: is_wildcard(route.name)):
         if not route.redirect:
             hosts.setdefault(route.service, _example_of(route.name))
     document = {
         "configurations": {
-            node.name: configuration(spec, routes, nodes, node, keys.thumbprint) for node in nodes
+            node.name: configuration(spec, routes, nodes, node, keys.thumbprint, keys.redis) for node in nodes
         },
         "files": files,
         "certificates": candidates,
@@ -70,6 +78,23 @@ def render(spec: ClusterSpec, routes: Sequence[Route], nodes: Sequence[Node], ke
         "routes": described(routes),
     }
     return json.dumps(document, sort_keys=True).encode()
+
+
+def _files_for_containers(spec: ClusterSpec) -> dict[str, str]:
+    carried = streams.of(spec.services)
+    if not carried.has_containers:
+        return {}
+    addresses = _addresses(spec)
+    for alias, target in sorted(carried.aliases.items()):
+        if target in addresses:
+            addresses[alias] = addresses[target]
+    hosts = "".join(f"{address} {name}\n" for name, address in addresses.items())
+    return {"hosts": hosts, "redis-login.lua": text("proxy/redis-login.lua")}
+
+
+def _addresses(spec: ClusterSpec) -> dict[str, str]:
+    servers = [*spec.database_ids, *(redis.id for redis in spec.redis)]
+    return streams.addresses([*streams.of(spec.services).ports, *servers])
 
 
 def wildcard_problems(spec: ClusterSpec, routes: Sequence[Route]) -> list[Problem]:
@@ -100,7 +125,12 @@ def described(routes: Sequence[Route]) -> list[str]:
 
 
 def configuration(
-    spec: ClusterSpec, routes: Sequence[Route], nodes: Sequence[Node], node: Node, thumbprint: str = ""
+    spec: ClusterSpec,
+    routes: Sequence[Route],
+    nodes: Sequence[Node],
+    node: Node,
+    thumbprint: str = "",
+    redis_passwords: Mapping[str, str] | None = None,
 ) -> str:
     """The haproxy.cfg of a node."""
     return render_template(
@@ -126,6 +156,18 @@ def configuration(
             **{redis.id: f"unix@{redis.socket}" for redis in spec.redis},
         },
         database_peers={peer.name: f"{bracketed(peer.address)}:{ports.DATABASE_PEERS}" for peer in nodes},
+        streams=streams.of(spec.services),
+        redis_passwords=redis_passwords,
+        addresses=_addresses(spec),
+        usual_ports={
+            **{database.id: f"{PORT} {database.port}" for database in spec.databases},
+            **{redis.id: USUAL_PORT for redis in spec.redis},
+        },
+        addressed_databases={
+            database.id: f"{bracketed(database.ip)}:{database.port}"
+            for database in spec.databases
+            if database.ip
+        },
         previews=[(_example_of(name), port) for name, port in preview_ports(spec, routes).items()],
         health_path=HEALTH_PATH,
         thumbprint=thumbprint,
@@ -146,7 +188,8 @@ def listening_ports(spec: ClusterSpec, routes: Sequence[Route]) -> list[int]:
     listening = [ports.PEERS]
     if routes:
         listening += [ports.HTTP, ports.HTTPS, *preview_ports(spec, routes).values()]
-    if spec.proxied_servers:
+    listening += streams.of(spec.services).published
+    if spec.proxies_tcp:
         listening += [ports.DATABASE_PEERS, *(server.endpoint[1] for server in spec.proxied_servers)]
     if spec.metrics:
         listening.append(ports.METRICS)
@@ -155,4 +198,10 @@ def listening_ports(spec: ClusterSpec, routes: Sequence[Route]) -> list[int]:
 
 def is_needed(spec: ClusterSpec, routes: Sequence[Route]) -> bool:
     """Whether a cluster with those routes has a proxy."""
-    return bool(routes or spec.proxied_servers)
+    return bool(routes) or spec.proxies_tcp
+
+
+def public_ports(spec: ClusterSpec, routes: Sequence[Route]) -> list[int]:
+    """The ports at which anybody is to reach the proxy."""
+    web = [ports.HTTP, ports.HTTPS] if routes else []
+    return [*web, *sorted(streams.of(spec.services).published)]

@@ -64,6 +64,11 @@ def receive_script(spec: ClusterSpec, sizes: Mapping[str, int]) -> str:
     )
 
 
+def adopt_script(spec: ClusterSpec, blobs: Collection[str]) -> str:
+    """On a master that is a node, too: serves those blobs of an image without an upload."""
+    return script(*FOUND, "puppet/archive-adopt.sh", cluster=spec.name, id=spec.id, blobs=blobs)
+
+
 def send_script(spec: ClusterSpec, sha256: str, offset: int, size: int) -> str:
     """Prints `size` bytes of an archive on a master, from `offset` on, in Base64."""
     values = {"cluster": spec.name, "id": spec.id, "archive": sha256}

@@ -8,6 +8,7 @@ import hashlib
 import json
 from collections.abc import Mapping, Sequence
 
+from ..spec.release import Image
 from ..spec.service import Service
 from .entries import Entry
 
@@ -24,6 +25,16 @@ def index_of(entries: Sequence[Entry], names: Mapping[str, str]) -> bytes:
     """The index for sirikata_node/releases/tree.py.  `names`: the object of each file, by its path."""
     rows = [[entry.kind, entry.path, names.get(entry.path, entry.target)] for entry in entries]
     return json.dumps(rows, separators=(",", ":")).encode()
+
+
+def image_release_id(image: Image) -> str:
+    """The start of its digest in the registry.  Other images get their id when a node has acquired them."""
+    if image.origin.startswith("sha256:"):
+        return image.origin.removeprefix("sha256:")[:12]
+    if not image.digest:
+        return "(new)"
+    # Two origins may yield the same image, and two builds of one origin different images.
+    return hashlib.sha256(f"{image.origin} {image.digest}".encode()).hexdigest()[:12]
 
 
 def release_id(index_sha256: str, service: Service) -> str:

@@ -60,12 +60,20 @@ def render(
             release["follower"] = service.id
         if builder.build_env:
             release["build_env"] = dict(builder.build_env)
+        if content.image:
+            release["is_image"] = True
         wanted.append(release)
 
     stored = history.stored(spec)
+    # An unpacked image shares no files with others, so a rollback unpacks it again.
+    unpacked = [
+        release for release in stored if not (release.content.image and release.status in history.GOOD)
+    ]
+    kept = {subject(release.service) for release in unpacked}
+    kept |= {subject(service) for service in services if service.image and service.release}
     document = {
         "releases": wanted,
-        "kept_releases": sorted({f"{release.service.id}/{release.service.release}" for release in stored}),
+        "kept_releases": sorted(kept),
         "kept_archives": sorted({sha256 for release in stored for sha256, _ in release.content.archives}),
         "secrets": secrets,
         # For cluster.adopt.
@@ -92,7 +100,12 @@ def secrets_file(service: Service) -> str:
 
 def sync_script() -> Script:
     """Stage what the master's manifest lists, and prune the rest.  parse_failures() reads the output."""
-    return script("sh/heartbeat.sh", "releases/run.sh", program="releases.sync")
+    return installing_script("releases.sync")
+
+
+def installing_script(program: str) -> Script:
+    """Run a program of the nodes that may install the packages for images."""
+    return script("sh/heartbeat.sh", "puppet/applied.sh", "releases/install.sh", program=program, catalog="")
 
 
 def migrate_script() -> Script:

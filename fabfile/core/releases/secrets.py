@@ -9,7 +9,7 @@ from collections.abc import Mapping, Sequence
 from ..errors import Problem, named
 from ..pacemaker.addresses import bracketed
 from ..spec.database import Database
-from ..spec.redis import Redis
+from ..spec.redis import USUAL_PORT, Redis
 from ..spec.service import Service, database_of
 
 
@@ -23,10 +23,14 @@ def database_name(service: Service, server: Database) -> str:
     return server.databases[0] if server.databases else server.default_database
 
 
+def _database_endpoint(service: Service, server: Database) -> tuple[str, int]:
+    return (server.id, server.port) if service.image else server.endpoint
+
+
 def database_url(service: Service, server: Database, password: str) -> str:
     """A URL without parameters, since each driver accepts other ones."""
     name = database_name(service, server)
-    host, port = server.endpoint
+    host, port = _database_endpoint(service, server)
     escaped = re.sub(
         rb"[^\w.~-]", lambda byte: b"%%%02X" % byte[0][0], password.encode()
     ).decode()  # RFC 3986
@@ -36,7 +40,7 @@ def database_url(service: Service, server: Database, password: str) -> str:
 def database_parts(service: Service, server: Database, password: str) -> dict[str, str]:
     """What the references to a service's database stand for."""
     name = database_name(service, server)
-    host, port = server.endpoint
+    host, port = _database_endpoint(service, server)
     url = database_url(service, server, password)
     return {
         "database.host": host,
@@ -49,9 +53,9 @@ def database_parts(service: Service, server: Database, password: str) -> dict[st
     }
 
 
-def redis_parts(server: Redis, password: str, name: str = "redis") -> dict[str, str]:
+def redis_parts(server: Redis, password: str, name: str = "redis", *, by_id: bool = False) -> dict[str, str]:
     """What the references to a Redis by that name stand for.  Its URL has no number: one can be appended."""
-    host, port = server.endpoint
+    host, port = (server.id, USUAL_PORT) if by_id else server.endpoint
     return {
         f"{name}.host": host,
         f"{name}.port": str(port),

@@ -5,7 +5,8 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from ..spec import mounts
 from ..spec.cluster import ClusterSpec
-from ..spec.service import Service
+from ..spec.release import Image
+from ..spec.service import Service, writable_paths
 
 _URL_HOST = re.compile(r"://(?:[^/@\s]*@)?([\w-]+)(?::[0-9]+)?(?=[/?\s'\",]|$)")
 _HOST_AND_PORT = re.compile(r"([\w-]+):[0-9]{2,5}")
@@ -17,7 +18,7 @@ def of_root(services: Iterable[Service]) -> list[str]:
         f"{service.id} answers requests for {service.domains[0]} as root, so a flaw in it exposes every"
         " key and secret of the cluster. Give it a user, such as www-data; to keep root, state it as the user"
         for service in services
-        if service.domains and not service.user
+        if service.domains and not (service.user or service.image)
     ]
 
 
@@ -25,14 +26,31 @@ def of_files(services: Iterable[Service]) -> list[str]:
     """For each service that can move with a release of its own, a line that says where its files may go."""
     lines = []
     for service in services:
-        if not service.source or service.extends or not service.failover:
+        if not service.release or service.extends or not service.failover:
             continue
         paths = [mount.path for mount in map(mounts.parse, service.volumes) if not mount.is_read_only]
         if paths:
             lines.append(f"{service.id}: only its files in {', '.join(paths)} survive the loss of a node")
+        elif service.image:
+            lines.append(
+                f"{service.id}: files that it writes end with its container, unless it gets a volume"
+            )
         else:
             lines.append(f"{service.id}: files that it writes stay on one node, unless it gets a volume")
     return lines
+
+
+def of_image(service: Service, image: Image) -> list[str]:
+    """A sentence for each VOLUME of an image that its service leaves in the container."""
+    folders = [path for _, path in writable_paths(service)]
+    if service.data:
+        folders.append(service.data)
+    return [
+        f"{service.id}: its image keeps data in {path}, which are lost at each restart. Give it a volume"
+        f" there, as 'volumes: [data:{path}]', or name the path in 'scratch'"
+        for path in image.volumes
+        if not any(mounts.contains(folder, path) for folder in folders)
+    ]
 
 
 def of_host_names(spec: ClusterSpec, services: Sequence[Service]) -> list[str]:
@@ -54,7 +72,7 @@ def of_host_names(spec: ClusterSpec, services: Sequence[Service]) -> list[str]:
         f"{service.id}: {place} names the host {host}, but an id is no host name here. {remedies[host]}"
         for service in services
         for place, host in dict.fromkeys(_named_hosts(service))
-        if host in remedies
+        if host in remedies and not service.image
     ]
 
 

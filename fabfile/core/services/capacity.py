@@ -10,7 +10,7 @@ from ..errors import Problem, named, shown
 from ..pacemaker import cib
 from ..pacemaker.addresses import binds
 from ..pacemaker.cib import service_resource
-from ..spec import routes
+from ..spec import routes, streams
 from ..spec.placeholders import WIDEST, fill
 from ..spec.relations import MOST_CONFLICTS, Known, distinct, of_last, pin, set_problems
 from ..spec.service import Service, validate
@@ -42,6 +42,8 @@ def wish_problems(
     size = len(nodes)
     problems = set_problems(services, nodes, holders, databases, redis)
     problems += routes.problems(services)
+    problems += streams.problems(services)
+    problems += streams.link_problems(services, [*databases, *redis])
     if size > 1:  # on one node each pair is a problem already
         problems += crowd_problems(services, size)
     sound = [service for service in services if not validate(service, nodes)]

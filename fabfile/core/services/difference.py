@@ -15,6 +15,7 @@ from .file import plain
 # Not parameters of the resource: Pacemaker applies a change without a restart.
 _OUTSIDE = {name for name, field in OPTIONS.items() if not field.option.parameter} - {"copies"}
 _VARIABLES = {name: field.word for name, field in FIELDS.items() if field.type == Variables}
+_VARIABLES["config_versions"] = "the text of"
 _COMMANDS = {name for name, field in OPTIONS.items() if field.option.split}
 
 
@@ -108,14 +109,22 @@ class Plan:
         for change in self.changed:
             found.append(f"~ {change.after.id}" + (", with a restart" if change.restarts else ""))
             found += [f"    {line}" for line in change.lines()]
-        return found + [f"- {service.id}: {visible(service.command)}" for service in self.removed]
+        return found + [
+            f"- {service.id}: {service.image or visible(service.command)}" for service in self.removed
+        ]
 
     def steps(self) -> list[Step]:
         steps = list(self.others)
         steps += [Step(service.id, "add", tuple(described(service))) for service in self.added]
         steps += [change.step() for change in self.changed]
         for service in self.removed:
-            steps.append(Step(service.id, f"stop and remove: {visible(service.command)}", effect="delete"))
+            steps.append(
+                Step(
+                    service.id,
+                    f"stop and remove: {service.image or visible(service.command)}",
+                    effect="delete",
+                )
+            )
         return steps
 
 

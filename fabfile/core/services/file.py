@@ -42,7 +42,7 @@ def plain(service: Service) -> dict[str, Any]:
     given = {}
     for field, word in WORDS.items():
         value = getattr(service, field)
-        if value != OPTIONS[field].default:
+        if value not in (OPTIONS[field].default, ""):
             listed = list(value) if isinstance(value, tuple) else value
             given[word] = dict(value) if OPTIONS[field].type == Variables else listed
     return given

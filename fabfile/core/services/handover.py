@@ -138,7 +138,7 @@ def _clash(transition: Transition, service: Service, givers: Collection[str]) ->
 
 def _port(service: Service) -> str:
     """The port of a service, as far as its options tell."""
-    return endpoint(service)[1]
+    return "" if service.image else endpoint(service)[1]
 
 
 def _replaced(transition: Transition, service: Service, givers: Collection[str]) -> str:

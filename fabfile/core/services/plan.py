@@ -6,8 +6,10 @@ from dataclasses import dataclass, field, replace
 from ..errors import Problem, UsageError
 from ..preview import Step
 from ..releases import history
+from ..spec import streams
 from ..spec.agents import visible
 from ..spec.cluster import ClusterSpec
+from ..spec.images import is_path
 from ..spec.relations import in_start_order, needed_by
 from ..spec.release import Content, Release
 from ..spec.routes import routes_of
@@ -32,7 +34,14 @@ from .steps import (
 from .transition import Transition
 
 # A change of one of these fields makes a new release.  Secrets change without a deployment.
-_RELEASED = frozenset(history.SETTINGS) - {"source", "secrets_version", "peers"}
+_RELEASED = frozenset(history.SETTINGS) - {
+    "source",
+    "image",
+    "configs",
+    "registry_login",
+    "secrets_version",
+    "peers",
+}
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -58,6 +67,11 @@ class Goal:
     remove_strays: bool = False
     start_stopped: bool = False
     add_missing: bool = True
+
+    @property
+    def awaits_images(self) -> bool:
+        """Whether its steps are only a forecast, since a node has yet to pull or build an image."""
+        return any(content.is_awaited for content in self.contents.values())
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -124,7 +138,7 @@ def _removal_steps(spec: ClusterSpec, goal: Goal, facts: Facts) -> list[Step]:
     """The services that are no longer wanted, and those that an interrupted handover has left."""
     steps: dict[str, Step] = {}
     for service in differences(spec, goal, facts).removed:
-        action = f"stop and remove: {visible(service.command)}"
+        action = f"stop and remove: {service.image or visible(service.command)}"
         is_configured = service.id in facts.present
         step = Remove(service.id, action, (), "delete", service=service, is_configured=is_configured)
         steps[service.id] = step
@@ -193,7 +207,7 @@ def _route_steps(transition: Transition, goal: Goal, facts: Facts) -> list[Step]
             urls = ", ".join(f"https://{route}" for route in routes)
             action = f"serve it by name: {urls}" if urls else "no longer serve it by name"
             steps.append(Reroute(service_id, action, is_late=service_id in goal.removed))
-    if any(before.values()) and not any(after.values()):
+    if any(before.values()) and not any(after.values()) and not streams.of(transition.after.values()):
         steps.append(Step(spec.name, "remove the proxy"))
     return steps
 
@@ -259,10 +273,19 @@ def _delivery_steps(spec: ClusterSpec, goal: Goal, facts: Facts, service: Servic
     runs = service.id in facts.running
     followers = tuple(other for other in goal.services if other.extends == service.id)
     stage = Stage(service.id, action, service=service, content=content, runs=runs, followers=followers)
-    steps: list[Step] = [stage]
+    steps: list[Step] = [*_image_steps(saved, service, content), stage]
     if migrates:
         steps.append(Migrate(service.id, f"migrate: {service.migrate}", service=service))
     return steps
+
+
+def _image_steps(saved: Service, service: Service, content: Content | None) -> list[Step]:
+    if content is None or not content.is_awaited:
+        return []
+    if is_path(service.image):
+        return [Step(service.id, f"make its image from {service.image}")]
+    has_moved = saved.image == service.image and saved.release != service.release
+    return [Step(service.id, f"pull {service.image}" + (", whose tag has moved" if has_moved else ""))]
 
 
 def _change_steps(transition: Transition, goal: Goal, facts: Facts, service: Service) -> list[Step]:
@@ -357,7 +380,7 @@ def _setting_lines(before: Service, wanted: Service) -> tuple[str, ...]:
 
 def _has_worked(spec: ClusterSpec, facts: Facts, saved: Service) -> bool:
     """Whether the saved state of a service has worked, and can be restored."""
-    if saved.id in facts.stale or (saved.source and not saved.release):
+    if saved.id in facts.stale or ((saved.source or saved.image) and not saved.release):
         return False
     if saved.id in facts.running:
         return True
@@ -388,5 +411,9 @@ def with_known_source(spec: ClusterSpec, goal: Goal) -> Goal:
         saved = spec.service(service.id)
         if saved and saved.release and saved.release == service.release:
             service = replace(service, source=saved.source)
+            if is_path(saved.image) and is_path(service.image):
+                service = replace(service, image=saved.image)
+        if saved and dict(saved.config_versions) == dict(service.config_versions):
+            service = replace(service, configs=saved.configs)
         services.append(service)
     return replace(goal, services=services)

@@ -8,7 +8,7 @@ from ..preview import Step, of_kind
 from ..spec.capabilities import may_run
 from ..spec.cluster import ClusterSpec
 from ..spec.relations import needed_by
-from ..spec.service import Service
+from ..spec.service import Service, node_port
 from .steps import Add, Save, Switch, starts_process
 from .transition import Transition
 
@@ -51,13 +51,13 @@ def _can_avoid(spec: ClusterSpec, taker: Service, holder: Service) -> bool:
 def _passing_ports(transition: Transition, steps: Sequence[Step]) -> list[tuple[Save, Save]]:
     """The step that starts a service with a new port, and the one that restarts the port's present holder."""
     starts = {step.subject: step for step in of_kind(steps, Save) if starts_process(step)}
-    ports = {service.id: service.port for service in transition.before.values()}
-    moving = [step for step in starts.values() if step.service.port != ports.get(step.subject, 0)]
+    ports = {service.id: node_port(service) for service in transition.before.values()}
+    moving = [step for step in starts.values() if node_port(step.service) != ports.get(step.subject, 0)]
     return [
         (taker, giver)
         for taker in moving
         for giver in moving
-        if taker.service.port and taker.service.port == ports.get(giver.subject)
+        if node_port(taker.service) and node_port(taker.service) == ports.get(giver.subject)
     ]
 
 

@@ -33,6 +33,9 @@ def needs(service: Service, filled: Mapping[str, str]) -> dict[str, str]:
     if agent := agent_of(service.command):
         kind, _, unit = agent.partition(":")
         return {f"unit {unit}" if kind == "systemd" else f"agent {agent}": "command"}
+    of_node = {"cpu": service.cpu, "timezone": service.timezone if service.timezone != "UTC" else ""}
+    if service.image:
+        return staged(service) | {f"{field} {value}": field for field, value in of_node.items() if value}
     service = with_absolute_paths(service)
     commands = {"health": service.health, "ready": service.ready, "command": service.command}
     programs = {
@@ -45,10 +48,9 @@ def needs(service: Service, filled: Mapping[str, str]) -> dict[str, str]:
     # A shell starts these, and runs a file without a valid first line as a script of its own.
     if not (service.schedule or service.log):
         programs[f"bom {program}"] = "command"
-    others = {"user": service.user, "cwd": fill(service.cwd, filled), "cpu": service.cpu}
+    others = {"user": service.user, "cwd": fill(service.cwd, filled), **of_node}
     if any(mounts.contains(path, others["cwd"]) for path in _mounted_paths(service)):
         del others["cwd"]  # only the service sees it
-    others["timezone"] = service.timezone if service.timezone != "UTC" else ""
     return (
         staged(service) | programs | {f"{field} {value}": field for field, value in others.items() if value}
     )

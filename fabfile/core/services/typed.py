@@ -94,10 +94,16 @@ def similar(name: str) -> Field | None:
 def service(service_id: str, given: Mapping[str, Any]) -> tuple[Service, list[Problem]]:
     """The service of typed values, by field, without invalid ones; and their problems."""
     problems: list[Problem] = []
+    has_default_command = "image" in given or "extends" in given
+    if has_default_command and not given.get("command"):
+        given = {name: value for name, value in given.items() if name != "command"}
     values = {name: _value(OPTIONS[name], value, problems) for name, value in given.items()}
     if any(problem.field == "on" for problem in problems):
         values.pop("failover", None)  # which requires a node
-    return Service(service_id, **{"command": COMMAND, **values}), problems
+    if "image" in given and values.get("stop_signal") == Service.stop_signal:
+        values["stop_signal"] = "SIGTERM"  # the default would leave the choice to the image
+    command = "" if values.get("image") or values.get("extends") else COMMAND
+    return Service(service_id, **{"command": command, **values}), problems
 
 
 def pair(item: Any) -> tuple[str, Any]:
@@ -133,7 +139,7 @@ def _value(field: Field, given: Any, problems: list[Problem]) -> Any:
             return _single(field, given)
         text = empty_option(field)
     except (AttributeError, KeyError, TypeError, ValueError):
-        is_path_list = field.type == Ids and "PATH" in field.option.metavar
+        is_path_list = field.type == Ids and field.option.metavar.endswith(("PATH", "PORT"))
         wanted = f"a list of {field.option.metavar}" if is_path_list else _MUST_BE.get(field.type, _PLACE)
         text = f"must be {wanted}"
         text += f", got {shown(given)}" if isinstance(given, str) else ""

@@ -10,7 +10,7 @@ from typing import Any, Final, Literal, get_args
 
 from .. import limits
 from ..errors import Problem, UsageError, named, shown
-from . import database, proxy, redis, volume
+from . import database, proxy, redis, streams, volume
 from . import link as links
 from . import quorum_device as devices
 from .alerts import Alert
@@ -357,6 +357,11 @@ class ClusterSpec(DurableState, Specification):
         return [*self.proxied_databases, *self.redis]
 
     @property
+    def proxies_tcp(self) -> bool:
+        """Whether the proxy carries other connections than those of HTTP."""
+        return bool(self.proxied_servers or streams.of(self.services))
+
+    @property
     def holders(self) -> tuple[int, ...]:
         """The index of the node with each replica of volumes and Redis, in the order of the replicas."""
         if not (self.volumes or self.redis):
@@ -473,6 +478,7 @@ def storage_problems(spec: ClusterSpec) -> list[Problem]:
     problems = [*volume.problems(spec.volumes), *redis.problems(spec.redis, other_ids)]
     problems += volume.unknown_problems(spec.services, spec.volumes)
     problems += redis.unknown_problems(spec.services, spec.redis)
+    problems += streams.server_problems(spec.services, [*spec.databases, *spec.redis])
     if len(spec.holders) == REPLICAS - 1:
         text = (
             f"{'volumes' if spec.volumes else 'Redis'} cannot run on 2 nodes: when they lose each other,"

@@ -10,7 +10,7 @@ from . import mounts
 from .service import DATABASE_URL, REDIS_URL, Service, redis_variables, writable_paths
 
 # A service takes these unless it has its own.  Its source and release are always those of its base.
-_SINGLE = ("user", "cwd", "database", "redis", "scratch_size")
+_SINGLE = ("user", "cwd", "database", "redis", "scratch_size", "entrypoint")
 
 
 def resolved(services: Sequence[Service], known: Iterable[Service] = ()) -> list[Service]:
@@ -44,6 +44,8 @@ def _inherit(service: Service, base: Service) -> Service:
         service,
         **taken,
         source=service.source or base.source,
+        image=service.image or base.image,
+        configs=(*(pair for pair in base.configs if pair[0] not in dict(service.configs)), *service.configs),
         env=(*(pair for pair in base.env if pair[0] not in own), *service.env),
         env_from=(*(pair for pair in base.env_from if pair[0] not in own), *service.env_from),
         secrets=(*(name for name in base.secrets if name not in own), *service.secrets),
@@ -59,6 +61,8 @@ def as_written(service: Service, base: Service) -> Service:
         service,
         **common,
         source="",
+        image="",
+        configs=tuple(pair for pair in service.configs if pair not in base.configs),
         env=tuple(pair for pair in service.env if pair not in base.env),
         env_from=tuple(pair for pair in service.env_from if pair not in base.env_from),
         secrets=tuple(name for name in service.secrets if name not in base.secrets),
@@ -85,7 +89,11 @@ def following(saved: Sequence[Service], wanted: Sequence[Service]) -> list[Servi
         if service.extends in after and service.id not in after:
             base = after[service.extends]
             follower = _inherit(as_written(service, before[service.extends]), base)
-            followers.append(replace(follower, release=base.release))
+            versions = dict(service.config_versions)
+            shared = dict(set(follower.configs).intersection(base.configs))
+            versions |= {path: version for path, version in base.config_versions if path in shared}
+            versions = {path: versions.get(path, "") for path, _ in follower.configs}
+            followers.append(replace(follower, release=base.release, config_versions=versions))
     return followers
 
 
@@ -110,7 +118,8 @@ def source_problems(services: Sequence[Service], known: Iterable[Service] = ()) 
     found = []
     for service in services:
         base = bases.get(service.extends)
-        if base and service.source not in ("", base.source):
-            text = f"{named('source')}: it runs from the release of {base.id}, so leave that out"
-            found.append(Problem(service.id, "source", text))
+        for name in ("source", "image"):
+            if base and getattr(service, name) not in ("", getattr(base, name)):
+                text = f"{named(name)}: it runs from the release of {base.id}, so leave that out"
+                found.append(Problem(service.id, name, text))
     return found

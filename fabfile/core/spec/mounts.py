@@ -15,7 +15,7 @@ VOLUME_NAME: Final = r"[a-z][a-z0-9_-]{0,30}"
 # The volumes and scratch folders of one service, whose paths systemd gets in one argument.
 MOST: Final = 1000
 # systemd separates paths by spaces and colons.
-_PATH = re.compile(r"[A-Za-z0-9._@+/-]{1,200}")
+PATH = re.compile(r"[A-Za-z0-9._@+/-]{1,200}")
 # No mount may hide these folders.
 _SYSTEM = ("/etc", "/home", "/root", "/usr/local", "/usr/share", "/var/cache", "/var/log")
 # Nor anything in these.
@@ -44,7 +44,7 @@ def parse(text: str) -> Mount:
     return Mount(volume, posixpath.normpath(path), mode == "ro")
 
 
-def volume_problems(texts: tuple[str, ...]) -> list[str]:
+def volume_problems(texts: tuple[str, ...], *, in_container: bool = False) -> list[str]:
     """The problems of the items of `volumes`, each by itself."""
     problems = []
     for text in texts:
@@ -55,32 +55,36 @@ def volume_problems(texts: tuple[str, ...]) -> list[str]:
         elif not re.fullmatch(VOLUME_NAME, volume) or not path or mode not in ("", "ro", "rw"):
             problems.append(f"must be VOLUME:PATH or VOLUME:PATH:ro, as in media:./media, got {shown(text)}")
         else:
-            problems += path_problems((path,))
+            problems += path_problems((path,), in_container=in_container)
     return problems
 
 
 def _host_folder_problem(text: str, path: str, *, is_read_only: bool) -> str:
     """For a bind mount or an anonymous volume of Compose."""
     if is_read_only:
-        remedy = "Put the files into the service's source, or keep them on all nodes by 'files:'"
+        remedy = "Name each file in 'configs', or keep them on all nodes by 'files:'"
     else:
         remedy = f"Declare a volume at the top of the file, as 'volumes: {{data: }}', and write data:{path}"
     return f"must start with the name of a volume, since a service moves, got {shown(text)}. {remedy}"
 
 
-def path_problems(paths: tuple[str, ...]) -> list[str]:
+def path_problems(paths: tuple[str, ...], *, in_container: bool = False) -> list[str]:
     """Why something cannot be mounted at these paths."""
     problems = []
     for text in paths:
         path = posixpath.normpath(re.sub("/+", "/", text))
-        if not _PATH.fullmatch(text) or text.startswith("WORKDIR"):
+        if not PATH.fullmatch(text) or text.startswith("WORKDIR"):
             wanted = "a path of letters, digits and . _ @ + - /, without placeholders"
             problems.append(f"must have {wanted}, got {shown(text)}")
         elif path == "." or path.split("/")[0] == "..":
             problems.append(f"must have a folder inside the release, such as ./media, got {shown(text)}")
-        elif _hides_system(path):
+        elif _hides_kernel(path) if in_container else _hides_system(path):
             problems.append(f"would hide a system folder at {text}: choose one such as /srv/media")
     return problems
+
+
+def _hides_kernel(path: str) -> bool:
+    return path in ("/", "/dev") or contains("/proc", path) or contains("/sys", path)
 
 
 def _hides_system(path: str) -> bool:

@@ -15,6 +15,8 @@ from .service_checks import is_switch, server_id
 MOST: Final = 10
 FIRST_SERVER_PORT: Final = 12450
 FIRST_SENTINEL_PORT: Final = FIRST_SERVER_PORT + MOST
+# At which containers reach each Redis, by its id.
+USUAL_PORT: Final = 6379
 _FIRST_CLIENT_PORT: Final = 16379
 
 _EVICTIONS = (

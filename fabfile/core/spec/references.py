@@ -12,6 +12,7 @@ PARTS: Final = {
     "redis": ("host", "port", "user", "password", "url"),
 }
 _REFERENCE = r"[A-Za-z][\w-]*\.\w+"
+IN_BRACES: Final = rf"\{{({_REFERENCE})\}}"
 _ADDRESS = ".address"
 
 
@@ -21,12 +22,12 @@ def _as_text(value: str) -> str:
 
 def used(value: str) -> list[str]:
     """The references in a value."""
-    return re.findall(rf"\{{({_REFERENCE})\}}", _as_text(value))
+    return re.findall(IN_BRACES, _as_text(value))
 
 
 def fill(value: str, known: Mapping[str, str]) -> str:
     """The value with what each of its references stands for."""
-    return re.sub(rf"\{{({_REFERENCE})\}}", lambda match: known[match[1]], _as_text(value))
+    return re.sub(IN_BRACES, lambda match: known[match[1]], _as_text(value))
 
 
 def addressed(variables: tuple[tuple[str, str], ...]) -> list[str]:

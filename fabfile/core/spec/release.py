@@ -9,8 +9,23 @@ Status = Literal["pending", "current", "superseded", "rolled back", "failed", "i
 
 
 @dataclass(frozen=True, kw_only=True)
+class Image:
+    """What is known of a container image.
+
+    origin   its digest in the registry, or the checksum of its archive or of all that its build reads; empty
+             while no node could ask the registry
+    digest   that of its manifest; empty until a node has acquired it
+    volumes  the paths that it declares by VOLUME
+    """
+
+    origin: str
+    digest: str = ""
+    volumes: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True, kw_only=True)
 class Content:
-    """The files of a source.
+    """The files of a source, or the layers of an image, each of whose blobs is an archive.
 
     index     the checksum of their list, which identifies them
     archives  the checksum and the unpacked size in bytes of each archive that has the list or some files
@@ -20,6 +35,12 @@ class Content:
     archives: tuple[tuple[str, int], ...]
     files: int
     bytes: int
+    image: Image | None = None
+
+    @property
+    def is_awaited(self) -> bool:
+        """Whether a node has yet to pull, import or build it."""
+        return self.image is not None and not self.image.digest
 
 
 @dataclass(frozen=True, kw_only=True)

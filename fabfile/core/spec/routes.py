@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from typing import Final
 
 from ..errors import Problem, named
-from .service import Service
+from .service import Service, node_port
 
 # The proxy's ports on every node.
 HTTP: Final = 80
@@ -86,7 +86,11 @@ def problems(services: Sequence[Service]) -> list[Problem]:
 
     everywhere: dict[int, str] = {}
     for service in services:
-        if service.port and service.copies and everywhere.setdefault(service.port, service.id) != service.id:
+        if (
+            node_port(service)
+            and service.copies
+            and everywhere.setdefault(service.port, service.id) != service.id
+        ):
             text = f"{service.port} belongs to {everywhere[service.port]} on every node: choose another one"
             found.append(Problem(service.id, "port", f"{named('port')} {text}"))
     return found

@@ -3,14 +3,17 @@
 # ruff: noqa: RUF009  # _option() is a field()
 
 import posixpath
+import re
 from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field, fields, replace
+from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 from .. import words
 from ..errors import Problem, named
-from . import mounts, references
+from . import configs as config_files
+from . import images, mounts, published, references
 from . import schedule as schedules
 from . import service_checks as checks
 from .agents import agent_of
@@ -184,6 +187,26 @@ class Service:
         unset="none",
         check=checks.port,
     )
+    publish: Ids = _option(
+        (),
+        "one TCP port of every node, and the port of the service to which it leads",
+        metavar="PUBLIC:PORT",
+        check=published.problems,
+    )
+    expose: Ids = _option(
+        (),
+        "one more TCP port at which containers reach it by its id",
+        metavar="PORT",
+        unset="none, or with an image all",
+        check=published.port_problems,
+    )
+    links: Ids = _option(
+        (),
+        "one more host name by which containers reach the service, database or Redis of that id",
+        metavar="ID:NAME",
+        check=published.link_problems,
+        **_META,
+    )
     drain_timeout: int = _option(
         0,
         "seconds for its requests and WebSockets to end before it is stopped",
@@ -221,6 +244,13 @@ class Service:
         metavar="SIZE",
         unset="a tenth of the node's memory",
         check=checks.memory,
+    )
+    configs: Variables = _option(
+        (),
+        "read-only files from this computer; template:FILE fills in secrets and the references of env-from",
+        metavar="PATH=FILE",
+        check=config_files.problems,
+        **_META,
     )
     pidfile: str = _option("", "the PID file of a command that runs in the background", **_PATH)
     ready: str = _option(
@@ -266,6 +296,35 @@ class Service:
         check=checks.source,
         **_META,
     )
+    image: str = _option(
+        "",
+        "its container image: a name in a registry, the path of an archive, or a folder with a Dockerfile",
+        metavar="IMAGE",
+        check=images.problems,
+        **_META,
+    )
+    dockerfile: str = _option(
+        "",
+        "the Dockerfile in the folder of its image",
+        metavar="PATH",
+        unset="Dockerfile",
+        check=images.dockerfile_problems,
+        **_META,
+    )
+    registry_login: Variables = _option(
+        (),
+        "the secret with USER:PASSWORD for a registry",
+        metavar="HOST=SECRET",
+        check=images.login_problems,
+        **_META,
+    )
+    entrypoint: str = _option(
+        "",
+        "the command line that replaces the entrypoint and the command of its image",
+        metavar="COMMAND",
+        check=images.command_problems,
+        split=True,
+    )
     build: str = _option(
         "",
         "a shell command that prepares each release of its source on every node",
@@ -309,6 +368,7 @@ class Service:
     release: str = _option("", "the id of the release that it runs from", derived=True)
     secrets_version: str = _option("", "the version of the file with its secrets", derived=True)
     peers: Variables = _option((), "the addresses that env_from names, by service", derived=True, **_META)
+    config_versions: Variables = _option((), "the version of each config, by its path", derived=True, **_META)
 
     def __post_init__(self) -> None:
         """Convert lists, single ids and None to tuples, and mappings of variables, too."""
@@ -325,6 +385,26 @@ class Service:
 def ip_of(address: str) -> str:
     """An address without the length of its network's prefix."""
     return address.partition("/")[0]
+
+
+def node_port(service: Service) -> int:
+    """The `port` that a service takes from its node; 0 for a container, which has a network of its own."""
+    return 0 if service.image else service.port
+
+
+def needed_secrets(service: Service) -> list[str]:
+    """The names of its own secrets, and of those for its registries."""
+    return list(dict.fromkeys([*service.secrets, *dict(service.registry_login).values()]))
+
+
+def relocated(service: Service, locate: Callable[[str], str]) -> Service:
+    """The service with another form of each path of the operator's computer."""
+    if service.source and not checks.is_url(service.source):
+        service = replace(service, source=locate(service.source))
+    if images.is_path(service.image) and not images.problems(service.image):
+        path = locate(service.image)
+        service = replace(service, image=path if images.is_path(path) else f"./{path}")
+    return replace(service, configs=config_files.relocated(service.configs, locate))
 
 
 def drain_seconds(service: Service) -> int:
@@ -365,10 +445,13 @@ def release_folder(service: Service) -> str:
 
 def writable_paths(service: Service) -> list[tuple[str, str]]:
     """The field and the path of each valid volume and scratch folder of a service."""
-    valid = [text for text in service.volumes if not mounts.volume_problems((text,))]
+    in_container = bool(service.image)
+    valid = [
+        text for text in service.volumes if not mounts.volume_problems((text,), in_container=in_container)
+    ]
     paths = [("volumes", mounts.parse(text).path) for text in valid]
     for path in service.scratch:
-        if not mounts.path_problems((path,)):
+        if not mounts.path_problems((path,), in_container=in_container):
             paths.append(("scratch", posixpath.normpath(path)))
     return paths
 
@@ -400,6 +483,24 @@ def with_absolute_paths(service: Service) -> Service:
 # Parameters of our own agent, which runs command lines, that Pacemaker has for all agents.
 GENERAL = ("command", "address", "start_timeout", "stop_timeout")
 
+# The checks that differ for a service with an image.
+_IN_CONTAINER: Final[Mapping[str, Callable[[Any], list[str]]]] = {
+    "command": images.command_problems,
+    "ready": images.probe_problems,
+    "health": images.probe_problems,
+    "user": images.user_problems,
+    "port": lambda port: published.port_problems((str(port),)),
+    "volumes": partial(mounts.volume_problems, in_container=True),
+    "scratch": partial(mounts.path_problems, in_container=True),
+}
+# The options that a service with an image cannot have, with the reason and the next step.
+_NOT_IN_CONTAINER: Final = {
+    "source": "the image has its program. Keep one of them",
+    "build": "a Dockerfile builds an image. Write 'image: {build: FOLDER}'",
+    "pidfile": "a container ends with its first process. Let the program stay in the foreground",
+    "address": f"only the proxy reaches a container. Use {named('domains')} or {named('publish')}",
+}
+
 
 def validate(service: Service, nodes: Collection[int], holders: Holders | None = None) -> list[Problem]:
     """Every problem of a single service on a cluster of the nodes of those indexes.
@@ -415,11 +516,13 @@ def validate(service: Service, nodes: Collection[int], holders: Holders | None =
     texts = []
     resolved = with_absolute_paths(service)
     for name, option in changed.items():
-        for predicate in option.check(getattr(resolved, name)):
+        check = _IN_CONTAINER.get(name, option.check) if service.image else option.check
+        for predicate in check(getattr(resolved, name)):
             texts.append((name, f"{named(name)} {predicate}"))
     texts += [(problem.field, problem.text) for problem in place_problems(service.on, nodes, holders)]
     texts += _binding_problems(service)
     texts += _deployment_problems(service)
+    texts += _image_problems(service)
     texts += _variable_problems(service)
     texts += _redis_problems(service)
     texts += _stop_problems(service)
@@ -458,13 +561,33 @@ def _binding_problems(service: Service) -> Iterator[tuple[str, str]]:
 def _deployment_problems(service: Service) -> Iterator[tuple[str, str]]:
     """The conflicts of its source and its base: each field, and a sentence."""
     if service.extends:
-        for name in ("build", "build_env", "migrate"):
+        for name in ("build", "build_env", "migrate", "dockerfile", "registry_login"):
             if getattr(service, name):
                 yield name, f"{named(name)} runs once for all, so it belongs to {service.extends}"
+    elif service.image:
+        for name in ("build_env", "dockerfile"):
+            if getattr(service, name) and not images.is_path(service.image):
+                yield name, f"{named(name)} is for an image that is built from a folder: leave it out"
     elif service.build and not service.source:
         yield "build", f"{named('build')} runs in a release: add {named('source')}"
     elif service.build_env and not service.build:
         yield "build_env", f"{named('build_env')} needs {named('build')}"
+
+
+def _image_problems(service: Service) -> Iterator[tuple[str, str]]:
+    """The options that only containers have, and those that they lack: each field, and a sentence."""
+    if not service.image:
+        for name in ("entrypoint", "dockerfile", "registry_login", "links"):
+            if getattr(service, name):
+                yield name, f"{named(name)} is for a container: add {named('image')}, or leave it out"
+        return
+    for name, reason in _NOT_IN_CONTAINER.items():
+        if getattr(service, name):
+            yield name, f"{named(name)} does not go with {named('image')}: {reason}"
+    if re.search(r"(?<![\w${])PIDFILE\b", service.command):
+        yield "command", f"PIDFILE does not go with {named('image')}: {_NOT_IN_CONTAINER['pidfile']}"
+    if service.cwd.startswith("WORKDIR"):
+        yield "cwd", f"{named('cwd')} is a folder of the image, so it cannot start with WORKDIR"
 
 
 def _variable_problems(service: Service) -> Iterator[tuple[str, str]]:
@@ -510,14 +633,16 @@ def _folder_problems(service: Service) -> Iterator[tuple[str, str]]:
         return
 
     paths = writable_paths(service)
-    for field_name, path in paths:
+    otherwise = "" if service.image else f", or {named('source')}"
+    for field_name, path in [*paths, *(("configs", path) for path, _ in service.configs)]:
         if not (path.startswith("/") or service.source):
-            yield field_name, f"{named(field_name)} needs an absolute path for {path}, or {named('source')}"
+            yield field_name, f"{named(field_name)} needs an absolute path for {path}{otherwise}"
     if not paths:
         return
     fields_by_path = {path: field_name for field_name, path in paths}
     others = [service.data] if service.data else []
-    for one, other in mounts.overlaps([*fields_by_path.keys(), *others]):
+    # Podman mounts the outer folder first.
+    for one, other in mounts.overlaps([] if service.image else [*fields_by_path.keys(), *others]):
         field_name = fields_by_path.get(one) or fields_by_path[other]
         yield field_name, f"the folders {one} and {other} overlap: choose separate ones"
     for path, count in Counter(path for _, path in paths).items():
@@ -544,7 +669,7 @@ def _job_problems(service: Service) -> Iterator[tuple[str, str]]:
             if getattr(service, name):
                 yield name, f"{named(name)} is for a job: add {named('schedule')}"
         return
-    for name in ("copies", "address", "domains", "pidfile", "ready", "health"):
+    for name in ("copies", "address", "domains", "publish", "expose", "pidfile", "ready", "health"):
         if getattr(service, name):
             yield (
                 name,
@@ -574,6 +699,6 @@ def shell_problems(service: Service, known: Service | None = None) -> list[Probl
         value = getattr(service, member.name)
         if not member.metadata["option"].split or value == getattr(known, member.name, None):
             continue
-        for predicate in checks.for_a_shell(value):
+        for predicate in checks.for_a_shell(value, has_path=bool(service.image)):
             problems.append(Problem(service.id, member.name, f"{named(member.name)} {predicate}"))
     return problems

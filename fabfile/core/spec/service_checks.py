@@ -109,7 +109,7 @@ def is_absolute(text: str) -> bool:
 
 def is_relative_program(command: str) -> bool:
     """Whether a command line or a probe starts with a relative path, such as ./serve or bin/serve."""
-    if _unreadable(command) or agents.agent_of(command) or command.startswith(("tcp:", "http:", "https:")):
+    if unreadable(command) or agents.agent_of(command) or command.startswith(("tcp:", "http:", "https:")):
         return False
     program = words.split(command)[0]
     return "/" in program and not program.startswith("/")
@@ -286,13 +286,13 @@ def probe(text: str) -> list[str]:
 def what_runs(command: str) -> list[str]:
     """Why a service could not be a command line, or an agent with its parameters."""
     if agents.agent_of(command):
-        return _unreadable(command) or agents.problems(command)
+        return unreadable(command) or agents.problems(command)
     return command_line(command)
 
 
 def command_line(command: str) -> list[str]:
     """Why a node could not run a command line."""
-    if problems := _unreadable(command):
+    if problems := unreadable(command):
         return problems
     program = words.split(command)[0]
     if program.startswith("/"):
@@ -306,7 +306,7 @@ def command_line(command: str) -> list[str]:
     ]
 
 
-def _unreadable(command: str) -> list[str]:
+def unreadable(command: str) -> list[str]:
     """Why a text cannot be split into words."""
     if not limits.is_utf8(command):
         return [f"is not UTF-8, got {shown(command)}"]
@@ -318,14 +318,17 @@ def _unreadable(command: str) -> list[str]:
         return [f"{error}, got {shown(command)}"]
 
 
-def for_a_shell(command: str) -> list[str]:
+def for_a_shell(command: str, *, has_path: bool = False) -> list[str]:
     """Shell syntax in a command line or a probe, and how to use a shell.
 
     It is not an error for nodes: the program gets it as words, which existing services may rely on.
+    `has_path`: a program may be named without its folder.
     """
     # An indented line continues the line before it.
     continued = re.sub(r"\n(?=[ \t])", " ", command)
     is_command = command.startswith("/") or is_relative_program(command)
+    if has_path:
+        is_command = not command.startswith(("tcp:", "http:"))
     syntax = words.shell_syntax(continued) if is_command else ""
     if not syntax:
         return []

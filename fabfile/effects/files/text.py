@@ -2,6 +2,7 @@
 
 import codecs
 import errno
+import os
 import re
 import shlex
 from collections.abc import Iterator
@@ -107,3 +108,19 @@ def path_of(path: str, field: str, what: str) -> Path:
     if not path:
         raise UsageError(Problem("", field, f"the path of {what} is empty; for the current folder, use '.'"))
     return expanded(path)
+
+
+def read_exactly(path: str, largest: int) -> str:
+    """The UTF-8 of a file, with its line ends and its byte-order mark.  Raises UsageError."""
+    if not os.path.isfile(path):
+        raise UsageError(f"there is no file {path}")
+    try:
+        with open(path, "rb") as file:
+            content = file.read(largest + 1)
+        if len(content) > largest:
+            raise UsageError(f"{path} has more than {largest:,} bytes")
+        return content.decode()
+    except OSError as error:
+        raise UsageError(f"cannot read {path}: {error.strerror}") from error
+    except UnicodeDecodeError as error:
+        raise UsageError(f"{path} is not UTF-8 text. Save it as UTF-8") from error

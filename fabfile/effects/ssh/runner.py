@@ -102,10 +102,12 @@ class Remote:
         call = Call(script, keys.mark(), root=True, seconds=limit, stdin=stdin)
         return self._change(node, call, timeout, check=check)
 
-    def watch(self, node: Node, script: str, on_output: OnOutput, *, timeout: float) -> Result:
+    def watch(
+        self, node: Node, script: str, on_output: OnOutput, *, timeout: float, stdin: Payload = b""
+    ) -> Result:
         """Like `sudo`, whatever the script exits with.  `on_output` hears its lines as they come."""
         return self._change(
-            node, Call(script, keys.mark(), root=True, on_output=on_output), timeout, check=False
+            node, Call(script, keys.mark(), root=True, stdin=stdin, on_output=on_output), timeout, check=False
         )
 
     def follow(self, node: Node, script: str, on_output: OnOutput, *, kept: int, limit: float = 0) -> Result:

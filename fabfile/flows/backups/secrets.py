@@ -14,6 +14,7 @@ from ...core.errors import ClusterError
 from ...core.postgresql.files import REPLICATOR
 from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
+from ...core.spec.service import needed_secrets as secrets_of
 from ...effects import changes, keys
 from ...effects.store import log
 from ..facts import authorities, places, postgresql
@@ -112,7 +113,7 @@ def unknown(session: Session, spec: ClusterSpec) -> list[tuple[str, str, str]]:
     """The subject, the field and the name of each secret that is needed, but neither stored nor exported."""
     needed = needed_secrets(spec)
     needed += [("", option, name) for name, option in certificates.secret_fields(spec).items()]
-    needed += [(service.id, "secrets", name) for service in spec.services for name in service.secrets]
+    needed += [(service.id, "secrets", name) for service in spec.services for name in secrets_of(service)]
     return [need for need in needed if not (secrets.value(session, need[2]) or keys.of_environment(need[2]))]
 
 

@@ -143,7 +143,7 @@ def read(session: Session, file: ClusterFile, restore: RestoreRequest | None = N
 
 def _with_recovered_releases(session: Session, spec: ClusterSpec, goal: Goal) -> ClusterSpec:
     """Give releases the archives that were just packed, if theirs were lost with a Puppet master."""
-    packed = {(service.id, service.release) for service in goal.services}
+    packed = {(service.id, service.release) for service in goal.services if service.source}
     releases = []
     for release in spec.releases:
         is_packed = (release.service.id, release.service.release) in packed

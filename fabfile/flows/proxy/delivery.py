@@ -2,13 +2,18 @@
 
 import hashlib
 from collections.abc import Sequence
+from dataclasses import replace
 
 from ...core.errors import ClusterError, NodeError, Problem, UsageError
 from ...core.proxy import bundle, state
 from ...core.report import listed
+from ...core.spec import streams
+from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ...core.spec.routes import Route, names_of, routes_of
+from ...core.spec.service import Service
 from ...effects.providers import own_hosts
+from ..facts import redis as redis_facts
 from ..puppet import master as puppet_master
 from ..puppet import programs
 from ..session import Session
@@ -18,21 +23,31 @@ from . import certificates
 _SILENCE = 30
 
 
-def render(session: Session, routes: Sequence[Route]) -> bytes:
+def with_services(spec: ClusterSpec, coming: Sequence[Service]) -> ClusterSpec:
+    """What the proxy serves during a change: the saved services, and those that are not saved yet."""
+    return replace(spec, services=(*spec.services, *coming))
+
+
+def render(session: Session, routes: Sequence[Route], coming: Sequence[Service] = ()) -> bytes:
     """The bundle for those routes."""
-    if not bundle.is_needed(session.spec, routes):
+    spec = with_services(session.spec, coming)
+    if not bundle.is_needed(spec, routes):
         return bundle.EMPTY
     nodes = [node for node in session.members() if node.address]
-    return bundle.render(session.spec, routes, nodes, certificates.credentials(session, names_of(routes)))
+    used = [redis for redis in spec.redis if redis.id in streams.of(spec.services).redis_users]
+    passwords = {redis.id: redis_facts.passwords(session, redis)["services"] for redis in used}
+    credentials = replace(certificates.credentials(session, names_of(routes)), redis=passwords)
+    return bundle.render(spec, routes, nodes, credentials)
 
 
 def checksum(content: bytes) -> str:
     return hashlib.sha256(content).hexdigest()
 
 
-def require_ports(session: Session, routes: Sequence[Route]) -> None:
+def require_ports(session: Session, routes: Sequence[Route], coming: Sequence[Service] = ()) -> None:
     """Raise UsageError for each port of the proxy that another program has."""
-    ports = bundle.listening_ports(session.spec, routes)
+    spec = with_services(session.spec, coming)
+    ports = bundle.listening_ports(spec, routes)
     nodes = [node for node in session.members() if node.running]
     if not ports:
         return
@@ -43,22 +58,30 @@ def require_ports(session: Session, routes: Sequence[Route]) -> None:
         for port, program in taken.items():
             holders.setdefault((port, program), []).append(name)
 
-    subject, field = (
-        (routes[0].service, "domains") if routes else (session.spec.proxied_servers[-1].id, "port")
-    )
     problems = []
     for (port, program), names in sorted(holders.items()):
         text = f"the proxy needs port {port}, which {program} has on {listed(names)}"
+        subject, field = _cause(spec, routes, port)
         problems.append(Problem(subject, field, f"{text}. Stop it, or give it another port"))
     if problems:
         raise UsageError(problems)
 
 
-def deliver(session: Session, routes: Sequence[Route]) -> None:
+def _cause(spec: ClusterSpec, routes: Sequence[Route], port: int) -> tuple[str, str]:
+    """The subject and the field for which the proxy needs a port."""
+    published = streams.of(spec.services).published
+    if port in published:
+        return published[port][0], "publish"
+    if routes:
+        return routes[0].service, "domains"
+    return (spec.proxied_servers[-1].id, "port") if spec.proxied_servers else ("", "")
+
+
+def deliver(session: Session, routes: Sequence[Route], coming: Sequence[Service] = ()) -> None:
     """Let all running nodes route so; or remove a proxy without a use.  Raises ClusterError."""
     programs.install_programs(session)
-    puppet_master.publish(session, bundle.FILE, render(session, routes))
-    is_needed = bundle.is_needed(session.spec, routes)
+    puppet_master.publish(session, bundle.FILE, render(session, routes, coming))
+    is_needed = bundle.is_needed(with_services(session.spec, coming), routes)
     with session.report.step("configure the proxy" if is_needed else "remove the proxy"):
         synchronize(session)
 

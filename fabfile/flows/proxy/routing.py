@@ -14,6 +14,7 @@ from ...core.proxy import address, bundle, state
 from ...core.proxy.acme import Client
 from ...core.proxy.state import State
 from ...core.puppet.master import published_checksum
+from ...core.spec import streams
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import MASTER_NAME, Node
 from ...core.spec.proxy import acme_directory
@@ -29,22 +30,27 @@ from ..session import Session
 from . import acme, certificates, delivery
 
 
-def require_ports(session: Session, routes: Sequence[Route]) -> None:
+def require_ports(session: Session, routes: Sequence[Route], coming: Sequence[Service] = ()) -> None:
     """Raise UsageError for ports that the proxy cannot have.  The machines need not exist yet."""
     if not session.unused:
-        delivery.require_ports(session, routes)
-    if routes and is_ec2(session.provider):
-        session.provider.require_web_ports()
+        delivery.require_ports(session, routes, coming)
+    spec = delivery.with_services(session.spec, coming)
+    if _has_clients(spec, routes) and is_ec2(session.provider):
+        session.provider.require_web_ports(bundle.public_ports(spec, routes))
 
 
-def require_possible(session: Session, routes: Sequence[Route]) -> None:
+def _has_clients(spec: ClusterSpec, routes: Sequence[Route]) -> bool:
+    return bool(routes or streams.of(spec.services))
+
+
+def require_possible(session: Session, routes: Sequence[Route], coming: Sequence[Service] = ()) -> None:
     """Raise UsageError with what keeps the proxy from serving those routes."""
     saved_names = names_of(routes_of(session.spec.services))
     added = [route for route in routes if route.name not in saved_names]
     if problems := bundle.wildcard_problems(session.spec, added):
         raise UsageError(problems)
 
-    require_ports(session, routes)
+    require_ports(session, routes, coming)
     wanted = address.wanted(session.spec, routes)
     nodes = [node for node in session.members() if node.running]
     if nodes and wanted not in ("", AUTO, session.spec.proxy_ip):
@@ -53,14 +59,17 @@ def require_possible(session: Session, routes: Sequence[Route]) -> None:
             raise UsageError([replace(problem, field="proxy_address") for problem in refusals])
 
 
-def route(session: Session, routes: Sequence[Route], reserved: Collection[str] = ()) -> None:
+def route(
+    session: Session, routes: Sequence[Route], reserved: Collection[str] = (), coming: Sequence[Service] = ()
+) -> None:
     """Let the proxy serve exactly those routes.  May be interrupted and repeated.
 
-    `reserved`: the addresses of services that are not saved yet.
+    `reserved`: the addresses of the `coming` services, which are not saved yet.
     """
-    if routes and is_ec2(session.provider):
-        session.provider.open_web_ports()
-    delivery.deliver(session, routes)
+    spec = delivery.with_services(session.spec, coming)
+    if _has_clients(spec, routes) and is_ec2(session.provider):
+        session.provider.open_web_ports(bundle.public_ports(spec, routes))
+    delivery.deliver(session, routes, coming)
     _place_address(session, routes, reserved)
     if acme.configure(session, names_of(routes)):
         delivery.synchronize(session)
@@ -128,7 +137,9 @@ def gather(session: Session) -> Facts:
     has_remains = spec.proxy_ip or any(node.installed for node in nodes.values())
     if not (bundle.is_needed(spec, routes) or has_remains):
         return Facts()
-    closed = session.provider.closed_web_ports() if routes and is_ec2(session.provider) else ()
+    closed = []
+    if _has_clients(spec, routes) and is_ec2(session.provider):
+        closed = [str(rule) for rule in session.provider.closed_web_ports(bundle.public_ports(spec, routes))]
     return Facts(
         nodes=nodes,
         bundle=delivery.checksum(delivery.render(session, routes)),
@@ -136,7 +147,7 @@ def gather(session: Session) -> Facts:
         client=acme.client(session),
         wanted_client=acme.wanted_checksum(session, names_of(routes)),
         address=address.configured(pacemaker.cib(session, session.running())),
-        closed=[str(rule) for rule in closed],
+        closed=closed,
     )
 
 

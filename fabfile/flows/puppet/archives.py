@@ -120,7 +120,7 @@ def _download(session: Session, sha256: str, size: int) -> None:
                 file.write(base64.b64decode(result.out))
         if archive.checksum(str(path)) != sha256:
             raise ClusterError(f"the archive {sha256} on {master.name} is damaged")
-        releases = history.stored(session.spec)
+        releases = [release for release in history.stored(session.spec) if not release.content.image]
         is_release = any(sha256 in dict(release.content.archives) for release in releases)
         session.store.adopt_archive(path, sha256, objects.listing(path) if is_release else None)
 

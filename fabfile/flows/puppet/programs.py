@@ -12,7 +12,7 @@ _HAS_PROGRAMS = f"test -x {LAUNCH} && test -e {_UNIT} && test -x {_AGENT}"
 INSTALLED = Question(_HAS_PROGRAMS, lambda done: done.ok, checked=False)
 # The latest of them.  The launcher names the release of the package that is in use.
 _HAS_LATEST = (
-    f'test -d "$(grep -o \'/usr/lib/sirikata-cluster/python/[^"]*\' {LAUNCH})/sirikata_node/backups"'
+    f'test -d "$(grep -o \'/usr/lib/sirikata-cluster/python/[^"]*\' {LAUNCH})/sirikata_node/containers"'
 )
 _COMPLETE = Question(f"{_HAS_PROGRAMS} && {_HAS_LATEST}", lambda done: done.ok, checked=False)
 

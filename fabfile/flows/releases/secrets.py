@@ -5,12 +5,15 @@ from dataclasses import replace
 
 from ...core.releases import secrets
 from ...core.spec import references
+from ...core.spec.configs import TEMPLATE, fill
+from ...core.spec.configs import key as key_of_config
 from ...core.spec.service import DATABASE_URL, REDIS_URL, Service, database_of, redis_variables
 from ...effects import keys
 from ...effects.store import log
 from ..facts import postgresql
 from ..facts import redis as redis_facts
 from ..session import Session
+from . import configs
 
 _PREFIX = "secret-"
 _KEY = "versions_key"
@@ -41,7 +44,7 @@ def forget(session: Session, name: str) -> None:
 
 
 def variables(session: Session, service: Service, unsaved: Unsaved | None = None) -> dict[str, str] | None:
-    """The secret variables of a service; None if the cluster's folder lacks one of them."""
+    """The secret variables and the configs of a service; None if the cluster's folder lacks one of them."""
     values = {}
     for name in service.secrets:
         text = (unsaved or {}).get(name) or value(session, name)
@@ -55,10 +58,10 @@ def variables(session: Session, service: Service, unsaved: Unsaved | None = None
         if redis is None:
             continue
         redis_password = redis_facts.passwords(session, redis)["services"]
-        referenced |= secrets.redis_parts(redis, redis_password, redis_id)
+        referenced |= secrets.redis_parts(redis, redis_password, redis_id, by_id=bool(service.image))
         values[variable] = referenced[f"{redis_id}.url"]
         if variable == REDIS_URL:
-            referenced |= secrets.redis_parts(redis, redis_password)
+            referenced |= secrets.redis_parts(redis, redis_password, by_id=bool(service.image))
 
     server = session.spec.database(database_of(service))
     if server:
@@ -74,6 +77,13 @@ def variables(session: Session, service: Service, unsaved: Unsaved | None = None
         if not referenced.keys() >= set(references.used(text)):  # its database is not there yet
             return None
         values[name] = references.fill(text, referenced)
+
+    referenced |= {f"secret.{name}": values[name] for name in service.secrets}
+    for path, version in service.config_versions:
+        config = configs.text(session, version)
+        if config is None:
+            return None
+        values[key_of_config(path)] = fill(config, referenced) if version.startswith(TEMPLATE) else config
     return values
 
 
@@ -106,7 +116,9 @@ def masked(session: Session, text: str, services: Iterable[Service], unsaved: Un
     hidden = set()
     for service in services:
         for name, text_of_secret in (variables(session, service, unsaved) or {}).items():
-            if name not in dict(service.env_from):  # only the passwords in those are secret
+            if (
+                name not in dict(service.env_from) and "/" not in name
+            ):  # only the passwords in those are secret
                 hidden.update(text_of_secret.splitlines())
     for server in session.spec.databases:
         hidden.update(postgresql.passwords(session, server).values())

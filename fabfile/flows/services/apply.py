@@ -50,7 +50,7 @@ def apply(
 
     reconcile.begin(session, steps)
     show(differences)
-    result = reconcile.execute(session, steps)
+    result = reconcile.execute(session, reconcile.with_images(session, goal, steps))
     # Unchanged services have to run, too.
     reconcile.require_running(session, result, [service.id for service in wanted])
     return differences

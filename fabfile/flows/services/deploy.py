@@ -66,7 +66,7 @@ def releases(session: Session, service_id: str) -> list[ReleaseView]:
             id=release.service.release,
             status=release.status,
             time=release.time,
-            source=release.service.source,
+            source=release.service.source or release.service.image,
             files=release.content.files,
             bytes=release.content.bytes,
         )
@@ -83,7 +83,8 @@ def with_changes(session: Session, service_id: str, source: str, settings: Mappi
         raise UsageError(
             Problem("", "source", "the path of the source is empty; for the current folder, use '.'")
         )
-    wanted = replace(saved, source=source, **settings)
+    program: dict[str, Any] = {"image" if saved.image else "source": source}
+    wanted = replace(saved, **(program | dict(settings)))
     wanted = replace(
         wanted,
         env=dict(saved.env) | dict(wanted.env),

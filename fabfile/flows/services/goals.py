@@ -1,6 +1,7 @@
 """Turn the services that a command names into its goal: read their sources and their secrets."""
 
-from collections.abc import Collection, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
+from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
 
@@ -8,14 +9,16 @@ from ...core import limits
 from ...core.errors import Problem, UsageError, named
 from ...core.releases import history, index
 from ...core.releases.secrets import database_problems
+from ...core.services import advice
 from ...core.services.plan import Goal
 from ...core.spec import family, references, schedule
 from ...core.spec.release import Content
-from ...core.spec.service import Service, ip_of
+from ...core.spec.service import Service, ip_of, needed_secrets, relocated
 from ...core.spec.service_checks import is_url
 from ...effects import keys, time_zones
 from ...effects.files.text import whole
-from ..releases import secrets, sources
+from ..releases import configs, images, secrets, sources
+from ..releases.acquire import acquire
 from ..session import Session
 
 
@@ -35,36 +38,80 @@ def read(
     """
     problems: list[Problem] = []
     unsaved: dict[str, str] = {}
-    contents = {}
-    released = []
     for service in services:
         problems += database_problems(service, session.spec.databases)
         problems += _zone_problems(session, service)
         unknown = _take_secrets(session, service, unsaved, renew=renew_secrets)
         if (service.id, "secrets") not in awaited:
             problems += unknown
-        service = replace(service, release="")
-        if service.source and not service.extends:
-            if not is_url(service.source):
-                service = replace(service, source=whole(service.source))
-            try:
+
+    answers = images.ask_registries(session, services, unsaved)
+    contents = {}
+    complete = []
+    for service in services:
+        service = replace(relocated(service, whole), release="", config_versions=())
+        with _collecting(problems, service):
+            if service.image and not service.extends:
+                contents[service.id] = images.read(session, service, answers, unsaved)
+            elif service.source and not service.extends:
                 contents[service.id] = _read_source(session, service)
-            except UsageError as error:
-                problems += [
-                    replace(problem, subject=problem.subject or service.id) for problem in error.problems
-                ]
-                continue
-            service = replace(service, release=index.release_id(contents[service.id].index, service))
-        released.append(service)
+        with _collecting(problems, service):
+            if service.configs:
+                service = configs.read(session, service, secrets.key(session))
+                problems += configs.reference_problems(session, service, [*session.spec.services, *services])
+        complete.append(service)
     if problems:
         raise UsageError(problems)
-    bases = {service.id: service for service in (*session.spec.services, *released)}
-    for place, service in enumerate(released):
-        if base := bases.get(service.extends):
-            released[place] = replace(service, source=base.source, release=base.release)
+
+    released = _with_releases(session, complete, contents)
     if keep_others:
         released += family.following(session.spec.services, released)
     return with_versions(session, Goal(services=released, contents=contents, secrets=unsaved))
+
+
+@contextmanager
+def _collecting(problems: list[Problem], service: Service) -> Iterator[None]:
+    try:
+        yield
+    except UsageError as error:
+        problems += [replace(problem, subject=problem.subject or service.id) for problem in error.problems]
+
+
+def _with_releases(
+    session: Session, services: Sequence[Service], contents: Mapping[str, Content]
+) -> list[Service]:
+    """The services with the ids of those contents, also the ones that extend another."""
+    released = []
+    for service in services:
+        content = contents.get(service.id)
+        if content and content.image:
+            service = replace(service, release=index.image_release_id(content.image))
+            for sentence in advice.of_image(service, content.image):
+                session.report.warn(sentence)
+        elif content:
+            service = replace(service, release=index.release_id(content.index, service))
+        released.append(service)
+
+    bases = {service.id: service for service in (*session.spec.services, *released)}
+    for place, service in enumerate(released):
+        if base := bases.get(service.extends):
+            released[place] = replace(service, source=base.source, image=base.image, release=base.release)
+    return released
+
+
+def with_images(session: Session, goal: Goal) -> Goal:
+    """The goal after a node has pulled or built its awaited images.  No service changes."""
+    contents = {}
+    by_origin: dict[str, Content] = {}
+    for service in goal.services:
+        content = goal.contents.get(service.id)
+        if content and content.image and content.is_awaited:
+            origin = content.image.origin or service.image
+            if origin not in by_origin:
+                by_origin[origin] = acquire(session, service, content.image.origin, goal.secrets)
+            contents[service.id] = by_origin[origin]
+    services = _with_releases(session, goal.services, contents)
+    return replace(goal, services=services, contents={**goal.contents, **contents})
 
 
 def with_versions(session: Session, goal: Goal) -> Goal:
@@ -72,7 +119,10 @@ def with_versions(session: Session, goal: Goal) -> Goal:
     addresses = {service.id: ip_of(service.address) for service in (*session.spec.services, *goal.services)}
     services = []
     for service in goal.services:
-        peers = {other: addresses.get(other, "") for other in references.addressed(service.env_from)}
+        in_configs = tuple(("", word) for word in configs.used(session, service, addresses))
+        peers = {
+            other: addresses.get(other, "") for other in references.addressed(service.env_from + in_configs)
+        }
         services.append(secrets.with_version(session, replace(service, peers=peers), goal.secrets))
     return replace(goal, services=services)
 
@@ -91,15 +141,16 @@ def _take_secrets(
 ) -> list[Problem]:
     """Add the secrets that the cluster lacks, from the environment.  Returns the problems of missing ones."""
     problems = []
-    for name in service.secrets:
+    for name in needed_secrets(service):
         stored = secrets.value(session, name)
         offered = keys.of_environment(name)
         command = f"fab secrets.set {session.spec.name} {name}"
         if (stored is None or renew) and offered not in ("", stored) and limits.is_utf8(offered):
             unsaved[name] = offered
         elif stored is None:
-            text = f"{named('secrets')} names {name}, which is unknown. Export that variable, or: {command}"
-            problems.append(Problem(service.id, "secrets", f"{text} --file=FILE"))
+            field = "secrets" if name in service.secrets else "registry_login"
+            text = f"{named(field)} names {name}, which is unknown. Export that variable, or: {command}"
+            problems.append(Problem(service.id, field, f"{text} --file=FILE"))
         elif offered and offered != stored:
             session.report.warn(f"the secret {name} keeps its value. To take that of the variable: {command}")
     return problems
@@ -119,4 +170,6 @@ def _read_source(session: Session, service: Service) -> Content:
 
 def is_stored(session: Session, content: Content) -> bool:
     """Whether the home has all archives of a release."""
+    if content.image:
+        return images.is_kept(session, content)
     return all(session.store.archive(sha256) for sha256, _ in content.archives)

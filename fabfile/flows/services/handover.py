@@ -38,7 +38,9 @@ def execute(session: Session, steps: Sequence[Step], unsaved: secrets.Unsaved) -
         lines = [str(error), _undo(session, begun, handovers)]
         services = [step.service for step in tried]
         raise ClusterError(secrets.masked(session, "\n".join(lines), services, unsaved)) from error
-    routing.route(session, routes_meanwhile(session.spec.services, steps, are_passed=True))
+    routing.route(
+        session, routes_meanwhile(session.spec.services, steps, are_passed=True), coming=list(wanted.values())
+    )
 
 
 def _start(session: Session, tried: Sequence[Save], begun: list[Save]) -> None:

@@ -88,8 +88,8 @@ def forecast(goal: Goal, session: Session) -> list[Operation]:
         session.report.warn(sentence)
     if cib:
         _warn_of_probes(session, steps)
-    if of_kind(steps, Reroute):
-        routing.require_ports(session, planning.routes_meanwhile(session, steps))
+    if of_kind(steps, Reroute) or planning.adds_streams(session, steps):
+        routing.require_ports(session, planning.routes_meanwhile(session, steps), planning.coming(steps))
     return operations
 
 
@@ -187,9 +187,20 @@ def phase(goal: Goal | None) -> Phase[Facts]:
     """The phase for the services of a file; None: for the saved ones."""
     if goal is None:
         return PHASE
+    wanted = goal
+
+    def reach(session: Session, planned: Goal, steps: Sequence[Step]) -> None:
+        nonlocal wanted
+        if wanted.awaits_images:
+            planning.require_possible(session, steps)
+            wanted = goals.with_images(session, wanted)
+            planned = gather_wanted(wanted, session).goal
+            steps = planning.steps(session, planned)
+        _reach(session, planned, steps)
+
     return Phase(
         questions=questions,
-        gather=partial(gather_wanted, goal),
-        plan=partial(plan, execute=_reach),
+        gather=lambda session: gather_wanted(wanted, session),
+        plan=partial(plan, execute=reach),
         forecast=partial(forecast, goal),
     )

@@ -9,6 +9,7 @@ from ...core.services import change, handover, plan, rolling, trial
 from ...core.services.difference import differing
 from ...core.services.plan import Facts, Goal
 from ...core.services.steps import Add, Change, Remove, Restore, Save, Stage, Switch, needs_routes_first
+from ...core.spec import streams
 from ...core.spec.routes import Route
 from ...core.spec.service import Service, database_of
 from ...effects import changes
@@ -21,7 +22,7 @@ from ..session import Session
 from . import goals, hosts, views
 
 # Fields that require something of the node: a change of them requires a check of the nodes.
-_ON_THE_NODE = {"address", "command", "ready", "health", "user", "cwd", "cpu", "source", "timezone"}
+_ON_THE_NODE = {"address", "command", "ready", "health", "user", "cwd", "cpu", "source", "image", "timezone"}
 
 
 def present(session: Session) -> dict[str, Service]:
@@ -86,9 +87,20 @@ def require_possible(session: Session, planned: Sequence[Step]) -> None:
     if touched:
         settling.require_free(session, status, touched)
     require_suppliers(session, [step.service for step in of_kind(planned, Stage)])
-    if needs_routes_first(planned):
+    if needs_routes_first(planned) or adds_streams(session, planned):
         host.require(session)
-        routing.require_possible(session, routes_meanwhile(session, planned))
+        routing.require_possible(session, routes_meanwhile(session, planned), coming(planned))
+
+
+def coming(planned: Sequence[Step]) -> list[Service]:
+    """The services that the steps save."""
+    return [step.service for step in of_kind(planned, Save)]
+
+
+def adds_streams(session: Session, planned: Sequence[Step]) -> bool:
+    """Whether the proxy has to carry more TCP connections before the steps."""
+    saved = session.spec.services
+    return streams.of([*saved, *coming(planned)]) != streams.of(saved)
 
 
 def routes_meanwhile(session: Session, planned: Sequence[Step]) -> list[Route]:

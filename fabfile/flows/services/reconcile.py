@@ -4,7 +4,7 @@ A command or a phase states its Goal, core/services/plan.py turns that into step
 """
 
 from collections.abc import Collection, Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from copy import copy
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
@@ -33,16 +33,17 @@ from ...core.services.steps import (
     Switch,
     needs_routes_first,
 )
-from ...core.spec.routes import routes_of
+from ...core.spec import streams
+from ...core.spec.routes import Route, routes_of
 from ...core.spec.service import Service, ip_of
 from ...effects import changes, keys
 from ..machines import data_restore
 from ..pacemaker import addresses, configuration, quorum, settling
 from ..proxy import routing
 from ..puppet import programs
-from ..releases import secrets, staging
+from ..releases import configs, secrets, staging
 from ..session import Session
-from . import failures, handover, hosts, planning, running, switch, views
+from . import failures, goals, handover, hosts, planning, running, switch, views
 
 
 @dataclass(frozen=True)
@@ -57,7 +58,12 @@ def run(session: Session, goal: Goal) -> Result:
     """Plan, check and take the steps to a goal.  A dry run ends here.  Raises like execute()."""
     steps = planning.steps(session, goal)
     begin(session, steps)
-    return execute(session, steps)
+    return execute(session, with_images(session, goal, steps))
+
+
+def with_images(session: Session, goal: Goal, steps: Sequence[Step]) -> Sequence[Step]:
+    """The steps with the ids of their releases, which are known once a node has the images."""
+    return planning.steps(session, goals.with_images(session, goal)) if goal.awaits_images else steps
 
 
 def begin(session: Session, steps: Sequence[Step]) -> None:
@@ -98,8 +104,12 @@ def execute(session: Session, steps: Sequence[Step]) -> Result:
     with _giving_up_on_error(session, steps):
         if any(_needs_latest_programs(step.service) for step in of_kind(steps, Save)):
             programs.install_programs(session)
+        # A migration in a container reaches its database through the proxy.
+        if planning.adds_streams(session, steps):
+            _route(session, steps, routes_of(session.spec.services))
         _stage(session, steps)
-        _route(session, steps)
+        if needs_routes_first(steps):
+            _route(session, steps, planning.routes_meanwhile(session, steps))
         handover.execute(session, steps, _unsaved(steps))
         status = _configure(session, steps)
         _restore(session, steps)
@@ -121,6 +131,7 @@ def execute(session: Session, steps: Sequence[Step]) -> Result:
         session.save_spec(proven)
     if of_kind(steps, Stage) or _manifest_differs(session, before):
         staging.prune(session)
+        configs.prune(session)
     return Result(steps, status)
 
 
@@ -166,13 +177,17 @@ def _giving_up_on_error(session: Session, steps: Sequence[Step]) -> Iterator[Non
         if ids:
             session.save_spec(history.settle(session.spec, ids, "failed"))
             staging.prune(session)
+        if planning.adds_streams(session, steps):
+            with suppress(ClusterError):  # `up` closes the ports, too
+                routing.route(session, routes_of(session.spec.services))
         raise
 
 
 def _needs_latest_programs(service: Service) -> bool:
     """Whether a node of an earlier version would lack an agent for a service, or ignore an option."""
     has_limits = service.open_files or service.low_ports or service.kill_mode == "mixed"
-    return bool(service.address or service.schedule or service.extends or has_limits or service.scratch)
+    has_options = has_limits or service.scratch or service.expose
+    return bool(service.address or service.schedule or service.extends or has_options)
 
 
 def _record(session: Session, steps: Sequence[Step]) -> None:
@@ -211,21 +226,22 @@ def _stage(session: Session, steps: Sequence[Step]) -> None:
         staging.migrate(session, nodes, step.service, deployment, unsaved)
 
 
-def _route(session: Session, steps: Sequence[Step]) -> None:
+def _route(session: Session, steps: Sequence[Step], routes: Sequence[Route]) -> None:
     """Give the nodes what leads clients to the services.  Former routes stay until the change has worked."""
     services = [step.service for step in of_kind(steps, Save)]
     addresses_in_use = {ip_of(service.address) for service in services if service.address}
-    if needs_routes_first(steps):
-        routing.route(session, planning.routes_meanwhile(session, steps), addresses_in_use)
+    routing.route(session, routes, addresses_in_use, services)
 
 
 def _drop_former_routes(session: Session, steps: Sequence[Step], before: Session) -> None:
     routes = routes_of(session.spec.services)
+    carried = streams.of([*before.spec.services, *planning.coming(steps)])
+    drops_streams = carried != streams.of(session.spec.services)
     if needs_routes_first(steps):
-        if set(routes) != set(planning.routes_meanwhile(before, steps)):
+        if drops_streams or set(routes) != set(planning.routes_meanwhile(before, steps)):
             routing.route(session, routes)
         routing.warn_of_certificates(session)
-    elif of_kind(steps, Reroute):
+    elif drops_streams or of_kind(steps, Reroute):
         try:
             routing.route(session, routes)
         except ClusterError as error:

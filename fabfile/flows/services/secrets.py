@@ -10,7 +10,7 @@ from ...core.preview import Step
 from ...core.report import listed
 from ...core.services.plan import Goal, secret_step
 from ...core.spec import alerts
-from ...core.spec.service import Service
+from ...core.spec.service import Service, needed_secrets
 from ...core.spec.service_checks import secret_names
 from ...effects import changes, keys
 from ...effects.files.text import SECRET, expanded, read_secret
@@ -111,7 +111,7 @@ def remove(session: Session, name: str) -> None:
 
 
 def _users(session: Session, name: str) -> list[Service]:
-    return [service for service in session.spec.services if name in service.secrets]
+    return [service for service in session.spec.services if name in needed_secrets(service)]
 
 
 def _receivers(session: Session, name: str) -> tuple[str, ...]:

@@ -235,8 +235,20 @@ SERVICE: dict[str, Any] = {
     "scratch": ["./tmp"],
     "scratch-size": "64M",
     "redis": "queue",
+    "publish": ["2222:22"],
+    "links": ["db:wiki-db"],
+    "expose": [7700],
+    "configs": {"/etc/app.ini": "app.ini"},
+    "image": "wiki:2",
+    "dockerfile": "Containerfile",
+    "registry-login": {"example.org": "LOGIN"},
+    "entrypoint": "start",
 }
 _NEEDED: dict[str, dict[str, Any]] = {
+    **{
+        key: {"source": "", "image": "./app"}
+        for key in ("image", "dockerfile", "registry-login", "entrypoint", "links")
+    },
     **{key: {"schedule": "@hourly"} for key in ("timezone", "time-limit")},
     "scratch-size": {"scratch": "./tmp"},
     "env-from": {"database": "db"},

@@ -92,7 +92,8 @@ def needs_own_group(api: Api, spec: ClusterSpec, opened: Sequence[str]) -> bool:
     if spec.ec2.group:
         return False
     group = security_groups.group(api, spec)
-    is_closed = bool(opened and closed_web_ports(group.id, group.rules))
+    ports = [int(word.removesuffix("/tcp")) for word in opened]
+    is_closed = bool(opened and closed_web_ports(group.id, group.rules, ports))
     return is_closed or any(_group(api, spec))
 
 

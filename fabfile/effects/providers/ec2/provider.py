@@ -23,7 +23,7 @@ from ....core.ec2.instances import (
 from ....core.ec2.launch import PlannedLaunch, disk_size, is_spot, markets, placed, profile_of
 from ....core.ec2.lifetime import ending, ending_of, is_over
 from ....core.ec2.prices import Price
-from ....core.ec2.rules import Rule
+from ....core.ec2.rules import WEB, Rule
 from ....core.ec2.tags import TAG_ENDS, TAG_IMPORTED, TAG_POWER, TAG_SPEC, cluster_tags, tags_of
 from ....core.errors import ClusterError, Problem, UsageError
 from ....core.fencing.device import Device, Fencing
@@ -429,19 +429,19 @@ class Ec2Provider:
         except ClusterError as error:
             report.warn(f"EC2 still leads {listed(sorted(leaving))} to the nodes: {error}")
 
-    def closed_web_ports(self) -> tuple[Rule, ...]:
+    def closed_web_ports(self, ports: Sequence[int] = WEB) -> tuple[Rule, ...]:
         """The rules that the security group lacks for the proxy."""
-        return security_groups.closed_web_ports(self.api, self.spec)[1]
+        return security_groups.closed_web_ports(self.api, self.spec, ports)[1]
 
-    def require_web_ports(self) -> None:
+    def require_web_ports(self, ports: Sequence[int] = WEB) -> None:
         """Raise UsageError if open_web_ports() would have to change a group that this tool did not create."""
         # A new cluster that names none gets its own.
         if self.spec.ec2.group or self._store.state().used:
-            security_groups.require_web_ports(self.api, self.spec)
+            security_groups.require_web_ports(self.api, self.spec, ports)
 
-    def open_web_ports(self) -> None:
+    def open_web_ports(self, ports: Sequence[int] = WEB) -> None:
         """Let the security group admit clients of the proxy."""
-        security_groups.open_web_ports(self.api, self.spec)
+        security_groups.open_web_ports(self.api, self.spec, ports)
 
     def open_member_ports(self, ports: Sequence[int]) -> tuple[Rule, ...]:
         """Let the security group admit those ports of volumes and Redis.  Returns its new rules."""

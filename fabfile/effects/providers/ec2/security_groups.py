@@ -127,27 +127,30 @@ def matching(api: Api, wanted: Mapping[str, str | Sequence[str]]) -> list[Group]
     ]
 
 
-def closed_web_ports(api: Api, spec: ClusterSpec) -> tuple[Group, tuple[Rule, ...]]:
+def closed_web_ports(
+    api: Api, spec: ClusterSpec, ports: Sequence[int] = rules.WEB
+) -> tuple[Group, tuple[Rule, ...]]:
     """The group of the machines as it is now, and the rules that it lacks for the proxy."""
     known = group(api, spec)
     present = next(iter(find_groups(api, known.id)), known)
-    return present, rules.closed_web_ports(present.id, present.rules)
+    return present, rules.closed_web_ports(present.id, present.rules, ports)
 
 
-def require_web_ports(api: Api, spec: ClusterSpec) -> None:
+def require_web_ports(api: Api, spec: ClusterSpec, ports: Sequence[int] = rules.WEB) -> None:
     """Raise UsageError if a group that this tool did not create keeps clients from the proxy."""
-    present, closed = closed_web_ports(api, spec)
+    present, closed = closed_web_ports(api, spec, ports)
     if closed and not present.ours:
-        command = f"fab ec2.security-create {present.name} --region={api.region} --open=80/tcp --open=443/tcp"
+        command = f"fab ec2.security-create {present.name} --region={api.region}"
+        command += "".join(f" --open={port}/tcp" for port in ports)
         raise UsageError(
-            f"a domain needs {few(map(str, closed))}, which the security group {present.name!r} does not"
+            f"the proxy needs {few(map(str, closed))}, which the security group {present.name!r} does not"
             f" allow. To allow it: {command}"
         )
 
 
-def open_web_ports(api: Api, spec: ClusterSpec) -> None:
+def open_web_ports(api: Api, spec: ClusterSpec, ports: Sequence[int] = rules.WEB) -> None:
     """Add the rules that the proxy needs to a group that this tool has created."""
-    present, closed = closed_web_ports(api, spec)
+    present, closed = closed_web_ports(api, spec, ports)
     if closed and present.ours:
         admitted = [permission(rule) for rule in closed]
         api.ec2.authorize_security_group_ingress(GroupId=present.id, IpPermissions=admitted)

@@ -1,0 +1,41 @@
+"""The /etc/hosts of containers, which follows the services of the cluster while they run."""
+
+import glob
+import os
+from contextlib import suppress
+
+from .. import files, locks
+from ..proxy import layout as proxy
+from ..service.parameters import UNIT_FOLDERS
+from . import layout
+
+_LOCK = f"{UNIT_FOLDERS}/hosts.lock"
+
+
+def text(own_line: str, services: str) -> str:
+    """The file of a container.  Its own names lead to itself, since programs may listen on them."""
+    own_names = own_line.split()[1:]
+    others = [line for line in services.splitlines() if line.split()[1] not in own_names]
+    return "\n".join([own_line, "127.0.0.1 localhost", "::1 ip6-localhost", *others, ""])
+
+
+def create(address: str, names: list[str]) -> None:
+    """Write the file of this unit's container."""
+    with locks.held(_LOCK):
+        content = text(" ".join([address, *names]), files.read_text(proxy.HOSTS))
+        files.replace(f"{layout.RUNTIME}/{layout.HOSTS}", content.encode())
+
+
+def refresh() -> None:
+    """Give all containers the names that the proxy has now."""
+    if not os.path.isdir(UNIT_FOLDERS):
+        return
+    with locks.held(_LOCK):
+        services = files.read_text(proxy.HOSTS)
+        for path in glob.glob(f"{UNIT_FOLDERS}/*/{layout.HOSTS}"):
+            # In place, since a mount keeps the file that it was made with.
+            with suppress(FileNotFoundError), open(path, "r+", encoding="ascii") as file:
+                own_line = file.readline().strip()
+                file.seek(0)
+                file.write(text(own_line, services))
+                file.truncate()

@@ -1,0 +1,20 @@
+"""The paths and the addresses of containers."""
+
+# Inside the unit of a container, its runtime folder.  Podman refuses long paths.
+RUNTIME = "/run/sirikata-container"
+# Files in that folder.
+REQUEST = "container.json"
+PID = "pid"
+RUNNER_PID = "runner"
+SLOT = "slot"
+HOSTS = "hosts"
+
+# The upper layer of an overlay cannot be on another overlay, so local machines mount this folder's parent.
+STORAGE = "/var/lib/containers/sirikata-cluster"
+WRITABLE_LAYERS = f"{STORAGE}/layers"
+BUILD_CACHES = f"{STORAGE}/builds"
+
+# The slot of a container is the last byte of its address.  As in templates/proxy/haproxy.cfg.j2.
+PREFIX = "10.253.0."
+NODE_ADDRESS = f"{PREFIX}1"
+SLOTS = range(2, 255)

@@ -1,0 +1,47 @@
+"""The writable layers of containers, each of which is deleted when its container has ended."""
+
+import fcntl
+import glob
+import os
+import tempfile
+
+from .. import locks
+from ..actions import must
+from ..commands import run
+from . import layout
+
+_LOCK = f"{layout.STORAGE}/lock"
+
+
+def prepare() -> None:
+    """Make the folders.  A local machine that an earlier version has booted keeps them in memory."""
+    os.makedirs(layout.STORAGE, mode=0o700, exist_ok=True)
+    with locks.held(_LOCK):
+        if must("stat", "--file-system", "--format=%T", layout.STORAGE).strip() == "overlayfs":
+            must("mount", "--types=tmpfs", "--options=mode=0700", "tmpfs", layout.STORAGE)
+    os.makedirs(layout.WRITABLE_LAYERS, exist_ok=True)
+
+
+def mount(image_root: str, target: str) -> None:
+    """Mount the files of an image below a new layer, which lasts as long as this process."""
+    with locks.held(_LOCK):
+        layer = tempfile.mkdtemp(dir=layout.WRITABLE_LAYERS)
+        fcntl.flock(os.open(layer, os.O_RDONLY), fcntl.LOCK_EX)
+    # In a unit of its own, so that it survives a kill, and a stop does not wait for it.
+    description = "--description=Delete the writable layer of a container after its end"
+    must("systemd-run", "--quiet", "--collect", "--no-block", description, "flock", layer, "rm", "-rf", layer)
+
+    for folder in (f"{layer}/upper", f"{layer}/work", target):
+        os.mkdir(folder)
+    options = f"nodev,volatile,lowerdir={image_root},upperdir={layer}/upper,workdir={layer}/work"
+    must("mount", "--types=overlay", f"--options={options}", "overlay", target)
+
+
+def sweep() -> None:
+    """Delete the layers that a power cut has left."""
+    if not os.path.isdir(layout.WRITABLE_LAYERS):
+        return
+    with locks.held(_LOCK):
+        layers = glob.glob(f"{layout.WRITABLE_LAYERS}/*")
+    for layer in layers:
+        run("flock", "--nonblock", layer, "rm", "-rf", layer)

@@ -1,0 +1,125 @@
+"""Pulls, imports or builds an image, and keeps its blobs.  Prints their list as JSON, or an `error`.
+
+Standard input is a line of JSON, from fabfile/flows/releases/acquire.py, and then `bytes` of an archive.
+"""
+
+import hashlib
+import json
+import os
+import shutil
+import sys
+from typing import Any
+
+from .. import files, locks
+from ..actions import Failure, must
+from ..commands import run
+from ..releases import archives, layout
+from ..releases.archives import Rejected
+from . import blobs, build, packages
+from .skopeo import Skopeo
+
+_UPLOAD = f"{blobs.WORK}/upload"
+
+
+def main(_arguments: list[str]) -> int:
+    os.umask(0o022)
+    request = json.loads(sys.stdin.buffer.readline())
+    with locks.held(layout.LOCK):
+        blobs.begin_work()
+        try:
+            answer = _acquire(request)
+        except (Rejected, Failure, OSError) as error:
+            answer = {"error": str(error), "is_build": isinstance(error, build.Failed)}
+        finally:
+            archives.remove(blobs.WORK)
+    print(json.dumps(answer))
+    return 0
+
+
+def _acquire(request: dict[str, Any]) -> dict[str, Any]:
+    skopeo = Skopeo(request["logins"])
+    packages.install(packages.BUILDING if request["kind"] == "build" else packages.RUNNING)
+    digest = ""
+    if request["kind"] == "registry":
+        # The tag is read once, since it may move meanwhile.
+        digest = request["digest"] or skopeo.digest(f"docker://{request['name']}")
+        source = f"docker://{request['repository']}@{digest}"
+        sizes = skopeo.layer_sizes(source)
+        blobs.require_space(sum(sizes[name] for name in sizes if not os.path.exists(blobs.path(name))))
+    elif request["kind"] == "build":
+        source = _build(request, skopeo)
+    else:
+        source = _import(request)
+
+    configuration = skopeo.configuration(source)
+    blobs.require_architecture(configuration.get("architecture", "an unknown architecture"))
+    blobs.make_layout()
+    skopeo.copy_to_layout(source)
+    return _keep(configuration, digest)
+
+
+def _receive(size: int) -> None:
+    blobs.require_space(3 * size)  # itself, its content, and the blobs
+    with open(_UPLOAD, "wb") as file:
+        shutil.copyfileobj(sys.stdin.buffer, file)
+    if os.path.getsize(_UPLOAD) != size:
+        raise Rejected("the upload is incomplete. Run this again")
+
+
+def _build(request: dict[str, Any], skopeo: Skopeo) -> str:
+    _receive(request["bytes"])
+    context = f"{blobs.WORK}/context"
+    os.mkdir(context)
+    must("tar", "--extract", "--touch", f"--file={_UPLOAD}", f"--directory={context}")
+    files.remove(_UPLOAD)
+    return build.build(
+        request["service"], context, request["dockerfile"], request["arguments"], skopeo.login_file
+    )
+
+
+def _import(request: dict[str, Any]) -> str:
+    _receive(request["bytes"])
+    names = {os.path.normpath(name) for name in run("tar", "--list", f"--file={_UPLOAD}").out.splitlines()}
+    if "manifest.json" in names:
+        return f"docker-archive:{_UPLOAD}"
+    if "oci-layout" in names:
+        return f"oci-archive:{_UPLOAD}"
+    raise Rejected("this is no archive of an image. Make one with 'docker save' or 'podman save'")
+
+
+def _keep(configuration: dict[str, Any], digest: str) -> dict[str, Any]:
+    """Move the blobs of the layout's image into the node's store, with their description."""
+    folder = f"{blobs.LAYOUT}/blobs/sha256"
+    [entry] = json.loads(files.read_bytes(f"{blobs.LAYOUT}/index.json"))["manifests"]
+    manifest = json.loads(files.read_bytes(f"{folder}/{_checksum(entry)}"))
+    layers = [_checksum(layer) for layer in manifest["layers"]]
+
+    settings = configuration.get("config") or {}
+    description = blobs.Description(
+        manifest=entry, architecture=configuration["architecture"], settings=settings
+    )
+    text = json.dumps(description, sort_keys=True).encode()
+    index = hashlib.sha256(text).hexdigest()
+    files.replace(f"{folder}/{index}", text)
+
+    names = sorted({index, _checksum(entry), _checksum(manifest["config"]), *layers})
+    blobs.adopt(folder, names)
+    return {
+        "digest": digest or entry["digest"],
+        "index": index,
+        "blobs": {name: os.path.getsize(blobs.path(name)) for name in names},
+        "layers": len(layers),
+        "bytes": sum(_unpacked_size(blobs.path(name)) for name in layers),
+        "volumes": sorted(settings.get("Volumes") or ()),
+    }
+
+
+def _checksum(descriptor: dict[str, str]) -> str:
+    return descriptor["digest"].removeprefix("sha256:")
+
+
+def _unpacked_size(path: str) -> int:
+    """A file of gzip ends with the size of its content, modulo 4 GiB: RFC 1952, section 2.3.1."""
+    with open(path, "rb") as file:
+        packed = file.seek(-4, os.SEEK_END)
+        return max(int.from_bytes(file.read(), "little"), packed)

@@ -1,0 +1,148 @@
+"""A service that runs from an image.  Its options replace the image's settings, as in `docker run`."""
+
+import json
+import os
+import re
+import signal
+import stat
+
+from .. import files, ocf
+from ..actions import Failure
+from ..containers import layout, podman, storage
+from ..containers.image import Image
+from ..volumes import contents
+from ..volumes import layout as volume_layout
+from . import configs, environment, folders, words
+from .parameters import Invalid, Missing, Service, megabytes, parameter, unit_folder
+from .program import STRICT, Program
+
+_RUNNER = ["/usr/lib/sirikata-cluster/launch", "containers.runner"]
+_DEFAULT_VARIABLES = {
+    "PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
+    "PYTHONUNBUFFERED": "1",
+}
+_LONGEST_HOST_NAME = 63
+
+
+def prepare(service: Service, unit: str, script: str | None, patience: float) -> Program:
+    """As in runtime.py."""
+    image = Image(service.release_folder)
+    user = ocf.parameter("user") or image.user
+    command = _own_command(service, image) if script is None else _script_command(image, script)
+    stop_signal = _stop_signal(image) if script is None else signal.SIGTERM
+    try:
+        owner = image.ids(user)
+        storage.prepare()
+        mounts = _volume_mounts(service, image, owner, patience)
+    except KeyError as error:
+        raise Missing(f"user: the image has no user or group {error.args[0]}") from error
+    except Failure as error:
+        raise Missing(str(error)) from error
+
+    properties = configs.make_unit_folder(unit)
+    mounts += [f"{source}:{path}:ro" for source, path in configs.write(service, unit).items()]
+    variables = _DEFAULT_VARIABLES | image.variables | service.variables()
+    host_name = f"{service.name}-{parameter('CRM_meta_on_node')}"[-_LONGEST_HOST_NAME:]
+    container = podman.Container(
+        service=service.name,
+        image_root=image.root,
+        names=[host_name, service.name] if script is None else [host_name],
+        command=command,
+        user=user,
+        cwd=os.path.join(image.cwd, parameter("cwd")),
+        variables=variables,
+        stop_signal=stop_signal,
+        mounts=mounts,
+        scratch=dict.fromkeys(folders.scratch(service), _scratch_options(owner)),
+        is_script=script is not None,
+        reaches_metadata=environment.needs_metadata(service.variables()),
+    )
+    files.replace(f"{unit_folder(unit)}/{layout.REQUEST}", json.dumps(container).encode(), 0o600)
+
+    properties["BindPaths"] = f"{unit_folder(unit)}:{layout.RUNTIME}"
+    properties["TemporaryFileSystem"] = "/run/crun"
+    # The runner passes the right signal on, and the container keeps its network until it has ended.
+    properties["KillMode"] = "mixed"
+    properties["KillSignal"] = "SIGTERM"
+    return Program(_RUNNER, properties, {})
+
+
+def _own_command(service: Service, image: Image) -> list[str]:
+    entrypoint = service.command_line("entrypoint")
+    if entrypoint:
+        return entrypoint + service.command
+    command = image.entrypoint + (service.command or image.command)
+    if not command:
+        raise Missing("command: the image has none, so the service needs one")
+    return command
+
+
+def _script_command(image: Image, script: str) -> list[str]:
+    """As with `docker exec`, the entrypoint does not run."""
+    if not script:
+        return ["/bin/bash" if image.has_file("/bin/bash") else "/bin/sh"]
+    if image.has_file("/bin/sh"):
+        return ["/bin/sh", "-c", script]
+
+    command = script.removeprefix(STRICT)
+    if words.shell_syntax(command):
+        raise Missing(f"the image has no /bin/sh for {words.shell_syntax(command)!r}: give a single command")
+    try:
+        return words.split(command)
+    except ValueError as error:
+        raise Invalid(f"the command {error}") from error
+
+
+def _stop_signal(image: Image) -> int:
+    name = (ocf.parameter("stop_signal") or image.stop_signal).upper().removeprefix("SIG")
+    if name.isdecimal():
+        return int(name)
+    match = re.fullmatch(r"(\w+)([+-][0-9]+)?", name)
+    if not match or f"SIG{match[1]}" not in signal.Signals.__members__:
+        raise Missing(f"stop_signal: the image names no signal of this node: {name}")
+    return signal.Signals[f"SIG{match[1]}"] + int(match[2] or 0)
+
+
+def _scratch_options(owner: tuple[int, int]) -> str:
+    """Any user may write there, since many images start as root and then become another user."""
+    size = f"{megabytes(parameter('scratch_size')):.0f}M" if parameter("scratch_size") else "10%"
+    return f"mode=1777,uid={owner[0]},gid={owner[1]},size={size}"
+
+
+def _volume_mounts(service: Service, image: Image, owner: tuple[int, int], patience: float) -> list[str]:
+    mounts = []
+    folders.await_volumes(service, patience)
+    for volume, path, is_read_only in folders.mounts(service):
+        folder = volume_layout.files_of(volume)
+        if os.path.isdir(image.locate(path)):
+            contents.fill_once(volume, image.locate(path))
+        if not is_read_only:
+            _hand_over(folder, image.locate(path), owner)
+        mounts.append(f"{folder}:{path}:nodev,{'ro' if is_read_only else 'rw'}")
+
+    data = parameter("data")
+    if data:
+        folders.make_mount_point(data)
+        if contents.is_empty(data):
+            os.chown(data, *owner)
+        mounts.append(f"{data}:{data}")
+    return mounts
+
+
+def _hand_over(folder: str, original: str, owner: tuple[int, int]) -> None:
+    """A new volume gets the owner and the mode of its folder in the image, and the user can write there."""
+    if os.stat(folder).st_uid == 0 and os.path.isdir(original) and contents.is_empty(folder):
+        model = os.stat(original)
+        os.chmod(folder, model.st_mode)
+        os.chown(folder, model.st_uid, model.st_gid)
+
+    uid, gid = owner
+    present = os.stat(folder)
+    is_shared = present.st_mode & stat.S_IWOTH or (present.st_mode & stat.S_IWGRP and present.st_gid == gid)
+    if uid and not is_shared:
+        contents.give_to_ids(folder, uid, gid)
+
+
+def probe_command(service: Service, command: list[str]) -> list[str]:
+    """The command that runs a probe inside the running container."""
+    return podman.exec_command(service.container_value(layout.RUNNER_PID), command)

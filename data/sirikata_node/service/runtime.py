@@ -1,0 +1,56 @@
+"""Prepares this node to run something as a service: a program of the node, or a container."""
+
+import os
+
+from .. import files
+from . import configs, environment, folders
+from .parameters import Service, parameter
+from .program import REPORTING, Program
+
+
+def prepare(
+    service: Service, unit: str, script: str | None = None, *, patience: float = folders.PATIENCE
+) -> Program:
+    """The program for that unit.  Raises Missing, Invalid.
+
+    script     for a shell, instead of the service's command; empty for an interactive shell
+    patience   seconds to wait for its volumes
+    """
+    if service.is_container:
+        from . import container  # slow to load
+
+        return container.prepare(service, unit, script, patience)
+
+    folders.prepare(service, patience)
+    variables = service.variables()
+    properties = {"User": service.user, **folders.properties(service)}
+    properties |= environment.restrictions(service.user, variables)
+    if parameter("low_ports") == "true":
+        properties["AmbientCapabilities"] = "CAP_NET_BIND_SERVICE"
+    if service.cwd:
+        properties["WorkingDirectory"] = service.cwd
+    if service.release_folder:
+        # Releases share their files, and root could change them.
+        properties["ReadOnlyPaths"] = service.release_folder
+    if service.configs():
+        properties |= configs.make_unit_folder(unit)
+        binds = [*properties.get("BindReadOnlyPaths", "").split(), *_config_binds(service, unit)]
+        properties["BindReadOnlyPaths"] = " ".join(binds)
+    return Program(_command(service, script), properties, variables)
+
+
+def _command(service: Service, script: str | None) -> list[str]:
+    if script is None:
+        return [*REPORTING, *service.command] if parameter("schedule") else service.command
+    return [*REPORTING, "/bin/sh", "-c", script] if script else [*REPORTING, "/bin/bash"]
+
+
+def _config_binds(service: Service, unit: str) -> list[str]:
+    binds = []
+    for source, path in configs.write(service, unit).items():
+        path = folders.absolute(service, "configs", path)
+        if not (os.path.exists(path) or folders.covers(service, path)):
+            folders.make_mount_point(os.path.dirname(path))
+            files.replace(path, b"")
+        binds.append(f"{source}:{path}")
+    return binds

@@ -1,0 +1,91 @@
+"""The texts of configs, which the cluster's folder keeps beside its secrets, each under its version."""
+
+import json
+from collections.abc import Collection, Sequence
+from dataclasses import replace
+from pathlib import Path
+
+from ...core.errors import Problem, UsageError, named
+from ...core.releases import history
+from ...core.releases.secrets import version_of
+from ...core.spec import configs, references
+from ...core.spec.configs import TEMPLATE
+from ...core.spec.service import Service, redis_ids
+from ...effects.files.text import read_exactly
+from ..session import Session
+
+_PREFIX = "config-"
+
+
+def text(session: Session, version: str) -> str | None:
+    """None if the cluster's folder lacks it."""
+    stored = session.store.secret(_name(version))
+    return None if stored is None else json.loads(stored)
+
+
+def _name(version: str) -> str:
+    return _PREFIX + version.removeprefix(TEMPLATE)
+
+
+def used(session: Session, service: Service, service_ids: Collection[str]) -> list[str]:
+    """The references in the templates of a service."""
+    versions = [version for _, version in service.config_versions if version.startswith(TEMPLATE)]
+    templates = "\n".join(text(session, version) or "" for version in versions)
+    return configs.used(templates, redis_ids(service), service_ids)
+
+
+def read(session: Session, service: Service, key: bytes) -> Service:
+    """The service with the present versions of its files, which are kept from now on.  Raises UsageError."""
+    saved = session.spec.service(service.id) or Service(service.id, "")
+    versions = {}
+    problems = []
+    for path, file in service.configs:
+        source = file.removeprefix(TEMPLATE)
+        if (path, file) in saved.configs and not Path(source).exists():
+            session.report.warn(f"{source} does not exist, so {service.id} keeps its {path}")
+            versions[path] = dict(saved.config_versions)[path]
+            continue
+        try:
+            content = read_exactly(source, configs.LARGEST)
+        except UsageError as error:
+            problems.append(Problem(service.id, "configs", f"{named('configs')}: {error}"))
+            continue
+        versions[path] = file.removesuffix(source) + version_of({"text": content}, key)
+        if text(session, versions[path]) is None:
+            session.store.save_secret(_name(versions[path]), json.dumps(content).encode())
+    if problems:
+        raise UsageError(problems)
+    return replace(service, config_versions=versions)
+
+
+def reference_problems(session: Session, service: Service, others: Sequence[Service]) -> list[Problem]:
+    """The problems of templates that refer to something which their service does not have."""
+    known = [f"secret.{name}" for name in service.secrets]
+    known += [f"{other.id}.address" for other in others if other.address]
+    if service.database:
+        known += [f"database.{part}" for part in references.PARTS["database"]]
+    if service.redis:
+        known += [
+            f"{name}.{part}" for name in ("redis", *redis_ids(service)) for part in references.PARTS["redis"]
+        ]
+    remedy = f"Check the name, and the service's {named('secrets')}, {named('database')} and {named('redis')}"
+    return [
+        Problem(
+            service.id,
+            "configs",
+            f"{named('configs')}: a template has {{{word}}}, which is unknown. {remedy}",
+        )
+        for word in used(session, service, [other.id for other in others])
+        if word not in known
+    ]
+
+
+def prune(session: Session) -> None:
+    """Forget the texts that neither a service nor a kept release has."""
+    services = list(session.spec.services)
+    for release in history.stored(session.spec):
+        services += [release.service, *release.followers]
+    kept = {_name(version) for service in services for _, version in service.config_versions}
+    for version in session.store.secret_names(_PREFIX):
+        if _name(version) not in kept:
+            session.store.forget_secret(_name(version))

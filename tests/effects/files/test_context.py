@@ -1,0 +1,29 @@
+"""The files that a build gets."""
+
+from pathlib import Path
+
+import pytest
+
+from fabfile.effects.files import context
+
+FILES = (".env", ".git/HEAD", "a.log", "docker/Dockerfile", "src/b.log", "src/main.py")
+
+
+@pytest.mark.parametrize(
+    ("ignored", "kept"),
+    [
+        ("", "a.log src/b.log src/main.py"),
+        ("*.log", "src/b.log src/main.py"),
+        ("# logs\r\n**/*.log\r\n", "src/main.py"),
+        ("./src/", "a.log"),
+        ("*\n!src/main.py", "src/main.py"),
+        ("*\n! src\nsrc/*.log", "src/main.py"),
+    ],
+)
+def test_dockerignore_is_read_as_docker_does(tmp_path: Path, ignored: str, kept: str) -> None:
+    for name in FILES:
+        (tmp_path / name).parent.mkdir(exist_ok=True)
+        (tmp_path / name).touch()
+    (tmp_path / ".dockerignore").write_text(ignored)
+    files = {entry.path for entry in context.scan(tmp_path, "./docker/Dockerfile") if entry.kind == "file"}
+    assert files == {".dockerignore", "docker/Dockerfile", *kept.split()}
