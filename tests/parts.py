@@ -64,6 +64,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     "deploy": ("test_deploy.py",),
     "images": ("test_images.py",),
     "images-hosts": ("test_images_hosts.py",),
+    "compose": ("test_compose.py",),
     "proxy": ("test_proxy.py",),
     "handovers": ("test_handover.py",),
     "certificates": ("test_certificates.py",),
@@ -130,6 +131,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     "pages-databases": ("pages/test_databases.py",),
     "pages-backups": ("pages/test_backups.py",),
     "pages-storage": ("pages/test_storage.py",),
+    "pages-images": ("pages/test_images.py",),
     "pages-hosts": ("pages/test_hosts.py",),
     "pages-ec2": ("pages/test_ec2.py",),
 }
@@ -159,7 +161,7 @@ ON_ANY_RELEASE = (
     "rotation",
     "disaster",
 )
-WITHOUT_MACHINES = ("ec2-api", SLOW)
+WITHOUT_MACHINES = ("ec2-api", "compose", SLOW)
 TYPING_PAGES = ("tour", *(part for part in PARTS if part.startswith("pages-")))
 # The parts that choose other releases than the default themselves.
 _OWN_RELEASES = {
@@ -170,6 +172,7 @@ _OWN_RELEASES = {
     "storage-nodes": "12, 13",
     "debian-12": "12",
     "ec2-api": "none",
+    "compose": "none",
     SLOW: "none",
 }
 

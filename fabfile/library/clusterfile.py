@@ -6,6 +6,7 @@ from .. import flows
 
 if TYPE_CHECKING:
     from ..core.clusterfile.read import ClusterFile
+    from ..flows.clusterfile.init import Written
 
 
 def read_cluster_file(path: str) -> "ClusterFile":
@@ -18,7 +19,12 @@ def read_cluster_file(path: str) -> "ClusterFile":
 
 def init(path: str, name: str) -> list[str]:
     """Write an example of a cluster file, and its schema.  Returns their paths.  Raises UsageError."""
-    return flows.clusterfile.text.init(path, name)
+    return convert(path, name, flows.clusterfile.init.NONE).paths
+
+
+def convert(path: str, name: str, compose: str = "") -> "Written":
+    """Like init(), but from those Compose files, or from the one beside the file if there is one."""
+    return flows.clusterfile.init.init(path, name, compose)
 
 
 def schema() -> str:

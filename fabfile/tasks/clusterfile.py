@@ -23,12 +23,23 @@ DIFFERS = 4
 
 
 @task(
-    changes=True, help={"name": "the cluster's name (default: demo)", "file": f"the file (default: {FILE})"}
+    changes=True,
+    help={
+        "name": "the cluster's name (default: demo)",
+        "file": f"the file (default: {FILE})",
+        "compose": "the Compose files to convert, with commas between them, or 'none' (default: the one in"
+        " the file's folder)",
+    },
 )
-def init(c: Any, name: str = "demo", file: str = FILE) -> None:
-    """Write a short cluster file to start from, and its schema."""
-    written = library.clusterfile.init(file, name)
-    line(f"wrote {' and '.join(written)}. Next: fab up --file={shlex.quote(file)}")
+def init(c: Any, name: str = "demo", file: str = FILE, compose: str = "") -> None:
+    """Write a short cluster file and its schema, also from a Compose file."""
+    written = library.clusterfile.convert(file, name, compose)
+    for heading, sentences in written.notes.items():
+        if sentences:
+            line(f"{heading}:")
+        for sentence in sentences:
+            line(f"  {sentence}")
+    line(f"wrote {' and '.join(written.paths)}. Next: fab up --file={shlex.quote(file)}")
 
 
 @task(

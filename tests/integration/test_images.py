@@ -59,7 +59,7 @@ def test_an_image_runs_as_it_says_and_the_plan_is_empty(site: Wiki) -> None:
     assert (process["pid"], process["uid"], process["cwd"]) == (1, 33, "/app")
     assert seen(site, "host") == {"web-node0", "web-node1", "web-node2"}
     pages = site.sites()[1].json("/pages", b"first")
-    assert "first" in pages["rows"]
+    assert {"initial", "first"} <= set(pages["rows"])
     assert {"welcome", "first"} <= set(pages["files"])
     assert "starting " in site.cluster.ok("service.logs", "web").out
 

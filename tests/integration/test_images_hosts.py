@@ -57,6 +57,7 @@ def test_containers_outlive_a_rented_host_and_leave_nothing_behind(tmp_path: Pat
             site.await_well()
         pages = site.sites()[0].json("/pages")
         assert {"before", "after"} <= set(pages["rows"]).intersection(pages["files"])
+        assert "initial" in pages["rows"]
 
         site.cluster.ok("down", "--delete-data")
         paths = "/opt/sirikata-cluster /var/lib/containers/sirikata* /run/sirikata-units /usr/bin/podman"

@@ -107,7 +107,7 @@ def wiki(home: Home, folder: Path, **keys: Any) -> Iterator[Wiki]:
         }
         job = {"extends": "web", "command": "sh -c 'echo $$VERSION >/data/job'", "schedule": "0 3 * * *"}
         services = {
-            "db": {"postgresql": {}},
+            "db": {"postgresql": {"init": "create table pages as select 'initial' as name"}},
             "queue": {"redis": {}},
             "web": web,
             "job": job,
@@ -127,5 +127,11 @@ def wiki(home: Home, folder: Path, **keys: Any) -> Iterator[Wiki]:
         yield made
 
 
-if __name__ == "__main__":  # the reader's own image, for docs/images.md
+if __name__ == "__main__":  # the reader's own application, for docs/images.md and docs/compose.md
     save(Path("wiki.tar"), [base_layer()], Cmd=["python3", "-m", "http.server", "80"], StopSignal="SIGINT")
+    Path("wiki").mkdir()
+    Path("wiki/base.tar").write_bytes(base_layer())
+    Path("wiki/app.py").write_bytes(_APP.read_bytes())
+    steps = ["FROM scratch", "ADD base.tar app.py /", "ENV VERSION=1", "STOPSIGNAL SIGQUIT"]
+    steps.append('CMD test "$SECRET_KEY" && python3 app.py migrate && exec python3 app.py serve')
+    Path("wiki/Dockerfile").write_text("\n".join(steps))

@@ -143,6 +143,9 @@ STORAGE_PAGES = (
         skipped={"Wagtail": "tests/campaign/test_wagtail.py runs it"},
         undo="echo 'name: demo' >empty.yaml && fab up --file=empty.yaml --yes --delete-data",
     ),
+    Plan("redis"),
+)
+IMAGES_PAGES = (
     Plan(
         "images",
         before={"fab up": f"{_CLONE_PYTHON} -m tests.integration.wiki"},
@@ -151,7 +154,14 @@ STORAGE_PAGES = (
         },
         undo="echo 'name: demo' >empty.yaml && fab up --file=empty.yaml --yes --delete-data",
     ),
-    Plan("redis"),
+    Plan(
+        "compose",
+        before={
+            "fab init": f"{_CLONE_PYTHON} -m tests.integration.wiki",
+            "dump.sql": "echo 'drop table pages; create table pages (name text);' >dump.sql"
+            " && tar -cf uploads.tar compose.yaml",
+        },
+    ),
 )
 HOSTS_PAGES = (
     Plan(
@@ -197,6 +207,7 @@ PLANS = (
     *DATABASES_PAGES,
     *BACKUPS_PAGES,
     *STORAGE_PAGES,
+    *IMAGES_PAGES,
     *HOSTS_PAGES,
     *EC2_PAGES,
 )

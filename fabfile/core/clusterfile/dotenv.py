@@ -9,7 +9,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 
 from ..errors import Problem, UsageError
-from .variables import expand
+from .variables import Unset, expand
 
 _NAME = re.compile(r"[\w.\[\]-]+")
 _BLANK = r"[^\S\n]"
@@ -35,10 +35,12 @@ class Dotenv:
     """The contents of a file.
 
     problems  of the lines that cannot be read, by the variables that these may have meant to set
+    allows_unset  whether a variable that is not set is empty, as in Compose
     """
 
     values: dict[str, str] = field(default_factory=dict, repr=False)
     problems: dict[str, Problem] = field(default_factory=dict)
+    allows_unset: bool = False
 
     def get(self, name: str) -> str | None:
         """The value of a variable; None if it has none.  Raises UsageError if its line cannot be read."""
@@ -47,12 +49,12 @@ class Dotenv:
         return self.values.get(name)
 
 
-def parse(path: str, text: str, environment: Mapping[str, str]) -> Dotenv:
+def parse(path: str, text: str, environment: Mapping[str, str], *, allows_unset: bool = False) -> Dotenv:
     """The variables of a text with Unix line ends; `path` is what problems call it.  They show no value.
 
     Values may refer to `environment`, and else to earlier lines.
     """
-    dotenv = Dotenv()
+    dotenv = Dotenv(allows_unset=allows_unset)
     position = 0
     line = 1
     while True:
@@ -100,6 +102,8 @@ def _add(dotenv: Dotenv, place: str, entry: re.Match[str], environment: Mapping[
         dotenv.problems[name] = error.problems[0]
         return
 
+    if dotenv.allows_unset:
+        errors = [error for error in errors if not isinstance(error, Unset)]
     if errors:
         dotenv.problems[name] = Problem(place, "", f"{name}: {errors[0]}")
     elif value is not None:
@@ -109,3 +113,9 @@ def _add(dotenv: Dotenv, place: str, entry: re.Match[str], environment: Mapping[
 
 def _unescaped(text: str, escapes: Mapping[str, str]) -> str:
     return re.sub(r"\\(.)", lambda match: escapes.get(match[1], match[0]), text)
+
+
+def write(values: Mapping[str, str]) -> str:
+    """The text from which parse() reads these values."""
+    escapes = str.maketrans({value: f"\\{letter}" for letter, value in (_ESCAPES | {"$": "$"}).items()})
+    return "".join(f'{name}="{value.translate(escapes)}"\n' for name, value in values.items())

@@ -46,6 +46,7 @@ SECTIONS: Final[Mapping[str, str]] = {
     "files": "files and folders that the nodes keep",
     "volumes": "the folders that services share, with a replica on three nodes, by name",
     "services": "the services, databases and Redis servers, by id",
+    "secrets-file": "a private file of NAME=VALUE, for the secrets of services that are not exported",
     "backup": "where all databases, volumes, Redis, secrets and certificates are backed up",
     "alerts": "the receivers of alerts, by id",
     "heartbeat": "the name of the secret with a URL that the cluster requests each minute",
@@ -59,3 +60,5 @@ ALERT_KEYS: Final[Mapping[str, bool]] = {
 }
 # The key of a service that is no option: the reader turns it into `env`.
 ENV_FILE: Final = "env-file"
+# The folder in which `init` keeps secrets.  It is part of no source and no build.
+SECRETS_FOLDER: Final = ".cluster-secrets"

@@ -18,7 +18,7 @@ from ..spec.service import Service
 from ..spec.service_options import WORDS
 from ..spec.software import Software
 from ..spec.volume import owner_problems
-from . import keys, storage, variables
+from . import dotenv, keys, storage, variables
 from .sections import Reader
 from .services_file import as_cluster_file
 from .surroundings import Surroundings
@@ -42,6 +42,7 @@ class ClusterFile:
     stated     the keys of the options that it sets
     lines      by the paths of its keys
     spellings  its keys as they are written, by their documented paths, where the two differ
+    secrets    the values in its `secrets-file`
     """
 
     path: str
@@ -49,6 +50,7 @@ class ClusterFile:
     stated: frozenset[str] = frozenset()
     lines: Mapping[Path, int] = field(default_factory=dict, repr=False, compare=False)
     spellings: Mapping[Path, str] = field(default_factory=dict, repr=False, compare=False)
+    secrets: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
 
     def error(self, problems: Iterable[Problem]) -> UsageError:
         """An error with these problems of the specification, each with its line and in the file's words."""
@@ -128,9 +130,21 @@ def read(path: str, text: str, surroundings: Surroundings) -> ClusterFile:
         stated=frozenset(reader.stated),
         lines=document.lines,
         spellings=document.spellings,
+        secrets=_secrets(reader, surroundings),
     )
     _require_valid(file, reader, unset, [*_cluster_problems(spec), *_entry_problems(spec)])
     return file
+
+
+def _secrets(reader: Reader, surroundings: Surroundings) -> dict[str, str]:
+    """The file may be missing, as on the computer of a colleague."""
+    path = reader.values.text(("secrets-file",), reader.top.get("secrets-file"))
+    if not path or not surroundings.exists(surroundings.absolute(path)):
+        return {}
+    parsed = dotenv.parse(path, surroundings.read(surroundings.absolute(path)), {})
+    for problem in dict.fromkeys(parsed.problems.values()):
+        reader.values.refuse(("secrets-file",), f"secrets-file: {problem}")
+    return parsed.values
 
 
 def read_services(

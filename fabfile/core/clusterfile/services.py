@@ -11,7 +11,7 @@ from ..files.yaml import Path
 from ..postgresql.file import DATABASE
 from ..services import typed
 from ..spec.configs import TEMPLATE
-from ..spec.database import Database
+from ..spec.database import Database, is_script_path
 from ..spec.images import is_path
 from ..spec.redis import Redis
 from ..spec.service import DATABASE_URL, Service, Variables, redis_variables, relocated
@@ -82,6 +82,11 @@ class ServicesReader:
 
         path = ("services", database_id, DATABASE)
         given = self._values.options(path, entry[DATABASE], keys.DATABASE_OPTIONS, "databases: [shop]")
+        if is_script_path(given.get("init", "")):
+            try:
+                given["init"] = self._surroundings.read(self._surroundings.absolute(given["init"])).strip()
+            except UsageError as error:
+                self._refuse(database_id, (DATABASE, "init"), f"init: {error}")
         database = Database(id=database_id, **{"address": AUTO, **given})
 
         # Problems name a setting in lower case.

@@ -14,6 +14,7 @@ class Surroundings:
     absolute  returns the absolute form of a path in the file
     read      returns the text of the file at such a path; raises UsageError
     exists    returns whether there is a file at such a path
+    files     returns the first files below a folder, by their relative paths; None if it is no folder
     """
 
     environment: Mapping[str, str] = field(default_factory=dict, repr=False)
@@ -21,6 +22,7 @@ class Surroundings:
     absolute: Callable[[str], str] = str
     read: Callable[[str], str] = str
     exists: Callable[[str], bool] = bool
+    files: Callable[[str], list[str] | None] = lambda path: None
 
     def variable(self, name: str) -> str | None:
         """The value in the environment, or else in `.env`; None if neither has one.  Raises UsageError.

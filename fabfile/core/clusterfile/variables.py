@@ -20,6 +20,10 @@ _MEANT_AS_VARIABLE = re.compile(r"""(?<![^\s=:/"'])\$[A-Z_][A-Z0-9_]*\b""")
 Lookup = Callable[[str], str | None]
 
 
+class Unset(str):
+    """The error of a variable that has no value, for which Compose would take an empty one."""
+
+
 def substitute(document: Document, lookup: Lookup) -> list[tuple[int, str]]:
     """Replace the variables in all values of a document, once.  Returns the errors, each with its line."""
     located: list[tuple[int, str]] = []
@@ -58,7 +62,7 @@ def expand(text: str, lookup: Lookup, errors: list[str], depth: int = 0) -> str:
                 parts.append(_value(plain[1], lookup, errors, depth))
             else:
                 errors.append(
-                    "a $ in this value starts a variable that is not set. For a dollar sign, write $$"
+                    Unset("a $ in this value starts a variable that is not set. For a dollar sign, write $$")
                 )
         else:
             position = start + (2 if text.startswith("$$", start) else 1)
@@ -107,7 +111,8 @@ def _value(expression: str, lookup: Lookup, errors: list[str], depth: int) -> st
         errors.append(f"the variable {name} is not set: {argument}")
     else:
         remedy = f"Export it, or write ${{{name}:-default}}; for a variable on the nodes, write $${{{name}}}"
-        errors.append(f"the variable {name} is not set. {remedy}")
+        error = f"the variable {name} is not set. {remedy}"
+        errors.append(error if operator else Unset(error))
     return ""
 
 

@@ -46,6 +46,14 @@ def statements(database: Database) -> str:
     return "".join(lines)
 
 
+def init_statements(database: Database) -> str:
+    """The SQL for psql that runs the option `init`, after the extensions that it may need."""
+    if not (database.init and database.databases):
+        return ""
+    owner = database.databases[0]
+    return f'{statements(database)}\\connect "{owner}"\nset role "{owner}";\n{database.init}\n'
+
+
 def question(database: Database) -> Question[list[str]]:
     """The extensions that a node lacks; none if its server does not answer."""
     return Question(

@@ -17,9 +17,10 @@ def with_default_address(spec: ClusterSpec, database: Database) -> Database:
 
 
 def removable(database: Database) -> set[str]:
-    """The names by which its options can be unset: settings, files, networks, extensions, and `port`."""
+    """The names by which its options can be unset: settings, files, networks, extensions, `init`, `port`."""
     database = _normalized(database)
-    return {*dict(database.settings), *dict(database.files), *database.clients, *database.extensions, "port"}
+    names = {*dict(database.settings), *dict(database.files), *database.clients, *database.extensions, "port"}
+    return names | {"init"} if database.init else names
 
 
 def merged(known: Database, given: Database, unset: Collection[str] = ()) -> Database:
@@ -47,6 +48,7 @@ def _without(database: Database, unset: Collection[str]) -> Database:
     return replace(
         database,
         port=PORT if "port" in unset else database.port,
+        init="" if "init" in unset else database.init,
         clients=tuple(client for client in database.clients if client not in unset),
         extensions=tuple(name for name in database.extensions if name not in unset),
         settings=tuple((name, value) for name, value in database.settings if name not in unset_settings),
@@ -84,11 +86,12 @@ def _described(database: Database) -> dict[str, str]:
     lines = []
     for option in DATABASE_OPTIONS:
         value = option.value_in(database)
-        if not option.in_place or option.name == "files":
+        if not option.in_place or option.name in ("files", "init"):
             continue
         if option.is_mapping:
             lines += [f"{name}={text}" for name, text in value]
         else:
             items = value if option.is_list else [value]
             lines += [f"{option.flag or option.name} {item}" for item in items]
-    return dict.fromkeys(lines, "") | dict(database.files)
+    script = {"init, which runs only when the server is created": database.init} if database.init else {}
+    return dict.fromkeys(lines, "") | dict(database.files) | script

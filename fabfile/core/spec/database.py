@@ -121,6 +121,13 @@ class Database:
         pattern=r"[a-z0-9_][a-z0-9_-]{0,62}",
         expected="the name of an extension, such as pg_trgm",
     )
+    init: str = option(
+        "",
+        "SQL, or a file *.sql, that the owner of the first database runs when the server is created",
+        in_place=True,
+        valid=lambda text: limits.is_utf8(text) and "\0" not in text,
+        expected="text in UTF-8",
+    )
 
     @property
     def ip(self) -> str:
@@ -145,6 +152,11 @@ class Database:
 
 
 DATABASE_OPTIONS: Final = tuple(declared(Database))
+
+
+def is_script_path(init: str) -> bool:
+    """Whether a value of `init` names a file."""
+    return init.endswith(".sql") and limits.is_line(init)
 
 
 def majority(size: int) -> int:

@@ -8,6 +8,7 @@ from http.client import HTTPException
 from pathlib import Path
 from urllib.request import urlopen
 
+from ...core.clusterfile.keys import SECRETS_FOLDER
 from ...core.errors import Problem, UsageError
 from ...core.files import ignore
 from ...core.files.ignore import Rule
@@ -20,7 +21,7 @@ from .unpack import unpack
 
 IGNORE_FILE = ".deployignore"
 # Left out at any depth: a history, and secrets.
-ALWAYS_IGNORED = (".git", ".env")
+ALWAYS_IGNORED = (".git", ".env", SECRETS_FOLDER)
 _CHUNK = 1 << 20  # bytes
 _TIMEOUT = 60  # seconds without a byte of a download
 

@@ -1,12 +1,16 @@
 """The variables and files around a cluster file or a services file."""
 
+import os
 from functools import cache
+from itertools import islice
 from pathlib import Path
 
 from ...core.clusterfile import dotenv
 from ...core.clusterfile.surroundings import Surroundings
 from .. import keys
 from .text import read_text, whole
+
+_MOST_FILES = 1000
 
 
 def of_file(path: str) -> Surroundings:
@@ -26,5 +30,13 @@ def of_file(path: str) -> Surroundings:
         dotenv=read_dotenv,
         absolute=lambda inner: whole(inner, str(folder)),
         read=read_text,
-        exists=lambda inner: Path(inner).exists(),
+        exists=os.path.exists,
+        files=_files,
     )
+
+
+def _files(folder: str) -> list[str] | None:
+    if not os.path.isdir(folder):
+        return None
+    paths = (os.path.join(parent, name) for parent, _, names in os.walk(folder) for name in names)
+    return sorted(os.path.relpath(path, folder) for path in islice(paths, _MOST_FILES))

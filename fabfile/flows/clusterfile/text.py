@@ -1,22 +1,18 @@
-"""Cluster files as text: read one, export a cluster, and write a first one."""
+"""Cluster files as text: read one, and export a cluster."""
 
 import json
-import shlex
 from collections import Counter
 from dataclasses import replace
 from pathlib import Path
 
 from ...core.clusterfile import read, schema, write
 from ...core.clusterfile.read import ClusterFile
-from ...core.errors import ClusterError, Problem, UsageError, named
-from ...core.preview import Step
+from ...core.errors import ClusterError
 from ...core.services.change import halted
-from ...core.spec.cluster import ClusterSpec, name_problems
+from ...core.spec.cluster import ClusterSpec
 from ...core.spec.database import Database
 from ...core.spec.service import Service
 from ...core.spec.service_checks import AUTO
-from ...core.templates import render
-from ...effects import changes
 from ...effects.files import surroundings
 from ...effects.files import text as files
 from ...effects.store import log
@@ -24,7 +20,6 @@ from ..facts import pacemaker
 from ..session import Session
 from . import apply
 
-SCHEMA = "cluster.schema.json"
 _LOCAL_NETWORKS = ("198.18.", "198.19.")
 
 
@@ -79,24 +74,3 @@ def _relative(path: str) -> str:
 
 def schema_text() -> str:
     return json.dumps(schema.schema(), indent=1) + "\n"
-
-
-def init(path: str, name: str) -> list[str]:
-    """Write an example of a cluster file, and its schema beside it.  Returns their paths.
-
-    Raises UsageError if the file exists.
-    """
-    file = files.path_of(path, "file", "the file")
-    problems = name_problems(name)
-    if file.exists():
-        problems.append(Problem("", "file", f"{path} exists: delete it, or choose another {named('file')}"))
-    if problems:
-        raise UsageError(problems)
-
-    beside = file.with_name(SCHEMA)
-    changes.begin(Step(path, "write an example of a cluster"), Step(str(beside), "write its schema"))
-    example = render("clusterfile/cluster.yaml.j2", name=name, path=shlex.quote(path), schema=SCHEMA)
-    for target, content in ((beside, schema_text()), (file, example)):
-        with files.writing(target, UsageError):
-            target.write_text(content, encoding="utf-8")
-    return [path, str(beside)]

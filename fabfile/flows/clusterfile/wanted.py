@@ -117,7 +117,14 @@ def read(session: Session, file: ClusterFile, restore: RestoreRequest | None = N
     with _collecting(problems):
         suppliers = replace(existing, databases=tuple(edited.databases), redis=edited.final.redis)
         planned = replace(session, spec=suppliers)
-        goal = goals.read(planned, file.spec.services, renew_secrets=True, keep_others=False, awaited=awaited)
+        goal = goals.read(
+            planned,
+            file.spec.services,
+            renew_secrets=True,
+            keep_others=False,
+            awaited=awaited,
+            filed=file.secrets,
+        )
     if problems:
         raise file.error(problems)
 

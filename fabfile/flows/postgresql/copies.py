@@ -3,7 +3,7 @@
 from functools import partial
 
 from ...core.errors import ClusterError
-from ...core.postgresql import files, resources
+from ...core.postgresql import extensions, files, resources
 from ...core.postgresql.status import DatabaseView
 from ...core.report import listed
 from ...core.spec.database import LOCALE, Database
@@ -79,14 +79,17 @@ def _fill(session: Session, database: Database) -> None:
         values = {"locale": database.locale or LOCALE}
         with session.report.step(f"create {database.id} on {node.name}"):
             facts.run(session, database, node, "stop.sh", "create.sh", values=values)
+        adopt(session, database, node, extensions.init_statements(database))
+        return
     adopt(session, database, node)
 
 
-def adopt(session: Session, database: Database, node: Node) -> None:
+def adopt(session: Session, database: Database, node: Node, more_sql: str = "") -> None:
     """Make the data directory of a node the origin of a stopped database, with its roles and databases."""
     patroni.request(session, node.name, "forget", database=database.id)
     patroni.configure(session, database, leader=node.name)
-    facts.run(session, database, node, "stop.sh", "fill.sh", stdin=statements(session, database))
+    sql = statements(session, database) + more_sql.encode()
+    facts.run(session, database, node, "stop.sh", "fill.sh", stdin=sql)
 
 
 def statements(session: Session, database: Database) -> bytes:

@@ -103,6 +103,7 @@ def _put_step(known: Database | None, wanted: Database, *, is_lost: bool, restar
         roles=wanted.roles,
         clients=wanted.clients,
         extensions=wanted.extensions,
+        init=wanted.init,
     )
     if restarts and options.differences(same_server, wanted):
         action = "change its options, and restart its servers if they need it"

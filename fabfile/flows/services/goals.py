@@ -29,19 +29,21 @@ def read(
     renew_secrets: bool = False,
     keep_others: bool = True,
     awaited: Collection[tuple[str, str]] = (),
+    filed: Mapping[str, str] | None = None,
 ) -> Goal:
     """The goal of running valid services.  Raises UsageError with every problem.
 
     `renew_secrets`: variables of the environment also replace the secrets that the cluster has.
     `keep_others`: the saved services stay, so those that extend one of these follow it.
     `awaited`: the subjects and fields whose unknown secrets a restore is going to bring.
+    `filed`: values for the secrets that the environment lacks.
     """
     problems: list[Problem] = []
     unsaved: dict[str, str] = {}
     for service in services:
         problems += database_problems(service, session.spec.databases)
         problems += _zone_problems(session, service)
-        unknown = _take_secrets(session, service, unsaved, renew=renew_secrets)
+        unknown = _take_secrets(session, service, unsaved, filed or {}, renew=renew_secrets)
         if (service.id, "secrets") not in awaited:
             problems += unknown
 
@@ -137,13 +139,13 @@ def _zone_problems(session: Session, service: Service) -> list[Problem]:
 
 
 def _take_secrets(
-    session: Session, service: Service, unsaved: dict[str, str], *, renew: bool
+    session: Session, service: Service, unsaved: dict[str, str], filed: Mapping[str, str], *, renew: bool
 ) -> list[Problem]:
     """Add the secrets that the cluster lacks, from the environment.  Returns the problems of missing ones."""
     problems = []
     for name in needed_secrets(service):
         stored = secrets.value(session, name)
-        offered = keys.of_environment(name)
+        offered = keys.of_environment(name) or filed.get(name, "")
         command = f"fab secrets.set {session.spec.name} {name}"
         if (stored is None or renew) and offered not in ("", stored) and limits.is_utf8(offered):
             unsaved[name] = offered

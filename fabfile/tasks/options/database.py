@@ -5,7 +5,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any
 
 from ...core.errors import shown
-from ...core.spec.database import DATABASE_OPTIONS, Database
+from ...core.spec.database import DATABASE_OPTIONS, Database, is_script_path
 from ...core.spec.options import Option
 from ...core.spec.service_checks import AUTO
 from ...effects.files import text
@@ -45,6 +45,8 @@ def parse(database_id: str, arguments: Mapping[str, Any], typed: "Typed") -> Dat
 def _value(flag: str, option: Option, argument: Any, typed: "Typed") -> Any:
     if flag == _FOLDER:
         return _files(argument, typed)
+    if option.name == "init" and is_script_path(argument):
+        return typed.value(partial(text.read_text, argument), instead="").strip()
     if option.is_mapping:
         return tuple(_pair(flag, word, typed) for word in argument)
     if option.is_list:

@@ -189,7 +189,7 @@ SECTIONS: dict[str, Any] = {
     "backup": {"to": "/srv/backups"},
 }
 # The name selects the cluster; Puppet code is compared by its content, on a cluster.
-ELSEWHERE = ("name", "puppet-code", "ec2", "hosts", "defaults")
+ELSEWHERE = ("name", "puppet-code", "ec2", "hosts", "defaults", "secrets-file")
 
 
 @pytest.mark.parametrize("key", [key for key in keys.SECTIONS if key not in ELSEWHERE])
@@ -296,6 +296,7 @@ DATABASE: dict[str, tuple[Any, str, str]] = {
     "port": (5433, "applied", "applied"),
     "locale": ("en_US.UTF-8", "refused", "refused"),
     "backup": ("/srv/backups", "applied", "refused"),
+    "init": ("create table a ();", "applied", "applied"),
     "conf": ({"a.conf": "work_mem = 8MB"}, "applied", "applied"),
 }
 

@@ -1,0 +1,54 @@
+"""The names of a project: ids in the cluster, host names, and the programs in well-known images."""
+
+import re
+from collections.abc import Collection
+from typing import Any
+
+from .project import Project
+
+_LONGEST = 28  # of 31 characters, which leaves room for a number
+
+
+def identifier(name: str, taken: Collection[str] = ()) -> str:
+    """A valid id for a service, a server or a volume."""
+    stem = re.sub("[^a-z0-9_-]+", "-", name.lower()).strip("-_")
+    stem = (stem if stem[:1].isalpha() else f"v{stem}")[:_LONGEST]
+    candidate = stem
+    number = 1
+    while candidate in taken:
+        number += 1
+        candidate = f"{stem}{number}"
+    return candidate
+
+
+def ids(project: Project) -> dict[str, str]:
+    """The id of each service, by its name in Compose."""
+    chosen: dict[str, str] = {}
+    for name in project.services:
+        chosen[name] = identifier(name, chosen.values())
+    return chosen
+
+
+def host_names(project: Project, name: str) -> list[str]:
+    """All names under which other containers find a service."""
+    service = project.services[name]
+    names = [name, service.get("container_name"), service.get("hostname")]
+    for network in service.get("networks", {}).values():
+        names += map(str, network.get("aliases") or ())
+    for other in project.services.values():
+        names += [link.partition(":")[2] for link in other.get("links", ()) if link.startswith(f"{name}:")]
+    return list(dict.fromkeys(filter(None, names)))
+
+
+def mentions(text: str, host: str) -> bool:
+    """Whether a text has that name where a host stands: in a URL, before a port, or after a key for hosts."""
+    name = re.escape(host)
+    before = r"(//|@|/dev/tcp/|(?i:host|server|addr)\w*['\"]?[ \t]*[=: ][ \t]*['\"]?)"
+    return bool(re.search(rf"{before}{name}(?![\w.-])(?!:[^\s/@]*@)|(?<![\w.-]){name}:[0-9]+\b", text))
+
+
+def program(service: dict[str, Any]) -> str:
+    """The last part of the name of its image, without the tag; empty for an image that is built."""
+    if "build" in service:
+        return ""
+    return str(service.get("image", "")).partition("@")[0].rpartition("/")[2].partition(":")[0]

@@ -1,0 +1,103 @@
+"""Write a first cluster file: an example, or the conversion of a Compose project."""
+
+import os
+import shlex
+from collections.abc import Mapping, Sequence
+from dataclasses import dataclass
+from pathlib import Path
+
+from ...core.clusterfile import dotenv
+from ...core.compose.convert import Conversion, convert, secrets_file
+from ...core.compose.project import NAMES, OVERRIDES
+from ...core.errors import Problem, UsageError, named
+from ...core.preview import Step
+from ...core.spec.cluster import name_problems
+from ...core.templates import render
+from ...effects import changes
+from ...effects.files import surroundings
+from ...effects.files import text as files
+from .text import schema_text
+
+SCHEMA = "cluster.schema.json"
+NONE = "none"
+
+
+@dataclass(frozen=True)
+class Written:
+    """The paths of the new files, the cluster file first; and sentences about a conversion, by heading."""
+
+    paths: list[str]
+    notes: Mapping[str, Sequence[str]]
+
+
+def init(path: str, name: str, compose: str) -> Written:
+    """Write a cluster file with its schema.  Raises UsageError if it exists, or cannot be made.
+
+    `compose`: paths of Compose files with commas between them; empty for the one beside the file; or NONE.
+    """
+    file = files.path_of(path, "file", "the file")
+    problems = name_problems(name)
+    if file.exists():
+        problems.append(Problem("", "file", f"{path} exists: delete it, or choose another {named('file')}"))
+    if problems:
+        raise UsageError(problems)
+
+    sources = _compose_files(compose, file.parent)
+    if sources:
+        texts = [(source, files.read_text(source)) for source in sources]
+        conversion = convert(texts, surroundings.of_file(sources[0]), name, files.whole(str(file.parent)))
+        content = f"# yaml-language-server: $schema={SCHEMA}\n{conversion.text}"
+        step = Step(path, f"write the cluster of {' and '.join(sources)}")
+    else:
+        content = render("clusterfile/cluster.yaml.j2", name=name, path=shlex.quote(path), schema=SCHEMA)
+        conversion = Conversion(content)
+        step = Step(path, "write an example of a cluster")
+
+    private = _private_files(conversion, file.parent, name)
+    schema = file.with_name(SCHEMA)
+    changes.begin(
+        step, Step(str(schema), "write its schema"), *(Step(str(other), "write it") for other in private)
+    )
+    if not (sources and schema.exists()):
+        with files.writing(schema, UsageError):
+            schema.write_text(schema_text(), encoding="utf-8")
+    for other, text in private.items():
+        _write_private(other, text)
+    with files.writing(file, UsageError):
+        file.write_text(content, encoding="utf-8")
+    shown = [str(other) for other in private if other.name != ".gitignore"]
+    return Written([path, str(schema), *shown], conversion.notes)
+
+
+def _compose_files(stated: str, folder: Path) -> list[str]:
+    """A single file with one of Compose's own names brings its override file."""
+    if stated == NONE:
+        return []
+    paths = stated.split(",") if stated else _first(folder, NAMES)
+    if len(paths) == 1 and Path(paths[0]).name in NAMES:
+        paths += _first(Path(paths[0]).parent, OVERRIDES)
+    return paths
+
+
+def _first(folder: Path, names: Sequence[str]) -> list[str]:
+    return [str(folder / name) for name in names if os.path.isfile(folder / name)][:1]
+
+
+def _private_files(conversion: Conversion, folder: Path, name: str) -> dict[Path, str]:
+    """The files that may have secrets.  Raises UsageError for those that exist with another content."""
+    contents = {folder / Path(path).name: text for path, text in conversion.files.items()}
+    if conversion.secrets:
+        secrets = folder / secrets_file(name)
+        contents[secrets.with_name(".gitignore")] = "*\n"
+        contents[secrets] = dotenv.write(conversion.secrets)
+    taken = [path for path, text in contents.items() if path.exists() and files.read_text(str(path)) != text]
+    if taken:
+        raise UsageError([f"{path} exists: move it away, and run this again" for path in taken])
+    return contents
+
+
+def _write_private(path: Path, text: str) -> None:
+    with files.writing(path, UsageError):
+        path.parent.mkdir(mode=0o700, exist_ok=True)
+        path.touch(mode=0o600)
+        path.write_text(text, encoding="utf-8")
