@@ -195,7 +195,7 @@ class Deployments(Cluster):
             self.count_change()
             self.manifest = stdin
             return Result(0, "", "")
-        if "releases/run.sh" in summary:
+        if "releases/run.sh" in summary or "releases/install.sh" in summary:
             self.count_change()
             return self._migrate(json.loads(stdin)) if stdin else self._synchronize()
         return super().sudo(node, script, stdin=stdin, check=check)

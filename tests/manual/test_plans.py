@@ -38,7 +38,7 @@ def test_every_example_can_run_or_is_listed_with_its_reason(plan: Plan) -> None:
 @each_plan
 def test_no_example_that_runs_can_reach_a_foreign_host(plan: Plan) -> None:
     # The cluster only answers to its own domains.
-    texts = [re.sub(r"--domain=\S+", "", step.text) for step in plan.steps()]
+    texts = [re.sub(r"(--domain=| domain: )\S+", "", step.text) for step in plan.steps()]
     assert [text for text in texts if _FOREIGN.search(text)] == []
 
 

@@ -21,13 +21,15 @@ DATABASE = {key: value for key, (value, *_) in samples.DATABASE.items() if key !
 def with_service(*left_out: str) -> dict[str, Any]:
     """Services with every key, except those that exclude others."""
     of_job = ("schedule", "timezone", "time-limit")
-    left_out = (*left_out, *of_job, "extends", "with", "address")
+    of_image = ("image", "dockerfile", "registry-login", "entrypoint", "links")
+    left_out = (*left_out, *of_job, *of_image, "extends", "with", "address")
     keys = {key: value for key, value in samples.SERVICE.items() if key not in left_out}
     job = {"extends": "web", "command": "./run", **{key: samples.SERVICE[key] for key in of_job}}
     web = keys | {"database": "db/shop", "ready": "http://localhost:8000/"}
     beside = {"command": "/bin/true", "with": "other", "address": "auto"}
     others = {"other": "/bin/true", "beside": beside, "db": {"postgresql": DATABASE}}
     services = {**others, "queue": {"redis": {}}, "web": web, "job": job}
+    services["container"] = {key: samples.SERVICE[key] for key in of_image} | {"image": "./make"}
     return {"volumes": samples.SECTIONS["volumes"], "services": services}
 
 
@@ -44,9 +46,12 @@ def test_a_file_is_planned_from_nothing(
 ) -> None:
     monkeypatch.setattr(boot, "check", lambda session, roles: None)  # this host need not be able to boot it
     monkeypatch.setenv("TOKEN", "a secret")
+    monkeypatch.setenv("LOGIN", "user:password")
     monkeypatch.setenv("URL", "http://localhost:1/hook")
     (tmp_path / "make").mkdir()
     (tmp_path / "make/run").write_text("true")
+    (tmp_path / "make/Containerfile").write_text("FROM scratch")
+    (tmp_path / "app.ini").write_text("a = b")
     (tmp_path / "motd").write_text("hello")
     file = tmp_path / "cluster.yaml"
     file.write_text(dump({"name": "brand-new", **FILES[key]}))

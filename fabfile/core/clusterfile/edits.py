@@ -214,7 +214,7 @@ def _final_problems(existing: ClusterSpec, final: ClusterSpec) -> list[Problem]:
     for service in final.services:
         problems += services.validate(service, final.indexes, capable)
         problems += database_problems(service, final.databases)
-    problems += wish_problems(final.services, final.indexes, capable, final.database_ids)
+    problems += wish_problems(final.services, final.indexes, capable, final.database_ids, final.redis_ids)
 
     for database in final.databases:
         if final.size < LEAST_NODES:

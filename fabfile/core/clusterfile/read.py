@@ -211,7 +211,9 @@ def _entry_problems(
     for service in spec.services:
         problems += services.validate(service, indexes, capable_nodes)
         problems += services.shell_problems(service, saved.get(service.id))
-    problems += wish_problems([*kept, *spec.services], indexes, capable_nodes, database_ids, redis_ids)
+    problems += wish_problems(
+        [*kept, *spec.services], indexes, capable_nodes, database_ids, redis_ids, spec.size
+    )
     problems += database_problems(spec.databases, {service.id for service in spec.services})
     problems += storage_problems(spec)
     problems += owner_problems([*kept, *spec.services], spec.volumes)

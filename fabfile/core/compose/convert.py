@@ -128,15 +128,15 @@ def _advise(draft: Draft) -> None:
     for name, entry in containers.items():
         if name not in restarted and (restarted or "restart" in entry):
             project.note(
-                "to do", f"{name} is started again whenever it ends. If it is to run once, remove it"
+                "to-do", f"{name} is started again whenever it ends. If it is to run once, remove it"
             )
     if any("domain" in entry for entry in draft.entries.values()):
-        project.note("to do", f"replace {draft.name}.example.org by your domain")
+        project.note("to-do", f"replace {draft.name}.example.org by your domain")
     else:
-        project.note("to do", "no service has an HTTP port. Give the application 'domain' and 'port'")
+        project.note("to-do", "no service has an HTTP port. Give the application 'domain' and 'port'")
     if draft.secrets:
         project.note(
-            "to do", f"replace any example values in {secrets_file(draft.name)}: {', '.join(draft.secrets)}"
+            "to-do", f"replace any example values in {secrets_file(draft.name)}: {', '.join(draft.secrets)}"
         )
 
 

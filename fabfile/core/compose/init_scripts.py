@@ -84,7 +84,7 @@ def _sql(project: Project, name: str, path: str) -> str:
     documents = [document for _, document in _HERE_DOCUMENT.findall(text)]
     if not documents:
         project.note(
-            "to do", f"{name}: {path} does not run. If it makes tables or rows, load them like a dump"
+            "to-do", f"{name}: {path} does not run. If it makes tables or rows, load them like a dump"
         )
         return ""
     project.note("left out", f"{name}: {path}, except for the SQL that it gives to psql")

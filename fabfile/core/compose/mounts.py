@@ -82,7 +82,7 @@ def _volume(draft: Draft, name: str, mount: Mount) -> str:
     if is_folder:
         project.note("replaced", f"{name}: {mount.source} by the volume {volume}")
         if project.surroundings.files(source) or mount.is_read_only:
-            project.note("to do", f"{name}: copy the files of {mount.source} into the volume {volume}")
+            project.note("to-do", f"{name}: copy the files of {mount.source} into the volume {volume}")
     for key, value in project.declaration("volumes", source).items():
         if not is_idle_in_volume(key, value):
             project.note("left out", f"volume {volume}: {key}. Its files are on the disks of the nodes")

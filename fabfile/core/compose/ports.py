@@ -39,7 +39,7 @@ def convert(draft: Draft, name: str) -> dict[str, Any]:
 
     if "port" in keys and names.program(service) in _PROXIES:
         text = "must serve plain HTTP without a redirection, since the cluster ends TLS"
-        project.note("to do", f"{name} {text}. Or remove it, and move 'domain' and 'port' to the application")
+        project.note("to-do", f"{name} {text}. Or remove it, and move 'domain' and 'port' to the application")
     return keys
 
 

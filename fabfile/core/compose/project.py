@@ -20,7 +20,7 @@ OVERRIDES = tuple(name.replace(".y", ".override.y") for name in NAMES)
 # Lists that a later file replaces.  It adds to all others.
 _REPLACED = ("command", "entrypoint", "test")
 
-Heading = Literal["replaced", "left out", "does not survive a machine", "to do"]
+Heading = Literal["replaced", "left out", "does not survive a machine", "to-do"]
 
 
 @dataclass
@@ -112,7 +112,7 @@ def _content(project: Project, path: str, document: Document) -> dict[str, Any]:
 
     for line, error in variables.substitute(document, project.environment.get):
         if isinstance(error, variables.Unset):
-            project.note("to do", f"{path}:{line}: {error.partition('. ')[0]}, so it counts as empty")
+            project.note("to-do", f"{path}:{line}: {error.partition('. ')[0]}, so it counts as empty")
         else:
             project.problems.append(Problem(f"{path}:{line}", "", error))
     services = document.value.get("services") or {}

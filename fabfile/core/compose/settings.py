@@ -131,7 +131,7 @@ def _server_keys(project: Project, name: str, logins: list[Login]) -> dict[str, 
         if login.missing:
             example = ", ".join(f"ITS_VARIABLE: {reference}" for reference in login.missing)
             text = f"{name} has no setting with its login to {server.id}. Unless it reads DATABASE_URL,"
-            project.note("to do", f"{text} add 'env-from: {{{example}}}'")
+            project.note("to-do", f"{text} add 'env-from: {{{example}}}'")
     # References to `redis` mean the first one.
     redis_ids = [login.server.id for login in logins if login.server.kind == "redis"]
     keys["redis"] = ",".join(sorted(redis_ids, key=lambda redis_id: redis_id != "redis"))
@@ -154,10 +154,10 @@ def _variable_keys(draft: Draft, name: str, variables: dict[str, str], files: li
             keys["env"][variable] = value
         if re.search("url|domain|origin|root|hosts", variable, re.IGNORECASE) and "localhost" in value:
             project.note(
-                "to do", f"{name}: {variable} names localhost. If it means the site, set your domain"
+                "to-do", f"{name}: {variable} names localhost. If it means the site, set your domain"
             )
         for word in placeholders.used(value):
-            project.note("to do", f"{name}: {variable} has the word {word}, which the nodes replace")
+            project.note("to-do", f"{name}: {variable} has the word {word}, which the nodes replace")
     return keys
 
 

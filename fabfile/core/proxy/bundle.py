@@ -93,7 +93,7 @@ def _files_for_containers(spec: ClusterSpec) -> dict[str, str]:
 
 
 def _addresses(spec: ClusterSpec) -> dict[str, str]:
-    servers = [*spec.database_ids, *(redis.id for redis in spec.redis)]
+    servers = [*spec.database_ids, *spec.redis_ids]
     return streams.addresses([*streams.of(spec.services).ports, *servers])
 
 

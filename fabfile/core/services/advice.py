@@ -26,7 +26,7 @@ def of_files(services: Iterable[Service]) -> list[str]:
     """For each service that can move with a release of its own, a line that says where its files may go."""
     lines = []
     for service in services:
-        if not service.release or service.extends or not service.failover:
+        if not (service.source or service.image) or service.extends or not service.failover:
             continue
         paths = [mount.path for mount in map(mounts.parse, service.volumes) if not mount.is_read_only]
         if paths:

@@ -34,22 +34,23 @@ def wish_problems(
     holders: Holders | None = None,
     databases: Collection[str] = (),
     redis: Collection[str] = (),
+    size: int = 0,
 ) -> list[Problem]:
     """The problems of services that are to be added, by themselves and together; `nodes`: indexes.
 
     Too many or too long services are no problem of an existing specification, which must remain repairable.
+    `size`: the number of nodes, if `nodes` are only the indexes that they may have.
     """
-    size = len(nodes)
     problems = set_problems(services, nodes, holders, databases, redis)
     problems += routes.problems(services)
     problems += streams.problems(services)
     problems += streams.link_problems(services, [*databases, *redis])
-    if size > 1:  # on one node each pair is a problem already
-        problems += crowd_problems(services, size)
+    if len(nodes) > 1:  # on one node each pair is a problem already
+        problems += crowd_problems(services, len(nodes))
     sound = [service for service in services if not validate(service, nodes)]
     problems += [problem for service in sound for problem in length_problems(service)]
     problems += [problem for service in sound for problem in _listening_problems(service)]
-    return problems or (message_problems(services, size) if sound == list(services) else [])
+    return problems or (message_problems(services, size or len(nodes)) if sound == list(services) else [])
 
 
 def _listening_problems(service: Service) -> list[Problem]:

@@ -59,4 +59,4 @@ def removal_problems(spec: ClusterSpec, index: int) -> list[Problem]:
     has = holders(less)
     problems = [problem for service in less.services for problem in validate(service, less.indexes, has)]
     problems += storage_problems(less)
-    return problems or wish_problems(less.services, less.indexes, has, less.database_ids)
+    return problems or wish_problems(less.services, less.indexes, has, less.database_ids, less.redis_ids)

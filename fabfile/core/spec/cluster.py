@@ -357,6 +357,10 @@ class ClusterSpec(DurableState, Specification):
         return [*self.proxied_databases, *self.redis]
 
     @property
+    def redis_ids(self) -> list[str]:
+        return [server.id for server in self.redis]
+
+    @property
     def proxies_tcp(self) -> bool:
         """Whether the proxy carries other connections than those of HTTP."""
         return bool(self.proxied_servers or streams.of(self.services))

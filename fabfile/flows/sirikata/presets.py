@@ -54,7 +54,7 @@ def planned(
     problems = []
     for service in wanted:
         problems += validate(service, spec.indexes, capable_nodes)
-    problems += wish_problems(remaining, spec.indexes, capable_nodes, spec.database_ids)
+    problems += wish_problems(remaining, spec.indexes, capable_nodes, spec.database_ids, spec.redis_ids)
     if problems:
         raise UsageError(problems)
     for warning in dict.fromkeys(text for item in items for text in item.warnings):

@@ -1,9 +1,11 @@
 """The keys for images, configs and published ports."""
 
+import hashlib
 from typing import Any
 
 import pytest
 
+from fabfile.core.clusterfile.edits import edits
 from fabfile.core.clusterfile.write import write
 from fabfile.core.errors import UsageError
 from fabfile.core.spec import configs, images, streams
@@ -102,3 +104,10 @@ def test_a_template_keeps_the_braces_of_its_application() -> None:
     assert (
         configs.fill("{secret.A} {page.title}", {"secret.A": "{secret.A}\\1"}) == "{secret.A}\\1 {page.title}"
     )
+
+
+def test_a_hundred_variables_and_a_second_name_of_a_redis_fit_three_nodes() -> None:
+    variables = {f"V{number}": hashlib.sha256(bytes(number)).hexdigest() for number in range(100)}
+    web = {"image": "wiki", "env": variables, "links": ["queue:broker"]}
+    file = parsed(file_of(web=web, queue={"redis": {}}))
+    assert edits(parsed({"name": "demo"}).spec, file).final.services == file.spec.services

@@ -95,8 +95,8 @@ def test_an_option_whose_variable_is_empty_counts_as_left_out(described: Read) -
 @pytest.mark.parametrize(
     ("text", "advice"),
     [
-        ("    ports: ['80:80']", "A service listens on its node"),
-        ("    image: python", "name its files in 'source'"),
+        ("    ports: ['80:80']", "for other TCP ports, 'publish'"),
+        ("    container_name: web", "Containers reach a service by its id"),
         ("    healthcheck: {test: a}", "Write the probe in 'ready' or 'health'"),
         ("    restart: on-failure", "always started again"),
         ("    packages: [curl]", "It belongs at the top of a cluster file"),

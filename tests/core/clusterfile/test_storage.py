@@ -33,7 +33,7 @@ WEB = "name: demo\nvolumes: {media: }\nservices:\n  web:\n    source: app\n    c
         ("volumes: ['media:./a', 'media:./a/b']", "the folders a and a/b overlap"),
         ("volumes: ['media:./a', 'media:a/']", "the folder a is named 2 times"),
         ("volumes: ['./data:/srv/data']", "and write data:/srv/data"),
-        ("volumes: ['./conf:/srv/conf:ro']", "Put the files into the service's source"),
+        ("volumes: ['./conf:/srv/conf:ro']", "Name each file in 'configs'"),
         ("scratch: [/etc]", "would hide a system folder"),
         ("scratch: [./a/b, ./a-b, ./a]", "the folders a and a/b overlap"),
         ("scratch-size: 1G", "scratch-size needs scratch"),

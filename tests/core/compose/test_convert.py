@@ -90,7 +90,7 @@ def test_nothing_is_dropped_in_silence() -> None:
     for phrase in ("debug", "read_only", "port 9000", "port 53/udp", "./init/1.sh"):
         assert phrase in notes["left out"]
     assert "legacy is bound to node0" in notes["does not survive a machine"]
-    assert "compose.yaml:15: the variable UNSET is not set" in notes["to do"]
+    assert "compose.yaml:15: the variable UNSET is not set" in notes["to-do"]
 
 
 def test_the_rows_of_an_init_script_are_not_taken_for_statements() -> None:
@@ -106,7 +106,7 @@ def test_a_login_that_only_the_image_knows_is_left_to_the_user() -> None:
     _, notes = converted(
         compose(web={"image": "a", "environment": {"DBHOST": "db"}}, db={"image": "postgres"})
     )
-    assert "web has no setting with its login to db" in notes["to do"]
+    assert "web has no setting with its login to db" in notes["to-do"]
 
 
 def test_a_password_in_the_file_of_a_secret_is_replaced() -> None:

@@ -366,7 +366,6 @@ services:
 volumes: {data: }
 """
     assert [problem.split(". ")[0] for problem in problems(text)] == [
-        "s.yaml:4: web: 'image' is not an option of a service",
         "s.yaml:5: the variable TAG is not set",
         "s.yaml:6: web: 'deploy' is not an option of a service",
         "s.yaml:7: volumes belongs in a cluster file",
