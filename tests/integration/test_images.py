@@ -1,5 +1,6 @@
 """Services from images: of a registry, of an archive, and of a Dockerfile."""
 
+import gzip
 import json
 import os
 import shlex
@@ -15,7 +16,7 @@ import pytest
 
 from fabfile.effects.host import reaches
 
-from .lab import Home, eventually
+from .lab import Home, call, eventually, type_in
 from .prometheus import fetch
 from .registry import layer
 from .stores import FAULTS
@@ -227,6 +228,53 @@ def test_a_program_of_the_nodes_gets_configs_and_ports_and_a_bad_config_is_undon
     del site.services["plain"]
     site.up("--yes")
     assert not reaches(address, 8101)
+
+
+def test_the_options_of_a_service_replace_the_settings_of_its_image(site: Wiki) -> None:
+    (site.folder / "search.tgz").write_bytes(gzip.compress((site.folder / "search.tar").read_bytes()))
+    conversion = [
+        "skopeo",
+        "copy",
+        "--dest-compress-format=zstd",
+        "docker-archive:search.tar",
+        "oci-archive:oci.tar",
+    ]
+    assert call(conversion, cwd=site.folder).exit == 0
+    script = (
+        "trap 'echo bye; exit' USR1; id; pwd; ulimit -n; echo kept >/srv/own/file; while sleep 1; do :; done"
+    )
+    site.services["own"] = {
+        "image": "./search.tgz",
+        "entrypoint": "/busybox sh -c",
+        "command": [script],
+        "health": "/busybox test -e /srv/own/file",
+        "user": "7:8",
+        "cwd": "/www",
+        "stop-signal": "USR1",
+        "open-files": 500,
+        "memory": "200M",
+        "scratch": ["/dev/shm", "/run"],
+        "log": "/var/log/own.log",
+        "data": "/srv/own",
+        "on": 1,
+        "failover": False,
+    }
+    site.services["tick"] = {"image": "./oci.tar", "command": "echo a minute", "schedule": "* * * * *"}
+    site.up()
+    site.cluster.ok("service.restart", "own")
+    lines = site.machine("node1").said("cat /srv/own/file /var/log/own.log").splitlines()
+    assert lines[:5] == ["kept", "uid=7 gid=8 groups=8", "/www", "500", "bye"]
+    eventually(
+        lambda: "a minute" in site.cluster.ok("service.logs", "tick").out, within=90, what="the job runs"
+    )
+    typed = f"fab service.run {site.cluster.name} own '/busybox tty'"
+    assert (
+        "/dev/pts/0"
+        in type_in(site.cluster.home, f"sleep 20 | script -qec {shlex.quote(typed)} /dev/null").out
+    )
+
+    del site.services["own"], site.services["tick"]
+    site.up("--yes", "--delete-data")
 
 
 def add_notes(site: Wiki, step: str) -> None:

@@ -2,6 +2,7 @@
 
 import os
 import shlex
+import shutil
 from collections.abc import Mapping
 
 from .. import files
@@ -57,9 +58,12 @@ def _script(cache: str, dockerfile: str, arguments: Mapping[str, str], login_fil
     options += [f"--authfile={login_file}", f"--file={dockerfile}", "--pull=true"]
     options += [f"--ulimit={limit}" for limit in podman.limits()]
     options += [f"--build-arg={name}={value}" for name, value in arguments.items()]
+    # Pruning also deletes the steps of all stages but the last, so it waits until space is needed.
+    usage = shutil.disk_usage(cache)
+    pruning = f"{buildah} rmi --prune >/dev/null" if usage.free < usage.total / 2 else ""
     return f"""
         trap '[ $? -gt 128 ] || touch {blobs.WORK}/ended' EXIT
         {buildah} build {shlex.join(options)} .
         {buildah} push --quiet --disable-compression=false {_NAME} dir:{blobs.WORK}/built
-        {buildah} rmi --prune >/dev/null
+        {pruning}
     """

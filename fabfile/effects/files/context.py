@@ -12,6 +12,9 @@ from . import archive
 from .source import ALWAYS_IGNORED
 from .text import read_text
 
+# Otherwise each edit of the cluster file would cause a build.
+_OURS = "cluster.yaml\ncluster.schema.json\n"
+
 
 def scan(folder: Path, dockerfile: str) -> list[Entry]:
     """The entries that are not ignored, each folder before its content.  Raises UsageError."""
@@ -20,7 +23,7 @@ def scan(folder: Path, dockerfile: str) -> list[Entry]:
         text = f"{folder} has no {dockerfile}. Check the folder, or set {named('dockerfile')}"
         raise UsageError(Problem("", "image", text))
     lists = [name for name in (f"{dockerfile}.dockerignore", ".dockerignore") if (folder / name).is_file()]
-    rules = dockerignore.parse(read_text(str(folder / lists[0]))) if lists else []
+    rules = dockerignore.parse(_OURS + (read_text(str(folder / lists[0])) if lists else ""))
     has_exceptions = any(rule.keeps for rule in rules)
 
     def walk(prefix: str) -> Iterator[Entry]:

@@ -6,7 +6,7 @@ import pytest
 
 from fabfile.effects.files import context
 
-FILES = (".env", ".git/HEAD", "a.log", "docker/Dockerfile", "src/b.log", "src/main.py")
+FILES = (".env", ".git/HEAD", "a.log", "cluster.yaml", "docker/Dockerfile", "src/b.log", "src/main.py")
 
 
 @pytest.mark.parametrize(
@@ -15,6 +15,7 @@ FILES = (".env", ".git/HEAD", "a.log", "docker/Dockerfile", "src/b.log", "src/ma
         ("", "a.log src/b.log src/main.py"),
         ("*.log", "src/b.log src/main.py"),
         ("# logs\r\n**/*.log\r\n", "src/main.py"),
+        ("src\n!cluster.yaml", "a.log cluster.yaml"),
         ("./src/", "a.log"),
         ("*\n!src/main.py", "src/main.py"),
         ("*\n! src\nsrc/*.log", "src/main.py"),
