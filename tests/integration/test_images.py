@@ -23,7 +23,7 @@ from .stores import FAULTS
 from .web import Site, load, node_addresses
 from .wiki import TOKEN, Wiki, wiki
 
-pytestmark = pytest.mark.usefixtures("real_machines")
+pytestmark = [pytest.mark.usefixtures("real_machines"), pytest.mark.timeout(2400)]  # with a new cluster
 
 GET = "busybox wget -qO-"
 UNIT = "sirikata-service-web.service"
