@@ -64,7 +64,7 @@ def read(project: Project, name: str) -> Scripts:
 
 def _paths(project: Project, name: str) -> dict[str, str]:
     """Each file in the project, by its path in the container."""
-    paths = {}
+    paths: dict[str, str] = {}
     for mount in project.services[name].get("volumes", {}).values():
         if mount.kind == "bind" and mount.target.startswith(FOLDER):
             files = project.surroundings.files(project.surroundings.absolute(mount.source))

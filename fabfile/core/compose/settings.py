@@ -29,7 +29,7 @@ def convert(draft: Draft, name: str, configs: dict[str, str]) -> dict[str, Any]:
     project = draft.project
     service = project.services[name]
     files = [*_copied_dotenv(project, name), *filter(project.has_file, service.get("env_file", ()))]
-    variables = {}
+    variables: dict[str, str] = {}
     for path in _copied_dotenv(project, name):
         variables |= project.read_variables(path)
     variables |= service["environment"]
