@@ -71,7 +71,7 @@ class Site:
 
         return Phase(gather=lambda session: self.routes, plan=plan)
 
-    def route(self, session: Session, routes: Sequence[Route], *_: object) -> None:
+    def route(self, session: Session, routes: Sequence[Route], *_: object, **_services: object) -> None:
         self.cluster.count_change()
         self.routes = routes
         self.note_outages()

@@ -30,7 +30,9 @@ class _Running:
     restart = ()
 
 
-def _add_database(session: Session, wanted: Database, *, unset: Collection[str]) -> tuple[_Running, dict]:
+def _add_database(
+    session: Session, wanted: Database, _moment: object, *, unset: Collection[str]
+) -> tuple[_Running, dict]:
     known = session.spec.database(wanted.id)
     if known:
         database = options.merged(known, wanted, unset)
