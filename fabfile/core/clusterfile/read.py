@@ -205,14 +205,13 @@ def _entry_problems(
     capable_nodes = holders(cluster) if cluster else None
     saved = {service.id: service for service in cluster.services} if cluster else {}
     database_ids = [*spec.database_ids, *(cluster.database_ids if cluster else ())]
-    redis_ids = [redis.id for redis in spec.redis]
 
     problems: list[Problem] = []
     for service in spec.services:
         problems += services.validate(service, indexes, capable_nodes)
         problems += services.shell_problems(service, saved.get(service.id))
     problems += wish_problems(
-        [*kept, *spec.services], indexes, capable_nodes, database_ids, redis_ids, spec.size
+        [*kept, *spec.services], indexes, capable_nodes, database_ids, spec.redis_ids, spec.size
     )
     problems += database_problems(spec.databases, {service.id for service in spec.services})
     problems += storage_problems(spec)

@@ -19,7 +19,7 @@ from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import MASTER_NAME, Node
 from ...core.spec.proxy import acme_directory
 from ...core.spec.routes import Route, is_wildcard, names_of, routes_of
-from ...core.spec.service import Service
+from ...core.spec.service import Service, ip_of
 from ...core.spec.service_checks import AUTO
 from ...effects.providers import is_ec2
 from ..facts import pacemaker
@@ -59,17 +59,16 @@ def require_possible(session: Session, routes: Sequence[Route], coming: Sequence
             raise UsageError([replace(problem, field="proxy_address") for problem in refusals])
 
 
-def route(
-    session: Session, routes: Sequence[Route], reserved: Collection[str] = (), coming: Sequence[Service] = ()
-) -> None:
+def route(session: Session, routes: Sequence[Route], coming: Sequence[Service] = ()) -> None:
     """Let the proxy serve exactly those routes.  May be interrupted and repeated.
 
-    `reserved`: the addresses of the `coming` services, which are not saved yet.
+    `coming`: the services that are not saved yet.
     """
     spec = delivery.with_services(session.spec, coming)
     if _has_clients(spec, routes) and is_ec2(session.provider):
         session.provider.open_web_ports(bundle.public_ports(spec, routes))
     delivery.deliver(session, routes, coming)
+    reserved = {ip_of(service.address) for service in coming if service.address}
     _place_address(session, routes, reserved)
     if acme.configure(session, names_of(routes)):
         delivery.synchronize(session)

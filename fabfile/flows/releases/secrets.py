@@ -116,9 +116,9 @@ def masked(session: Session, text: str, services: Iterable[Service], unsaved: Un
     hidden = set()
     for service in services:
         for name, text_of_secret in (variables(session, service, unsaved) or {}).items():
-            if (
-                name not in dict(service.env_from) and "/" not in name
-            ):  # only the passwords in those are secret
+            is_config = "/" in name
+            # In configs and in the values of env-from, only the passwords are secret.
+            if not is_config and name not in dict(service.env_from):
                 hidden.update(text_of_secret.splitlines())
     for server in session.spec.databases:
         hidden.update(postgresql.passwords(session, server).values())

@@ -34,7 +34,6 @@ def check(session: Session, *wanted: Service, keep_others: bool = True) -> list[
     others = [known for known in session.spec.services if keep_others and known.id not in ids]
     capable_nodes = holders(session.spec)
     indexes = session.spec.indexes
-    redis_ids = [server.id for server in session.spec.redis]
 
     problems = []
     for service in wanted:
@@ -42,7 +41,7 @@ def check(session: Session, *wanted: Service, keep_others: bool = True) -> list[
     for service in wanted:
         problems += shell_problems(service, session.spec.service(service.id))
     problems += wish_problems(
-        [*others, *wanted], indexes, capable_nodes, session.spec.database_ids, redis_ids
+        [*others, *wanted], indexes, capable_nodes, session.spec.database_ids, session.spec.redis_ids
     )
     problems += storage_problems(replace(session.spec, services=wanted))
     problems += owner_problems([*others, *wanted], session.spec.volumes)

@@ -34,8 +34,8 @@ from ...core.services.steps import (
     needs_routes_first,
 )
 from ...core.spec import streams
-from ...core.spec.routes import Route, routes_of
-from ...core.spec.service import Service, ip_of
+from ...core.spec.routes import routes_of
+from ...core.spec.service import Service
 from ...effects import changes, keys
 from ..machines import data_restore
 from ..pacemaker import addresses, configuration, quorum, settling
@@ -106,10 +106,11 @@ def execute(session: Session, steps: Sequence[Step]) -> Result:
             programs.install_programs(session)
         # A migration in a container reaches its database through the proxy.
         if planning.adds_streams(session, steps):
-            _route(session, steps, routes_of(session.spec.services))
+            routing.route(session, routes_of(session.spec.services), planning.coming(steps))
         _stage(session, steps)
+        # Former routes stay until the change has worked.
         if needs_routes_first(steps):
-            _route(session, steps, planning.routes_meanwhile(session, steps))
+            routing.route(session, planning.routes_meanwhile(session, steps), planning.coming(steps))
         handover.execute(session, steps, _unsaved(steps))
         status = _configure(session, steps)
         _restore(session, steps)
@@ -224,13 +225,6 @@ def _stage(session: Session, steps: Sequence[Step]) -> None:
         pending = history.with_status(session.spec, step.subject, "pending")
         deployment = staging.deployment_name(pending) if pending else keys.mark()
         staging.migrate(session, nodes, step.service, deployment, unsaved)
-
-
-def _route(session: Session, steps: Sequence[Step], routes: Sequence[Route]) -> None:
-    """Give the nodes what leads clients to the services.  Former routes stay until the change has worked."""
-    services = [step.service for step in of_kind(steps, Save)]
-    addresses_in_use = {ip_of(service.address) for service in services if service.address}
-    routing.route(session, routes, addresses_in_use, services)
 
 
 def _drop_former_routes(session: Session, steps: Sequence[Step], before: Session) -> None:
