@@ -63,7 +63,7 @@ def purge(cluster_id: str, *, delete_data: bool = False) -> None:
 def _require_no_data(cluster_id: str) -> None:
     losses = []
     if databases := [row[0] for row in local.rows("databases", cluster_id)]:
-        losses.append(f"all copies of the database {listed(databases)}")
+        losses.append(f"all replicas of the database {listed(databases)}")
     if folders := [row[0] for row in local.rows("data", cluster_id)]:
         losses.append(f"the data of services in {listed(folders)}")
     if losses:

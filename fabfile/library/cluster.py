@@ -876,7 +876,7 @@ class Cluster:
     def add_database(
         self, database: Database, *, unset: Sequence[str] = ()
     ) -> "tuple[DatabaseView, dict[str, str]]":
-        """Run a PostgreSQL server with a copy on every node, and an address that follows the primary.
+        """Run PostgreSQL with a replica on every node, and an address that follows the primary.
 
         Returns it, and the passwords that were made, by role.  An existing one gets the given options, and
         loses those in `unset`: names of settings and files, client networks, or `port`.

@@ -27,12 +27,12 @@ DIFFERS = 4
     help={
         "name": "the cluster's name (default: demo)",
         "file": f"the file (default: {FILE})",
-        "compose": "the Compose files to convert, with commas between them, or 'none' (default: the one in"
-        " the file's folder)",
+        "compose": "the Compose files to convert, with commas between them, or 'none' (default: the"
+        " Compose file beside the cluster file)",
     },
 )
 def init(c: Any, name: str = "demo", file: str = FILE, compose: str = "") -> None:
-    """Write a short cluster file and its schema, also from a Compose file."""
+    """Write a first cluster file, or convert a Compose file."""
     written = library.clusterfile.convert(file, name, compose)
     for heading, sentences in written.notes.items():
         if sentences:

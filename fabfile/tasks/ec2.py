@@ -141,7 +141,7 @@ def policy(c: Any, nodes: str = "", imports: bool = False, profiles: bool = Fals
 def audit(c: Any, region: str = "", json: bool = False) -> None:
     """List all EC2 resources that this tool created.
 
-    This includes those of unknown clusters, each with the command that deletes it.  Exits with 3 if a
+    This includes the resources of unknown clusters, each with the command that deletes it.  Exits with 3 if a
     resource is orphaned, or if a region does not respond.
     """
     where = region if region == "all" else options.defaults.region(c, region)

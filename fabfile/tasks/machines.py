@@ -92,7 +92,7 @@ _MOVE = {
         "src": "a local file or directory",
         "dst": "the path on the nodes; a trailing slash names the directory to copy into",
         **_MOVE,
-        "keep": "save it in the specification, so that Puppet keeps it on the nodes, also on later ones",
+        "keep": "save it in the specification, so that Puppet installs it on all current and future nodes",
         "type": "with --keep: only the nodes of this type",
     },
 )
@@ -206,9 +206,12 @@ def standby(c: Any, name: str, index: str, off: bool = False) -> None:
         show.services.service(service)
 
 
-@task(changes=True, help={"type": "a word of your own; redis or cdn, which bring a service; or default"})
+@task(
+    changes=True,
+    help={"type": "a name of your choice, or 'default'; the types redis and cdn also add a Sirikata service"},
+)
 def set_type(c: Any, name: str, index: str, type: str) -> None:
-    """Set a node's type, by which it gets software and services."""
+    """Set a node's type, which selects its software and services."""
     cluster, node = node_named(c, name, index)
     done = cluster.set_type(node, type)
     line(f"{done.node} now has type {done.type}")
@@ -223,13 +226,13 @@ def set_type(c: Any, name: str, index: str, type: str) -> None:
     help={
         "index": "only this node, from 0; 'up' launches a new machine for it",
         "force": "terminate that node even if the cluster loses its quorum",
-        "delete_data": "give up the data of their services, and the last copies of databases",
+        "delete_data": "give up the data of their services, and the last replicas of databases",
     },
 )
 def terminate(
     c: Any, name: str, index: str | None = None, force: bool = False, delete_data: bool = False
 ) -> None:
-    """Terminate all machines, or that of one node."""
+    """Terminate all machines, or one node's machine."""
     if index is not None:  # an empty value, for example of an unset variable, does not mean all nodes
         cluster, node = node_named(c, name, index)
         _show_power(cluster.terminate_node(node, force=force, delete_data=delete_data))

@@ -11,7 +11,7 @@ _OPERATOR = "a name for the key's owner, such as alice"
 
 @task(changes=True, help={"operator": _OPERATOR, "key": "a public key file, or the line in it"})
 def add(c: Any, name: str, operator: str, key: str) -> None:
-    """Let all machines accept an operator's SSH key, also later machines."""
+    """Let all machines accept an operator's SSH key, including future machines."""
     cluster_named(c, name).add_operator(operator, key)
     line(f"{operator} is an operator of {name}")
 

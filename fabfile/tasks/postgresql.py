@@ -21,7 +21,7 @@ _ID = {"id": "the database's id"}
 )
 @accepts({**flags.DEFAULTS, "unset": []})
 def add(c: Any, name: str, id: str, *, unset: list[str], **arguments: Any) -> None:
-    """Run PostgreSQL with a synchronous copy on every node.
+    """Run PostgreSQL with a replica on every node.
 
     If the primary is lost, a standby takes over within seconds, with its address and every
     acknowledged write.  For an existing database, the given options are changed.
@@ -37,7 +37,7 @@ def add(c: Any, name: str, id: str, *, unset: list[str], **arguments: Any) -> No
 
 @task(help=_ID)
 def status(c: Any, name: str, id: str, json: bool = False) -> None:
-    """Show the primary, each copy, and what a loss would cost."""
+    """Show the primary, the standbys, and the effect of a lost node."""
     show.postgresql.status(cluster_named(c, name).database(id), as_json=json)
 
 
@@ -68,12 +68,15 @@ def convert(c: Any, name: str, id: str) -> None:
     changes=True,
     help={
         **_ID,
-        "to": "where, from now on: a folder that all nodes have, or s3://BUCKET/FOLDER (default: as before)",
+        "to": (
+            "the repository for this and later backups: a folder that is mounted on all nodes, or"
+            " s3://BUCKET/FOLDER (default: as before)"
+        ),
         "full": "copy every file, not only the changes since the last backup",
     },
 )
 def backup(c: Any, name: str, id: str, to: str = "", json: bool = False, full: bool = False) -> None:
-    """Back up a database now, each night, and its log within a minute.
+    """Back up a database now and each night, and archive its WAL.
 
     Each moment since the first backup can be restored.  If a folder is on a local cluster's
     host, all its machines get it; elsewhere, mount it on all nodes.  For S3, set
@@ -100,7 +103,7 @@ def check_backup(c: Any, name: str, id: str, time: str = "", json: bool = False)
     help={
         **_ID,
         "time": "the moment to return to: '2026-12-24 18:30' (default: the last one in the backups)",
-        "source": "a new database is created from these backups, as given by --to",
+        "source": "the repository from which to create a new database, in the format of --to",
         "address": "the address of a database that is created: an unused one, or auto (default)",
         "port": f"its port (default {PORT})",
         "delete_data": "restore it even if it does not run, so that its latest writes cannot be stored",
@@ -118,7 +121,7 @@ def restore(
 ) -> None:
     """Return a database to its state at an earlier moment.
 
-    What it has now stays in the backups, so that this can be undone by another restore.
+    Its current state stays in the backups, so another restore can undo this restore.
     """
     typed, cluster = options.parse.Typed(), cluster_named(c, name)
     moment = options.parse.moment(typed, time)
@@ -142,19 +145,17 @@ def rotate_password(c: Any, name: str, id: str) -> None:
     line(f"{id} has a new replication password")
 
 
-@task(changes=True, help={**_ID, "index": "the node whose copy becomes the primary, from 0"})
+@task(changes=True, help={**_ID, "index": "the node whose replica becomes the primary, from 0"})
 def promote(c: Any, name: str, id: str, index: str) -> None:
     """Accept the loss of writes that only lost machines have.
 
-    For a database without a primary, because most of its copies are lost for good.
+    For a database without a primary, because most of its replicas are permanently lost.
     """
     cluster, node = node_named(c, name, index)
     show.postgresql.status(cluster.promote_copy(id, node))
 
 
-@task(
-    changes=True, help={**_ID, "delete_data": "delete the data on all nodes, which there is no other copy of"}
-)
+@task(changes=True, help={**_ID, "delete_data": "confirm that the database's data is deleted on all nodes"})
 def remove(c: Any, name: str, id: str, delete_data: bool = False) -> None:
     """Stop a database and delete its data."""
     cluster_named(c, name).remove_database(id, delete_data=delete_data)

@@ -5,7 +5,7 @@ from typing import Any
 from . import cluster_named, task
 from .show.output import document, line, present, table
 
-_KEY = {"key": "the secret's name, which is that of its environment variable"}
+_KEY = {"key": "the secret's name, which is also the name of its environment variable"}
 
 
 @task(name="set", changes=True, help={**_KEY, "file": "a file of mode 0600 with the value"})

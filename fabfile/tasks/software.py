@@ -33,16 +33,17 @@ def _collection(group: str, kind: Kind, things: str, removal: str) -> Collection
         cluster_named(c, name).remove_needs(kind, unwanted, type=type or None)
         line(f"removed: {', '.join(unwanted)}")
 
-    add.__doc__ = f"Give all nodes {things}, also later nodes."
+    add.__doc__ = f"Give all nodes {things}, including future nodes."
     list_needs.__doc__ = f"List the {things} of the nodes."
     remove.__doc__ = f"Remove {things} from the specification; {removal}."
     return Collection(
         group,
         task(changes=True, help={"names": names_help, "type": "only the nodes of this type"})(add),
         task(name="list")(list_needs),
-        task(changes=True, help={"names": names_help, "type": "only those that were added for this type"})(
-            remove
-        ),
+        task(
+            changes=True,
+            help={"names": names_help, "type": "only the entries that were added for this node type"},
+        )(remove),
     )
 
 
@@ -64,7 +65,7 @@ def list_files(c: Any, name: str, json: bool = False) -> None:
 
 @task(name="remove", changes=True, help={"path": "its path on the nodes"})
 def remove_file(c: Any, name: str, path: str) -> None:
-    """No longer keep a file; the nodes' copies stay."""
+    """Stop managing a file; it stays on the nodes."""
     cluster_named(c, name).forget_file(path)
     line(f"{path} is no longer kept")
 

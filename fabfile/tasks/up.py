@@ -19,10 +19,12 @@ if TYPE_CHECKING:
     changes=True,
     help={
         **flags.helps("up"),
-        "file": "make the cluster match this cluster file, which also has its name",
+        "file": "make the cluster match this cluster file, which also supplies the cluster's name",
         "yes": "confirm the steps of --size or --file that delete something, or undo a command",
-        "delete_data": "confirm that the data of what --file lacks is deleted, or that saved data is lost",
-        "keep_data": "even with --yes, never create a lost database again, empty",
+        "delete_data": (
+            "confirm deleting the data of entries that you removed from --file, or giving up saved data"
+        ),
+        "keep_data": "never replace a lost database with an empty one, even with --yes",
         "restore": "make a new cluster from the backups that --file names",
         "time": "the moment to restore: '2026-12-24 18:30' (default: the last one in the backups)",
     },

@@ -10,7 +10,7 @@ _VOLUME = {"volume": "the volume's name"}
 
 @task(changes=True, help=_VOLUME)
 def backup(c: Any, name: str, volume: str, json: bool = False) -> None:
-    """Back up a volume now, check that, and list its backups."""
+    """Back up a volume now, verify the backup, and list all backups."""
     show.storage.backups(cluster_named(c, name).back_up_volume(volume), as_json=json)
 
 
@@ -39,9 +39,9 @@ def restore(
     source: str = "",
     delete_data: bool = False,
 ) -> None:
-    """Replace the files of a volume by those of a backup.
+    """Restore the files of a volume from a backup.
 
-    What it has now is backed up first, so that another restore can undo this one.
+    The current files are backed up first, so another restore can undo this restore.
     """
     typed = options.parse.Typed()
     cluster = cluster_named(c, name)

@@ -53,7 +53,7 @@ def test_a_cluster_is_purged_by_its_id_as_it_is_listed(host: Host) -> None:
 @pytest.mark.parametrize(
     ("verb", "row", "loss"),
     [
-        ("databases", "shop", "all copies of the database shop"),
+        ("databases", "shop", "all replicas of the database shop"),
         ("data", "/srv/files", "services in /srv/files"),
     ],
 )

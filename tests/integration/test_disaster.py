@@ -117,7 +117,7 @@ def test_up_replaces_a_revoked_access_key_and_backs_up_what_was_missed(origin: O
     s3.start()
     missed = Home(cluster.home.path, {"SPARE": "spare-token"}).ok("secrets.set", cluster.name, "SPARE")
     assert "the secrets were not backed up" in missed.err
-    assert "the latest secrets are in no backup" in str(cluster.fab("cluster.status", "--check"))
+    assert "the latest secrets are not backed up" in str(cluster.fab("cluster.status", "--check"))
 
     assert "try the new access key" in origin.shop.up(home=Home(cluster.home.path, s3.environment)).err
     origin.shop.sql("select txid_current()")

@@ -216,7 +216,7 @@ def test_a_frozen_primary_is_not_taken_for_a_stopped_one(db: Running) -> None:
         status = db.status()
     assert status["state"] == "not responding"
     assert {copy["state"] for copy in status["copies"]} == {"not responding", "connected"}
-    assert f"Patroni takes {primary.name} for the primary" in status["risk"]
+    assert f"Patroni considers {primary.name} the primary" in status["risk"]
     assert "promote" not in status["risk"]
 
 

@@ -302,5 +302,5 @@ def test_the_proxy_goes_with_the_last_domain_and_is_refused_where_its_port_is_ta
     for task in ("plan", "up"):
         refused = shop.fab(task, *(["--yes"] if task == "up" else []))
         assert refused.exit == 2, refused
-        assert "the proxy needs port 80, which python3 has on node2" in refused.err
+        assert "the proxy needs port 80, which python3 uses on node2" in refused.err
     assert cluster.spec()["services"] == []

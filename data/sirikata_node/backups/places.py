@@ -69,5 +69,5 @@ def require_own(repository: Repository) -> None:
 def superseded(cluster: str, backups: str) -> str:
     return (
         f"the cluster {cluster} has taken over {backups}, so this cluster no longer writes there. Remove this"
-        " cluster, or give it another place for its backups"
+        " cluster, or give it another repository for its backups"
     )

@@ -19,7 +19,7 @@ from ..ec2.signature import Credentials, Request, sign
 from .settings import Repository
 
 _TIMEOUT = 5  # seconds for each attempt
-_REGION = "Name the bucket's region in the place, as ?region=REGION"
+_REGION = "Add the bucket's region to its URL, as ?region=REGION"
 # By the codes of the S3 API Reference, "Error responses".
 _ADVICE = {
     "InvalidAccessKeyId": "Check AWS_ACCESS_KEY_ID",
@@ -76,7 +76,10 @@ class Bucket:
                 " authority has signed it, name that authority's certificate as 'ca' of the key 'backup'"
             ) from error
         except (OSError, HTTPException, UnicodeError) as error:
-            text = f"{self._endpoint} does not answer ({error}). Check the endpoint, and the nodes' way to it"
+            text = (
+                f"{self._endpoint} does not answer ({error}). Check the endpoint, and that the nodes can"
+                " connect to it"
+            )
             raise _Outage(text) from error
 
         code = _element("Code", content)

@@ -144,7 +144,9 @@ def _require_same_history(repository: Repository) -> None:
     """Databases restored from one backup share their identifier, and use the same timeline numbers."""
     for name, archived in inventory(repository)["histories"].items():
         if read_text(str(repository.server.data / "pg_wal" / name)) != archived["text"]:
-            raise Failure("the repository has a timeline that this database never had. Choose another place")
+            raise Failure(
+                "the repository has a timeline that this database never had. Choose another repository"
+            )
 
 
 def _push_histories(repository: Repository) -> None:
@@ -180,7 +182,9 @@ def back_up(repository: Repository, full: bool = False) -> None:
         raise Failure(f"{repository.option('repo1-path=')} has no repository. Is its file system mounted?")
     repository.require_own()
     if not repository.successor() and owner(info) not in ("", repository.option("annotation=cluster=")):
-        raise Failure(f"the cluster {owner(info)} writes its backups to the same place. Choose another place")
+        raise Failure(
+            f"the cluster {owner(info)} writes its backups to the same repository. Choose another repository"
+        )
     _push_histories(repository)
     kind = "full" if full else backup_type(info, time.time())
     repository.call("backup", f"--type={kind}")

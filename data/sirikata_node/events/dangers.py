@@ -57,7 +57,7 @@ _RESOLUTIONS = {
     "volume-space": "the disk of {0} has room for volumes again",
     "healing": "the healing of volumes from {0} is no longer stuck",
     "split-brain": "the replica of volumes on {0} has no split brain any more",
-    "replica": "the replica of {0} on {1} is no longer missed",
+    "replica": "the replica of {0} on {1} is no longer missing",
     "volume-backup": "the volume {0} has a recent backup again",
     "hourly-backup": "the hourly backup works again",
     "redis": "{0} has a primary again",

@@ -84,7 +84,7 @@ def _import(request: dict[str, Any]) -> str:
         return f"docker-archive:{_UPLOAD}"
     if "oci-layout" in names:
         return f"oci-archive:{_UPLOAD}"
-    raise Rejected("this is no archive of an image. Make one with 'docker save' or 'podman save'")
+    raise Rejected("this is not an image archive. Make one with 'docker save' or 'podman save'")
 
 
 def _keep(configuration: dict[str, Any], digest: str) -> dict[str, Any]:

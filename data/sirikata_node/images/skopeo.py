@@ -18,13 +18,13 @@ _UNTRUSTED = "x509: "
 _SILENT = "dial tcp|timed out"
 # What a message of skopeo means, and the next step.
 _CAUSES = {
-    _UNTRUSTED: "the node does not trust the certificate of the registry. Keep its authority on the nodes by"
-    " 'files:', as /etc/containers/certs.d/HOST/ca.crt",
+    _UNTRUSTED: "the node does not trust the certificate of the registry. Use 'files:' to install its CA"
+    " certificate on the nodes, as /etc/containers/certs.d/HOST/ca.crt",
     "unauthorized|authentication required|denied|invalid username": "the registry refuses the login, or has"
     " no such repository. Check the name of the image, and registry-login",
     "manifest unknown|name unknown": "the registry has no such image. Check its name and its tag",
     "no image found in": "the registry has no such image for the architecture of the nodes",
-    _SILENT: "the node does not reach the registry. Check its name; local nodes need 'outbound: true'",
+    _SILENT: "the node cannot reach the registry. Check its name; local nodes need 'outbound: true'",
 }
 
 

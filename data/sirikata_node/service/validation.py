@@ -97,4 +97,4 @@ def _check_log(service: Service) -> None:
     if log and not os.path.isdir(os.path.dirname(log)):
         raise Missing(f"log: no such directory on this node: {os.path.dirname(log)}/")
     if os.path.islink(log) and os.lstat(log).st_uid != 0 and not logs.opener(service):
-        raise Missing(f"log: root would write to where this link leads, which root did not make: {log}")
+        raise Missing(f"log: root will not write through a symbolic link of another user: {log}")

@@ -99,8 +99,8 @@ def distance_warnings(probes: Mapping[str, Probe]) -> list[str]:
         return []
     return [
         f"a round trip from {host} to {peer} takes {time:.0f} ms, and clusters are tested up to"
-        f" {TESTED_ROUND_TRIP} ms. Commits and volumes will be slow, and nodes may be given up by mistake."
-        " Use hosts in one region"
+        f" {TESTED_ROUND_TRIP} ms. Commits and volumes will be slow, and healthy nodes may be treated as"
+        " lost. Use hosts in one region"
     ]
 
 

@@ -200,7 +200,7 @@ def _lasting(known: Database, entry: Database) -> Iterator[Problem]:
     for key, field_name in (("databases", "database"), ("roles", "role")):
         for name in getattr(known, key):
             if name not in getattr(entry, key):
-                way = "To get rid of it, import a dump without it into a new entry, and remove this one"
+                way = "To remove it, import a dump without it into a new entry, and delete the old entry"
                 yield Problem(known.id, field_name, f"{key} lacks {name}, which it has: keep it. {way}")
     if known.backup and not entry.backup:
         text = f"its backups in {known.backup} cannot be switched off: keep {named('to')}, or change it"
@@ -226,14 +226,17 @@ def _final_problems(existing: ClusterSpec, final: ClusterSpec) -> list[Problem]:
     for service in final.services:
         known = existing.service(service.id)
         if final.provider == "adhoc" and service.address == AUTO and not (known and known.address):
-            text = f"{named('address')} must be an address on your own hosts: only you know the unused ones"
+            text = (
+                f"{named('address')} must be an IP address on your own hosts, since only you know which"
+                " addresses are unused"
+            )
             problems.append(Problem(service.id, "address", text))
 
     typed: list[tuple[str, str]] = [(need.kind, need.type) for need in final.software.needs]
     typed += [(f"files/{kept.path}", kept.type) for kept in final.software.files]
     for field_name, node_type in typed:
         if node_type and node_type not in capable:
-            text = f"no node has the type {shown(node_type)}: give it to one in node-types"
+            text = f"no node has the type {shown(node_type)}: assign it to a node in node-types"
             problems.append(Problem("", field_name, text))
     return problems
 
@@ -243,6 +246,6 @@ def _fencing_problems(existing: ClusterSpec, final: ClusterSpec, database: Datab
     if final.fencing or not database.ip or existing.database(database.id):
         return []
     text = (
-        f"a database with an address needs fencing: switch that on, or set {named('address')} to {NO_ADDRESS}"
+        f"a database with an address needs fencing: enable fencing, or set {named('address')} to {NO_ADDRESS}"
     )
     return [Problem(database.id, "address", text)]

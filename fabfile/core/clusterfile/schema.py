@@ -102,18 +102,20 @@ def _host() -> Schema:
 def _service() -> Schema:
     options = {word: _field(OPTIONS[name]) for name, word in WORDS.items()}
     options[keys.ENV_FILE] = {
-        "description": "files of NAME=VALUE with more of its environment variables",
+        "description": "files of NAME=VALUE lines that set more environment variables",
         "type": ["array", "string"],
         "items": _object({"path": _TEXT, "required": _SWITCH}, required=("path",))
         | {"type": ["object", "string"]},
     }
     options[DATABASE] = _options(keys.DATABASE_OPTIONS) | {
-        "description": "makes this entry a PostgreSQL server with a copy on every node",
+        "description": "makes this entry a PostgreSQL database that is replicated to every node",
     }
     options[keys.REDIS] = _options(keys.REDIS_OPTIONS) | {
         "type": ["object", "null", "string", "array"],
         "items": _TEXT,
-        "description": "with options, makes this entry a Redis; in a service, the ids of those it uses",
+        "description": (
+            "with options, makes this entry a Redis; in a service, names the Redis entries that it uses"
+        ),
     }
     options["image"] |= _object({"build": _TEXT}, required=("build",)) | {"type": ["string", "object"]}
     template = _object({"template": _TEXT}, required=("template",))

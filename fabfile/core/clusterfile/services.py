@@ -237,7 +237,7 @@ class ServicesReader:
             has_several = None if is_item else _NEXT_CAPITALS.search(text)
         if has_several:
             remedy = "Put each on a line of its own, as '- NAME=VALUE' or 'NAME: VALUE'"
-            self._refuse(service_id, place, f"{place[0]} has several variables in one text. {remedy}")
+            self._refuse(service_id, place, f"{place[0]} has several variables in one string. {remedy}")
 
     def _refuse(self, entry_id: str, place: Path, text: str) -> None:
         self._values.refuse(("services", entry_id, *place), f"{entry_id}: {text}")

@@ -119,7 +119,7 @@ def _earlier_services(draft: Draft, name: str) -> list[str]:
         if other not in project.services:
             if syntax.is_true(options.get("required", "true")):
                 project.refuse(
-                    name, "depends_on", f"{other} is no active service: check its name and profile"
+                    name, "depends_on", f"{other} is not an active service: check its name and profile"
                 )
         elif options.get("condition") == "service_completed_successfully":
             text = f"{other} runs once, but a cluster keeps its services running"

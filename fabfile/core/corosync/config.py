@@ -224,7 +224,7 @@ def compare(texts: Mapping[str, str | None]) -> tuple[str, dict[str, str]]:
         elif config_version(text) != config_version(chosen):
             damage[name] = f"has version {config_version(text)}, not {config_version(chosen)}"
         elif text != chosen:
-            damage[name] = "differs from that of the other nodes"
+            damage[name] = "differs from the file on the other nodes"
     return chosen, damage
 
 

@@ -187,7 +187,7 @@ def _sentence(error: yaml.MarkedYAMLError, text: str) -> tuple[int, str]:
     elif "expected key" in said and before:
         said = "something follows a value in quotes: put all of it in quotes"
     elif "expected key" in said or "mapping values are not allowed" in said:
-        said = "this line is not indented like those that it belongs to"
+        said = "this line is indented differently from the rest of its block"
     elif "undefined alias" in said or "while scanning an alias" in str(error.context):
         said = "a value that starts with * needs quotes, unless it names an anchor (&) above"
     elif "<document start>" in said:
@@ -209,7 +209,7 @@ def _plain(node: yaml.Node, path: Path, found: Document, budget: _Budget) -> Any
             found.styles[path] = style
         return None if not node.style and node.value in _NULL else node.value
     if len(path) >= DEEPEST:  # an alias may even hold itself
-        found.problems.append((line, "nested deeper than anything that belongs here"))
+        found.problems.append((line, "this value is nested too deeply"))
         return ""
     if isinstance(node, yaml.SequenceNode):
         budget.spend(line, items=len(node.value))

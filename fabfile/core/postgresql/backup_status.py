@@ -22,10 +22,13 @@ def with_backups(
     age = max(0, int((now - datetime.fromisoformat(content.backups[-1].time)).total_seconds()))
     if content.owner not in ("", spec.id):
         warnings.append(
-            f"the cluster {content.owner} writes to {view.backup}, too: {command} --to=OTHER_PLACE"
+            f"the cluster {content.owner} writes to {view.backup}, too: {command} --to=OTHER_REPOSITORY"
         )
     if age > BACKUP_OVERDUE:
-        warnings.append(f"the last backup is {age // 3600} hours old. To make one, or see why not: {command}")
+        warnings.append(
+            f"the last backup is {age // 3600} hours old. To make a new backup, or to see what fails:"
+            f" {command}"
+        )
     if restorable == "":
         warnings.append(f"WAL is missing in {view.backup}, so the latest writes need a new backup: {command}")
     return replace(

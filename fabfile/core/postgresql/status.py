@@ -289,7 +289,7 @@ def _availability(
             return "the loss of another machine stops writes until etcd is repaired"
         spare = min(spare, candidates, spare_members)
     if spare <= 0:
-        return "the loss of another machine stops writes until a copy is back"
+        return "the loss of another machine stops writes until a standby is back"
     return f"the loss of {plural(spare, 'machine')} interrupts writes for {pause}"
 
 

@@ -69,7 +69,8 @@ def of_host_names(spec: ClusterSpec, services: Sequence[Service]) -> list[str]:
         remedies[redis.id] = f"Use 'redis: {redis.id}', which sets REDIS_URL; env-from has its parts"
 
     return [
-        f"{service.id}: {place} names the host {host}, but an id is no host name here. {remedies[host]}"
+        f"{service.id}: {place} names the host {host}, but this service cannot use an id as a host name."
+        f" {remedies[host]}"
         for service in services
         for place, host in dict.fromkeys(_named_hosts(service))
         if host in remedies and not service.image

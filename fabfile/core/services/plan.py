@@ -205,7 +205,7 @@ def _route_steps(transition: Transition, goal: Goal, facts: Facts) -> list[Step]
         routes = after.get(service_id, [])
         if routes != before.get(service_id, []) or (routes and service_id in facts.on_trial):
             urls = ", ".join(f"https://{route}" for route in routes)
-            action = f"serve it by name: {urls}" if urls else "no longer serve it by name"
+            action = f"serve it by name: {urls}" if urls else "stop serving its domains"
             steps.append(Reroute(service_id, action, is_late=service_id in goal.removed))
     if any(before.values()) and not any(after.values()) and not streams.of(transition.after.values()):
         steps.append(Step(spec.name, "remove the proxy"))
@@ -234,7 +234,7 @@ def _abandoned(spec: ClusterSpec, goal: Goal, deliveries: Sequence[Step]) -> lis
     deployed = {step.subject for step in deliveries if isinstance(step, Stage) and step.content}
     others = {service.id for service in spec.services} - {service.id for service in goal.services}
     return [
-        GiveUp(service_id, "give up its unfinished deployment")
+        GiveUp(service_id, "cancel its unfinished deployment")
         for service_id in history.unsettled(spec)
         if service_id not in deployed | others
     ]

@@ -14,7 +14,11 @@ from .proxy import SECRET_NAME
 class Backup:
     """The key `backup` of a cluster file.  Without `to`, only entries with their own place have backups."""
 
-    to: str = option("", "the place: a folder that all nodes have, or s3://BUCKET/FOLDER", **BACKUP_PLACE)
+    to: str = option(
+        "",
+        "the backup repository: a folder that is mounted on all nodes, or s3://BUCKET/FOLDER",
+        **BACKUP_PLACE,
+    )
     key: str = option(
         "",
         "the secret that encrypts the backups",
@@ -66,7 +70,9 @@ def problems(backup: Backup) -> list[Problem]:
         is_secret = problem.field != "to"
         found.append(replace(problem, text=problem.text.partition(", got ")[0]) if is_secret else problem)
     if backup != Backup() and not backup.to:
-        found.append(Problem("", "to", f"it needs a place: add {named('to')}, such as s3://BUCKET/FOLDER"))
+        found.append(
+            Problem("", "to", f"it needs a repository: add {named('to')}, such as s3://BUCKET/FOLDER")
+        )
     if backup.ca and backup.to.startswith("/"):
         found.append(Problem("", "ca", f"{named('ca')} applies only to S3: leave it out"))
     return [Problem("", f"backup/{problem.field}", f"backup: {problem.text}") for problem in found]

@@ -192,7 +192,7 @@ class Specification:
     )
     metrics_clients: tuple[str, ...] = option(
         (),
-        "the networks that may read the metrics, beside the nodes",
+        "the networks that may read the metrics, in addition to the nodes",
         unset="any, but only the node itself if its address is public",
         tasks=(),
         in_place=True,
@@ -201,7 +201,8 @@ class Specification:
     )
     proxy_address: str = option(
         "",
-        "an address that moves to a node whose proxy works: an unused one, 'auto', or 'none'",
+        "a floating IP address that moves to a node with a working proxy: an unused address, 'auto', or"
+        " 'none'",
         unset="auto on local clusters, else none",
         tasks=("up",),
         in_place=True,
@@ -219,7 +220,7 @@ class Specification:
     )
     acme: str = option(
         "",
-        "order the certificates of domains, and accept the authority's terms: 'letsencrypt',"
+        "order certificates for the domains, which accepts the terms of the authority: 'letsencrypt',"
         " 'letsencrypt-staging', the URL of a directory, or 'off'",
         unset="the cluster's own authority signs them",
         tasks=("up",),
@@ -244,7 +245,7 @@ class Specification:
     )
     certificates: tuple[str, ...] = option(
         (),
-        "the secrets with certificates of your own, each with its chain and its key",
+        "the secrets that contain your own certificates, each with its chain and its private key",
         tasks=(),
         in_place=True,
         pattern=proxy.SECRET_NAME,
@@ -515,7 +516,7 @@ def _proxy_problems(spec: ClusterSpec) -> list[Problem]:
     if not spec.acme_check and not spec.acme:
         problems.append(Problem("", "acme_check", f"{named('acme_check')} needs {named('acme')}"))
     if spec.provider == "adhoc" and spec.proxy_address == AUTO:
-        text = "must be an address on your own hosts: only you know the unused ones"
+        text = "must be an IP address on your own hosts, since only you know which addresses are unused"
         problems.append(Problem("", "proxy_address", f"{named('proxy_address')} {text}"))
     owners: tuple[Service | Database, ...] = (*spec.services, *spec.databases)
     for owner in owners:

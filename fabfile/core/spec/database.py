@@ -1,4 +1,4 @@
-"""The specification of a PostgreSQL server with a copy on every node (Database), and its checks."""
+"""The specification of a PostgreSQL database that is replicated to every node (Database), and its checks."""
 
 import ipaddress
 import re
@@ -67,8 +67,8 @@ class Database:
     id: str
     address: str = option(
         MISSING,
-        "the address of the primary: an unused one in the nodes' network; or 'none', to reach it through each"
-        " node's proxy",
+        "the floating IP address of the primary: an unused address in the nodes' network, or 'none' to"
+        " connect through each node's proxy",
         unset="auto; on your own hosts or with fencing off, none",
     )
     version: int = 0
@@ -86,7 +86,7 @@ class Database:
     roles: tuple[str, ...] = option((), "another role that may log in", flag="role", in_place=True, **_NAMES)
     clients: tuple[str, ...] = option(
         (),
-        "a network whose hosts may connect, beside those of the nodes: 10.0.0.0/8",
+        "a network that may connect, in addition to the nodes, such as 10.0.0.0/8",
         flag="client",
         in_place=True,
         valid=lambda text: not _network_error(text),
@@ -97,25 +97,26 @@ class Database:
         (), "NAME=VALUE of PostgreSQL's configuration", flag="setting", in_place=True
     )
     files: tuple[tuple[str, str], ...] = option(
-        (), "files *.conf with more of its configuration", flag="conf", word="conf", in_place=True
+        (), "*.conf files with additional PostgreSQL settings", flag="conf", word="conf", in_place=True
     )
     backup: str = option(
         "",
-        "the place of its backups: a folder that all nodes have, or s3://BUCKET/FOLDER",
+        "its backup repository: a folder that is mounted on all nodes, or s3://BUCKET/FOLDER",
         flag="to",
         command="fab postgresql.backup {name} ID --to=PLACE",
         **BACKUP_PLACE,
     )
     locale: str = option(
         "",
-        "how a new database sorts text: en_US.UTF-8",
+        "the locale by which a new database sorts text, such as en_US.UTF-8",
         unset=LOCALE,
         pattern=r"(C|[a-z]{2,3}_[A-Z]{2})\.UTF-8",
         expected="a locale with UTF-8, such as en_US.UTF-8",
     )
     extensions: tuple[str, ...] = option(
         (),
-        "an extension that the superuser creates in each database, before migrations: pg_stat_statements",
+        "an extension that the superuser creates in each database, before migrations run, such as"
+        " pg_stat_statements",
         flag="extension",
         in_place=True,
         pattern=r"[a-z0-9_][a-z0-9_-]{0,62}",

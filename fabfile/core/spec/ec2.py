@@ -89,7 +89,7 @@ class Ec2Options:
     region: str = _option(
         "",
         "AWS region",
-        unset="that of the AWS configuration",
+        unset="the region in your AWS configuration",
         tasks=_ALSO_UP,
         pinned=True,
         pattern=_REGION,

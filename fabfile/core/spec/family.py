@@ -107,7 +107,7 @@ def problems(services: Sequence[Service]) -> list[Problem]:
             text = f"names {shown(service.extends)}, which is not another service"
             found.append(Problem(service.id, "extends", f"{named('extends')} {text}"))
         elif base and base.extends:
-            text = f"names {base.id}, which extends {base.extends} itself: name that one"
+            text = f"names {base.id}, which extends {base.extends} itself: extend that service instead"
             found.append(Problem(service.id, "extends", f"{named('extends')} {text}"))
     return found
 

@@ -45,7 +45,7 @@ def problems(operators: Sequence[Operator]) -> list[Problem]:
             rule = f"use letters, digits and @._-, and not {CREATOR!r}"
             found.append(f"{shown(operator.name)} is not the name of an operator: {rule}")
         if not operator.key or public_key(operator.key) != operator.key:
-            example = "one line such as that of ~/.ssh/id_ed25519.pub"
+            example = "one line, as in ~/.ssh/id_ed25519.pub"
             found.append(f"the key of {shown(operator.name)} is not a public SSH key: give {example}")
         elif owners.setdefault(operator.key, operator.name) != operator.name:
             found.append(f"{owners[operator.key]} and {operator.name} have the same key: keep one of them")

@@ -46,13 +46,14 @@ class Redis:
     id: str
     memory: str = option(
         "256M",
-        "the most memory for its data; a snapshot may need as much again",
+        "the memory limit for its data; a snapshot may briefly need the same amount again",
         pattern=r"[1-9][0-9]{0,5}[MG]",
         expected="a whole number of M or G, such as 512M",
     )
     eviction: str = option(
         "noeviction",
-        "which keys go when the memory is full: none for queues, allkeys-lru for a cache",
+        "which keys are evicted when the memory is full: keep the default for queues, use allkeys-lru for a"
+        " cache",
         choices=_EVICTIONS,
     )
     settings: tuple[tuple[str, str], ...] = option((), "more of redis.conf, by name")
@@ -126,7 +127,7 @@ def unknown_problems(services: Sequence[Service], servers: Sequence[Redis]) -> I
 def _unknown(name: str, ids: Sequence[str]) -> str:
     if not is_switch(name):
         return (
-            f"names {shown(name)}, which is no Redis (known: {', '.join(ids) or 'none'}). Add it to the"
+            f"names {shown(name)}, which is not a Redis (known: {', '.join(ids) or 'none'}). Add it to the"
             f" services of the cluster file, as '{name}: {{redis: {{}}}}'"
         )
     remedy = "Add 'queue: {redis: {}}' to the services of the cluster file, and name queue here"

@@ -56,7 +56,7 @@ def set_problems(
                 texts.append("names the service itself")
             for name in dict.fromkeys(names):
                 if name in redis:
-                    texts.append(f"names the Redis {name}, which every node reaches alike: leave it out")
+                    texts.append(f"names the Redis {name}, which is reachable from every node: leave it out")
                 elif name not in known and name not in databases:
                     texts.append(f"names {shown(name)}, which is not a service (known: {listed})")
             problems += [Problem(service.id, field, f"{named(field)} {text}") for text in texts]

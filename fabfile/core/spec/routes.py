@@ -114,9 +114,9 @@ def _incomplete(service: Service) -> list[Problem]:
 def _redirection_problems(service: Service) -> list[Problem]:
     target = _main_name(service)
     if service.redirect_from and not target:
-        text = f"needs a name to lead to: add one without * to {named('domains')}"
+        text = f"needs a target: add a name without * to {named('domains')}"
     elif target in [name.lower() for name in service.redirect_from]:
-        text = f"would lead from {target} to itself: remove that name"
+        text = f"would redirect {target} to itself: remove that name"
     else:
         return []
     return [Problem(service.id, "redirect_from", f"{named('redirect_from')} {text}")]

@@ -145,7 +145,7 @@ class Service:
     env: Variables = _option((), "environment variables", metavar="KEY=VALUE", check=checks.environment)
     env_from: Variables = _option(
         (),
-        "variables with a part of its database or Redis, such as database.host, or a service's ID.address",
+        "environment variables that the cluster fills in, such as database.host, or a service's ID.address",
         metavar="KEY=REFERENCE",
         check=checks.environment,
         **_META,
@@ -165,7 +165,7 @@ class Service:
     )
     domains: Ids = _option(
         (),
-        "a name at which every node serves it by HTTPS, perhaps with a path or a wildcard:"
+        "a domain at which every node serves it over HTTPS, optionally with a path or a wildcard:"
         " shop.example.org/api, *.example.org",
         metavar="NAME",
         word="domain",
@@ -174,22 +174,22 @@ class Service:
     )
     redirect_from: Ids = _option(
         (),
-        "a name whose requests the proxy redirects to its first domain: www.example.org",
+        "a domain that the proxy redirects to the service's first domain, such as www.example.org",
         metavar="NAME",
         check=checks.redirected_names,
         **_META,
     )
-    sticky: bool = _option(False, "keep each client of its domains with one copy, by a cookie", **_META)
+    sticky: bool = _option(False, "use a cookie to send all requests of a client to the same copy", **_META)
     port: int = _option(
         0,
-        "the port at which the proxy reaches it, by HTTP on 127.0.0.1",
+        "the HTTP port on 127.0.0.1 to which the proxy sends requests",
         metavar="PORT",
         unset="none",
         check=checks.port,
     )
     publish: Ids = _option(
         (),
-        "one TCP port of every node, and the port of the service to which it leads",
+        "one TCP port to open on every node, and the service's port to forward it to",
         metavar="PUBLIC:PORT",
         check=published.problems,
     )
@@ -240,7 +240,7 @@ class Service:
     )
     scratch_size: str = _option(
         "",
-        "the most that each of its scratch folders can hold, such as 512M",
+        "the size limit of each scratch folder, such as 512M",
         metavar="SIZE",
         unset="a tenth of the node's memory",
         check=checks.memory,
@@ -265,7 +265,7 @@ class Service:
         "",
         "the Host header of its HTTP probes, for a service that answers only under its public name",
         metavar="HOST",
-        unset="its first domain, or that of the URL",
+        unset="its first domain, or the host in the URL",
         check=checks.host_header,
     )
     log: str = _option("", "the log file on the node", unset="the journal", **_PATH)
@@ -337,7 +337,7 @@ class Service:
     )
     migrate: str = _option(
         "",
-        "a shell command that runs once when it is set and for each new release, before the service has that",
+        "a shell command that runs on one node before each new release starts, and when you first set it",
         metavar="SCRIPT",
         check=checks.shell_command,
         **_META,
@@ -352,7 +352,7 @@ class Service:
     )
     redis: str = _option(
         "",
-        "the Redis in its REDIS_URL; further ones get variables of their own: queue,cache adds CACHE_URL",
+        "the Redis in its REDIS_URL; each additional Redis gets its own variable: queue,cache adds CACHE_URL",
         metavar="ID",
         check=checks.identifiers,
         **_META,
@@ -495,7 +495,7 @@ _IN_CONTAINER: Final[Mapping[str, Callable[[Any], list[str]]]] = {
 }
 # The options that a service with an image cannot have, with the reason and the next step.
 _NOT_IN_CONTAINER: Final = {
-    "source": "the image has its program. Keep one of them",
+    "source": "the image already contains the program. Keep one of them",
     "build": "a Dockerfile builds an image. Write 'image: {build: FOLDER}'",
     "pidfile": "a container ends with its first process. Let the program stay in the foreground",
     "address": f"only the proxy reaches a container. Use {named('domains')} or {named('publish')}",
@@ -683,9 +683,12 @@ def _copies_problems(service: Service) -> Iterator[tuple[str, str]]:
     if not service.failover:
         yield "failover", f"{named('failover')} binds it to one node, but its copies run on several"
     if service.apart_from:
-        yield "apart_from", f"{named('apart_from')} cannot hold for copies on every node"
+        yield "apart_from", f"{named('apart_from')} cannot apply to copies on every node"
     if is_promotable and not agent_of(service.command):
-        text = "cannot be promotable: a command line has no copy that leads. Use an agent that has"
+        text = (
+            "cannot be promotable: a command line has no primary copy. Use a resource agent that supports"
+            " promotion"
+        )
         yield "copies", f"{named('copies')} {text}"
 
 

@@ -176,7 +176,8 @@ def port(number: int) -> list[str]:
     """A port that the proxy does not have itself."""
     if number in (80, 443, 12443, 12444):
         return [
-            f"must not be {number}, which the proxy has. Let the service listen on another one, such as 8000"
+            f"must not be {number}, which the proxy uses. Let the service listen on another port, such as"
+            " 8000"
         ]
     return [] if 1 <= number <= 65535 else [f"must be from 1 to 65535, got {shown(number)}"]
 

@@ -22,7 +22,7 @@ class Volume:
     name: str
     backup: str = option(
         "",
-        "the repository of its backups: a folder that all nodes have, or s3://BUCKET/FOLDER",
+        "its backup repository: a folder that is mounted on all nodes, or s3://BUCKET/FOLDER",
         **BACKUP_PLACE,
     )
     created: bool = False

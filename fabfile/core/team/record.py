@@ -67,7 +67,7 @@ def decode(revision: int, text: str) -> Record | None:
         document = json.loads(gzip.decompress(base64.b64decode(text)))
         if document["format"] > FORMAT:
             raise StoreError(
-                f"a newer version of this tool has changed the cluster, whose record has format"
+                f"a newer version of this tool has changed the cluster, whose shared state has format"
                 f" {document['format']}: use that version"
             )
         files = {path: base64.b64decode(content) for path, content in document["files"].items()}

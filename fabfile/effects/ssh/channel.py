@@ -31,7 +31,7 @@ class _Broken(Exception):
 
 
 class Overlong(Exception):
-    """A command printed more than an answer may have."""
+    """A command printed more output than the limit allows."""
 
 
 class Exchange:

@@ -48,7 +48,7 @@ class _Lease:
         self.conversation.send(f"{latest.revision} {len(content)}\n".encode() + content)
         if self.conversation.read_line() != "saved":
             self.refused = True
-            raise ConnectionError("the record was not saved")
+            raise ConnectionError("the shared state was not saved")
         self.revision = latest.revision
         return True
 

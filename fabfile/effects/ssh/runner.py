@@ -225,7 +225,7 @@ class Remote:
         except TimeoutError as error:
             raise NodeError(node.name, f"was silent for {timeout:.0f} s") from error
         except Overlong as error:
-            raise NodeError(node.name, "printed more than an answer may have") from error
+            raise NodeError(node.name, "printed more output than the limit allows") from error
         except (OSError, EOFError, paramiko.SSHException) as error:
             self.forget(node)
             raise NodeError(node.name, f"the connection broke ({error or type(error).__name__})") from error

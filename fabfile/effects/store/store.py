@@ -113,7 +113,7 @@ class Store:
             known = ", ".join(names()) or "none yet"
             raise NotFound(
                 f"no cluster {self.name!r} (known: {known}). Create it: fab up {self.name}, or fab"
-                " cluster.create; one on EC2 whose files are lost here: fab cluster.list, then fab"
+                " cluster.create; to recover a cluster that runs on EC2: fab cluster.list, then fab"
                 " cluster.adopt"
             )
         spec = files.read_document(self._spec, ClusterSpec)

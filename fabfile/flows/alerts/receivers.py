@@ -130,7 +130,9 @@ def _require_valid(
             unsaved[name] = offered
         elif name not in unsaved and offered and offered != stored.get(name, offered):
             command = f"fab secrets.set {new.name} {name}"
-            session.report.warn(f"the secret {name} keeps its value. To take that of the variable: {command}")
+            session.report.warn(
+                f"the secret {name} keeps its value. To use the variable's value instead: {command}"
+            )
     log.conceal(unsaved.values())
 
     values = {**stored, **unsaved}

@@ -49,7 +49,7 @@ def plan(spec: ClusterSpec, stored: Mapping[str, Access], wanted: Wanted) -> lis
             step = Step(place, f"try the new {part}, and then use it", consent="terminal")
             operations.append(Operation([step], partial(_replace_access, wanted=wanted, place=place)))
 
-    steps = [Step(place, "check this place of backups") for place in new]
+    steps = [Step(place, "check this backup repository") for place in new]
     operations.append(Operation(steps, partial(_check, wanted=wanted, new=new)))
     if wanted.restore:
         begin = partial(restore.begin, wanted=wanted)
@@ -71,7 +71,7 @@ def _step(spec: ClusterSpec, final: ClusterSpec) -> Step:
         details = ["without a key: not encrypted, and secrets and certificates are left out"]
     for entry in entries(final):
         if entry.place != backup.to:
-            details.append(f"{entry.subject} keeps its own place, to which the key does not apply")
+            details.append(f"{entry.subject} keeps its own repository, to which the key does not apply")
     return Step(spec.name, f"keep its backups in {backup.to}", tuple(details))
 
 
@@ -91,7 +91,7 @@ def _replace_access(session: Session, wanted: Wanted, place: str) -> None:
         if place == session.spec.backup.to:
             raise
         # Entries may have places with different keys, and the environment has only one.
-        session.report.warn(f"{error}. The place keeps its former access key")
+        session.report.warn(f"{error}. The repository keeps its former access key")
 
 
 def _check(session: Session, wanted: Wanted, new: Sequence[str]) -> None:
@@ -105,11 +105,14 @@ def _check(session: Session, wanted: Wanted, new: Sequence[str]) -> None:
     if wanted.restore:
         return
 
-    remedy = f"To make this cluster from them, add {named('restore')}. To start empty, choose another place"
+    remedy = (
+        f"To restore this cluster from them, add {named('restore')}. To start empty, choose another"
+        " repository"
+    )
     if survey.has_data(session.spec):
         # A database or a volume checks its own place, and names the command that restores it alone.
         new = [place for place in new if place == final.backup.to]
-        remedy = "Choose another place"
+        remedy = "Choose another repository"
     problems = []
     for entry, writer in survey.writers(session, final, new).items():
         if writer != session.spec.id:
@@ -142,7 +145,7 @@ def _create_repository(session: Session, place: str) -> None:
     BACKUPS.call_on(session, nodes, "install_restic")
     writer = snapshots.writer(session, secrets.entry(place))
     if writer not in (None, session.spec.id):
-        text = f"{place} has the backups of the cluster {writer}. Choose another place"
+        text = f"{place} has the backups of the cluster {writer}. Choose another repository"
         raise UsageError(Problem("", "backup", text))
 
     repository = facts.repository(session, place, SECRETS)

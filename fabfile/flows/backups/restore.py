@@ -31,7 +31,9 @@ def problems(spec: ClusterSpec, final: ClusterSpec, request: RestoreRequest) -> 
             " are lost, `up` restores their data without that flag"
         )
     elif not (final.backup.to or any(entry.place for entry in entries(final))):
-        text = f"{named('restore')} needs the place of the backups: add 'backup: {{to: PLACE, key: SECRET}}'"
+        text = (
+            f"{named('restore')} needs the backup repository: add 'backup: {{to: REPOSITORY, key: SECRET}}'"
+        )
     else:
         return []
     return [Problem("", "backup", text)]
@@ -40,7 +42,7 @@ def problems(spec: ClusterSpec, final: ClusterSpec, request: RestoreRequest) -> 
 def steps(final: ClusterSpec, request: RestoreRequest) -> list[Step]:
     when = (f"as it was at {request.time}",) if request.time else ()
     planned = [
-        Step(final.name, "take over the backups if their cluster has this name, and else only read them")
+        Step(final.name, "take over the backups if their cluster has this name; otherwise only read them")
     ]
     if final.backup.key:
         planned.append(Step(final.name, f"restore its secrets: {final.backup.to}"))
@@ -64,7 +66,7 @@ def begin(session: Session, wanted: Wanted) -> None:
             content = secrets.fetch(session, final.backup.to, restore.moment)
     if not writers:
         where = listed(list(wanted.access))
-        text = f"there are no backups in {where}. Check the place, or leave {named('restore')} out"
+        text = f"there are no backups in {where}. Check the repository, or leave {named('restore')} out"
         raise UsageError(Problem("", "backup", text))
     if refusals := _lacking_data(final, writers, wanted.restore) + _lacking_secrets(session, final, content):
         raise UsageError(refusals)
@@ -128,6 +130,6 @@ def _warnings(spec: ClusterSpec, _: None) -> list[str]:
     if spec.restore and spec.restore.read_only and not spec.writable(spec.backup.to):
         lines.append(
             f"{spec.name} only reads {listed(spec.restore.read_only)}, which belongs to a cluster with"
-            " another name. To give it backups, name another place in its file"
+            " another name. To give it backups, name another repository in its file"
         )
     return lines

@@ -77,7 +77,10 @@ def is_due(session: Session) -> bool:
 def problems(session: Session) -> list[str]:
     if not (session.spec.backup.key and is_due(session)):
         return []
-    return [f"the latest secrets are in no backup. To make one, or see why not: fab up {session.spec.name}"]
+    return [
+        "the latest secrets are not backed up. To back them up, or to see what fails: fab up"
+        f" {session.spec.name}"
+    ]
 
 
 def back_up(session: Session) -> None:

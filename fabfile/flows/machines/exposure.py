@@ -27,7 +27,7 @@ def warn(session: Session) -> None:
 
     numbers = sorted({port for node_ports in open_ports.values() for port in node_ports})
     session.report.warn(
-        f"this host is no node, but it can connect to TCP {', '.join(map(str, numbers))} of"
+        f"this host is not a node, but it can connect to TCP {', '.join(map(str, numbers))} of"
         f" {listed(list(open_ports))}. A stranger's idle connections there can stop failovers and requests."
         f" To admit only the nodes: fab up {session.spec.name} --firewall, or firewall: true in its file"
     )

@@ -101,7 +101,7 @@ def require_room(spec: ClusterSpec, facts: Facts) -> None:
         if busy := [name for name, node in facts.nodes.items() if node.is_blocked(exporter)]:
             text = (
                 f"port {exporter.port}, which the exporter {exporter.name} needs, is in use on"
-                f" {listed(busy)}. Stop the program that has it, then: fab metrics.on {spec.name}; or do"
+                f" {listed(busy)}. Stop the program that uses it, then: fab metrics.on {spec.name}; or do"
                 f" without metrics: fab metrics.off {spec.name}"
             )
             problems.append(Problem("", "", text))

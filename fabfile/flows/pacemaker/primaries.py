@@ -34,7 +34,7 @@ def require_dispensable(session: Session, node: Node) -> None:
         if len(current) <= 2:
             raise UsageError(
                 f"without {node.name}, no standby would confirm the writes to {database.id}. Bring another"
-                f" copy back first: fab postgresql.status {session.spec.name} {database.id}"
+                f" standby back first: fab postgresql.status {session.spec.name} {database.id}"
             )
         if view.primary == node.name:
             require_switchable(session, database)
@@ -120,10 +120,10 @@ def why_no_primary(session: Session, database: Database) -> str:
     if reason := etcd.refusal(patroni.etcd_states(session)):
         return f"etcd refuses writes ({reason}). To repair it: fab up {name}"
     if election.config.get("pause"):
-        return f"Patroni is paused for maintenance, which this shows: fab cluster.status {name}"
+        return f"Patroni is paused for maintenance. For details: fab cluster.status {name}"
     if election.leader:
         return (
-            f"Patroni takes {election.leader} for the primary, and restarts or replaces a server that hangs"
+            f"Patroni considers {election.leader} the primary, and restarts or replaces a server that hangs"
             f" or fails within a minute. Its log is in: fab service.logs {name} {database.id}"
         )
     if election.candidates == (NOBODY,):

@@ -175,6 +175,8 @@ def _members(session: Session, database: Database, *, need_all: bool) -> list[No
         raise UsageError(Problem(database.id, "address", text))
     missing = [node for node in session.spec.node_names if node not in found.online]
     if missing and need_all:
-        raise ClusterError(f"{listed(missing)} must be online for a first copy. To repair: fab up {name}")
+        raise ClusterError(
+            f"{listed(missing)} must be online to create the first replica. To repair: fab up {name}"
+        )
     settling.require_free(session, found, ())
     return session.running()

@@ -59,8 +59,8 @@ def backup(session: Session, database_id: str, to: str = "", *, full: bool = Fal
 def _require_valid(session: Session, known: Database, database: Database) -> None:
     if not database.backup:
         text = (
-            f"the backups of {database.id} need a place. Add {named('to')} with a folder that all nodes have"
-            " or s3://BUCKET/FOLDER"
+            f"the backups of {database.id} need a repository. Add {named('to')} with a folder that is"
+            " mounted on all nodes, or s3://BUCKET/FOLDER"
         )
         raise UsageError(Problem(database.id, "to", text))
     earlier = set(settings.problems(known))
@@ -88,7 +88,9 @@ def _prepare_place(
         # Backups of earlier versions name no cluster.
         if content.repository.backups and owner != session.spec.id and (owner or is_new):
             whose = f"the cluster {owner}" if owner else "an unknown cluster"
-            text = f"{database.backup} has the backups of {whose}. Choose another place with {named('to')}"
+            text = (
+                f"{database.backup} has the backups of {whose}. Choose another repository with {named('to')}"
+            )
             raise UsageError(Problem(database.id, "to", text))
         backups.administer(session, database, primary, "create", configuration=configuration, is_new=is_new)
 

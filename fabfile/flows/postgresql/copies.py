@@ -125,5 +125,5 @@ def wait(session: Session, database: Database) -> DatabaseView:
         raise ClusterError(f"{database.id} has no primary: {primaries.why_no_primary(session, database)}")
     primaries.require_writable(session, database)
     if behind := [copy.node for copy in view.copies if not copy.current]:
-        session.report.note(f"{listed(behind)}: the copy of {database.id} is not current yet")
+        session.report.note(f"{listed(behind)}: the replica of {database.id} is not current yet")
     return view

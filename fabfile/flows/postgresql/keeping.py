@@ -46,9 +46,9 @@ def problems(session: Session) -> list[Problem]:
         if reason := _loss(session, database):
             place = "" if database.backup else " --to=FOLDER"
             text = (
-                f"this would delete all copies of the database {database.id}, and {reason}. To keep the data,"
-                f" which `up` then restores: fab postgresql.backup {session.spec.name} {database.id}{place}."
-                f" To delete them, add {named('delete_data')}"
+                f"this would delete all replicas of the database {database.id}, and {reason}. To keep the"
+                f" data, which `up` then restores: fab postgresql.backup {session.spec.name}"
+                f" {database.id}{place}. To delete them, add {named('delete_data')}"
             )
             losses.append(Problem(database.id, "delete_data", text))
     return losses

@@ -30,7 +30,7 @@ def loss(session: Session, node: Node, *, for_good: bool = False) -> str:
         left = [each.node for each in found.copies if each.current and each.node != node.name]
         if len(left) < majority(size):
             return (
-                f"without {node.name}, too few current copies of the database {database.id} would be left"
+                f"without {node.name}, too few current replicas of the database {database.id} would be left"
                 f" ({', '.join(left) or 'none'}). Wait until the others are current: fab postgresql.status"
                 f" {name} {database.id}"
             )
@@ -61,11 +61,11 @@ def wait(session: Session) -> None:
     def current() -> bool:
         return all(primaries.is_settled(session, database) for database in session.spec.databases)
 
-    with session.report.step("wait for the copies of databases"):
+    with session.report.step("wait for the replicas of the databases"):
         if not session.wait_until(current, timeout=_BACK, poll=0.5, longest=5):
             for database in session.spec.databases:
                 primaries.require_writable(session, database)
-            session.report.warn(f"not all copies are current: fab cluster.status {session.spec.name}")
+            session.report.warn(f"not all replicas are current: fab cluster.status {session.spec.name}")
 
 
 def warn_of_versions(session: Session) -> None:

@@ -167,7 +167,7 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
             step = Step(database.id, "create its extensions", tuple(state.uncreated))
             operations.append(Operation([step], partial(declared_extensions.create, database=database)))
         if state.unpatched and state.restartable:
-            action = f"restart Patroni on {listed(state.unpatched)}, one at a time, to load its repairs"
+            action = f"restart Patroni on {listed(state.unpatched)}, one at a time, to load its bug fixes"
             step = Step(database.id, action, effect="restart")
             operations.append(Operation([step], partial(relaunch.restart_outdated, database=database)))
     return operations
@@ -217,7 +217,7 @@ def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
         lines += version_warnings(database.servers)
         if database.unpatched:
             lines.append(
-                f"Patroni on {listed(database.unpatched)} runs without its latest repairs, so {database_id}"
+                f"Patroni on {listed(database.unpatched)} runs without its latest bug fixes, so {database_id}"
                 " can lose acknowledged writes. To load them, end any maintenance, and once all servers are"
                 f" current: fab up {spec.name}"
             )

@@ -35,7 +35,7 @@ def plan_from_source(
     if session.spec.writable(database.backup):
         session.report.warn(
             f"{database.backup} is only read, since another cluster may write there. To back up the new"
-            f" database: fab postgresql.backup {session.spec.name} {database.id} --to=OTHER_PLACE"
+            f" database: fab postgresql.backup {session.spec.name} {database.id} --to=OTHER_REPOSITORY"
         )
     return replace(restored, backup="")
 

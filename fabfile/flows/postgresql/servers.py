@@ -53,7 +53,7 @@ def require_room(session: Session, database: Database) -> None:
     for port, purpose in patroni.ports(database).items():
         if busy := [name for name, ports in new_ports.items() if port in ports & servers[name].listening]:
             remedy = (
-                "stop the program that has it" if purpose == "etcd" else f"choose another {named('port')}"
+                "stop the program that uses it" if purpose == "etcd" else f"choose another {named('port')}"
             )
             text = f"port {port}, which {purpose} needs, is in use on {listed(busy)}: {remedy}"
             problems.append(Problem(database.id, "port", text))

@@ -54,7 +54,7 @@ def force(session: Session, database_id: str, index: int) -> DatabaseView:
         raise UsageError(f"{database_id} has a primary, {primary}, so nothing has to be lost")
     if node not in servers or not servers[node].data:
         raise UsageError(
-            f"{node} has no complete copy of {database_id}: fab postgresql.status {name} {database_id}"
+            f"{node} has no complete replica of {database_id}: fab postgresql.status {name} {database_id}"
         )
     timeline = servers[node].timeline
     ahead = [other for other, server in servers.items() if server.data and server.timeline > timeline]
@@ -67,7 +67,9 @@ def force(session: Session, database_id: str, index: int) -> DatabaseView:
             f" one up first: fab cluster.nodes.{give_up}"
         )
 
-    changes.begin(Step(database_id, f"make {node} its primary, without what only lost copies have"))
+    changes.begin(
+        Step(database_id, f"make {node} its primary, and give up the writes that only the lost replicas have")
+    )
     if patroni.is_unconverted(session, database):
         conversion.convert(session, database, primary=node)
         copies.start(session, database)

@@ -60,7 +60,7 @@ def require_ports(session: Session, routes: Sequence[Route], coming: Sequence[Se
 
     problems = []
     for (port, program), names in sorted(holders.items()):
-        text = f"the proxy needs port {port}, which {program} has on {listed(names)}"
+        text = f"the proxy needs port {port}, which {program} uses on {listed(names)}"
         subject, field = _cause(spec, routes, port)
         problems.append(Problem(subject, field, f"{text}. Stop it, or give it another port"))
     if problems:

@@ -95,11 +95,16 @@ def warn_of_certificates(session: Session) -> None:
     spec = session.spec
     names = names_of(routes_of(spec.services))
     for secret in certificates.unused(session, names):
-        session.report.warn(f"the certificate in the secret {secret} is for no domain of a service")
+        session.report.warn(
+            f"the certificate in the secret {secret} does not match the domain of any service"
+        )
     if spec.acme and names:
         reasons = dict(acme.client(session).problems)
         for name in filter(is_wildcard, certificates.uncovered(session, names)):
-            reasons[name] = "none of yours is for this wildcard, and ACME cannot certify one"
+            reasons[name] = (
+                "none of your certificates covers this wildcard, and the cluster cannot order wildcards by"
+                " ACME"
+            )
         for sentence in acme.problems(reasons):
             session.report.warn(sentence)
 

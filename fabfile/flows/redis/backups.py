@@ -34,7 +34,7 @@ def back_up(session: Session, redis: Redis) -> None:
     if not primary:
         raise ClusterError(f"{redis.id} has no primary to back up. To repair it: fab up {session.spec.name}")
     repository = places.repository(session, own, redis.repository)
-    with session.report.step(f"back up {redis.id} to {own}, and check that"):
+    with session.report.step(f"back up {redis.id} to {own}, and verify the backup"):
         REDIS.call(session, primary, "back_up", redis_id=redis.id, repository=repository)
     places.note_made(session, redis.repository, own)
 

@@ -22,7 +22,7 @@ def offered(session: Session, place: str, subject: str, field: str) -> Access:
         return stored
     key = keys.of_s3()
     if keys.has_session_token():
-        text = "AWS_SESSION_TOKEN is set, so that access key expires: backups need a lasting one"
+        text = "AWS_SESSION_TOKEN is set, so that access key expires: backups need a permanent access key"
     elif key is None:
         text = f"{place} needs an access key: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
     elif not all(limits.is_line(part) and part.isascii() for part in key):

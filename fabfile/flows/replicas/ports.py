@@ -14,7 +14,7 @@ def require_free(session: Session, names: Collection[str], ports: Sequence[int],
     problems = []
     for name, taken in session.answers(nodes, taken_ports(ports)).items():
         for port, program in taken.items():
-            text = f"port {port} is needed, which {program} has on {name}. Stop it, or give it another port"
+            text = f"port {port} is needed, but {program} uses it on {name}. Stop it, or give it another port"
             problems.append(Problem(subject, "", text))
     if problems:
         raise UsageError(problems)

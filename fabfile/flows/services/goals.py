@@ -154,7 +154,9 @@ def _take_secrets(
             text = f"{named(field)} names {name}, which is unknown. Export that variable, or: {command}"
             problems.append(Problem(service.id, field, f"{text} --file=FILE"))
         elif offered and offered != stored:
-            session.report.warn(f"the secret {name} keeps its value. To take that of the variable: {command}")
+            session.report.warn(
+                f"the secret {name} keeps its value. To use the variable's value instead: {command}"
+            )
     return problems
 
 

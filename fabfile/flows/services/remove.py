@@ -21,7 +21,7 @@ def remove(session: Session, service_id: str) -> None:
             f"{other} ({', '.join(map(named, fields))})" for other, fields in dependents.items()
         )
         text = (
-            f"other services refer to it: {names}. Remove those first, or all services at once: fab"
+            f"other services refer to it: {names}. Remove these services first, or all services at once: fab"
             f" service.remove-all {session.spec.name}"
         )
         raise UsageError(Problem(service_id, "", text))

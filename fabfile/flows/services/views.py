@@ -76,7 +76,9 @@ def definition(session: Session, service_id: str) -> Service:
     if service_id in session.spec.database_ids:
         raise NotFound(f"{service_id} is a database, which has its own tasks: fab --list postgresql")
     if session.spec.redis_server(service_id):
-        raise NotFound(f"{service_id} is a Redis, which the cluster file changes and cluster.status shows")
+        raise NotFound(
+            f"{service_id} is a Redis: change it in the cluster file, and check it with cluster.status"
+        )
     service = session.spec.service(service_id)
     if service is None:
         running = [node for node in session.members() if node.running]

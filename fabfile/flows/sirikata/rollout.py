@@ -73,7 +73,9 @@ def roll_out(session: Session, release: Release) -> RolledOut:
             ids = [service.id for service in services if states.get(service.id) == "running"]
         else:
             ids = list(_outdated(wanted, services))
-        return [Step(service_id, "restart, once those before it run again") for service_id in ids]
+        return [
+            Step(service_id, "restart, once the services that it depends on run again") for service_id in ids
+        ]
 
     install_steps = (Step(name, f"install Sirikata {release.short}") for name in outdated_nodes)
     changes.begin(*install_steps, restart_steps)

@@ -37,7 +37,9 @@ def pack(session: Session, folder: str) -> str:
         raise UsageError(Problem("", "folder", text))
     if (top / "modules/sirikata_cluster").exists():
         raise UsageError(
-            Problem("", "folder", "the module sirikata_cluster is that of this tool: rename yours")
+            Problem(
+                "", "folder", "the module name sirikata_cluster is reserved for this tool: rename your module"
+            )
         )
 
     entries = [entry for entry in source.scan(folder, top) if entry.path.partition("/")[0] in _FOLDERS]

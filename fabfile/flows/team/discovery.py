@@ -70,7 +70,9 @@ def install(session: Session, record: Record) -> Session:
 def replace_home(session: Session, replica: Replica, record: Record) -> None:
     """Install a record.  Files that no machine has ever received may be the only copy, so they are kept."""
     if folder := replica.keep_unshared():
-        session.report.warn(f"the cluster's files replace those on this computer, which are now in {folder}")
+        session.report.warn(
+            f"the cluster's files replace the files on this computer, which are now in {folder}"
+        )
     replica.install(record, session.spec)
 
 

@@ -45,7 +45,7 @@ def entry(volume: Volume) -> Entry:
 
 def require_backups(volume: Volume) -> None:
     if not volume.backup:
-        remedy = f"In the cluster file, write 'volumes: {{{volume.name}: {{backup: PLACE}}}}'"
+        remedy = f"In the cluster file, write 'volumes: {{{volume.name}: {{backup: REPOSITORY}}}}'"
         raise UsageError(Problem(volume.subject, "", f"has no backups. {remedy}"))
 
 
@@ -65,7 +65,7 @@ def _prepare(session: Session, volume: Volume, repository: Repository) -> None:
     writer = snapshots.writer(session, entry(volume))
     if writer not in (None, session.spec.id):
         text = (
-            f"{volume.backup} has its backups from the cluster {writer}. Choose another place for"
+            f"{volume.backup} has its backups from the cluster {writer}. Choose another repository for"
             f" {named('backup')}. To get those files then: fab volume.restore {session.spec.name}"
             f" {volume.name} --source={volume.backup}"
         )
@@ -108,5 +108,5 @@ def back_up_now(session: Session, name: str) -> list[VolumeBackup]:
 def back_up(session: Session, volume: Volume, tag: str = "") -> None:
     repository = facts.repository(session, volume)
     node = replicas.working_node(session)
-    with session.report.step(f"back up the {volume.subject} to {volume.backup}, and check that"):
+    with session.report.step(f"back up the {volume.subject} to {volume.backup}, and verify the backup"):
         VOLUMES.call(session, node, "back_up", volume=volume.name, repository=repository, tag=tag)

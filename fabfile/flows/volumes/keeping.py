@@ -27,7 +27,7 @@ def problems(session: Session) -> list[Problem]:
         return []
     text = (
         f"its files cannot be saved, since no node reaches a majority of its replicas. Repair that first:"
-        f" fab up {spec.name}. To lose what no backup has, add {named('delete_data')}"
+        f" fab up {spec.name}. To give up the files that are not backed up, add {named('delete_data')}"
     )
     # With an archive, an interrupted `down` has saved them.
     unsaved = [volume for volume in spec.volumes if not Archive("volume", volume.name).exists(session)]

@@ -161,7 +161,7 @@ def _creation(spec: ClusterSpec, volume: Volume, *, is_archived: bool) -> Operat
         step = Step(volume.subject, f"restore its last backup: {volume.backup}")
         return Operation([step], partial(restore.from_last_backup, volume=volume))
     if volume.created:
-        hint = "if another operator's `down` has saved them, let that one run `up`"
+        hint = "if another operator's `down` has saved them, let that operator run `up`"
         action = "create it again, empty, since no node has its files"
         step = Step(volume.subject, action, (hint,), consent="delete_data")
         return Operation([step], partial(_create, volume=volume))

@@ -52,7 +52,7 @@ def _has_bans(session: Session) -> bool:
 
 
 def _plan(spec: ClusterSpec, has_bans: bool) -> list[Operation]:
-    step = Step(spec.name, "let the services return that an interrupted remount keeps off a node")
+    step = Step(spec.name, "lift the bans that an interrupted remount has left on services")
     return [Operation([step], _lift_bans)] if has_bans else []
 
 

@@ -232,7 +232,7 @@ def loss(session: Session, node: Node) -> str:
     if not lacking:
         return ""
     return (
-        f"without {node.name}, too few current replicas of the volumes would be left (that on"
+        f"without {node.name}, too few current replicas of the volumes would be left (on"
         f" {' and that on '.join(lacking)}). Wait for their healing, or repair them: fab up {spec.name}"
     )
 

@@ -61,7 +61,7 @@ def restore(
     backup = _choose(session, volume, repository, moment)
     is_occupied = VOLUMES.call(session, node, "is_occupied", volume=name, path=path)
     if is_occupied and not (volume.backup or delete_data):
-        text = f"this replaces files of which there is no backup. To lose them, add {named('delete_data')}"
+        text = f"this replaces files that have no backup. To lose them, add {named('delete_data')}"
         raise UsageError(Problem(volume.subject, "delete_data", text))
 
     _fetch(session, volume, repository, backup, path)

@@ -44,7 +44,7 @@ def test_a_text_is_the_place() -> None:
 @pytest.mark.parametrize(
     ("value", "sentence"),
     [
-        ({"key": "BACKUP_KEY"}, "it needs a place"),
+        ({"key": "BACKUP_KEY"}, "it needs a repository"),
         ({"to": "bucket"}, "to must be the path of a folder"),
         ({"to": "/srv/all", "key": "the key itself"}, "key must be the name of a secret"),
         ({"to": "/srv/all", "ca": "S3_CA"}, "applies only to S3"),

@@ -44,7 +44,7 @@ def test_a_services_file_may_depend_on_a_redis_of_the_cluster() -> None:
         ("environment: {A: [b]}", "environment must have a single text for A"),
         ("with: queue", "with names the Redis queue"),
         ("redis: yes", "redis must be the id of a Redis, got 'yes'. Name page-cache or queue here"),
-        ("redis: [queue, jobs]", "redis names 'jobs', which is no Redis"),
+        ("redis: [queue, jobs]", "redis names 'jobs', which is not a Redis"),
         ("redis: [queue, page-cache]\n    secret: PAGE_CACHE_URL", "redis sets PAGE_CACHE_URL, which it has"),
         ("redis: [queue, redis]\n  redis: {redis: {}}", "both queue and redis would set REDIS_URL"),
         ("env_from: {URL: queue.url}", "env_from sets URL to 'queue.url', which is unknown"),

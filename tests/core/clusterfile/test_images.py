@@ -53,7 +53,7 @@ def test_containers_may_do_what_programs_of_a_node_may_not_and_are_exported_as_t
         ({"image": "https://example.org/wiki.tar"}, "must be a name in lower case"),
         ({"image": "me:hunter2@example.org/wiki"}, "must be a name in lower case"),
         ({"image": {"build": ".", "args": {}}}, "must be a name, a path or {build: FOLDER}"),
-        ({"source": "."}, "the image has its program"),
+        ({"source": "."}, "the image already contains the program"),
         ({"build": "make"}, "a Dockerfile builds an image"),
         ({"address": "auto"}, "only the proxy reaches a container"),
         ({"command": "serve --pid PIDFILE"}, "a container ends with its first process"),

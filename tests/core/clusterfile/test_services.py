@@ -58,7 +58,7 @@ def test_variables_mean_what_they_mean_in_compose(
 @pytest.mark.parametrize(
     ("text", "problem"),
     [
-        ("\n      DEBUG=0\n      KEY=hunter2", "f:5: web: environment has several variables in one text"),
+        ("\n      DEBUG=0\n      KEY=hunter2", "f:5: web: environment has several variables in one string"),
         ("\n      - debug=0\n        key=hunter2", "f:6: web: environment has several variables"),
         ("|\n      debug=0\n      key=hunter2", "f:5: web: environment has several variables"),
         ("DEBUG=0 KEY=hunter2", "f:5: web: environment has several variables"),

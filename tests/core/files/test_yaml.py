@@ -108,7 +108,7 @@ def test_a_null_is_no_text() -> None:
         ("a:\n\tb: c\n", "a tab indents this line. Indent it with spaces"),
         ("a:\n  b: c: d\n", "a value that contains ': ' needs quotes"),
         ("a:\n  b: @c\n", "a value that starts with @ needs quotes"),
-        ("a: b\n  c: d\n", "this line is not indented like those that it belongs to"),
+        ("a: b\n  c: d\n", "this line is indented differently from the rest of its block"),
         ("a:\n  b: 'c' d\n", "something follows a value in quotes: put all of it in quotes"),
     ],
 )

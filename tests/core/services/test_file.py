@@ -88,7 +88,7 @@ cache: {command: /usr/bin/cache, on: "capability:redis"}
         ("a: /bin/true\nb: '\x07'\n", 2, "U+0007"),
         ("a: /bin/true\n---\nb: /bin/true\n", 3, "another document"),
         ("[" * 1500, 1, "nested too deeply"),
-        ("a:\n  command: /bin/true\n  env: &x\n    A: *x\n", 3, "nested deeper"),
+        ("a:\n  command: /bin/true\n  env: &x\n    A: *x\n", 3, "nested too deeply"),
         ("a: /bin/true\nb: /bin/true\na: /bin/true\n", 3, "'a' is a duplicate key, first in line 1"),
         (
             "a:\n  command: /bin/true\n  command: /bin/true\n",

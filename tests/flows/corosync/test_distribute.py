@@ -91,7 +91,7 @@ DAMAGE = {
     "is damaged (line 51 ends the file with an open section: a '}' is missing)": WHOLE.rstrip().rstrip("}"),
     "names no members": "totem {\n    version: 2\n}\n",
     "has lines that end in CR LF": WHOLE.replace("\n", "\r\n"),
-    "differs from that of the other nodes": WHOLE.replace("198.18.0.11", "198.18.0.99"),
+    "differs from the file on the other nodes": WHOLE.replace("198.18.0.11", "198.18.0.99"),
     "has version 0, not 1": WHOLE.replace("config_version: 1", "config_version: 0"),
 }
 

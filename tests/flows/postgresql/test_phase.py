@@ -70,7 +70,7 @@ def test_a_patroni_of_an_earlier_launcher_is_restarted_or_named() -> None:
     incomplete = Facts(databases={"db": replace(database, restartable=False)}, members=MEMBERS)
     assert steps_of(plan(SPEC, incomplete)) == []
     [warning] = warnings(SPEC, incomplete)
-    assert "Patroni on node1 runs without its latest repairs" in warning
+    assert "Patroni on node1 runs without its latest bug fixes" in warning
 
 
 def test_a_version_of_patroni_that_was_not_tested_is_a_warning() -> None:

@@ -276,7 +276,9 @@ def test_too_few_free_addresses_are_a_problem(lab: Laboratory, monkeypatch: pyte
     for subnet in others:
         monkeypatch.setattr(subnet, "_available_ip_addresses", 0)
     (found,) = problems(a_spec(size=4))
-    assert f"no subnet has 4 free addresses beside that of the Puppet master (3 in {first.id}" in found
+    assert (
+        f"no subnet has 4 free addresses in addition to the Puppet master's address (3 in {first.id}" in found
+    )
 
 
 def test_a_quota_counts_what_is_running(lab: Laboratory) -> None:

@@ -237,7 +237,7 @@ def _addresses(api: Api, spec: ClusterSpec, wanted: Mapping[Role, Sequence[int]]
             taken[fitting] += count
         elif not (spreads(spec, role) and sum(room.values()) >= count):
             free = ", ".join(f"{room[name]} in {name}" for name in room)
-            beside = " beside that of the Puppet master" if taken else ""
+            beside = " in addition to the Puppet master's address" if taken else ""
             text = (
                 f"no subnet has {count} free addresses{beside} ({free}): choose other {named('subnets')}, or"
                 " a smaller size"

@@ -124,7 +124,7 @@ def refused(operation: str, response: "ClientErrorResponseTypeDef", source: Sour
     if code == "RequestExpired":
         text += ". Check this machine's clock too: it may be wrong"
     elif kind == "forbidden" and operation in ("CreateTags", "DeleteTags"):
-        text += "; to import instances, also that of 'fab ec2.policy --imports'"
+        text += "; to import instances, also the policy of 'fab ec2.policy --imports'"
     elif kind == "unknown caller" and "region" in said:
         text = (
             "EC2 does not take calls for this region {quoted}: it does not exist, or the account has not"

@@ -136,7 +136,7 @@ def _unreachable_texts(
     if not gaps:
         return []
     return [
-        f"its security groups ({', '.join(sorted(groups_of(instance)))}) and those of the cluster"
+        f"its security groups ({', '.join(sorted(groups_of(instance)))}) and the cluster's groups"
         f" ({', '.join(sorted(theirs))}) do not allow {', '.join(sorted(gaps))} between them: add the"
         " instance to the cluster's group"
     ]

@@ -427,7 +427,7 @@ class Ec2Provider:
         try:
             addresses.release(self.api, self.spec, leaving)
         except ClusterError as error:
-            report.warn(f"EC2 still leads {listed(sorted(leaving))} to the nodes: {error}")
+            report.warn(f"EC2 still routes {listed(sorted(leaving))} to the nodes: {error}")
 
     def closed_web_ports(self, ports: Sequence[int] = WEB) -> tuple[Rule, ...]:
         """The rules that the security group lacks for the proxy."""
