@@ -29,7 +29,7 @@ HEAD = """\
 
 def picture() -> str:
     """The picture, from the page as it is now."""
-    lines = list(_lines((DOCS / "tour.md").read_text()))
+    lines = list(_lines((DOCS / "guides/tour.md").read_text()))
     head = HEAD.format(width=COLUMNS * CHARACTER + 2 * MARGIN, height=len(lines) * LINE + 2 * MARGIN)
     body = [
         f'<text class="{kind}" x="{MARGIN}" y="{MARGIN + (number + 0.75) * LINE:.0f}"'

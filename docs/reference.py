@@ -20,11 +20,12 @@ KEYWORDS = DOCS.parent / "fabfile/library/options.py"
 BEGIN, END = "<!-- options: written by `python -m docs.reference` -->\n", "<!-- end of options -->\n"
 
 HEAD = """\
-# Reference
+# Tasks
 
-All tasks and their options, as `fab --help TASK` shows them. Arguments in capitals are required, in this
-order; `NAME` is the cluster's name. Options with `…` can be repeated. `python -m docs.reference` writes this
-page from the help of the tasks.
+This page lists all tasks and their options, as `fab --help TASK` shows them. Arguments in capitals are
+required, in the order shown, and `NAME` is the cluster's name. Options with `…` can be repeated.
+
+<!-- written by `python -m docs.reference` -->
 """
 KEYWORDS_HEAD = '''\
 """Keywords for type checkers and editors.  Generated from Specification by `python -m docs.reference`."""
@@ -65,10 +66,10 @@ GROUPS = {
 
 def pages() -> dict[Path, str]:
     """The text of every file that depends on the code."""
-    services = DOCS / "services.md"
+    services = DOCS / "reference/services.md"
     before, _, rest = services.read_text().partition(BEGIN)
     return {
-        DOCS / "reference.md": reference(),
+        DOCS / "reference/tasks.md": reference(),
         services: f"{before}{BEGIN}\n{markdown()}\n{END}{rest.partition(END)[2]}",
         AGENT: agent(AGENT.read_text()),
         KEYWORDS: keywords(),

@@ -133,6 +133,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     "pages-storage": ("pages/test_storage.py",),
     "pages-images": ("pages/test_images.py",),
     "pages-hosts": ("pages/test_hosts.py",),
+    "pages-production": ("pages/test_production.py",),
     "pages-ec2": ("pages/test_ec2.py",),
 }
 

@@ -138,7 +138,7 @@ def test_the_reference_is_up_to_date() -> None:
 
 
 def test_the_reference_lists_every_task_and_option_with_its_meaning() -> None:
-    text = (DOCS / "reference.md").read_text()
+    text = (DOCS / "reference/tasks.md").read_text()
     assert sorted(re.findall(r"^### (\S+)$", text, re.MULTILINE)) == sorted(TASKS)
     assert [row for row in pages.rows(text) if not row[1]] == []
 
@@ -174,7 +174,7 @@ def test_every_path_that_a_page_names_exists(page: str, path: str) -> None:
 
 def test_the_readme_leads_to_every_page() -> None:
     text = README.read_text()
-    assert [page.name for page in DOCS.glob("*.md") if f"(docs/{page.name})" not in text] == []
+    assert [page.name for page in PAGES if page != README and f"({relative(page)})" not in text] == []
 
 
 def test_the_picture_shows_the_tour_of_today() -> None:
@@ -204,9 +204,9 @@ def literals(path: Path) -> Iterator[tuple[int, str]]:
 
 
 @cache
-def texts() -> list[str]:
+def texts(folder: str = "fabfile") -> list[str]:
     """Every text in the code, with `…` for the values of an f-string."""
-    return [text for path in sorted((ROOT / "fabfile").rglob("*.py")) for _, text in literals(path)]
+    return [text for path in sorted((ROOT / folder).rglob("*.py")) for _, text in literals(path)]
 
 
 @cache
@@ -236,14 +236,14 @@ def test_a_line_of_output_on_a_page_is_one_that_the_code_prints(page: str, line:
 
 def quoted() -> list[str]:
     """The messages in the first column of the tables of what can go wrong."""
-    rows = pages.rows((DOCS / "troubleshooting.md").read_text())
+    rows = pages.rows((DOCS / "operations/troubleshooting.md").read_text())
     return [code for row in rows for code in pages.code(row[0]) if " " in code]
 
 
 @pytest.mark.parametrize("message", quoted())
 def test_a_message_that_is_explained_is_one_of_the_code(message: str) -> None:
     pattern = re.escape(message).replace("…", ".*")
-    assert any(re.search(pattern, text, re.DOTALL) for text in texts()), message
+    assert any(re.search(pattern, text, re.DOTALL) for text in texts() + texts("data/sirikata_node")), message
 
 
 @pytest.mark.parametrize(
@@ -257,8 +257,8 @@ def test_python_and_yaml_in_the_documentation_parse(block: Block) -> None:
 
 
 def test_the_library_has_every_method_that_its_page_names() -> None:
-    text = (DOCS / "library.md").read_text()
-    sentence = re.search(r"has a method for each task: (.*?) and more", text, re.DOTALL)
+    text = (DOCS / "reference/library.md").read_text()
+    sentence = re.search(r"has a method for each task: (.*?)\sand\smore", text, re.DOTALL)
     assert sentence
     named = [*pages.code(sentence[1]), *re.findall(r"\b(?:cluster|demo)\.(\w+)\(", text)]
     assert len(named) > 10
@@ -300,7 +300,7 @@ destroy, node set type, ad-hoc clusters
 
 
 def test_every_command_of_the_original_has_its_row_with_its_successor() -> None:
-    then = {row[0]: row[1] for row in pages.rows((DOCS / "migrating.md").read_text())}
+    then = {row[0]: row[1] for row in pages.rows((DOCS / "reference/migrating.md").read_text())}
     for command in " ".join(ORIGINAL.split()).split(", "):
         now = [
             new for old, new in then.items() if re.search(rf"(?<![a-z]){re.escape(command)}(?![a-z])", old)

@@ -10,7 +10,7 @@ from .spec.database import Database
 from .spec.node import node_name
 from .spec.relations import pin
 
-# "Small hosts" in docs/performance.md has the measurements.
+# "Small hosts" in docs/design/performance.md has the measurements.
 SYSTEM: Final = 500
 PUPPET_SERVER: Final = 650
 

@@ -1,4 +1,4 @@
-"""The recipe for Django of docs/deploy.md on rented hosts, which lose their power or are destroyed."""
+"""The recipe for Django of docs/guides/deploy.md on rented hosts, which lose their power or are destroyed."""
 
 import json
 import os
@@ -95,7 +95,7 @@ def write_source(folder: Path) -> None:
 
 
 def write_repository(folder: Path, more: str = "") -> None:
-    page = (DOCS / "deploy.md").read_text()
+    page = (DOCS / "guides/deploy.md").read_text()
     assert all(f"`{requirement}`" in page for requirement in REQUIREMENTS)
     [recipe] = [block.text for block in examples(page) if block.heading == "Django"]
     text = recipe.replace("size: 3", "hosts: [debian@one, debian@two, debian@three]")

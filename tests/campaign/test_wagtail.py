@@ -1,4 +1,4 @@
-"""Wagtail from `wagtail start`, with the files of docs/volumes.md: an upload outlives its node."""
+"""Wagtail from `wagtail start`, with the files of docs/guides/volumes.md: an upload outlives its node."""
 
 import re
 import sys
@@ -25,7 +25,9 @@ def test_an_image_is_served_by_both_other_nodes_after_a_power_cut(home: Home, tm
     must("tools/bin/pip", "install", "wagtail", cwd=tmp_path)
     must("tools/bin/wagtail", "start", "mysite", cwd=tmp_path)
     file, settings = [
-        block.text for block in examples((DOCS / "volumes.md").read_text()) if block.heading == "Wagtail"
+        block.text
+        for block in examples((DOCS / "guides/volumes.md").read_text())
+        if block.heading == "Wagtail"
     ]
     (tmp_path / "mysite/mysite/settings/local.py").write_text(settings)
     # Local nodes reach no package index, so the wheels come with the source.

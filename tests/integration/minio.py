@@ -131,7 +131,7 @@ def make_certificates(folder: Path, address: str) -> None:
 @contextmanager
 def minio(folder: Path) -> Iterator[Minio]:
     """A server with an empty bucket, at an address of a network for examples (RFC 5737)."""
-    server = Minio(folder, f"203.0.113.{os.getpid() % 250 + 1}")
+    server = Minio(folder, f"203.0.113.{os.getpid() % 100 + 150}")
     folder.mkdir(mode=0o700)
     make_certificates(folder, server.address)
     server.environment = {

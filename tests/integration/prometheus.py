@@ -62,7 +62,7 @@ class Prometheus:
 
 @contextmanager
 def running(folder: Path, scrape_configuration: str, rules: str) -> Iterator[Prometheus]:
-    """A server with those texts, unchanged, as docs/monitoring.md puts them together."""
+    """A server with those texts, unchanged, as docs/operations/monitoring.md puts them together."""
     install()
     (folder / "rules.yml").write_text(rules)
     (folder / "prometheus.yml").write_text(f"{scrape_configuration}rule_files: [rules.yml]\n")

@@ -1,4 +1,4 @@
-"""Hosts as small as docs/production.md allows: their memory and their disk end."""
+"""Hosts as small as docs/guides/production.md allows: their memory and their disk end."""
 
 import subprocess
 from collections.abc import Iterator

@@ -22,7 +22,7 @@ from .lab import Cluster, Done, Home, Machine, eventually
 FAULTS = {kind.name: kind for kind in KINDS if kind.name in ("machine frozen", "cable pulled", "power cut")}
 MEDIA = "/var/lib/sirikata-volumes/mount/volumes/media/files"
 BRICK = "/var/lib/sirikata-volumes/brick"
-# The seconds before a failure of its primary in which docs/redis.md allows a write to be lost, and after it.
+# The seconds before and after a failure of the primary in which docs/guides/redis.md allows a lost write.
 WINDOW = (2, 3)
 
 _LOGS = "/var/lib/sirikata-cluster/work"

@@ -127,8 +127,12 @@ def pipeline(commands: list[str]) -> list[str]:
 
 @pytest.fixture(scope="module")
 def launches(laboratory: Cloud) -> int:
-    """Type the first lines of the page on EC2 as one invocation; how often that has called RunInstances."""
-    laboratory.home.ok(*pipeline([command for command, _ in steps("EC2", DOCS / "ec2.md")]))
+    """Type the commands of the page on EC2 as one invocation; how often that has called RunInstances."""
+    laboratory.home.ok(
+        *pipeline(
+            [command for command, _ in steps("Create a cluster with commands", DOCS / "operations/ec2.md")]
+        )
+    )
     return int(laboratory.tell("counts")["RunInstances"])
 
 

@@ -1,4 +1,4 @@
-"""Containers on rented hosts, behind the firewall of docs/production.md, and on EC2."""
+"""Containers on rented hosts, behind the firewall of docs/operations/firewall.md, and on EC2."""
 
 import json
 import os

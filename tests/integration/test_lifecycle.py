@@ -97,7 +97,9 @@ def test_a_cluster_changes_its_size_as_the_page_shows(home: Home, shop: Cluster)
     def state() -> str:
         return shop.machine(2).said("systemctl show -P InvocationID corosync pacemaker sirikata-service-web")
 
-    examples = [example for example in typed((DOCS / "nodes.md").read_text()) if " shop " in example[0]]
+    examples = [
+        example for example in typed((DOCS / "operations/nodes.md").read_text()) if " shop " in example[0]
+    ]
     (make, made), *changes, (replace, replaced) = examples
     assert shape(type_in(home, make).out) == shape(made)
     before = state()

@@ -33,7 +33,7 @@ FAULTS = {kind.name: kind for kind in KINDS}
 def documented_ports() -> list[tuple[str, int]]:
     """The protocol and the number of each port in the page's table for a firewall."""
     ports = []
-    page = (DOCS / "production.md").read_text()
+    page = (DOCS / "operations/firewall.md").read_text()
     for protocol, numbers in re.findall(r"^\| (TCP|UDP) ([0-9, ]+) \|", page, re.MULTILINE):
         ports += [(protocol.lower(), int(number)) for number in numbers.split(",")]
     return ports

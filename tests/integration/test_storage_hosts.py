@@ -1,4 +1,4 @@
-"""A volume and a Redis on rented hosts, behind the firewall of docs/production.md, and on EC2."""
+"""A volume and a Redis on rented hosts, behind the firewall of docs/operations/firewall.md, and on EC2."""
 
 import os
 import time

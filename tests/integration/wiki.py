@@ -127,7 +127,9 @@ def wiki(home: Home, folder: Path, **keys: Any) -> Iterator[Wiki]:
         yield made
 
 
-if __name__ == "__main__":  # the reader's own application, for docs/images.md and docs/compose.md
+if (
+    __name__ == "__main__"
+):  # the reader's own application, for docs/guides/images.md and docs/guides/compose.md
     save(Path("wiki.tar"), [base_layer()], Cmd=["python3", "-m", "http.server", "80"], StopSignal="SIGINT")
     Path("wiki").mkdir()
     Path("wiki/base.tar").write_bytes(base_layer())

@@ -31,7 +31,8 @@ class Plan:
 
     def examples(self) -> list[Example]:
         """All examples, as they stand on the page."""
-        return examples((DOCS / f"{self.page}.md").read_text())
+        [path] = DOCS.glob(f"*/{self.page}.md")
+        return examples(path.read_text())
 
     def steps(self) -> list[Example]:
         """Everything that the reader types, in order."""
@@ -62,7 +63,7 @@ _CLONE_PYTHON = f"PYTHONPATH={ROOT} {sys.executable}"
 # Other runs of the tests may have a cluster of that name on this host.
 _DEMO_ID = "$(fab cluster.show demo | grep -om1 'demo-[0-9a-f]*')"
 _REMOVE_SERVICES = "fab service.remove-all demo"
-_REMOVE_DATABASE = "fab postgresql.remove demo db --delete-data"
+_EMPTY_CLUSTER = "echo 'name: demo' >empty.yaml && fab up --file=empty.yaml --yes --delete-data"
 _BUILD_STAND_IN = f"""{_CLONE_PYTHON} -c '
 from pathlib import Path
 from tests.sirikata.pack import lay_out
@@ -89,7 +90,8 @@ OPERATIONS_PAGES = (
     Plan("fencing", undo="fab cluster.status demo --wait=300"),
     Plan("local-network", undo="true"),
     Plan("cli", undo="true"),
-    Plan("cluster-file", undo=_REMOVE_SERVICES),
+    Plan("cluster-file", undo="true"),
+    Plan("file-format", undo=_REMOVE_SERVICES),
     Plan("teams", values={"cluster.adopt demo": f"cluster.adopt demo --id={_DEMO_ID}"}, undo="true"),
     Plan(
         "monitoring",
@@ -97,7 +99,7 @@ OPERATIONS_PAGES = (
         before={"promtool": _INSTALL_PROMETHEUS},
         undo="true",
     ),
-    Plan("alerts", undo="true"),
+    Plan("alerts", undo=_EMPTY_CLUSTER),
     Plan("corosync", skipped={"witness.example.edu": "it names a foreign host"}),
 )
 SERVICES_PAGES = (
@@ -116,10 +118,10 @@ SERVICES_PAGES = (
         undo="sirikata-cluster service.remove-all demo",
     ),
     Plan("sirikata", before={"BUILD": _BUILD_STAND_IN}, undo=_REMOVE_SERVICES),
-    Plan("https", undo="true"),
-    Plan("jobs", skipped={"./shop": "it names the reader's own application"}, undo="true"),
+    Plan("https", undo=_EMPTY_CLUSTER),
+    Plan("jobs", undo=_EMPTY_CLUSTER),
     Plan("nodes", skipped={" shop ": "tests/integration/test_lifecycle.py types it"}),
-    Plan("software", undo=_REMOVE_SERVICES),
+    Plan("software", undo=_EMPTY_CLUSTER),
     Plan(
         "deploy",
         values={"docs/examples": f"{DOCS}/examples"},
@@ -127,7 +129,7 @@ SERVICES_PAGES = (
             "Django": "tests/campaign/test_django.py runs it",
             "Node": "it needs the reader's application",
         },
-        undo=f"{_REMOVE_SERVICES} && {_REMOVE_DATABASE}",
+        undo=_EMPTY_CLUSTER,
     ),
     Plan(
         "secrets",
@@ -141,7 +143,7 @@ STORAGE_PAGES = (
     Plan(
         "volumes",
         skipped={"Wagtail": "tests/campaign/test_wagtail.py runs it"},
-        undo="echo 'name: demo' >empty.yaml && fab up --file=empty.yaml --yes --delete-data",
+        undo=_EMPTY_CLUSTER,
     ),
     Plan("redis"),
 )
@@ -152,7 +154,7 @@ IMAGES_PAGES = (
         skipped={
             "Private registries": "it names a foreign host; tests/integration/wiki.py has the same keys"
         },
-        undo="echo 'name: demo' >empty.yaml && fab up --file=empty.yaml --yes --delete-data",
+        undo=_EMPTY_CLUSTER,
     ),
     Plan(
         "compose",
@@ -219,6 +221,6 @@ TYPED_ELSEWHERE = {"tour": "tests/integration/test_tour.py"}
 SKIPPED_PAGES = {
     "README": "its commands set up the clone and run the tests; .ci/run runs the second one as it stands",
     "CONTRIBUTING": "its commands set up the clone and run the tests, and its code belongs into the sources",
-    "production": "its lines go into the README's file, as in test_rented.py and test_ec2_cluster_file.py",
+    "production": "tests/integration/pages/test_production.py types it, with stand-ins for its foreign hosts",
     "architecture": "its code is an excerpt of the sources",
 }

@@ -164,7 +164,7 @@ def test_a_preset_prints_its_commands_by_its_own_option(home: Path, verbs: list[
 
 
 def test_the_documentation_shows_what_is_printed(home: Path, verbs: list[str], said: dict[str, str]) -> None:
-    ((command, shown),) = steps("Dry runs", DOCS / "cli.md")
+    ((command, shown),) = steps("Dry runs", DOCS / "reference/cli.md")
     names = {"puppet": 2, "node0": 10, "node1": 11, "node2": 12}
     said["list"] = "".join(f"{name}\t198.18.0.{host}\trunning\t1\ton\n" for name, host in names.items())
     said["clusters"] = "demo-079d\t0\t4\n"

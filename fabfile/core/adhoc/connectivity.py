@@ -17,7 +17,7 @@ from ..templates import program, script
 
 UDP_PORT: Final = 5405
 TCP_PORT: Final = 8140
-# Milliseconds: "Networks with delay" in docs/performance.md.
+# Milliseconds: "Networks with delay" in docs/design/performance.md.
 TESTED_ROUND_TRIP: Final = 25
 _MEASURING_ERROR: Final = 5
 _CLUSTER: Final = f"UDP port {UDP_PORT} (corosync)"

@@ -43,7 +43,7 @@ class TimelineEvent:
 
     id       the same on every node that has the event
     time     seconds since 1970, by the clock of a node
-    kind     for example node-lost, service-moved or command: docs/alerts.md lists all
+    kind     for example node-lost, service-moved or command: docs/operations/alerts.md lists all
     subject  a node, a service, a database, a task, or the cluster
     node     where it happened, or where a service or a primary is now; `former`: where that was before
     user     who ran a command: USER@HOST

@@ -1,1 +1,1 @@
-"""The cluster file: a whole cluster in YAML.  docs/cluster-file.md has the format."""
+"""The cluster file: a whole cluster in YAML.  docs/reference/file-format.md has the format."""

@@ -445,7 +445,7 @@ def test_calls_are_counted_and_orders_come_by_http(lab: Laboratory, ec2: Any) ->
 
 def start_lines() -> str:
     """The lines of the page on EC2 that start the laboratory and read its file, without machines."""
-    section = (DOCS / "ec2-account.md").read_text().partition("## EC2 simulator")[2]
+    section = (DOCS / "operations/ec2-account.md").read_text().partition("## EC2 simulator")[2]
     lines = section.partition("```sh\n")[2].partition("fab ")[0]
     program = ".venv/bin/python -m tests.ec2lab"
     assert program in lines

@@ -136,5 +136,5 @@ def _call(api: Api, operation: str, passing: str = "", **given: Any) -> Any:
         raise Forbidden(
             f"the AWS credentials from {api.credentials_source} may not call iam:{error.operation}"
             f" ({error.said}). Ask an IAM administrator to run this command, or for the permissions"
-            " that 'ec2.policy --profiles' prints: see docs/ec2-account.md"
+            " that 'ec2.policy --profiles' prints: see docs/operations/ec2-account.md"
         ) from None

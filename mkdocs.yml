@@ -1,0 +1,70 @@
+site_name: sirikata-cluster
+site_dir: build/site
+# A broken link, or a page that the navigation lacks, fails the build.
+strict: true
+validation:
+  omitted_files: warn
+  absolute_links: warn
+  unrecognized_links: warn
+  anchors: warn
+
+hooks: [docs/top_pages.py]
+watch: [README.md, CHANGELOG.md, CONTRIBUTING.md]
+exclude_docs: |
+  /*.py
+  __pycache__/
+
+theme:
+  name: mkdocs
+  highlightjs: false # readers' browsers load nothing from other sites
+  navigation_depth: 3
+plugins: [search]
+markdown_extensions:
+  - toc: {permalink: true}
+
+nav:
+  - Overview: README.md
+  - Guides:
+      - guides/tour.md
+      - guides/cluster-file.md
+      - guides/deploy.md
+      - guides/images.md
+      - guides/compose.md
+      - guides/https.md
+      - guides/postgresql.md
+      - guides/volumes.md
+      - guides/redis.md
+      - guides/jobs.md
+      - guides/secrets.md
+      - guides/production.md
+  - Operations:
+      - operations/troubleshooting.md
+      - operations/backups.md
+      - operations/alerts.md
+      - operations/monitoring.md
+      - operations/nodes.md
+      - operations/upgrades.md
+      - operations/teams.md
+      - operations/own-hosts.md
+      - operations/firewall.md
+      - operations/fencing.md
+      - operations/ec2.md
+      - operations/ec2-account.md
+  - Reference:
+      - reference/glossary.md
+      - reference/file-format.md
+      - reference/services.md
+      - reference/software.md
+      - reference/cli.md
+      - reference/tasks.md
+      - reference/library.md
+      - reference/corosync.md
+      - reference/local-network.md
+      - reference/sirikata.md
+      - reference/migrating.md
+      - CHANGELOG.md
+  - Design:
+      - design/performance.md
+      - design/architecture.md
+      - design/decisions.md
+      - CONTRIBUTING.md
