@@ -39,6 +39,7 @@ nav:
       - guides/production.md
   - Operations:
       - operations/troubleshooting.md
+      - operations/lost-machines.md
       - operations/backups.md
       - operations/alerts.md
       - operations/monitoring.md

@@ -100,6 +100,7 @@ PARTS: dict[str, tuple[str, ...]] = {
         "test_stock.py",
     ),
     "rented-hosts": ("test_rented.py",),
+    "lost-hosts": ("test_lost_hosts.py",),
     "small-hosts": ("test_small_hosts.py",),
     "ec2": ("test_ec2lab.py", "test_ec2.py"),
     "ec2-file": ("test_ec2_cluster_file.py",),

@@ -92,7 +92,12 @@ OPERATIONS_PAGES = (
     Plan("cli", undo="true"),
     Plan("cluster-file", undo="true"),
     Plan("file-format", undo=_REMOVE_SERVICES),
-    Plan("teams", values={"cluster.adopt demo": f"cluster.adopt demo --id={_DEMO_ID}"}, undo="true"),
+    Plan(
+        "teams",
+        values={"cluster.adopt demo": f"cluster.adopt demo --id={_DEMO_ID}"},
+        skipped={"GitHub Actions": "it needs GitHub"},
+        undo="true",
+    ),
     Plan(
         "monitoring",
         values={"fab cluster.dashboard demo": _UNTIL_CTRL_C},
