@@ -1,5 +1,7 @@
 """The Puppet master and its agents, on real machines."""
 
+import re
+
 import pytest
 
 from .lab import Cluster, Machine, eventually
@@ -28,6 +30,17 @@ def test_a_restart_of_the_agents_shows_what_a_run_changed(trixie: Cluster) -> No
     done = trixie.ok("puppet.agents.restart")
     assert "/usr/lib/ocf/resource.d/sirikata/service" in done.out
     trixie.machine(1).said("test -x /usr/lib/ocf/resource.d/sirikata/service")
+
+
+def test_a_periodic_run_gives_up_a_dead_master_before_a_command_gives_up_its_lock(trixie: Cluster) -> None:
+    node = trixie.machine("node0")
+    options = " ".join(re.findall(r"--http_\S+", node.said("systemctl show -p ExecStart puppet.service")))
+
+    def seconds(setting: str) -> int:
+        return int(node.said(f"puppet config print --section agent {options} {setting}"))
+
+    # It waits for its catalog, and then tries to send its report.
+    assert seconds("http_read_timeout") + seconds("http_connect_timeout") < seconds("maxwaitforlock")
 
 
 def test_a_run_takes_no_setting_of_the_node_that_would_make_it_lie(trixie: Cluster) -> None:

@@ -204,7 +204,10 @@ _REASONS = (
             " puppetserver), and that the node may connect to its port 8140"
         ),
     ),
-    (r"Run of Puppet configuration client already in progress", "another run of its agent does not finish"),
+    (
+        r"Run of Puppet configuration client already in progress|maxwaitforlock timeout",
+        "another run of its agent does not finish. Run the same command again in a few minutes",
+    ),
     (
         r"administratively disabled",
         "its Puppet agent is disabled. Enable it: fab cluster.nodes.run {cluster} 'sudo puppet agent"

@@ -105,6 +105,7 @@ def test_a_catalog_that_does_not_compile_is_reported_as_the_master_does() -> Non
             "Notice: Skipping run of Puppet configuration client; administratively disabled (Reason: 'x');",
             "is disabled. Enable it",
         ),
+        ("Notice: Exiting now because the maxwaitforlock timeout has been exceeded.", "another run"),
         ("Error: something new", "exited with 1"),
     ],
 )
