@@ -24,7 +24,7 @@ def on_machines(session: Session, machines: Sequence[Node]) -> Record | None:
     replies = lock.replies_among(answers.values())
     failures = {name: answer for name, answer in answers.items() if isinstance(answer, ClusterError)}
     if failures and not replies:
-        raise NodeFailures("read the cluster's record", failures)
+        raise NodeFailures("read the shared state", failures)
     return lock.newest(replies)
 
 

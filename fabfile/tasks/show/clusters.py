@@ -137,7 +137,7 @@ def brought_up(found: "Status") -> None:
             line(f"  on this host, without DNS: {service.preview}")
         elif entrances := [node.public_address or node.address for node in found.nodes]:
             name = service.address.split("/")[2]
-            line(f"  let DNS lead {name} to {', '.join(entrances)}")
+            line(f"  point {name} in DNS to {', '.join(entrances)}")
             line(f"  until then: curl -k {service.address} \\")
             line(f"    --resolve {name}:443:{bracketed(entrances[0])}")
     if found.services:

@@ -11,6 +11,7 @@ from ....core.errors import Problem, UsageError
 from ....core.fencing.device import ANSWER_TIMEOUT, Device, Fencing
 from ....core.fencing.metadata import SNMP, family, metadata_problems, metadata_script, parse_printed
 from ....core.files.yaml import inside
+from ....core.report import listed
 from ....core.spec.cluster import ClusterSpec
 from ....core.spec.fence import TARGETS, Fence
 from ....core.spec.node import Node, node_name
@@ -55,13 +56,11 @@ def fencing_of(spec: ClusterSpec) -> Fencing:
     devices: list[Device] = []
     files: dict[str, bytes] = {}
     problems: list[str] = []
+    without_device: list[str] = []
     for index, host in spec.hosts.items():
         node = node_name(index)
         if not host.fence:
-            problems.append(
-                f"{node} ({host}) has no fence device: add 'fence:' for it in a definition file, then"
-                f" fab adhoc.fence {spec.name} --file=FILE, and fab up {spec.name}"
-            )
+            without_device.append(f"{node} ({host})")
             continue
         secrets, wrong = _secrets(node, host.fence)
         if wrong:
@@ -69,6 +68,11 @@ def fencing_of(spec: ClusterSpec) -> Fencing:
         else:
             devices.append(device(node, host.fence))
             files |= secrets
+    if without_device:
+        problems.append(
+            f"there is no fence device for {listed(without_device)}. If you have one, add 'fence:' to its"
+            f" host in the cluster file, or: fab adhoc.fence {spec.name} --file=FILE up {spec.name}"
+        )
     return Fencing(
         devices=tuple(devices),
         files=files,

@@ -79,12 +79,12 @@ def test_a_secret_is_read_when_it_is_needed_and_shown_nowhere(secret: Path) -> N
 
 def test_hosts_that_cannot_be_fenced_are_named_each_with_its_remedy(secret: Path) -> None:
     secret.chmod(0o644)
-    found = fencing_of(of(fenced(secret), Host(host="db1")))
+    found = fencing_of(of(fenced(secret), Host(host="db1"), Host(host="db2")))
     assert (found.devices, found.files) == ((), {})
     assert found.problems == (
         f"node0 (db0) cannot be fenced: {secret} contains a secret, but has mode 0644: chmod 600 {secret}",
-        "node1 (db1) has no fence device: add 'fence:' for it in a definition file, then"
-        " fab adhoc.fence demo --file=FILE, and fab up demo",
+        "there is no fence device for node1 (db1), node2 (db2). If you have one, add 'fence:' to its"
+        " host in the cluster file, or: fab adhoc.fence demo --file=FILE up demo",
     )
 
 
