@@ -92,7 +92,7 @@ PRINTED = {
     "postgresql.backup": "db: back it up to /srv/backups",
     "postgresql.check-backup": "restore db into a scratch folder",
     "postgresql.convert": "db: convert it to Patroni",
-    "postgresql.promote": "db: make node1 its primary, without",
+    "postgresql.promote": "db: make node1 its primary, and give up the writes",
     "postgresql.remove": "db: stop it, and delete its data on all nodes",
     "postgresql.restart": "db: restart its servers, one at a time",
     "postgresql.restore": "db: stop it, and return it to the last moment",
