@@ -79,7 +79,7 @@ presets:
     ports: { port: 6789, commander: 9100 }
     options:
       type: { help: the kind of queries it answers, choices: [solidangle, manual], default: solidangle }
-      extra: { help: "more options for the program, quoted as one word; they replace those of the same names" }
+      extra: { help: "more options for the program, quoted as one word; they replace options of the same name" }
     checks:
       - when: "{{ setting_of('space', 'pinto') == ('master' if type == 'manual' else 'master-manual') }}"
         say: >-
@@ -99,7 +99,7 @@ presets:
       spaces: { help: the planned number of space servers, like: '[1-9][0-9]{0,2}', default: "{{ running('space') or 1 }}" }
       layout: { help: "the grid of regions, powers of two, for example <2,1,1>", like: '<[1-9][0-9]*(,[1-9][0-9]*){2}>', default: "{{ layout_of(spaces) }}", shared: space }
       region: { help: the part of space that is divided, default: "{{ region_of(layout) }}", shared: space }
-      extra: { help: "more options for the program, quoted as one word; they replace those of the same names" }
+      extra: { help: "more options for the program, quoted as one word; they replace options of the same name" }
     checks:
       - when: "{{ cells(layout) not in (1, 2, 4, 8, 16, 32, 64, 128, 256, 512) }}"
         say: "cseg divides the space in halves, so a layout of {{ layout }} is not possible: use powers of two, for example <2,2,1>"
@@ -136,7 +136,7 @@ presets:
         help: "the HOST:PORT of the CDN (default: the cluster's, or else localhost:80)"
         like: '[A-Za-z0-9.-]+:[0-9]{1,5}'
         default: "{{ end('cdn') if running('cdn') else 'localhost:80' }}"
-      extra: { help: "more options for the program, quoted as one word; they replace those of the same names" }
+      extra: { help: "more options for the program, quoted as one word; they replace options of the same name" }
     checks:
       - when: "{{ n > cells(layout) }}"
         say: >-
@@ -174,7 +174,7 @@ presets:
       factory: { help: the factory of the first objects, default: csv }
       plugins: { help: "the plugins to load in place of the default ones" }
       cdn: *cdn
-      extra: { help: "more options for the program, quoted as one word; they replace those of the same names" }
+      extra: { help: "more options for the program, quoted as one word; they replace options of the same name" }
     checks:
       - when: "{{ cassandra != '' and 'cassandra' not in (storage, factory) }}"
         say: "--cassandra={{ cassandra }} has no effect with --storage={{ storage }}: add --storage=cassandra, or leave it out"
@@ -205,7 +205,7 @@ world:
     public: { help: "whether redis may listen on a public address, though it has no password", choices: ["no", "yes"], default: "no" }
     layout: { help: "the grid of regions, for example <2,2,1>", like: '<[1-9][0-9]*(,[1-9][0-9]*){2}>' }
     # Objects outside of it cannot enter, so a resize keeps it.
-    region: { help: "the part of space that is divided (default: that of the running spaces)", shared: space }
+    region: { help: "the part of space that is divided (default: the region of the running spaces)", shared: space }
     type: { help: the kind of queries that pinto answers, choices: [solidangle, manual], default: solidangle }
     cdn: { help: "the HOST:PORT of the CDN (default: the cluster's, or else localhost:80)", like: '[A-Za-z0-9.-]+:[0-9]{1,5}' }
   start:

@@ -24,7 +24,7 @@ _KIND = "ec2"  # of resources that `remove` has deleted, in removed.json
 def audit(region: str, report: Report) -> Audit:
     """The remaining resources in that region, or in `all`.
 
-    Empty: the user's region and those of known clusters.  The regions are queried at once.  Raises
+    Empty: the user's region and the regions of known clusters.  The regions are queried at once.  Raises
     ClusterError if no region responds.
     """
     known = _known_specs(report)

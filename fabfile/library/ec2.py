@@ -34,7 +34,7 @@ def delete_security_group(
 def audit(region: str = "", report: Report | None = None) -> "Audit":
     """All EC2 resources that this tool created, of known and unknown clusters.
 
-    `region`: one region, or `all`; empty: the user's region, and those of known clusters.
+    `region`: one region, or `all`; empty: the user's region, and the regions of known clusters.
     """
     return flows.audit.audit(region, report or Silent())
 

@@ -137,7 +137,11 @@ def policy(c: Any, nodes: str = "", imports: bool = False, profiles: bool = Fals
         text(library.ec2.policy(imports=imports))
 
 
-@task(help={"region": "an AWS region, or 'all' (default: the configured region and those of known clusters)"})
+@task(
+    help={
+        "region": "an AWS region, or 'all' (default: the configured region and the regions of known clusters)"
+    }
+)
 def audit(c: Any, region: str = "", json: bool = False) -> None:
     """List all EC2 resources that this tool created.
 
