@@ -64,6 +64,12 @@ _CLONE_PYTHON = f"PYTHONPATH={ROOT} {sys.executable}"
 _DEMO_ID = "$(fab cluster.show demo | grep -om1 'demo-[0-9a-f]*')"
 _REMOVE_SERVICES = "fab service.remove-all demo"
 _EMPTY_CLUSTER = "echo 'name: demo' >empty.yaml && fab up --file=empty.yaml --yes --delete-data"
+_SHOP_SQL = "fab cluster.nodes.ssh shop 0 --command='sudo -iu postgres psql -qAt -v ON_ERROR_STOP=1 db'"
+_NEW_ORDER = "insert into orders default values"
+_BACK_UP_ORDERS = f"""fab postgresql.switch shop db --index=0 &&
+{_SHOP_SQL} <<<'set role db; create table orders (id serial primary key); {_NEW_ORDER}; {_NEW_ORDER}' &&
+fab postgresql.backup shop db"""
+_CHECK_ORDERS = f"{_SHOP_SQL} <<<'{_NEW_ORDER}; table orders' | sort | xargs | grep -x '1 2 3 4'"
 _BUILD_STAND_IN = f"""{_CLONE_PYTHON} -c '
 from pathlib import Path
 from tests.sirikata.pack import lay_out
@@ -143,7 +149,17 @@ SERVICES_PAGES = (
     ),
 )
 DATABASES_PAGES = (Plan("postgresql"),)
-BACKUPS_PAGES = (Plan("backups", needs="nothing"),)
+BACKUPS_PAGES = (
+    Plan(
+        "backups",
+        needs="nothing",
+        before={
+            "Restore a whole cluster": _BACK_UP_ORDERS,
+            "Recover one table": f"{_SHOP_SQL} <<<'delete from orders where id = 1; {_NEW_ORDER}'",
+            "Remove the copy": _CHECK_ORDERS,
+        },
+    ),
+)
 STORAGE_PAGES = (
     Plan(
         "volumes",
