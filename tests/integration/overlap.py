@@ -8,10 +8,12 @@ from dataclasses import dataclass
 
 from .lab import Cluster
 
-# Five lines a second, each with the time, the node, and what tells this run from every other.
+# Five lines a second, each with the time, the node, and what tells this run from every other.  Each is
+# synced, since a power cut would otherwise erase the very lines that show an overlap.
 _PROGRAM = (
     "import os, sys, time; start = time.monotonic(); out = open(sys.argv[1], 'a', buffering=1)\n"
-    "while True: out.write(f'{time.monotonic()} {sys.argv[2]} {os.getpid()}-{start}\\n'); time.sleep(0.2)"
+    "while True: out.write(f'{time.monotonic()} {sys.argv[2]} {os.getpid()}-{start}\\n');"
+    " os.fsync(out); time.sleep(0.2)"
 )
 
 
@@ -62,4 +64,4 @@ def assert_never_twice(cluster: Cluster, service: str, *, at_least: int = 1) -> 
 def forget(cluster: Cluster, service: str) -> None:
     """Remove what the witness wrote."""
     for index in range(3):
-        cluster.machine(index).sudo(f"rm -f {_file(service)}")
+        cluster.machine(index).sudo(f"rm -f {_file(service)}; sync /var/log")

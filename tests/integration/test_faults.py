@@ -78,9 +78,10 @@ def test_a_pinned_service_waits_for_its_node(trixie: Cluster) -> None:
 
 
 def test_a_reboot_cuts_the_power_once(trixie: Cluster) -> None:
-    boots = "journalctl --list-boots --no-pager | wc -l"
+    boots = "journalctl --sync; journalctl --list-boots --no-pager | wc -l"
     before = int(trixie.machine(2).said(boots))
     trixie.ok("cluster.nodes.reboot", "2")
+    trixie.machine(2).said("journalctl --sync")  # a second cut would erase this boot from the journal
     trixie.await_online()
     assert int(trixie.machine(2).said(boots)) == before + 1, "the cluster did not do it once more"
 
