@@ -2,12 +2,12 @@
 
 import json
 import re
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass
 from typing import Any
 
-from .lab import Cluster, eventually
+from .lab import Cluster, Machine, eventually
 
 _URL = re.compile(r"postgresql://\S+")
 
@@ -50,3 +50,17 @@ def added(cluster: Cluster, *options: str) -> Iterator[Running]:
     """A new database; it is removed in the end."""
     yield Running(cluster, url_in(cluster.ok("postgresql.add", "db", *options).out))
     cluster.ok("postgresql.remove", "db", "--delete-data")
+
+
+@contextmanager
+def archive_queue_limit(machines: Sequence[Machine], size: str) -> Iterator[None]:
+    """Let pgBackRest drop the WAL of `db` beyond that size.  The usual limit depends on the disk."""
+    setting = f"archive-push-queue-max={size}"
+    change = f"sed -i.kept 's/^archive-push-queue-max=.*/{setting}/' pgbackrest.conf"
+    for machine in machines:
+        machine.said(f"cd /etc/postgresql/*/db && {change} && grep -qx {setting} pgbackrest.conf")
+    try:
+        yield
+    finally:
+        for machine in machines:
+            machine.said("cd /etc/postgresql/*/db && mv pgbackrest.conf.kept pgbackrest.conf")

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from .database import Running, added
+from .database import Running, added, archive_queue_limit
 from .lab import Cluster, eventually
 from .test_database_settings import sql
 from .test_postgresql import cut
@@ -137,18 +137,14 @@ def test_the_nightly_backup_runs_on_the_primary_only(db: Running) -> None:
 
 
 def test_an_overflowing_queue_drops_no_history_file(db: Running, folder: Path) -> None:
-    def change_limit(old: str, new: str) -> None:
-        for index in range(3):
-            db.cluster.machine(index).said(
-                f"sed -i s/max={old}/max={new}/ /etc/postgresql/*/db/pgbackrest.conf"
-            )
+    def histories() -> set[Path]:
+        return set(folder.glob("db/archive/**/*.history"))
 
-    change_limit("4GiB", "0")
-    before = set(folder.glob("db/archive/**/*.history"))
-    db.cluster.ok("postgresql.switch", "db")
-    eventually(lambda: set(folder.glob("db/archive/**/*.history")) > before, within=30, what="it is archived")
+    before = histories()
+    with archive_queue_limit([db.cluster.machine(index) for index in range(3)], "0"):
+        db.cluster.ok("postgresql.switch", "db")
+        eventually(lambda: histories() > before, within=30, what="it is archived")
 
-    change_limit("0", "4GiB")
     db.cluster.ok("postgresql.backup", "db")  # the dropped WAL has left a gap
 
 

@@ -8,9 +8,9 @@ from contextlib import contextmanager
 import pytest
 
 from ..campaign.servers import Server
-from .database import Running, added
+from .database import Running, added, archive_queue_limit
 from .lab import Cluster, eventually
-from .test_postgresql import DATA, ETC, roles, sql, started, writing
+from .test_postgresql import DATA, roles, sql, started, writing
 
 # Writes versions of one key until etcd refuses them.
 FILL_ETCD = b"""
@@ -174,7 +174,6 @@ def test_wal_that_waits_is_reported_while_the_first_attempt_still_hangs(db: Runn
 
 def test_dropped_wal_is_a_problem_until_the_next_backup(db: Running) -> None:
     primary = roles(db)[0]
-    configuration = f"{ETC}/pgbackrest.conf"
 
     def archive_a_segment() -> None:
         sql(primary, "select pg_logical_emit_message(true, '', '')")
@@ -182,7 +181,7 @@ def test_dropped_wal_is_a_problem_until_the_next_backup(db: Running) -> None:
         archived = f"select last_archived_wal >= '{name}' from pg_stat_archiver"
         eventually(lambda: sql(primary, archived) == "t", within=10, what="pgBackRest reports success")
 
-    with undone(primary, f"sed -i s/=4GiB/=1MiB/ {configuration}", f"sed -i s/=1MiB/=4GiB/ {configuration}"):
+    with archive_queue_limit([primary.machine], "1MiB"):
         archive_a_segment()
         assert dangers(primary) == ["gap"]
     archive_a_segment()
