@@ -185,7 +185,8 @@ def test_a_second_loss_during_healing_gives_errors_but_no_stale_file(site: Store
     systemctl("stop sirikata-volumes-heal", *site.nodes)
     systemctl("stop sirikata-volumes-brick", "node2")
     site.machine("node0").said(f"echo new | dd of={MEDIA}/turns conv=fsync status=none")
-    assert site.cluster.fab("cluster.nodes.terminate", "--index=0").exit == 2
+    refused = site.cluster.fab("cluster.nodes.terminate", "--index=0")
+    assert refused.exit == 2 and "the replica on node2 is" in refused.err, refused
     systemctl("start sirikata-volumes-brick", "node2")
     eventually(
         lambda: site.cluster.status()["volumes"][0]["state"] == "healing", within=10, what="it is back"

@@ -232,8 +232,9 @@ def loss(session: Session, node: Node) -> str:
     if not lacking:
         return ""
     return (
-        f"without {node.name}, too few current replicas of the volumes would be left (on"
-        f" {' and that on '.join(lacking)}). Wait for their healing, or repair them: fab up {spec.name}"
+        f"without {node.name}, too few current replicas of the volumes would be left (the replica on"
+        f" {' and the replica on '.join(lacking)}). Wait until they have healed, or repair them:"
+        f" fab up {spec.name}"
     )
 
 
