@@ -39,6 +39,7 @@ class Pair:
                 "install -m 0600 /dev/stdin /etc/sirikata-cluster/fencing.key", stdin=KEY.encode()
             )
             assert done.exit == 0, done
+            node.said("sync --file-system /etc")
 
     def fence(self, asker: int, action: str, target: str, *more: str) -> Done:
         """What the agent on one of them says."""
@@ -125,6 +126,8 @@ def test_a_machine_that_the_user_switched_off_stays_off(pair: Pair) -> None:
 
 
 def test_of_two_machines_that_fence_each_other_one_survives(pair: Pair) -> None:
+    for asker, target in enumerate(("node1", "node0")):
+        assert pair.fence(asker, "status", target).exit == 0, "otherwise there is no race"
     before = pair.states()
     with ThreadPoolExecutor() as pool:
         list(pool.map(pair.fence, (0, 1), ("off", "off"), ("node1", "node0")))
