@@ -12,8 +12,8 @@ from . import programs
 from .lab import Home, eventually, machine
 from .mirrored import DOMAIN
 from .pebble import pebble
-from .shop import await_service, describe_shop, sites
 from .stores import Stores
+from .website import await_service, describe_shop, sites
 
 ALL = ("puppet", "node0", "node1", "node2")
 # The holder of the team's lock counts only while its connection lasts.

@@ -11,9 +11,9 @@ import pytest
 from fabfile.core.team.rotation import ACTIONS, PUPPET, SIGN
 
 from .lab import Home
-from .shop import await_service, describe_shop, sql
 from .stores import Stores
 from .web import node_addresses
+from .website import await_service, describe_shop, sql
 
 # The files by which a node logs in to the servers of the others, and the ports of these servers.
 LOGINS = {
