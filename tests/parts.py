@@ -124,6 +124,7 @@ PARTS: dict[str, tuple[str, ...]] = {
         "tasks/test_dry.py",
         "tasks/test_help.py",
         "tasks/test_inputs.py",
+        "test_collection.py",
         "test_scripts.py",
     ),
     "tour": ("test_tour.py",),
