@@ -85,6 +85,7 @@ def interrupt(shop: Stores, task: str, *texts: str) -> None:
         command.kill()
 
 
+@pytest.mark.timeout(2400)  # a new cluster, and three commands that restart its servers
 def test_an_interrupted_rotation_ends_all_former_certificates_and_loses_no_write(
     shop: Stores, tmp_path: Path
 ) -> None:
