@@ -94,4 +94,4 @@ def test_own_hosts_get_their_database_back_after_their_owner_has_upgraded_them(
         site.up()
         assert (version(site), site.sql("table notes"), dumps(site)) == ("17", "kept", [])
         assert site.machine("node1").said(f"cat {MEDIA}/file") == "kept"
-        assert "kept package e2fsprogs" in str(site.cluster.ok("down", "--delete-data"))
+        assert "package e2fsprogs was not removed" in str(site.cluster.ok("down", "--delete-data"))
