@@ -68,7 +68,7 @@ def updates_script() -> Script:
 
 def upgrade_script() -> Script:
     """Install all updates; print `yes` or `no`: whether a restart is due."""
-    return script(_APT, "machines/upgrade.sh")
+    return script(_APT, "puppet/install.sh.j2", "machines/upgrade.sh")
 
 
 def waiting(session: Session, nodes: Sequence[Node]) -> dict[str, list[str]]:
