@@ -16,6 +16,7 @@ from fabfile.core.clusterfile.read import read_services
 from fabfile.core.clusterfile.surroundings import Surroundings
 from fabfile.core.services import file as service_file
 from fabfile.effects.store.store import Store
+from fabfile.flows.backups.secrets import is_due
 from fabfile.flows.releases.secrets import is_stale, variables
 from tests.ec2lab.laboratory import Laboratory
 from tests.tasks.conftest import Fab
@@ -103,7 +104,8 @@ def test_its_services_are_exported_and_read_again(saved: Path) -> None:
         text = service_file.write(spec.services)
         again = read_services("services.yaml", text, Surroundings(), spec).spec.services
         assert {service.id: service for service in again} == {
-            service.id: replace(service, release="", secrets_version="") for service in spec.services
+            service.id: replace(service, release="", secrets_version="", config_versions=())
+            for service in spec.services
         }
 
 
@@ -132,6 +134,20 @@ def test_volumes_and_redis_are_kept_and_the_secrets_of_their_service_do_not_chan
     assert [(redis.id, redis.created) for redis in session.spec.redis] == [("queue", True)]
     assert set(variables(session, web) or ()) == {"REDIS_URL", "BROKER_URL"}
     assert not is_stale(session, web)
+
+
+@pytest.mark.parametrize("saved", [path for path in CLUSTERS if path.name == "compat-g"], indirect=True)
+def test_a_container_keeps_its_image_and_secrets_and_their_backup_stays_current(
+    saved: Path, fab: Fab
+) -> None:
+    [release] = json.loads(fab("service.releases", saved.name, "web", "--json").stdout)
+    assert release["status"] == "current"
+    session = Cluster(saved.name)._look()
+    [web] = session.spec.services
+    assert (web.image, web.publish) == ("/srv/shop/web.tar", ("2222:22",))
+    assert not is_stale(session, web)
+    assert session.spec.backup.to == "/srv/shop/backups"
+    assert not is_due(session)
 
 
 def test_a_service_stays_that_would_be_refused_today(saved: Path, fab: Fab) -> None:
