@@ -44,6 +44,17 @@ for _ in range(5):
         lock(file, False)
     os.close(file)
 """
+# Keeps a file open, and adds a byte after all that it can read whenever it is this node's turn.
+TURNS = """
+import os, sys, time
+path, first = sys.argv[1:]
+file = os.open(path, os.O_RDWR)
+for turn in range(int(first), 30, 3):
+    while not os.path.exists(f"{path}.{turn}"):
+        time.sleep(0.05)
+    os.pwrite(file, b"x", len(os.pread(file, 100, 0)))
+    os.mkdir(f"{path}.{turn + 1}")
+"""
 
 
 @pytest.fixture(scope="module")
@@ -71,6 +82,19 @@ def test_a_counter_that_all_nodes_raise_under_a_lock_is_exact(site: Stores, kind
     with ThreadPoolExecutor(6) as pool:
         list(pool.map(count, site.nodes * 2))
     assert site.machine("node0").said(f"cat {MEDIA}/{kind}") == "00090"
+
+
+def test_a_program_with_an_open_file_reads_what_other_nodes_have_appended(site: Stores) -> None:
+    file = f"{MEDIA}/growing"
+    site.machine("node0").said(f"touch {file} {file}.0")
+
+    def take_turns(index: int) -> None:
+        done = site.machine(f"node{index}").sudo(f"timeout 200 python3 - {file} {index}", TURNS.encode())
+        assert done.exit == 0, done
+
+    with ThreadPoolExecutor(3) as pool:
+        list(pool.map(take_turns, range(3)))
+    assert site.machine("node0").said(f"cat {file}") == "x" * 30
 
 
 def test_all_nodes_see_the_same_times_and_a_change_that_keeps_the_size(site: Stores) -> None:
