@@ -82,6 +82,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     "data": ("test_data.py",),
     "volumes": ("test_volumes.py",),
     "volume-replicas": ("test_volume_replicas.py",),
+    "volume-direct": ("test_volume_direct.py",),
     "volume-upgrade": ("test_volume_upgrade.py",),
     "redis": ("test_redis.py",),
     "storage-nodes": ("test_storage_nodes.py",),
@@ -150,6 +151,7 @@ ON_EACH_RELEASE = (
     "upgrade",
     "volumes",
     "volume-replicas",
+    "volume-direct",
     "volume-upgrade",
     "redis",
 )

@@ -5,9 +5,11 @@
 
 import os
 import re
+import shlex
 import statistics
 import time
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -50,6 +52,17 @@ MEASURES = (
     "read that",
     "write 20 MB in pieces of 4 kB",
 )
+# Adds a byte after all that it can read of a file, that many times, under a lock.
+UPDATE = """
+import fcntl, os, sys
+for _ in range(int(sys.argv[2]) // 3):
+    file = os.open(sys.argv[1], os.O_RDWR)
+    for _ in range(3):
+        fcntl.lockf(file, fcntl.LOCK_EX)
+        os.pwrite(file, b"x", len(os.pread(file, 65536, 0)))
+        fcntl.lockf(file, fcntl.LOCK_UN)
+    os.close(file)
+"""
 FILL = """
 import os, sys
 from concurrent.futures import ThreadPoolExecutor
@@ -66,7 +79,12 @@ list(ThreadPoolExecutor(8).map(fill, range(int(sys.argv[2]) // 1000)))
 
 @pytest.fixture(scope="module")
 def site(home: Home, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stores]:
-    services = {"queue": {"redis": {}}}
+    locks = {
+        "command": "/bin/sleep infinity",
+        "copies": "all",
+        "volumes": ["media:/srv/cached", "media:/srv/direct:direct"],
+    }
+    services = {"queue": {"redis": {}}, "locks": locks}
     with stores(home, tmp_path_factory.mktemp("bench"), volume=True, services=services) as made:
         yield made
 
@@ -107,6 +125,24 @@ def test_a_volume_beside_the_local_disk(site: Stores, table: list[Row]) -> None:
     memory = f"GlusterFS has had {megabytes(node, 'gluster')}"
     for measure, on_disk, in_volume in zip(MEASURES, local, shared, strict=True):
         table.append((measure, float(in_volume), f"local disk: {float(on_disk):.2f} s; {memory}"))
+
+
+@pytest.mark.parametrize("mount", ["cached", "direct"])
+def test_updates_under_a_lock(site: Stores, table: list[Row], mount: str) -> None:
+    file = f"/srv/{mount}/{mount}"
+    command = shlex.join(["python3", "-c", UPDATE, file, "1500"])
+    site.cluster.ok("service.run", "locks", f"touch {file}")
+
+    def update(index: int) -> None:
+        site.cluster.ok("service.run", "locks", command, f"--on={index}", timeout=1000)
+
+    began = time.monotonic()
+    with ThreadPoolExecutor(6) as pool:
+        list(pool.map(update, [0, 1, 2] * 2))
+    seconds = time.monotonic() - began
+    lost = 9000 - int(site.run("locks", f"wc -c <{file} && rm {file}").out)
+    table.append((f"9,000 updates by six writers, {mount}", seconds, f"{lost} lost"))
+    assert mount == "cached" or lost == 0
 
 
 def test_healing_an_empty_replica(site: Stores, table: list[Row]) -> None:

@@ -28,6 +28,11 @@ def test_rented_hosts_keep_the_data_through_a_power_cut_of_each_and_are_released
         logins = [f"debian@{host}" for host in HOSTS]
         site = described(hosts.owner(tmp_path / "home"), tmp_path, volume=True, redis=True, hosts=logins)
         site.machines = {f"node{index}": hosts[host] for index, host in enumerate(HOSTS)}
+        site.document["services"]["direct"] = {
+            "command": "/bin/sleep infinity",
+            "copies": "all",
+            "volumes": ["media:/srv/in:direct"],
+        }
         site.up()
         address = hosts.hosts["one"].address
         assert not [port for port in (12450, 12460, 24007) if reaches(address, port)]

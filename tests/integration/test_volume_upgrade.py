@@ -36,12 +36,19 @@ def test_up_repairs_the_files_and_remounts_one_node_at_a_time(home: Home, suite:
     assert "a power cut can damage the volumes" in str(site.cluster.status()["warnings"])
     assert "compare the replicas" in str(site.steps())
 
+    direct = {"command": "/bin/sleep infinity", "volumes": ["media:/srv/in:ro:direct"]}
+    refused = site.cluster.fab("service.add", "direct", direct["command"], "--volumes=media:/srv/in:direct")
+    assert (refused.exit, "cannot get a direct mount" in refused.err) == (2, True), refused
+    assert "direct" not in [service["id"] for service in site.cluster.spec()["services"]]
+
     began = time.time()
     with home.start("up", f"--file={file}") as command:
         eventually(lambda: has_ban(site), within=120, what="up takes the services off a node")
         command.kill()
     assert "interrupted remount" in str(site.steps())
+    site.document["services"]["direct"] = direct
     site.up()
+    assert site.machine(site.cluster.runs_on("direct")[0]).said("findmnt /var/lib/sirikata-volumes/direct")
 
     status = site.cluster.status()
     assert (status["volumes"][0]["state"], status["failures"]) == ("protected", [])

@@ -95,7 +95,7 @@ def wiki(home: Home, folder: Path, **keys: Any) -> Iterator[Wiki]:
             "registry-login": {server.host: "REGISTRY_LOGIN"},
             "database": "db",
             "redis": "queue",
-            "volumes": ["uploads:/data"],
+            "volumes": ["uploads:/data", "uploads:/direct:direct"],
             "links": ["search:finder"],
             "scratch": ["/run/wiki"],
             "configs": {"/etc/wiki.ini": {"template": "./wiki.ini"}},

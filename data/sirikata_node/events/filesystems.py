@@ -31,7 +31,7 @@ def mount_points(mountinfo: str) -> list[str]:
         folder = re.sub(r"\\([0-7]{3})", lambda match: chr(int(match[1], 8)), escaped)
         # A look at an automount point would mount it.
         is_skipped = _FOREIGN.fullmatch(folder) or filesystem.startswith("autofs ")
-        is_skipped = is_skipped or folder == layout.MOUNT  # the disks of its replicas count
+        is_skipped = is_skipped or folder in layout.MOUNTS  # the disks of the replicas count
         if "rw" in options.split(",") and not is_skipped:
             by_device.setdefault(device, folder)
     return list(by_device.values())

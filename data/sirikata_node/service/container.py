@@ -112,8 +112,8 @@ def _scratch_options(owner: tuple[int, int]) -> str:
 def _volume_mounts(service: Service, image: Image, owner: tuple[int, int], patience: float) -> list[str]:
     mounts = []
     folders.await_volumes(service, patience)
-    for volume, path, is_read_only in folders.mounts(service):
-        folder = volume_layout.files_of(volume)
+    for volume, path, is_read_only, root in folders.mounts(service):
+        folder = volume_layout.files_of(volume, root)
         if os.path.isdir(image.locate(path)):
             contents.fill_once(volume, image.locate(path))
         if not is_read_only:

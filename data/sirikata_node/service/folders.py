@@ -4,9 +4,11 @@ The modules of volumes are loaded only for services that have one.
 """
 
 import os
+import time
 from typing import NamedTuple
 
 from .. import ocf
+from ..commands import run
 from ..containers.layout import PID
 from ..volumes import layout
 from . import processes
@@ -18,9 +20,12 @@ PATIENCE = 20.0
 
 
 class Mount(NamedTuple):
+    """`root` is the mount of this node through which the service reaches the volume."""
+
     volume: str
     path: str
     is_read_only: bool
+    root: str
 
 
 def mounts(service: Service) -> list[Mount]:
@@ -28,8 +33,15 @@ def mounts(service: Service) -> list[Mount]:
     for word in parameter("volumes").split():
         volume, _, rest = word.partition(":")
         path, _, mode = rest.partition(":")
-        found.append(Mount(volume, absolute(service, "volumes", path), mode == "ro"))
+        modes = mode.split(":")
+        root = layout.DIRECT if "direct" in modes else layout.MOUNT
+        found.append(Mount(volume, absolute(service, "volumes", path), "ro" in modes, root))
     return found
+
+
+def roots(service: Service) -> list[str]:
+    """The mounts of this node that a service uses."""
+    return sorted({mount.root for mount in mounts(service)})
 
 
 def scratch(service: Service) -> list[str]:
@@ -78,13 +90,27 @@ def make_mount_point(path: str) -> None:
 
 def await_volumes(service: Service, seconds: float) -> None:
     """Raise Missing unless this node reaches the volumes of a service in time."""
+    deadline = time.monotonic() + seconds
+    if mounts(service):
+        _await_mount(layout.MOUNT, seconds)
+    if layout.DIRECT in roots(service):
+        _start_direct_mount()
+        _await_mount(layout.DIRECT, deadline - time.monotonic())
+    for volume, _, _, root in mounts(service):
+        if not os.path.isdir(layout.files_of(volume, root)):
+            raise Missing(f"volumes: this node reaches no current replica of {volume}")
+
+
+def _start_direct_mount() -> None:
+    if not run("systemctl", "start", "--no-block", "--", layout.DIRECT_UNIT).ok:
+        raise Missing("volumes: this node cannot start its direct mount. To install it, run `fab up`")
+
+
+def _await_mount(root: str, seconds: float) -> None:
     from ..volumes import mount
 
-    if mounts(service) and not mount.await_working(seconds):
+    if not mount.await_working(seconds, root):
         raise Missing("volumes: this node reaches no majority of their replicas")
-    for volume, _, _ in mounts(service):
-        if not os.path.isdir(layout.files_of(volume)):
-            raise Missing(f"volumes: this node reaches no current replica of {volume}")
 
 
 def _prepare_volumes(service: Service, volumes: list[Mount], seconds: float) -> None:
@@ -93,7 +119,7 @@ def _prepare_volumes(service: Service, volumes: list[Mount], seconds: float) -> 
 
     await_volumes(service, seconds)
     account = service.unprivileged_account
-    for volume, path, is_read_only in volumes:
+    for volume, path, is_read_only, _ in volumes:
         try:
             contents.fill_once(volume, path)
             if account and account.pw_uid and not is_read_only:
@@ -105,9 +131,9 @@ def _prepare_volumes(service: Service, volumes: list[Mount], seconds: float) -> 
 def properties(service: Service) -> dict[str, str]:
     """The settings of a unit.  It cannot start if the mount has gone since, which then lacks the sources."""
     words: dict[str, list[str]] = {}
-    for volume, path, is_read_only in mounts(service):
+    for volume, path, is_read_only, root in mounts(service):
         setting = "BindReadOnlyPaths" if is_read_only else "BindPaths"
-        words.setdefault(setting, []).append(f"{layout.files_of(volume)}:{path}")
+        words.setdefault(setting, []).append(f"{layout.files_of(volume, root)}:{path}")
     account = service.account
     owner = f",uid={account.pw_uid},gid={account.pw_gid}" if account else ""
     size = f",size={megabytes(parameter('scratch_size')):.0f}M" if parameter("scratch_size") else ""
@@ -129,5 +155,5 @@ def check(service: Service, state: State) -> None:
         for pid in sorted(processes.pids(state))[:1]:
             devices = mount.devices(pid)
             used = {devices[volume.path] for volume in mounts(service) if volume.path in devices}
-    if used - {mount.device()}:
+    if used - {mount.device(root) for root in layout.MOUNTS}:
         raise ocf.Failed("volumes: their mount has ended since the service has started")

@@ -9,7 +9,7 @@ import shlex
 from collections.abc import Sequence
 
 from .. import files
-from . import processes, sockets
+from . import folders, processes, sockets
 from .parameters import Service, parameter
 from .probes import Probe
 from .state import State
@@ -31,8 +31,7 @@ def save(service: Service, state: State, probes: Sequence[Probe]) -> None:
 
     tests = [_has_same_value(f"OCF_RESKEY_{name}") for name in _PARAMETERS]
     tests += [shlex.join(["grep", "-qsx", f"ino:\t{socket.inode}", socket.info_file]) for socket in held]
-    if parameter("volumes"):
-        tests.append(_has_same_mount())
+    tests += [_has_same_mount(root) for root in folders.roots(service)]
     tests += [shlex.join(probe.repetition) for probe in probes]
     files.replace(service.shortcut_file, os.fsencode(" &&\n".join(tests) + "\n"), 0o600)
 
@@ -42,8 +41,9 @@ def _has_same_value(variable: str) -> str:
     return f'[ "${{{variable}:-}}" = {value} ]'
 
 
-def _has_same_mount() -> str:
+def _has_same_mount(root: str) -> str:
     """A new mount has another device, since the service keeps that of the former one in use."""
     from ..volumes import mount
 
-    return shlex.join(["grep", "-q", f" {mount.device()} / [^ ]*/mount ", "/proc/self/mountinfo"])
+    pattern = f" {mount.device(root)} / [^ ]*/{os.path.basename(root)} "
+    return shlex.join(["grep", "-q", pattern, "/proc/self/mountinfo"])

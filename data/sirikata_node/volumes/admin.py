@@ -26,7 +26,7 @@ def configure(wanted: Mapping[str, Sequence[Any]], stop: Sequence[str], start: S
     if running := actions.active_units(stop) if stop else []:
         must("systemctl", "stop", "--", *running)
     # stat(2) fails for a mount without quorum.
-    for name in {"brick", "mount"}.difference(os.listdir(layout.ROOT)):
+    for name in {"brick", "mount", "direct"}.difference(os.listdir(layout.ROOT)):
         os.mkdir(f"{layout.ROOT}/{name}")
     actions.install(wanted)
     must("systemctl", "daemon-reload")
@@ -90,10 +90,10 @@ def uninstall() -> None:
     # One absent unit would keep systemctl from stopping the others.
     units = [unit for unit in layout.UNITS if os.path.exists(f"/etc/systemd/system/{unit}")]
     run("systemctl", "disable", "--quiet", "--now", "--", *units)
-    if mount.device():
-        raise Failure(f"{layout.MOUNT} is still mounted")
+    if roots := mount.mounted():
+        raise Failure(f"{roots[0]} is still mounted")
     # The folder itself may be the mount point of a disk.
-    for name in ("brick", "mount", "cache"):
+    for name in ("brick", "mount", "direct", "cache"):
         remove_folder(f"{layout.ROOT}/{name}")
     files.remove(verdict.FILE)
     remove_folder(layout.RUNTIME)

@@ -17,17 +17,30 @@ BULK_VOLFILE = f"{ETC}/bulk.vol"
 ROOT = "/var/lib/sirikata-volumes"
 BRICK = f"{ROOT}/brick"
 MOUNT = f"{ROOT}/mount"
+# The same files with direct I/O.  It is mounted once a service needs it.
+DIRECT = f"{ROOT}/direct"
+MOUNTS = (MOUNT, DIRECT)
 ASIDE = f"{MOUNT}/aside"
 RUNTIME = "/run/sirikata-volumes"
 
 BRICK_UNIT = "sirikata-volumes-brick.service"
 HEAL_UNIT = "sirikata-volumes-heal.service"
 MOUNT_UNIT = "sirikata-volumes.service"
+DIRECT_UNIT = "sirikata-volumes-direct.service"
 BACKUP_UNIT = "sirikata-volumes-backup.service"
 BACKUP_TIMER = "sirikata-volumes-backup.timer"
 COMPARE_UNIT = "sirikata-volumes-compare.service"
 COMPARE_TIMER = "sirikata-volumes-compare.timer"
-UNITS = (MOUNT_UNIT, HEAL_UNIT, BRICK_UNIT, BACKUP_TIMER, BACKUP_UNIT, COMPARE_TIMER, COMPARE_UNIT)
+UNITS = (
+    DIRECT_UNIT,
+    MOUNT_UNIT,
+    HEAL_UNIT,
+    BRICK_UNIT,
+    BACKUP_TIMER,
+    BACKUP_UNIT,
+    COMPARE_TIMER,
+    COMPARE_UNIT,
+)
 
 
 def home(volume: str, root: str = MOUNT) -> str:

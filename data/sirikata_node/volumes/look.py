@@ -30,12 +30,13 @@ def state(known: Settings, max_age: float, *, sample: int | None = None) -> Stat
     """With `sample`, only that many of the pending files are asked which replicas they blame."""
     count = len(known["holders"])
     pending = brick.pending()
-    works = mount.works()
+    roots = mount.mounted()
+    works = layout.MOUNT in roots and all(map(mount.works, roots))
     found = State(
         is_formatted=brick.is_formatted(),
         has_data=brick.has_data(),
         works=works,
-        connected=mount.connected(count) if works else [],
+        connected=mount.connected(count, roots) if works else [],
         pending=len(pending),
         blamed=brick.blamed(pending[:sample], count),
     )

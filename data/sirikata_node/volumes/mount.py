@@ -1,12 +1,13 @@
-"""This node's mount of all volumes."""
+"""This node's mounts of all volumes.  `root` is one of layout.MOUNTS."""
 
 import errno
 import os
 import time
+from collections.abc import Sequence
 
 from .. import files
 from ..commands import run
-from .layout import MOUNT
+from .layout import MOUNT, MOUNTS
 
 # Seconds: longer than a client waits for a silent replica.
 _TIMEOUT = 10
@@ -24,30 +25,36 @@ def devices(pid: str = "self") -> dict[str, str]:
     return by_path
 
 
-def device() -> str:
+def device(root: str = MOUNT) -> str:
     """The device of the present mount; empty if there is none."""
-    return devices().get(os.path.realpath(os.path.dirname(MOUNT)) + "/mount", "")
+    parent, name = os.path.split(root)
+    return devices().get(f"{os.path.realpath(parent)}/{name}", "")
 
 
-def works() -> bool:
+def mounted() -> list[str]:
+    """The roots that are mounted now."""
+    return [root for root in MOUNTS if device(root)]
+
+
+def works(root: str = MOUNT) -> bool:
     """Whether it is mounted, and reaches a majority of the replicas."""
-    return bool(device()) and run("stat", "--", f"{MOUNT}/.", timeout=_TIMEOUT).ok
+    return bool(device(root)) and run("stat", "--", f"{root}/.", timeout=_TIMEOUT).ok
 
 
-def await_working(seconds: float) -> bool:
+def await_working(seconds: float, root: str = MOUNT) -> bool:
     """Wait at most that long until it works; returns whether it does."""
     deadline = time.monotonic() + seconds
-    while not works():
+    while not works(root):
         if time.monotonic() >= deadline:
             return False
         time.sleep(_POLL_INTERVAL)
     return True
 
 
-def connected(count: int) -> list[int]:
-    """The numbers of the replicas, of that many, that a working mount reaches."""
-    state = files.read_text(f"{MOUNT}/.meta/graphs/active/replicate/private")
-    return [replica for replica in range(count) if f"child_up[{replica}] = 1" in state]
+def connected(count: int, roots: Sequence[str] = (MOUNT,)) -> list[int]:
+    """The numbers of the replicas, of that many, that each of those working mounts reaches."""
+    states = [files.read_text(f"{root}/.meta/graphs/active/replicate/private") for root in roots]
+    return [replica for replica in range(count) if all(f"child_up[{replica}] = 1" in text for text in states)]
 
 
 def is_split(path: str) -> bool:

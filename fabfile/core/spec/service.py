@@ -228,7 +228,7 @@ class Service:
     )
     volumes: Ids = _option(
         (),
-        "one volume and its path, in the release or absolute; read-only with :ro",
+        "one volume and its path, in the release or absolute; read-only with :ro, uncached with :direct",
         metavar="VOLUME:PATH",
         check=mounts.volume_problems,
     )

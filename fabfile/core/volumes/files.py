@@ -23,11 +23,17 @@ _UNITS = "/etc/systemd/system"
 
 MOUNT_UNIT: Final = "sirikata-volumes.service"
 BRICK_UNIT: Final = "sirikata-volumes-brick.service"
+DIRECT_UNIT_FILE: Final = f"{_UNITS}/sirikata-volumes-direct.service"
 _HEAL_UNIT = "sirikata-volumes-heal.service"
 _TIMER = "sirikata-volumes-backup.timer"
 _COMPARE_TIMER = "sirikata-volumes-compare.timer"
-# The volume file that each unit reads when it starts.
-_VOLFILES = {MOUNT_UNIT: "mount.vol", BRICK_UNIT: "brick.vol", _HEAL_UNIT: "heal.vol"}
+# The files that each unit reads when it starts.  The direct mount stops with the other mount.
+_INPUTS = {
+    MOUNT_UNIT: (f"{ETC}/mount.vol", DIRECT_UNIT_FILE),
+    BRICK_UNIT: (f"{ETC}/brick.vol",),
+    _HEAL_UNIT: (f"{ETC}/heal.vol",),
+}
+_CERTIFICATES = (f"{ETC}/ca.crt", f"{ETC}/node.pem")
 
 # The percent of a replica's disk that volumes cannot fill.
 _RESERVE = 10
@@ -62,6 +68,7 @@ def files(
         f"{ETC}/mount.vol": render("volumes/client.vol.j2", is_healer=False, **values),
         f"{ETC}/bulk.vol": render("volumes/bulk.vol.j2", is_healer=False, **values),
         f"{_UNITS}/{MOUNT_UNIT}": text("volumes/mount.service"),
+        DIRECT_UNIT_FILE: text("volumes/direct.service"),
         f"{_UNITS}/{_TIMER}": text("volumes/backup.timer"),
         f"{_UNITS}/sirikata-volumes-backup.service": text("volumes/backup.service"),
     }
@@ -100,9 +107,8 @@ def readers(paths: Collection[str]) -> list[str]:
     """The units that have to restart for a change of those files."""
     return [
         unit
-        for unit, volfile in _VOLFILES.items()
-        if f"{_UNITS}/{unit}" in paths
-        or any(f"{ETC}/{name}" in paths for name in (volfile, "ca.crt", "node.pem"))
+        for unit, inputs in _INPUTS.items()
+        if any(path in paths for path in (f"{_UNITS}/{unit}", *inputs, *_CERTIFICATES))
     ]
 
 

@@ -43,7 +43,7 @@ from ..proxy import routing
 from ..puppet import programs
 from ..releases import configs, secrets, staging
 from ..session import Session
-from . import failures, goals, handover, hosts, planning, running, switch, views
+from . import direct, failures, goals, handover, hosts, planning, running, switch, views
 
 
 @dataclass(frozen=True)
@@ -96,6 +96,7 @@ def execute(session: Session, steps: Sequence[Step]) -> Result:
     Raises ClusterError if one fails, after the deployments were undone.  Services that were only added or
     changed stay, whether they run or not: see require_running().
     """
+    direct.require_support(session, [step.service for step in of_kind(steps, Save)])
     before = copy(session)
     first = [step.service for step in of_kind(steps, Stage) if not session.spec.service(step.subject)]
     for line in advice.of_files(first):

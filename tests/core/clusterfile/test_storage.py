@@ -7,6 +7,7 @@ import pytest
 
 from fabfile.core.clusterfile.edits import edits
 from fabfile.core.services import resize
+from fabfile.core.spec import mounts
 from fabfile.core.spec.redis import Redis
 from fabfile.core.spec.volume import Volume
 from fabfile.flows.volumes.edits import plan_removals
@@ -21,6 +22,7 @@ WEB = "name: demo\nvolumes: {media: }\nservices:\n  web:\n    source: app\n    c
     ("line", "problem"),
     [
         ("volumes: [photos:./media]", "'photos', which is not a volume (known: media)"),
+        ("volumes: ['media:./a:ro:rw']", "end it with :direct or :ro:direct"),
         ("volumes: [media]", "must be VOLUME:PATH or VOLUME:PATH:ro"),
         ("volumes: ['media:./a:nocopy']", "must be VOLUME:PATH or VOLUME:PATH:ro"),
         ("volumes: ['media:../media']", "a folder inside the release"),
@@ -76,6 +78,15 @@ def test_two_nodes_are_refused_with_the_reason_and_one_is_not(store: str) -> Non
 def test_the_long_syntax_of_compose_is_the_short_one() -> None:
     long = parsed(f"{WEB}    volumes: [{{type: volume, source: media, target: /srv/in, read_only: true}}]")
     assert long.spec.services[0].volumes == ("media:/srv/in:ro",)
+
+
+@pytest.mark.parametrize(
+    ("modes", "is_read_only"),
+    [("direct", False), ("rw:direct", False), ("ro:direct", True), ("direct:ro", True)],
+)
+def test_a_direct_mount_keeps_its_other_mode(modes: str, is_read_only: bool) -> None:
+    [text] = parsed(f"{WEB}    volumes: ['media:/srv/in:{modes}']").spec.services[0].volumes
+    assert mounts.parse(text) == mounts.Mount("media", "/srv/in", is_read_only, is_direct=True)
 
 
 def test_a_worker_has_the_folders_and_the_redis_of_the_service_that_it_extends() -> None:
