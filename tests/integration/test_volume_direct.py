@@ -56,9 +56,10 @@ def require_exact_count(site: Stores, nodes: Sequence[str]) -> None:
     def run(node: str, command: str) -> str:
         return site.cluster.ok("service.run", "files", command, f"--on={node.removeprefix('node')}").out
 
+    count = shlex.join(["python3", "-c", COUNTER, "media/locked"])
     run(nodes[0], "printf 00000 >media/locked")
     with ThreadPoolExecutor() as pool:
-        list(pool.map(lambda node: run(node, shlex.join(["python3", "-c", COUNTER, "media/locked"])), nodes))
+        list(pool.map(lambda node: run(node, count), nodes))
     total = 2 * ROUNDS * len(nodes)
     assert run(nodes[0], "cat media/locked").strip() == f"{total:05}" + "x" * total
 
@@ -108,6 +109,7 @@ def test_a_roll_restarts_the_direct_mounts(site: Stores) -> None:
     assert not before & starts()
 
 
+@pytest.mark.last
 def test_the_removal_of_the_volume_leaves_no_mount(site: Stores) -> None:
     site.document |= {"volumes": {}, "services": {}}
     site.up("--yes", "--delete-data")
