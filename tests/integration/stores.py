@@ -152,6 +152,12 @@ class Stores:
                 )
         return len(reads)
 
+    def require_corrected_servers(self) -> None:
+        for node in self.nodes:
+            memory = self.machine(node).said("cat /proc/$(pidof glusterfsd)/maps")
+            assert "gluster-handles.so" in memory
+            assert " rwx" not in memory
+
     def primary(self) -> str:
         return self.await_whole()["redis"][0]["primary"]
 

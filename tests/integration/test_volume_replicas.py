@@ -55,6 +55,18 @@ for turn in range(int(first), 30, 3):
     os.pwrite(file, b"x", len(os.pread(file, 100, 0)))
     os.mkdir(f"{path}.{turn + 1}")
 """
+# Creates every third entry, and keeps looking for the entry that another node is creating.
+ENTRIES = """
+import os, sys
+kind, folder, index = sys.argv[1:]
+create = {"folder": os.mkdir, "link": lambda name: os.symlink("target", name), "file": os.mknod}[kind]
+os.chdir(folder)
+for turn in range(300):
+    if turn % 3 == int(index):
+        create(str(turn))
+    while not os.path.lexists(str(turn)):
+        pass
+"""
 
 
 @pytest.fixture(scope="module")
@@ -82,6 +94,29 @@ def test_a_counter_that_all_nodes_raise_under_a_lock_is_exact(site: Stores, kind
     with ThreadPoolExecutor(6) as pool:
         list(pool.map(count, site.nodes * 2))
     assert site.machine("node0").said(f"cat {MEDIA}/{kind}") == "00090"
+
+
+@pytest.mark.parametrize("kind", ["folder", "link", "file"])
+def test_every_replica_creates_an_entry_that_other_nodes_are_looking_for(site: Stores, kind: str) -> None:
+    folder = f"{MEDIA}/awaited"
+    began = site.machine("node0").said(f"rm -rf {folder} && mkdir {folder} && date +@%s")
+
+    def take_turns(index: int) -> None:
+        node = site.machine(f"node{index}")
+        done = node.sudo(f"timeout 200 python3 - {kind} {folder} {index}", ENTRIES.encode())
+        assert done.exit == 0, done
+
+    with ThreadPoolExecutor(3) as pool:
+        list(pool.map(take_turns, range(3)))
+    for node in map(site.machine, site.nodes):
+        assert node.said(f"ls {REPLICA}/awaited | wc -l") == "300"
+        # The healer may have hidden a failure by now.
+        assert "setting gfid" not in node.said(f"journalctl --unit=sirikata-volumes-brick --since={began}")
+    site.machine("node0").said(f"rm -r {folder}")
+
+
+def test_the_servers_of_a_new_cluster_have_the_correction_and_no_executable_stack(site: Stores) -> None:
+    site.require_corrected_servers()
 
 
 def test_a_program_with_an_open_file_reads_what_other_nodes_have_appended(site: Stores) -> None:

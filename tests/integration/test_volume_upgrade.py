@@ -59,6 +59,7 @@ def test_up_repairs_the_files_and_remounts_one_node_at_a_time(home: Home, suite:
         assert "S" in site.machine(node).said(f"lsattr {REPLICA}/first.txt").split()[0]
     writes = sorted(float(moment) for _, moment in site.all_logs("counts"))
     print(f"no node wrote for {max(late - early for early, late in pairwise(writes) if early > began):.1f} s")
+    site.require_corrected_servers()
     site.require_all_files()
     site.require_no_stale_read()
     assert site.lost_keys(began) == []

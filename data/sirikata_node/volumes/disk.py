@@ -19,7 +19,6 @@ _GET_FLAGS = 0x80006601 | struct.calcsize("l") << 16
 _SET_FLAGS = 0x40006602 | struct.calcsize("l") << 16
 _SYNC = 0x08
 # The handles and the index.  A change there is followed by a change of its file, which commits both.
-# While mkdir(2) waited for the disk there, a lookup could create the handle first, and make it fail.
 _INTERNAL = ".glusterfs"
 # Local nodes have no power of their own, and a replica in memory returns empty, like a new disk.
 _NEVER_BEHIND = ("overlay", "tmpfs")

@@ -22,6 +22,7 @@ DIRECT = f"{ROOT}/direct"
 MOUNTS = (MOUNT, DIRECT)
 ASIDE = f"{MOUNT}/aside"
 RUNTIME = "/run/sirikata-volumes"
+PRELOAD = "/usr/local/lib/sirikata-cluster/gluster-handles.so"
 
 BRICK_UNIT = "sirikata-volumes-brick.service"
 HEAL_UNIT = "sirikata-volumes-heal.service"

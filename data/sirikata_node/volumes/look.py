@@ -122,6 +122,7 @@ def main(arguments: list[str]) -> int:
         "files": actions.checksums(paths),
         "active": actions.active_units(layout.UNITS),
         "can_compare": True,
+        "has_preload": os.path.exists(layout.PRELOAD),
     }
     if known:
         found = state(known, float(arguments[0]))

@@ -34,6 +34,7 @@ class State:
     files         the checksums of its files, by path
     active        its units that run
     can_compare   whether its version of the nodes' programs compares replicas, and prepares their disks
+    has_preload   whether it has the library that a replica's server preloads
     is_formatted  whether it has a replica; `has_data`: that has ever had a volume
     connected     the replicas that its mount reaches, if they are a majority
     works         whether it can use the volumes: one of those replicas has all that the others have
@@ -48,6 +49,7 @@ class State:
     files: Mapping[str, str] = field(default_factory=dict)
     active: tuple[str, ...] = ()
     can_compare: bool = False
+    has_preload: bool = False
     is_formatted: bool = False
     has_data: bool = False
     works: bool = False

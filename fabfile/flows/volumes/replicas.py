@@ -112,7 +112,7 @@ def compare(session: Session) -> None:
 def _install_programs(session: Session) -> None:
     """The removal of a node configures the volumes too, and may come before an upgrade by `up`."""
     states = facts.states(session)
-    if any(found.files and not found.can_compare for found in states.values()):
+    if any(found.files and not (found.can_compare and found.has_preload) for found in states.values()):
         provision.provision(
             session, skipped=[node.name for node in session.members() if node.name not in states]
         )

@@ -69,4 +69,9 @@ class sirikata_cluster (
   -> Class['sirikata_cluster::services', 'sirikata_cluster::types']
 
   Class['sirikata_cluster::types'] -> Class['sirikata_cluster::software'] -> Class['sirikata_cluster::storage']
+
+  if 'tcc' in $storage_packages {
+    contain sirikata_cluster::gluster
+    Class['sirikata_cluster::storage'] -> Class['sirikata_cluster::gluster']
+  }
 }
