@@ -67,6 +67,17 @@ for turn in range(300):
     while not os.path.lexists(str(turn)):
         pass
 """
+# Takes back the last steps of the creation of entries, in a stopped replica.
+HALF_MADE = """
+import os, sys, uuid
+lacking, brick, *paths = sys.argv[1:]
+for path in paths:
+    gfid = str(uuid.UUID(bytes=os.getxattr(path, "trusted.gfid", follow_symlinks=False)))
+    os.unlink(f"{brick}/.glusterfs/{gfid[:2]}/{gfid[2:4]}/{gfid}")
+    if lacking == "id":
+        for name in os.listxattr(path, follow_symlinks=False):
+            os.removexattr(path, name, follow_symlinks=False)
+"""
 
 
 @pytest.fixture(scope="module")
@@ -224,6 +235,38 @@ def test_a_change_that_a_lost_node_has_abandoned_brings_no_deleted_file_back(sit
     lost.said("systemctl start sirikata-volumes-brick")
     site.await_whole()
     assert {site.machine(name).said(f"ls {REPLICA}/abandoned") for name in site.nodes} == {"after"}
+
+
+@pytest.mark.parametrize("lacking", ["id", "handle"])
+def test_entries_that_a_lost_replica_has_left_half_made_are_healed(site: Stores, lacking: str) -> None:
+    folder = f"without-{lacking}"
+    node = site.machine("node1")
+    lost = site.machine("node0")
+    for fate in ("kept", "renamed", "deleted"):
+        place = f"{MEDIA}/{folder}/{fate}"
+        node.said(f"set -e; mkdir -p {place}/folder; cd {place}; : >file; ln -s file link; chown -h nobody *")
+    lost.said("systemctl stop sirikata-volumes-brick")
+    done = lost.sudo(f"python3 - {lacking} {BRICK} {REPLICA}/{folder}/*/*", HALF_MADE.encode())
+    assert done.exit == 0, done
+
+    node.said(f"cd {MEDIA}/{folder}/renamed && for name in *; do mv $name new-$name; done")
+    node.said(f"rm -r {MEDIA}/{folder}/deleted/*")
+    wanted = listing(site, "node1", MEDIA, folder)
+    lost.said("systemctl start sirikata-volumes-brick")
+    site.await_whole()
+    require_everywhere(site, folder, wanted)
+    assert lost.said(f"stat --format=%U {REPLICA}/{folder}/*/*").split() == ["nobody"] * 6
+
+
+def test_the_start_of_a_replica_deletes_no_content_that_someone_has_put_on_its_disk(site: Stores) -> None:
+    node = site.machine("node2")
+    node.said("systemctl stop sirikata-volumes-brick")
+    try:
+        node.said(f"set -e; cd {REPLICA}; mkdir copied; echo mine >copied/file; echo mine >copied.txt")
+        node.said("/usr/lib/sirikata-cluster/launch volumes.disk")
+        assert node.said(f"cd {REPLICA} && cat copied/file copied.txt") == "mine\nmine"
+    finally:
+        node.said(f"rm -rf {REPLICA}/copied*; systemctl start sirikata-volumes-brick")
 
 
 def test_the_nightly_comparison_repairs_each_replica_from_the_majority(site: Stores) -> None:

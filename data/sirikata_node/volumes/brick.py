@@ -52,7 +52,7 @@ def pending() -> list[str]:
 
 def blames(gfid: str, replica: int) -> bool:
     """Whether the replica of that number lacks a change of a file."""
-    path = _handle(gfid)
+    path = handle_of(gfid)
     try:
         return any(os.getxattr(path, f"trusted.afr.replica-{replica}", follow_symlinks=_is_folder(path)))
     except OSError:
@@ -83,7 +83,7 @@ def _dirty_folders() -> set[tuple[str, int]]:
     """The handle of each folder with an unfinished change of its entries, and the time of its last change."""
     folders = set()
     for gfid in os.listdir(_DIRTY_INDEX) if os.path.isdir(_DIRTY_INDEX) else []:
-        path = _handle(gfid)
+        path = handle_of(gfid)
         with suppress(OSError):
             if _is_folder(path) and any(os.getxattr(path, _DIRTY)[8:]):
                 folders.add((path, os.stat(path).st_ctime_ns))
@@ -100,8 +100,8 @@ def paths_of(gfids: Sequence[str], seconds: float) -> list[str]:
     inodes = set()
     for gfid in gfids:
         with suppress(OSError):
-            if not _is_folder(_handle(gfid)):
-                inodes.add(os.lstat(_handle(gfid)).st_ino)
+            if not _is_folder(handle_of(gfid)):
+                inodes.add(os.lstat(handle_of(gfid)).st_ino)
 
     deadline = time.monotonic() + seconds
     folders = [f"{BRICK}/volumes"]
@@ -117,5 +117,5 @@ def paths_of(gfids: Sequence[str], seconds: float) -> list[str]:
     return sorted(paths)
 
 
-def _handle(gfid: str) -> str:
+def handle_of(gfid: str) -> str:
     return f"{BRICK}/.glusterfs/{gfid[:2]}/{gfid[2:4]}/{gfid}"

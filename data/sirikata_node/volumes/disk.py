@@ -13,6 +13,7 @@ from .. import files
 from ..commands import run
 from . import layout, settings
 from .brick import forget_abandoned_changes
+from .recovery import recover
 
 # ioctl_iflags(2).  New files and folders inherit the flag, which chattr(1) calls S.
 _GET_FLAGS = 0x80006601 | struct.calcsize("l") << 16
@@ -107,6 +108,7 @@ def main(_arguments: list[str]) -> int:
     with suppress(OSError):
         if not is_synchronous(layout.BRICK):
             make_synchronous(layout.BRICK)
+    recover()
     forget_abandoned_changes()
 
     os.makedirs(layout.RUNTIME, exist_ok=True)
