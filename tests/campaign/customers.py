@@ -2,6 +2,7 @@
 
 import json
 import os
+import platform
 import random
 import threading
 import time
@@ -101,6 +102,9 @@ class Customers:
             "user.name": "test",
             "user.email": "test@example.org",
         }
+        # Its libcurl sometimes withholds the end of an upload by HTTP/2, also from other servers.
+        if platform.freedesktop_os_release().get("VERSION_CODENAME") == "bookworm":
+            settings["http.version"] = "HTTP/1.1"
         options = [word for name, value in settings.items() for word in ("-c", f"{name}={value}")]
         command = ["timeout", str(patience), "git", "-C", str(self.clone), *options, *words]
         return call(command, stdin=stdin, env={"PATH": os.environ["PATH"]})
