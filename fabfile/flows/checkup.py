@@ -66,7 +66,7 @@ def danger_problems(
             problems.append(f"the disks and databases of {name} cannot be checked: {answer}")
             continue
         for danger in answer:
-            if danger.kind in ("disk", "out-of-disk", "out-of-memory", "hourly-backup"):
+            if danger.kind in ("disk", "out-of-disk", "out-of-memory", "low-memory", "hourly-backup"):
                 problems.append(danger.text)
             elif danger.kind in _IN_THE_STATUS:
                 continue

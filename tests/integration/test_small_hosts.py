@@ -32,6 +32,20 @@ while True:
     kept.append(b"x" * 2**20)
 """
 FILL = "while :; do head --bytes=100M /dev/zero >>{}; done"
+# Saves 4 MiB several times a second, and so needs no more space.
+OVERWRITE = """
+import os, time
+state = os.open("/srv/state", os.O_WRONLY | os.O_CREAT)
+while True:
+    os.pwrite(state, b"x" * 2**22, 0)
+    os.fsync(state)
+    time.sleep(0.2)
+"""
+# Takes all but 250 MB in small steps, at about the pace at which OVERWRITE writes.
+SQUEEZE = """while [ $(df --output=avail -m / | tail -n 1) -gt 250 ]; do
+  fallocate --length=10M $(mktemp /srv/filler.XXXXXX); sleep 0.5
+done"""
+LEAVE_550_MB = "fallocate --length=$(($(df --output=avail -m / | tail -n 1) - 550))M /srv/ballast"
 TRIGGER = "/run/begin"
 
 
@@ -156,6 +170,24 @@ def test_a_service_that_fills_the_disk_stays_off_that_node_until_it_has_room(sit
     assert processes(site) == before
     require_whole(site)
     site.require_all_files()
+
+
+def test_a_service_that_overwrites_a_file_keeps_running_while_something_else_fills_the_disk(
+    site: Stores,
+) -> None:
+    node = site.machine("node0")
+    since = time.time()
+    main_pid = "systemctl show --value --property=MainPID sirikata-service-hog"
+    with hog(site, f"exec python3 -c {shlex.quote(OVERWRITE)}"):
+        try:
+            eventually(lambda: node.sudo("test -s /srv/state").exit == 0, within=30, what="it writes")
+            before = node.said(main_pid)
+            node.said(f"{LEAVE_550_MB}; {SQUEEZE}")
+            assert node.said(main_pid) == before
+        finally:
+            node.said("rm -f /srv/ballast /srv/filler.* /srv/state")
+    assert [text for text in alerts(site, since) if "killed" in text] == []
+    require_whole(site)
 
 
 def test_a_command_that_takes_all_memory_is_the_one_that_fails(site: Stores) -> None:

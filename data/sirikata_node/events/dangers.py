@@ -6,6 +6,7 @@ from .state import Incident
 # The seconds that each kind has to last.
 _GRACE = {
     "disk": 0,
+    "low-memory": 60,  # the guard may yet find a culprit
     "master": 180,  # a Puppet server is slow to restart
     "proxy": 30,  # systemd restarts it
     "certificate": 0,
@@ -25,6 +26,7 @@ _OF_A_NODE = (
     "disk",
     "out-of-disk",
     "out-of-memory",
+    "low-memory",
     "proxy",
     "mount",
     "volume-space",
@@ -42,6 +44,7 @@ _RESOLUTIONS = {
     "disk": "the disks of {0} have room again",
     "out-of-disk": "{0} has room for applications again",
     "out-of-memory": "{0} has killed nothing for lack of memory for a minute",
+    "low-memory": "the programs of {0} no longer wait for memory",
     "master": "the Puppet master responds again",
     "proxy": "the proxy of {0} responds again",
     "certificate": "{0} has no expiring certificate any more",

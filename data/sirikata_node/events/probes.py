@@ -19,7 +19,7 @@ from ..commands import one_line, run
 from ..dbadmin.repository import Repository
 from ..dbadmin.server import Failure, Server, installed
 from ..files import read_text
-from ..guard import kills, units
+from ..guard import kills, memory, units
 from . import filesystems, proxy, puppet, storage
 from .databases import SlowChecks, etcd_dangers
 from .filesystems import Usage
@@ -68,6 +68,15 @@ def kill_dangers(node: str, recent: Sequence[kills.Kill]) -> list[Danger]:
         if victims:
             dangers.append(Danger(cause, node, node, text.format(node=node, victims=listed(victims))))
     return dangers
+
+
+def stall_danger(node: str, sizes: Mapping[str, int]) -> Danger:
+    """`sizes` are the bytes of memory that each application has, by unit."""
+    text = f"{node} is short of memory, and its programs wait for it"
+    if sizes:
+        largest = max(sizes, key=lambda unit: sizes[unit])
+        text += f". Its largest application is {units.title(largest)}, with {sizes[largest] >> 20} MiB"
+    return Danger("low-memory", node, node, text)
 
 
 def server_dangers(database: str, node: str, nodes: Sequence[str], server: Mapping[str, Any]) -> list[Danger]:
@@ -119,6 +128,8 @@ class Probes:
             Danger("hourly-backup", subject, node, text) for subject, text in backups.problems().items()
         ]
         dangers += kill_dangers(node, kills.recent())
+        if memory.is_stalling():
+            dangers.append(stall_danger(node, memory.sample().sizes))
         return disk_dangers(node, filesystems.usages()) + puppet.dangers(node) + dangers
 
     def _of_database(self, server: Server, node: str) -> list[Danger]:

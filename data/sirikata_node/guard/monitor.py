@@ -38,7 +38,7 @@ def main(_arguments: list[str]) -> int:
         space = disk.space()
         for unit in disk_watch.culprits(space):
             _kill(Kill(unit, kills.DISK))
-        for unit in memory_watch.culprits():
+        for unit in memory_watch.culprits(memory.sample()):
             _kill(Kill(unit, kills.MEMORY))
         kills.expire(space)
         time.sleep(_SHORTEST_PAUSE if memory_watch.is_alert else pause(space))

@@ -21,12 +21,19 @@ def title(unit: str) -> str:
     return _TITLES[match[1]].format(match[2]) if match else unit
 
 
+def is_build(unit: str) -> bool:
+    return unit.startswith("sirikata-build-")
+
+
+def read(unit: str, name: str) -> str:
+    """A file of a unit's control group; empty if there is none."""
+    return read_text(f"{_GROUPS}/{unit}/{name}")
+
+
 def processes() -> dict[str, list[str]]:
     """The ids of their processes, by unit; none without cgroup v2."""
     names = os.listdir(_GROUPS) if os.path.isdir(_GROUPS) else []
-    return {
-        unit: read_text(f"{_GROUPS}/{unit}/cgroup.procs").split() for unit in names if _NAME.fullmatch(unit)
-    }
+    return {unit: read(unit, "cgroup.procs").split() for unit in names if _NAME.fullmatch(unit)}
 
 
 def kill(unit: str) -> None:
