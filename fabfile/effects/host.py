@@ -211,10 +211,10 @@ def memory() -> int:
 _CONNECT_TIMEOUT = 1.0  # seconds for a connection
 
 
-def reaches(host: str, port: int) -> bool:
+def reaches(host: str, port: int, timeout: float = _CONNECT_TIMEOUT) -> bool:
     """Whether something accepts a connection there."""
     try:
-        with socket.create_connection((host, port), timeout=_CONNECT_TIMEOUT):
+        with socket.create_connection((host, port), timeout=timeout):
             return True
     except OSError:
         return False

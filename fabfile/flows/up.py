@@ -1,7 +1,10 @@
 """Create, change or repair a whole cluster: the list of its phases, and the course of `up`."""
 
+from contextlib import suppress
+
 from ..core.clusterfile.wanted import Wanted
 from ..core.consent import Consent
+from ..core.errors import ClusterError, UsageError
 from ..core.preview import summary
 from ..core.printable import plural
 from ..effects import changes
@@ -97,10 +100,19 @@ def bring_up(loop: Loop) -> None:
     loop.ask()
 
     is_new = not loop.session.store.state().certified
-    loop.converge()
+    try:
+        loop.converge()
+    except UsageError:
+        raise
+    except ClusterError:
+        # A closed port may be the cause, which a database or a volume reports only as a timeout.
+        with suppress(ClusterError):
+            exposure.warn_of_closed_ports(loop.session)
+        raise
 
     loop.warn()
     exposure.warn(loop.session)
+    exposure.warn_of_closed_ports(loop.session)
     _report(loop, is_new=is_new)
 
 

@@ -1,6 +1,8 @@
 """The firewall of own hosts while nodes join and leave, and the check for one.  No address is private."""
 
+import json
 import os
+import re
 from collections.abc import Iterator
 from dataclasses import replace
 from pathlib import Path
@@ -134,3 +136,34 @@ def test_the_firewall_is_switched_and_released_beside_the_rules_of_others(hosts:
 
     home.ok("up", "own", "--firewall", "cluster.nodes.terminate", "own")
     assert one.said("nft list ruleset") == THEIRS
+
+
+def test_up_names_the_ports_that_ufw_closes_and_its_advice_opens_them(
+    real_machines: None, tmp_path: Path
+) -> None:
+    names = ("one", "two")
+    wanted = [{"name": name, "packages": True} for name in names]
+    with rig(f"hosts-{os.getpid()}", tmp_path / "person", *wanted) as hosts:
+        hosts.know(*names)
+        home = hosts.owner(tmp_path / "home")
+        # These are the ports without which the checks of the hosts refuse them.
+        rules = "ufw allow 22/tcp && ufw allow 5405/udp && ufw allow 8140/tcp && ufw --force enable"
+        hosts["two"].said(f"apt-get -qq update && apt-get -qq install ufw >/dev/null && {rules}")
+        web = {
+            "command": "/usr/bin/python3 -m http.server --bind 127.0.0.1 8000",
+            "domain": "site.example.org",
+            "port": 8000,
+            "publish": ["2222:8000"],
+        }
+        document = {"name": "own", "hosts": [f"debian@{name}" for name in names], "services": {"web": web}}
+        (tmp_path / "cluster.yaml").write_text(json.dumps(document))
+
+        said = " ".join(home.ok("up", f"--file={tmp_path}/cluster.yaml").err.split())
+        assert "listens on TCP 80, 443, 2222 of node1, but a connection from outside fails" in said
+        assert re.search("another node cannot connect to TCP 12443(, 12444)? of node1,", said)
+        assert not is_open(hosts.hosts["two"].address, 443)
+
+        for command in re.findall(r"run there: sudo (ufw allow .*?[0-9]{4}(?:/tcp)?)(?= |$)", said):
+            hosts["two"].said(command.replace("OTHER_NODE", hosts.hosts["one"].address))
+        assert "these ports" not in " ".join(home.ok("up", "own").err.split())
+        assert is_open(hosts.hosts["two"].address, 443)

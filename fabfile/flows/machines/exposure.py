@@ -1,11 +1,13 @@
-"""The check that a firewall keeps strangers from the internal ports of own hosts.
+"""The checks that firewalls keep strangers from the internal ports of own hosts, and close no needed port.
 
-These ports ask for a certificate, but only after they have accepted the connection, and enough idle
+Internal ports ask for a certificate, but only after they have accepted the connection, and enough idle
 connections leave their programs without descriptors.
 """
 
 from collections.abc import Mapping, Sequence
 
+from ...core import closed_ports
+from ...core.closed_ports import Reach
 from ...core.firewall import certificate_ports
 from ...core.report import listed
 from ...core.spec.names import is_loopback, is_private
@@ -13,7 +15,8 @@ from ...effects import host
 from ...effects.ssh.fan_out import at_once
 from ..session import Session
 
-_AT_ONCE = 128  # connections; a firewall that drops them costs a second
+_AT_ONCE = 128  # connections
+_BRIEFLY = 1  # seconds, which each `up` waits for a firewall that drops them
 
 
 def warn(session: Session) -> None:
@@ -21,7 +24,8 @@ def warn(session: Session) -> None:
     ports = certificate_ports(session.spec)
     if session.spec.provider != "adhoc" or not ports:
         return
-    open_ports = _open_ports(_public_addresses(session), ports)
+    public = {name: ip for name, ip in _direct_addresses(session).items() if not is_private(ip)}
+    open_ports = _open_ports(public, ports, _BRIEFLY)
     if not open_ports:
         return
 
@@ -33,7 +37,42 @@ def warn(session: Session) -> None:
     )
 
 
-def _public_addresses(session: Session) -> dict[str, str]:
+def warn_of_closed_ports(session: Session) -> None:
+    """Warn of ports that a firewall of the host or of its provider closes to visitors or to other nodes."""
+    public = closed_ports.public_ports(session.spec)
+    internal = certificate_ports(session.spec)
+    if session.spec.provider != "adhoc" or not (public or internal):
+        return
+    running = session.running()
+    answers = session.patient().ask(
+        running, lambda node: closed_ports.question(node, running, [*public, *internal])
+    )
+    reaches = {name: answer for name, answer in answers.items() if isinstance(answer, Reach)}
+
+    direct = _direct_addresses(session)
+    open_ports = _open_ports(direct, public, closed_ports.TIMEOUT)
+    to_visitors = {}
+    to_nodes = {}
+    for node in running:
+        if node.name not in reaches:
+            continue
+        if node.name in direct:
+            unreached = reaches[node.name].listening.difference(open_ports.get(node.name, ()))
+            closed = [port for port in public if port in unreached]
+        else:
+            closed = closed_ports.closed_to_peers(node, reaches, public)
+        if closed:
+            to_visitors[node.name] = closed
+        if closed := closed_ports.closed_to_peers(node, reaches, internal):
+            to_nodes[node.name] = closed
+
+    if to_visitors:
+        session.report.warn(closed_ports.public_warning(to_visitors, reaches))
+    if to_nodes:
+        session.report.warn(closed_ports.internal_warning(to_nodes, reaches))
+
+
+def _direct_addresses(session: Session) -> dict[str, str]:
     """Those at which SSH reaches nodes directly, by name.  The ports are open on every address of a node."""
     nodes = session.running()
     answers = session.remote.ask(nodes, lambda node: session.remote.connect(node).addresses())
@@ -43,13 +82,13 @@ def _public_addresses(session: Session) -> dict[str, str]:
     theirs = {name: remote for name, (_, remote) in direct.items()}
     if ours & {*theirs.values(), *(node.address for node in nodes)}:
         return {}  # this host is a node, which a firewall admits
-    return {name: ip for name, ip in theirs.items() if not (is_private(ip) or is_loopback(ip))}
+    return {name: ip for name, ip in theirs.items() if not is_loopback(ip)}
 
 
-def _open_ports(addresses: Mapping[str, str], ports: Sequence[int]) -> dict[str, list[int]]:
+def _open_ports(addresses: Mapping[str, str], ports: Sequence[int], timeout: float) -> dict[str, list[int]]:
     def accepts(target: tuple[str, int]) -> bool:
         name, port = target
-        return host.reaches(addresses[name], port)
+        return host.reaches(addresses[name], port, timeout)
 
     targets = [(name, port) for name in addresses for port in ports]
     open_ports: dict[str, list[int]] = {}
