@@ -116,6 +116,7 @@ PARTS: dict[str, tuple[str, ...]] = {
         "flows/test_file.py",
         "library/test_package.py",
         "node/dbadmin",
+        "node/images",
         "node/proxy",
         "proof",
         "releases",

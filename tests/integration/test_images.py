@@ -171,6 +171,22 @@ def test_a_moved_tag_is_deployed_without_a_failed_request_and_rolled_back_withou
     site.push(before)
 
 
+def test_a_service_that_requires_the_current_image_fails_without_its_registry(site: Wiki) -> None:
+    started = f"systemctl show -P MainPID {UNIT}"
+    before = [site.machine(node).said(started) for node in site.nodes]
+    site.services["web"]["require-current-image"] = True
+    site.up()
+    with site.registry.stopped():
+        for task in ("plan", "up"):
+            done = site.fab(task)
+            assert (done.exit, "cannot reach the registry" in " ".join(done.err.split())) == (2, True), done
+        site.cluster.ok("up")
+
+        del site.services["web"]["require-current-image"]
+        assert "web keeps its image" in site.up().err
+    assert [site.machine(node).said(started) for node in site.nodes] == before
+
+
 def test_a_broken_image_is_undone_and_deleted(site: Wiki) -> None:
     stored = "cd /opt/sirikata-cluster; ls images/blobs releases/web"
     before = site.machine("node1").said(stored)

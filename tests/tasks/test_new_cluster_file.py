@@ -21,7 +21,7 @@ DATABASE = {key: value for key, (value, *_) in samples.DATABASE.items() if key !
 def with_service(*left_out: str) -> dict[str, Any]:
     """Services with every key, except those that exclude others."""
     of_job = ("schedule", "timezone", "time-limit")
-    of_image = ("image", "dockerfile", "registry-login", "entrypoint", "links")
+    of_image = ("image", "dockerfile", "registry-login", "require-current-image", "entrypoint", "links")
     left_out = (*left_out, *of_job, *of_image, "extends", "with", "address")
     keys = {key: value for key, value in samples.SERVICE.items() if key not in left_out}
     job = {"extends": "web", "command": "./run", **{key: samples.SERVICE[key] for key in of_job}}

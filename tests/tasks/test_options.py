@@ -128,6 +128,7 @@ def test_a_file_has_every_option() -> None:
         dockerfile="Containerfile",
         entrypoint="start",
         registry_login={"example.org": "LOGIN"},
+        require_current_image=True,
         publish=["2222:22"],
         expose=["7700"],
         links=["pg:wiki-db"],

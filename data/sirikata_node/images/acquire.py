@@ -3,11 +3,13 @@
 Standard input is a line of JSON, from fabfile/flows/releases/acquire.py, and then `bytes` of an archive.
 """
 
+import gzip
 import hashlib
 import json
 import os
 import shutil
 import sys
+import zlib
 from typing import Any
 
 from .. import files, locks
@@ -19,6 +21,8 @@ from . import blobs, build, packages
 from .skopeo import Skopeo
 
 _UPLOAD = f"{blobs.WORK}/upload"
+_GZIP = b"\x1f\x8b"  # RFC 1952, section 2.3.1
+_CHUNK = 16 << 20  # bytes
 
 
 def main(_arguments: list[str]) -> int:
@@ -42,9 +46,8 @@ def _acquire(request: dict[str, Any]) -> dict[str, Any]:
     digest = ""
     if request["kind"] == "registry":
         # The tag is read once, since it may move meanwhile.
-        digest = request["digest"] or skopeo.digest(f"docker://{request['name']}")
-        source = f"docker://{request['repository']}@{digest}"
-        sizes = skopeo.layer_sizes(source)
+        digest = request["digest"] or skopeo.digest(request["name"])
+        source, sizes = skopeo.select(request["repository"], digest)
         blobs.require_space(sum(sizes[name] for name in sizes if not os.path.exists(blobs.path(name))))
     elif request["kind"] == "build":
         source = _build(request, skopeo)
@@ -77,8 +80,26 @@ def _build(request: dict[str, Any], skopeo: Skopeo) -> str:
     )
 
 
+def _decompress() -> None:
+    """Debian 12's skopeo misreads a compressed archive of Docker."""
+    with open(_UPLOAD, "rb") as upload:
+        if upload.read(len(_GZIP)) != _GZIP:
+            return
+    plain = f"{_UPLOAD}.tar"
+    try:
+        with gzip.open(_UPLOAD) as packed, open(plain, "wb") as file:
+            while chunk := packed.read(_CHUNK):
+                blobs.require_space(len(chunk))
+                file.write(chunk)
+    except (EOFError, gzip.BadGzipFile, zlib.error) as error:
+        raise Rejected(f"the archive is damaged ({error}). Save and compress the image again") from error
+    os.replace(plain, _UPLOAD)
+    blobs.require_space(2 * os.path.getsize(_UPLOAD))  # its content, and the blobs
+
+
 def _import(request: dict[str, Any]) -> str:
     _receive(request["bytes"])
+    _decompress()
     names = {os.path.normpath(name) for name in run("tar", "--list", f"--file={_UPLOAD}").out.splitlines()}
     if "manifest.json" in names:
         return f"docker-archive:{_UPLOAD}"

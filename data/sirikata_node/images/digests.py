@@ -14,7 +14,7 @@ from .skopeo import Skopeo, Unreached
 
 def main(_arguments: list[str]) -> int:
     requests = json.load(sys.stdin)
-    with ThreadPoolExecutor() as pool:
+    with ThreadPoolExecutor(max_workers=len(requests)) as pool:
         answers = dict(zip(requests, pool.map(_look_up, requests.values()), strict=True))
     print(json.dumps(answers))
     return 0
@@ -22,6 +22,6 @@ def main(_arguments: list[str]) -> int:
 
 def _look_up(request: dict[str, Any]) -> dict[str, object]:
     try:
-        return {"digest": Skopeo(request["logins"]).digest(f"docker://{request['name']}")}
+        return {"digest": Skopeo(request["logins"]).digest(request["name"])}
     except Rejected as error:
         return {"error": str(error), "is_unreached": isinstance(error, Unreached)}

@@ -39,6 +39,7 @@ _RELEASED = frozenset(history.SETTINGS) - {
     "image",
     "configs",
     "registry_login",
+    "require_current_image",
     "secrets_version",
     "peers",
 }

@@ -318,6 +318,9 @@ class Service:
         check=images.login_problems,
         **_META,
     )
+    require_current_image: bool = _option(
+        False, "fail instead of keeping the deployed image if its tag or its file cannot be checked", **_META
+    )
     entrypoint: str = _option(
         "",
         "the command line that replaces the entrypoint and the command of its image",
@@ -561,7 +564,14 @@ def _binding_problems(service: Service) -> Iterator[tuple[str, str]]:
 def _deployment_problems(service: Service) -> Iterator[tuple[str, str]]:
     """The conflicts of its source and its base: each field, and a sentence."""
     if service.extends:
-        for name in ("build", "build_env", "migrate", "dockerfile", "registry_login"):
+        for name in (
+            "build",
+            "build_env",
+            "migrate",
+            "dockerfile",
+            "registry_login",
+            "require_current_image",
+        ):
             if getattr(service, name):
                 yield name, f"{named(name)} runs once for all, so it belongs to {service.extends}"
     elif service.image:
@@ -577,7 +587,7 @@ def _deployment_problems(service: Service) -> Iterator[tuple[str, str]]:
 def _image_problems(service: Service) -> Iterator[tuple[str, str]]:
     """The options that only containers have, and those that they lack: each field, and a sentence."""
     if not service.image:
-        for name in ("entrypoint", "dockerfile", "registry_login", "links"):
+        for name in ("entrypoint", "dockerfile", "registry_login", "require_current_image", "links"):
             if getattr(service, name):
                 yield name, f"{named(name)} is for a container: add {named('image')}, or leave it out"
         return

@@ -20,7 +20,7 @@ from ..puppet import archives, host
 from ..session import Session
 from . import secrets
 
-_TIMEOUT = 40  # seconds, longer than a node waits for a registry
+_TIMEOUT = 60  # seconds, longer than a node waits for a registry
 
 # For each service, what its registry has said: sirikata_node/images/digests.py.
 Answers = dict[str, dict[str, Any]]
@@ -70,12 +70,14 @@ def read(session: Session, service: Service, answers: Answers, unsaved: secrets.
     answer = answers.get(service.id, {})
     origin, obstacle = _origin(service, answer)
     has_new_login = not unsaved.keys().isdisjoint(dict(service.registry_login).values())
-    if not origin and deployed and not (obstacle and has_new_login) and is_kept(session, deployed):
+    may_keep = not service.require_current_image and not (obstacle and has_new_login)
+    if not origin and deployed and may_keep and is_kept(session, deployed):
         reason = obstacle or "no node can ask its registry now"
         session.report.warn(f"{service.id} keeps its image, since {service.image} was not checked: {reason}")
         return deployed
-    # The same file may bring what a node needs to reach the registry.
-    if obstacle and not answer.get("is_unreached"):
+    # The same file may bring what a node needs to reach a new registry.
+    may_be_reached = answer.get("is_unreached") and not (deployed and service.require_current_image)
+    if obstacle and not may_be_reached:
         raise UsageError(Problem(service.id, "image", f"{named('image')} {service.image}: {obstacle}"))
 
     for release in reversed(history.stored(session.spec)):

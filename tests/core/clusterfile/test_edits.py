@@ -242,12 +242,13 @@ SERVICE: dict[str, Any] = {
     "image": "wiki:2",
     "dockerfile": "Containerfile",
     "registry-login": {"example.org": "LOGIN"},
+    "require-current-image": True,
     "entrypoint": "start",
 }
 _NEEDED: dict[str, dict[str, Any]] = {
     **{
         key: {"source": "", "image": "./app"}
-        for key in ("image", "dockerfile", "registry-login", "entrypoint", "links")
+        for key in ("image", "dockerfile", "registry-login", "require-current-image", "entrypoint", "links")
     },
     **{key: {"schedule": "@hourly"} for key in ("timezone", "time-limit")},
     "scratch-size": {"scratch": "./tmp"},
