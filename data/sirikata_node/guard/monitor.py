@@ -9,6 +9,7 @@ from .kills import Kill
 # Seconds between two looks.
 _SHORTEST_PAUSE = 0.05
 _LONGEST_PAUSE = 1.0
+_PAUSE_WITH_LITTLE_MEMORY = 0.25
 _FASTEST_WRITER = 2 << 30  # bytes a second
 _LOCK_USED_PAGES = 1 | 4  # MCL_CURRENT | MCL_ONFAULT
 
@@ -16,7 +17,7 @@ _LOCK_USED_PAGES = 1 | 4  # MCL_CURRENT | MCL_ONFAULT
 def pause(space: disk.Space) -> float:
     """The seconds in which no program can reach the reserve."""
     seconds = (space.free - space.reserve) / _FASTEST_WRITER
-    return min(max(seconds, _SHORTEST_PAUSE), _LONGEST_PAUSE)
+    return max(seconds, _SHORTEST_PAUSE)
 
 
 def _kill(kill: Kill) -> None:
@@ -41,4 +42,5 @@ def main(_arguments: list[str]) -> int:
         for unit in memory_watch.culprits(memory.sample()):
             _kill(Kill(unit, kills.MEMORY))
         kills.expire(space)
-        time.sleep(_SHORTEST_PAUSE if memory_watch.is_alert else pause(space))
+        longest = _PAUSE_WITH_LITTLE_MEMORY if memory_watch.is_alert else _LONGEST_PAUSE
+        time.sleep(min(pause(space), longest))
