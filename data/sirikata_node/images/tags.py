@@ -68,7 +68,7 @@ def _settings_files(pattern: str) -> list[str]:
 def _has_registry_rules() -> bool:
     """Whether this node's settings may send a name to another registry, or block it."""
     paths = _settings_files("registries.conf") + _settings_files("registries.conf.d/*.conf")
-    return any(re.search(r"^\s*\[+\s*registr", read_text(path), re.MULTILINE) for path in paths)
+    return any(re.search(r"^\s*\[+\s*(registry|registries)", read_text(path), re.MULTILINE) for path in paths)
 
 
 def _trust(host: str) -> ssl.SSLContext:
