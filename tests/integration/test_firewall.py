@@ -54,6 +54,7 @@ def warnings(hosts: Rig) -> list[str]:
     assert isinstance(opened.provider, AdhocProvider)
     opened.provider.trusted_nodes()
     exposure.warn(opened)
+    exposure.warn_of_closed_ports(opened)
     return report.texts
 
 
@@ -67,6 +68,21 @@ def test_an_internal_port_is_named_until_a_firewall_closes_it(hosts: Rig) -> Non
     assert "can connect to TCP 12443 of node0." in text
 
     host.said(f"ip rule add ipproto tcp sport 12443 to {hosts.gate} blackhole")
+    assert warnings(hosts) == []
+
+
+def test_a_port_for_visitors_is_named_while_ufw_closes_it(hosts: Rig) -> None:
+    host = hosts["one"]
+    host.said("systemd-run --quiet python3 -m http.server --directory=/var/empty 443")
+    host.said("apt-get -qq update && apt-get -qq install --no-install-recommends ufw >/dev/null")
+    eventually(lambda: host.said("ss -Hltn sport = 443"), within=30, what="it listens")
+    assert warnings(hosts) == []
+
+    host.said("ufw allow 22/tcp && ufw --force enable")
+    [text] = warnings(hosts)
+    assert "listens on TCP 443 of node0, but a connection from outside fails" in text
+
+    host.said(text.partition("run there: sudo ")[2])
     assert warnings(hosts) == []
 
 
