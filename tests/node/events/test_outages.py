@@ -69,6 +69,21 @@ def test_a_dead_puppet_master_is_one_incident_and_its_restart_none(
     assert scene.messages == messages
 
 
+@pytest.mark.parametrize(
+    ("seconds", "messages"),
+    [(40, []), (80, ["firing: text", "resolved: the programs of node1 no longer wait for memory"])],
+)
+def test_a_node_that_keeps_waiting_for_memory_is_an_incident(
+    scene: Scene, seconds: int, messages: list[str]
+) -> None:
+    healthy = scene.reports["node1"]
+    scene.reports["node1"] = replace(healthy, dangers=(Danger("low-memory", "node1", "node1", "text"),))
+    scene.wait(seconds)
+    scene.reports["node1"] = healthy
+    scene.wait(40)
+    assert scene.messages == messages
+
+
 def fail(scene: Scene, resource: str, node: str, operation: str, call: str) -> None:
     """Pacemaker lists one more failed operation."""
     failure = Failure(f"{operation} {call} {scene.now}", resource, node, "reason", operation, call)
