@@ -59,6 +59,7 @@ PARTS: dict[str, tuple[str, ...]] = {
         "test_node_programs.py",
     ),
     "starts": ("test_starts.py", "test_single_node.py"),
+    "neighbours": ("test_neighbours.py",),
     "power-cuts": ("test_boot.py", "test_power_cuts.py"),
     "rotation": ("test_rotation.py",),
     "deploy": ("test_deploy.py",),
@@ -158,6 +159,7 @@ ON_EACH_RELEASE = (
 )
 # These follow `--debian` too, and run on Debian 12 only on request.
 ON_ANY_RELEASE = (
+    "neighbours",
     "images",
     "images-hosts",
     "proxy",

@@ -9,7 +9,7 @@ from ..core.corosync.status import LinkView, link_problems
 from ..core.ec2.lifetime import is_over
 from ..core.ec2.prices import Price, total
 from ..core.fencing.configuration import fencing_problems, in_force
-from ..core.pacemaker import readiness, views
+from ..core.pacemaker import readiness, reasons, views
 from ..core.pacemaker.foreign import foreign
 from ..core.pacemaker.reasons import holds, sentences
 from ..core.pacemaker.views import NodeView, ServiceView
@@ -136,7 +136,7 @@ def status(session: Session) -> Status:
     # First, since these ask for Pacemaker's status in the same command.
     world = sirikata.world(session, running)
     shortcomings = [] if running and session.key_problem() else requirements.shortcomings(session, running)
-    look = pacemaker.look(session, nodes)
+    look = pacemaker.checked_look(session, nodes)
     cluster = look.found
     problems = [*look.problems, *_machine_problems(session, machines, lost), *shortcomings]
     problems += _deployment_problems(session)
@@ -190,6 +190,7 @@ def status(session: Session) -> Status:
     for view in basics.services:
         if view.last_result == "failed":
             problems.append(f"{view.id}: {view.runs}. To see why: fab service.logs {spec.name} {view.id}")
+    problems += reasons.problems(spec, cluster)
     return replace(
         basics,
         coordinator=cluster.coordinator,

@@ -1,6 +1,6 @@
 # shellcheck shell=sh
 # Moves the service $id to $node, with the services $leaders, within $seconds, and lets it stay there.
-# It waits for the resources $affected, which move or restart with it, and for no others.
+# It waits for the resources $about, which move or restart with it, and for no others.
 # The constraint that moves it is removed in the end, also when this is interrupted; should the machine die, it expires.
 require
 online=$(look nodes | sed -n 's/.*Online: \[ *\(.*[^ ]\) *\].*/\1/p')
@@ -13,9 +13,10 @@ release() {
 # at_rest: whether no action is planned or under way for those resources.  crm_simulate(8)
 at_rest() {
   plan=$(crm_simulate --live-check --run 2>/dev/null) || return 1
-  names=$(printf '%s\n' $affected | sed 's/[.]/[.]/g' | paste -sd '|')
+  names=$(printf '%s\n' $about | sed 's/[.]/[.]/g' | paste -sd '|')
   ! printf '%s\n' "$plan" | sed '1,/^Transition Summary/d' | grep -Eq "^  \* [A-Za-z]+ +($names)[ :]" &&
-    ! look resources | grep -Eq "\* ($names)[[:space:]].*(Starting|Stopping|FAILED)"
+    ! look resources | grep -Eq "\* ($names)[[:space:]].*(Starting|Stopping|FAILED)" &&
+    ! in_background $about
 }
 trap release EXIT
 trap 'exit 1' HUP INT TERM PIPE

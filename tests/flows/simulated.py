@@ -18,6 +18,7 @@ from fabfile.core.pacemaker.status import STATUS_COMMAND
 from fabfile.core.report import Silent
 from fabfile.core.result import Result
 from fabfile.core.services.change import halted
+from fabfile.core.spec.agents import agent_of
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.node import Node
 from fabfile.core.spec.service import Service
@@ -193,8 +194,10 @@ class Cluster:
         files = sorted(
             (name for name, text in FILES.items() if text in script), key=lambda n: script.find(FILES[n])
         )
-        if "services/lacks" in files:
-            return Result(0, self.lacks.get(node.name, ""), "")
+        units = " ".join(name for name, place in self.places.items() if place == node.name)
+        answers = {"services/units": units, "services/lacks": self.lacks.get(node.name, "")}
+        if asked_for := answers.keys() & set(files):
+            return Result(0, answers[asked_for.pop()], "")
         if "services/addresses" in files:
             ips = dict(word.split("=", 1) for word in shlex.split(_head(script)) if "=" in word)[
                 "ips"
@@ -328,6 +331,8 @@ class Cluster:
             role = "Started" if place else "Stopped"
             target = "Stopped" if service_id in self.stopped else ""
             resource = ET.SubElement(resources, "resource", id=service_id, role=role, target_role=target)
+            if not agent_of(self.present[service_id].command):
+                resource.set("resource_agent", "ocf:sirikata:service")
             if self.maintenance or service_id in self.unmanaged:
                 resource.set("managed", "false")
             if place:

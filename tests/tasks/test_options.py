@@ -99,6 +99,7 @@ def test_a_file_has_every_option() -> None:
         probe_host="www.example.edu",
         log="/a",
         after="db",
+        depends_on="db",
         beside="db",
         apart_from="oh",
         start_timeout=1,

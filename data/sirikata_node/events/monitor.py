@@ -17,6 +17,7 @@ from dataclasses import asdict, replace
 
 from .. import corosync
 from ..fencing.wake import wake_daemons
+from ..service import background, processes
 from ..sirikata import objects
 from . import rules, settings, status
 from .attributes import Attributes
@@ -95,7 +96,10 @@ class Monitor:
             self._lead(group)
         elif not self._report.ready and self._until_look() <= 0:
             self._look(group)
-        self._update_report(group, dangers=self._dangers, objects=self._objects, scenes=self._scenes)
+        units = processes.services_with_units()
+        self._update_report(
+            group, dangers=self._dangers, objects=self._objects, scenes=self._scenes, units=units
+        )
         if self._replica.backlog and not group.is_congested:
             group.send(events=self._replica.next_chunk())
         group.flush()
@@ -216,6 +220,7 @@ class Monitor:
                 continue
             try:
                 wake_daemons()
+                background.report_abandoned_stops()
                 self._objects = objects.counts()
                 self._scenes = objects.scenes()
                 self._dangers = tuple(probes.dangers(self._report.node))

@@ -47,6 +47,7 @@ class Report:
     dangers  None until its first check has ended
     objects  of the Sirikata spaces and object hosts that it runs, by service
     scenes   the objects that those hosts had to load at their starts
+    units    the services that have processes on it, and the jobs that have their timer; None if unknown
     """
 
     node: str
@@ -56,6 +57,7 @@ class Report:
     dangers: tuple[Danger, ...] | None = ()
     objects: dict[str, int] = field(default_factory=dict)
     scenes: dict[str, int] = field(default_factory=dict)
+    units: list[str] | None = None
 
 
 @dataclass

@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Mapping, Sequence
 from copy import deepcopy
+from dataclasses import replace
 
 from . import dangers, nodes, readiness, resources, world
 from .review import Event, Report, Review, firing, listed
@@ -24,7 +25,7 @@ def advance(
     state: State, status: Status, now: float, reports: Mapping[str, Report], notices: Mapping[str, float]
 ) -> tuple[State, list[Event]]:
     """The next state, and the events that have led to it."""
-    review = Review(deepcopy(state), status, now, reports, notices)
+    review = Review(deepcopy(state), _without_vanished(status, reports), now, reports, notices)
     review.state.quorate = bool(status.coordinator) and status.quorate
     if review.state.quorate:
         _with_quorum(review)
@@ -34,6 +35,18 @@ def advance(
     suspicions = review.state.suspicions
     review.state.suspicions = {key: since for key, since in suspicions.items() if key in review.suspected}
     return review.state, review.events
+
+
+def _without_vanished(status: Status, reports: Mapping[str, Report]) -> Status:
+    """The status, in which no service runs on a node that has no process of it, whatever Pacemaker says."""
+    units = {node: set(report.units) for node, report in reports.items() if report.units is not None}
+    checked = {}
+    for name, resource in status.resources.items():
+        if resource.has_unit:
+            places = tuple(node for node in resource.nodes if node not in units or name in units[node])
+            unready = {node: reason for node, reason in resource.unready.items() if node in places}
+            checked[name] = replace(resource, nodes=places, unready=unready)
+    return replace(status, resources=status.resources | checked)
 
 
 def _with_quorum(review: Review) -> None:

@@ -41,6 +41,7 @@ class Resource:
     unready   why its probe `ready` fails, by the nodes on which it does: service/readiness.py
     banned    the nodes on which constraints forbid it
     needs     the resources that it starts after, or shares a node with; read only while a node is away
+    has_unit  it runs in a unit of ours, which the monitor of its node reports
     """
 
     kind: str = "service"
@@ -51,6 +52,7 @@ class Resource:
     banned: frozenset[str] = frozenset()
     needs: frozenset[str] = frozenset()
     stopping: bool = False
+    has_unit: bool = False
 
 
 @dataclass(frozen=True)
@@ -216,6 +218,7 @@ def _resource(name: str, copies: list[crm_mon.ResourceState], cluster: crm_mon.C
         wanted=is_managed and is_needed and not is_halted,
         starting=any(copy.role in ("Starting", "Promoting") for copy in copies),
         stopping=any(copy.role == "Stopping" for copy in copies),
+        has_unit=any(copy.needs_unit for copy in copies),
         unready={failure.node: failure.reason for failure in unready},
         banned=frozenset(ban.node for ban in cluster.bans if _without_clone(ban.resource) == name),
     )

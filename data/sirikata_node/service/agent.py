@@ -1,17 +1,32 @@
 """The operations of the resource agent: start, monitor, stop and validate-all."""
 
 import os
-import syslog
+import time
 from contextlib import suppress
 
 from .. import files, ocf
 from ..commands import run
-from . import doubts, folders, interpreters, logs, processes, readiness, routing, shortcut, startup
+from . import (
+    detaching,
+    doubts,
+    failures,
+    folders,
+    interpreters,
+    logs,
+    processes,
+    readiness,
+    routing,
+    shortcut,
+    startup,
+)
 from .parameters import Service, megabytes, parameter
 from .probes import Probe, has_ready_probe
 from .state import State, verdict
 from .systemd import Deadline, Unit
 from .validation import validate
+
+# Seconds after a start in which `health` is not probed.  Pacemaker waits for the first monitor.
+_JUST_STARTED = 5
 
 
 def start(service: Service) -> None:
@@ -28,8 +43,7 @@ def start(service: Service) -> None:
         _launch_unless_running(service, unit, deadline)
         state = startup.wait_until_ready(service, unit, deadline)
     except startup.NotStarted as error:
-        _abandon_start(service, unit, deadline, output, _reason(service, error))
-        raise ocf.Failed("") from error
+        raise ocf.Failed(_abandon_start(service, unit, deadline, output, _reason(service, error))) from error
 
     files.remove(service.environment_file)  # systemd has read it
     # Until a stop removes this file, the end of the service is a failure, which service-ended reports.
@@ -64,18 +78,15 @@ def _launch_unless_running(service: Service, unit: Unit, deadline: Deadline) -> 
     startup.launch(service, unit, deadline)
 
 
-def _abandon_start(
-    service: Service, unit: Unit, deadline: Deadline, output: logs.Output, reason: str
-) -> None:
-    """Report the reason, then stop the unit, which may take the rest of the time."""
+def _abandon_start(service: Service, unit: Unit, deadline: Deadline, output: logs.Output, reason: str) -> str:
+    """Stop the unit.  Returns the reason with the service's last output."""
     # A busy machine's journal is slow, and without it there is no reason.
     last_lines = output.last_lines(timeout=2 + deadline.remaining() / 4)
-    _report(service.masked(f"{reason}. It wrote: {last_lines}" if last_lines else reason))
-
     if unit.stop(kill_after=deadline.margin / 2):
         _remove_files(service)
     else:
-        _log_error(f"{unit.name}: processes are left after the failed start")
+        failures.log(f"{unit.name}: processes are left after the failed start")
+    return service.masked(f"{reason}. It wrote: {last_lines}" if last_lines else reason)
 
 
 def monitor(service: Service) -> None:
@@ -93,6 +104,7 @@ def monitor(service: Service) -> None:
     doubts.review(service, state)
 
     with suppress(OSError):
+        startup.note_listening(service)
         if ready:
             shortcut.save(service, state, [health, ready])
         elif not has_ready_probe(service):
@@ -127,9 +139,21 @@ def _check_memory(state: State) -> None:
 
 def _check_health(service: Service, deadline: Deadline) -> Probe:
     probe = Probe(service, "health")
-    if probe.words and (failure := probe.lasting_failure(deadline.remaining())):
+    if not probe.words or _has_just_started(service):
+        return probe
+    if failure := probe.lasting_failure(deadline.remaining()):
         raise ocf.Failed(service.masked(f"the service is not healthy: {failure}"))
     return probe
+
+
+def _has_just_started(service: Service) -> bool:
+    try:
+        return (
+            detaching.is_run_by_pacemaker()
+            and time.time() - os.path.getmtime(service.running_file) < _JUST_STARTED
+        )
+    except FileNotFoundError:
+        return False
 
 
 def stop(service: Service) -> None:
@@ -140,6 +164,7 @@ def stop(service: Service) -> None:
     readiness.withdraw(service)
     doubts.clear(service)
     with suppress(OSError):  # a failed stop would get the node fenced
+        startup.note_listening(service)
         routing.drain(service, at_most=deadline.remaining() - 1)
     if not unit.stop(kill_after=deadline.remaining()):
         raise ocf.Failed(f"processes of {unit.name} do not end, not even by SIGKILL")
@@ -153,36 +178,25 @@ def _remove_files(service: Service) -> None:
         run("rmdir", "--", service.pid_folder)
 
 
-def _report(reason: str) -> None:
-    ocf.print_exit_reason(reason)
-    _log_error(reason)
-
-    from ..events import spool  # slow to import, and every monitor operation starts this program
-
-    # For the alert: the cause is often in the last words, and Pacemaker keeps only the first.
-    resource = os.environ["OCF_RESOURCE_INSTANCE"].partition(":")[0]
-    spool.notify(f"reason {resource} {parameter('CRM_meta_on_node')} {' '.join(reason.split())}")
-
-
-def _log_error(text: str) -> None:
-    syslog.openlog(f"service({os.environ['OCF_RESOURCE_INSTANCE']})", syslog.LOG_PID, syslog.LOG_DAEMON)
-    syslog.syslog(syslog.LOG_ERR, f"ERROR: {text}")
-
-
 OPERATIONS = {"start": start, "monitor": monitor, "stop": stop, "validate-all": validate}
 
 
 def main(arguments: list[str]) -> int:
     os.environ["LC_ALL"] = "C.UTF-8"  # for the messages of other programs
-    operation = OPERATIONS[arguments[0]]
+    name = arguments[0]
+    action: detaching.Action = OPERATIONS[name]
     if parameter("schedule"):
         from ..schedule import timer
 
-        operation = timer.OPERATIONS[arguments[0]]
+        action = timer.OPERATIONS[name]
     try:
         if os.geteuid() != 0:
             raise ocf.Failed("only root can run this agent", ocf.ERR_PERM)
-        operation(Service(os.environ["OCF_RESOURCE_INSTANCE"]))
+        service = Service(os.environ["OCF_RESOURCE_INSTANCE"])
+        if name in detaching.OPERATIONS and detaching.is_run_by_pacemaker():
+            detaching.OPERATIONS[name](service, action)
+        else:
+            action(service)
     except ocf.Failed as error:
         if str(error):
             _report(str(error))
@@ -191,3 +205,8 @@ def main(arguments: list[str]) -> int:
         _report(str(error))
         return ocf.ERR_GENERIC
     return ocf.SUCCESS
+
+
+def _report(reason: str) -> None:
+    ocf.print_exit_reason(reason)
+    failures.log(reason)

@@ -18,6 +18,7 @@ DEFAULTS = {
     "stop_timeout": "20",
     "start_timeout": "60",
 }
+STATE_FOLDER = "/run/resource-agents"
 UNIT_FOLDERS = "/run/sirikata-units"
 SHORTEST_SECRET = 4  # a shorter one would be found in any text
 # As in fabfile/core/spec/placeholders.py.
@@ -59,10 +60,13 @@ class Service:
         escaped_name = _escape(name)
         self.unit = f"sirikata-service-{escaped_name}.service"
 
-        self.state_folder = os.environ.get("HA_RSCTMP") or "/run/resource-agents"
+        self.state_folder = os.environ.get("HA_RSCTMP") or STATE_FOLDER
         # systemd takes the name of an environment file for a pattern.
         prefix = f"{self.state_folder}/{self.unit}".replace("\\", "+")
+        self.file_prefix = prefix
         self.environment_file = f"{prefix}.env"
+        self.listens_file = f"{prefix}.listens"
+        self.failing_file = f"{prefix}.failing"
         self.running_file = f"{prefix}.runs"
         self.ready_file = f"{prefix}.runs.ready"
         self.unready_file = f"{prefix}.unready"

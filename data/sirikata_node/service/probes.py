@@ -12,6 +12,7 @@ from .parameters import Invalid, Service, parameter
 from .state import State
 
 CONNECT_TIMEOUT = 5
+RESPONSE_TIMEOUT = 10
 # One failed attempt does not count against a service that runs.
 ATTEMPTS = 3
 PAUSE = 1  # seconds
@@ -63,7 +64,8 @@ def endpoint(name: str, words: list[str]) -> tuple[str, str, str] | None:
 class Probe:
     """The probe in the parameter `name`; it has no `words` if that is not set.  Raises Invalid.
 
-    The probe of `port` takes any response: a server may accept connections before its application is loaded.
+    The probe of `port` only connects if the service has a probe of its own.  Otherwise it asks for `/` and
+    takes any response: a server may accept connections before its application is loaded.
     `repetition` is a command that repeats its last attempt, if that was a quick and successful connection.
     """
 
@@ -75,7 +77,8 @@ class Probe:
         self._statuses = "[23]"
         self._is_on_this_node = bool(re.fullmatch(_ON_THIS_NODE, parameter(name)))
         if name == "port" and service.port:
-            self.words = [f"http://127.0.0.1:{service.port}/"]
+            has_probe = has_ready_probe(service) or parameter("health")
+            self.words = [f"tcp:{service.port}" if has_probe else f"http://127.0.0.1:{service.port}/"]
             self._statuses = "[1-5]"
             self._is_on_this_node = True
         self._endpoint = endpoint(name, self.words)
@@ -86,17 +89,16 @@ class Probe:
     def program(self) -> str:
         return "bash" if self._endpoint else self.words[0]
 
-    def requests(self, port: str) -> bool:
-        """Whether it is an HTTP request to that port of the loopback."""
-        host, own_port, path = self._endpoint or ("", "", "")
-        return host == "127.0.0.1" and own_port == port and bool(path)
+    def attempt(self, timeout: float, patience: float = RESPONSE_TIMEOUT) -> str:
+        """Try it once.  Returns why it failed; empty if it succeeded.
 
-    def attempt(self, timeout: float) -> str:
-        """Try it once.  Returns why it failed; empty if it succeeded."""
+        patience   seconds for an HTTP response, within the timeout
+        """
         # However little time is left, it has a second, or its own reason would be lost.
         timeout = max(timeout, 1)
         if self._endpoint:
-            return self._connect(self._endpoint, min(timeout, CONNECT_TIMEOUT))
+            is_http = bool(self._endpoint[2])
+            return self._connect(self._endpoint, min(timeout, patience if is_http else CONNECT_TIMEOUT))
         if self._service.is_container:
             return self._run_in_container(timeout)
         return self._run_command(timeout)
@@ -160,7 +162,7 @@ class Probe:
             return f"{self.words[0]}: no response within {timeout:.2f} s"
         last_line = result.err.rpartition(" | ")[2]
         reason = re.sub("^.*/dev/tcp/[^ ]*: |^probe: ", "", last_line)
-        if self._service.is_container and "refused" in reason:
+        if "refused" in reason and int(port) in sockets.private_ports(self._service):
             reason += " (in a container, listen on 0.0.0.0)"
         if re.search(_UNKNOWN_HOST, reason):
             reason += f" (for Host: {header}; the option probe-host sets another)"

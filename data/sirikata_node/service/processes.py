@@ -2,11 +2,17 @@
 
 import os
 import re
+import time
+from contextlib import suppress
 
 from ..files import read_text
 from .state import State
 
+TRANSIENT_UNITS = "/run/systemd/transient"  # systemd.unit(5)
 _CGROUP_ROOTS = ("/sys/fs/cgroup", "/sys/fs/cgroup/unified", "/sys/fs/cgroup/systemd")
+# What a service does in half a second at least, if it is at work: clock ticks, or bytes read and written.
+_BUSY_TICKS = 3
+_BUSY_BYTES = 16_000
 
 
 def pids(state: State) -> set[str]:
@@ -16,6 +22,21 @@ def pids(state: State) -> set[str]:
         for root in _CGROUP_ROOTS:
             members |= set(read_text(f"{root}{state.control_group}/cgroup.procs").split())
     return members
+
+
+def services_with_units() -> list[str] | None:
+    """The services that have processes on this node, and the jobs that have their timer; None if unknown.
+
+    As in templates/services/units.sh.
+    """
+    slices = [f"{root}/system.slice" for root in _CGROUP_ROOTS if os.path.isdir(f"{root}/system.slice")]
+    if not slices:
+        return None
+    names = re.findall(r"^sirikata-service-(.+)\.service$", "\n".join(os.listdir(slices[0])), re.MULTILINE)
+    with suppress(FileNotFoundError):
+        timers = "\n".join(os.listdir(TRANSIENT_UNITS))
+        names += re.findall(r"^sirikata-job@(.+)\.timer$", timers, re.MULTILINE)
+    return sorted(set(names))
 
 
 def is_stale(pidfile: str, state: State) -> bool:
@@ -31,6 +52,27 @@ def is_stale(pidfile: str, state: State) -> bool:
     if not match or not os.path.exists(f"/proc/{match[1]}/exe"):
         return True
     return not state.contains(read_text(f"/proc/{match[1]}/cgroup"))
+
+
+def is_busy(state: State) -> bool:
+    """Whether a service computes or copies, as opposed to waiting.  Takes half a second."""
+    ticks_before, bytes_before = _work_done(state)
+    time.sleep(0.5)
+    ticks, transferred = _work_done(state)
+    return ticks - ticks_before >= _BUSY_TICKS or transferred - bytes_before >= _BUSY_BYTES
+
+
+def _work_done(state: State) -> tuple[int, int]:
+    """The ticks and bytes of its processes and their ended children: proc_pid_stat(5), proc_pid_io(5)."""
+    ticks = 0
+    transferred = 0
+    for pid in pids(state):
+        fields = read_text(f"/proc/{pid}/stat").rpartition(")")[2].split()
+        ticks += sum(map(int, fields[11:15]))
+        transferred += sum(
+            map(int, re.findall(r"^[rw]char: (\d+)", read_text(f"/proc/{pid}/io"), re.MULTILINE))
+        )
+    return ticks, transferred
 
 
 def kernel_limits_memory(state: State) -> bool:

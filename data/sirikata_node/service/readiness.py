@@ -21,7 +21,7 @@ from .systemd import Deadline
 
 # All in seconds.
 TIMEOUT = 5
-_LONGEST_CHECK = 10  # a stop has to wait for it
+_LONGEST_CHECK = 10
 # A new reason makes Pacemaker plan again, and the output of a probe may differ each time.
 _REASON_AGE = 60
 

@@ -8,8 +8,10 @@ import re
 import sys
 from contextlib import suppress
 
+from ..containers.layout import PID
 from ..files import read_text
 from . import processes
+from .parameters import Service
 from .state import State
 
 _TCP_LISTENING = "0A"
@@ -79,10 +81,28 @@ def obstacle(port: int, state: State, *, has_address: bool) -> str:
     return ""
 
 
-def _listeners(protocol: str, wanted_state: str) -> list[Listener]:
+def reachable_ports(service: Service) -> set[int]:
+    """The TCP ports at which the proxy can reach the container of a service, or else programs of its node."""
+    if not service.is_container:
+        return {listener.port for listener in _listeners("tcp", _TCP_LISTENING)}
+    return {listener.port for listener in _in_container(service) if not listener.is_loopback}
+
+
+def private_ports(service: Service) -> set[int]:
+    """The TCP ports on which a container listens only for itself."""
+    return {listener.port for listener in _in_container(service)} - reachable_ports(service)
+
+
+def _in_container(service: Service) -> list[Listener]:
+    pid = service.container_value(PID) if service.is_container else ""
+    return _listeners("tcp", _TCP_LISTENING, pid) if pid else []
+
+
+def _listeners(protocol: str, wanted_state: str, pid: str = "self") -> list[Listener]:
+    """The listeners in the network namespace of a process."""
     listeners = []
-    for table in (f"/proc/net/{protocol}", f"/proc/net/{protocol}6"):
-        with suppress(FileNotFoundError), open(table, encoding="ascii") as file:
+    for table in (f"/proc/{pid}/net/{protocol}", f"/proc/{pid}/net/{protocol}6"):
+        with suppress(FileNotFoundError, ProcessLookupError), open(table, encoding="ascii") as file:
             file.readline()  # the heading
             for line in file:
                 row = line.split()

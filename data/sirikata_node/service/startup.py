@@ -3,12 +3,12 @@
 import os
 import time
 
-from .. import ocf
+from .. import files, ocf
 from ..commands import one_line, run
 from ..guard import kills
-from . import environment, folders, logs, processes, runtime
+from . import environment, folders, logs, processes, runtime, sockets
 from .parameters import Missing, Service, cpu_quota, parameter
-from .probes import Probe, start_probe
+from .probes import RESPONSE_TIMEOUT, Probe, start_probe
 from .state import State
 from .systemd import POLL_INTERVAL, Deadline, Unit
 
@@ -146,12 +146,10 @@ def _request_start(request: list[str], unit: Unit, deadline: Deadline) -> None:
 
 def wait_until_ready(service: Service, unit: Unit, deadline: Deadline) -> State:
     """Wait until its PID file names its main process and its probes succeed.  Raises NotStarted."""
-    probes = [start_probe(service)]
-    if service.port and not probes[0].requests(service.port):
-        probes.append(Probe(service, "port"))
-    probes = [probe for probe in probes if probe.words]
+    probes = [probe for probe in (start_probe(service), Probe(service, "port")) if probe.words]
     if not probes:
         time.sleep(SETTLE_TIME)
+        _await_listening(service, unit, deadline)
 
     failure = ""
     while True:
@@ -171,8 +169,32 @@ def wait_until_ready(service: Service, unit: Unit, deadline: Deadline) -> State:
             obstacle = failure
 
         if not remaining:
-            raise NotReady(f"did not become ready in {deadline.seconds:.0f} s: {obstacle}")
+            advice = ", but was still working (raise start-timeout)" if processes.is_busy(state) else ""
+            raise NotReady(f"did not become ready in {deadline.seconds:.0f} s{advice}: {obstacle}")
         time.sleep(POLL_INTERVAL)
+
+
+def _await_listening(service: Service, unit: Unit, deadline: Deadline) -> None:
+    """Let the other copies of a server without a probe answer until this one listens.  Never fails."""
+    if not parameter("CRM_meta_clone"):
+        return
+    declared = {
+        int(word.rpartition(":")[2]) for word in f"{parameter('expose')} {parameter('publish')}".split()
+    }
+    if not declared and not os.path.exists(service.listens_file):
+        return
+    while deadline.remaining():
+        ports = sockets.reachable_ports(service)
+        if (ports & declared if declared else ports) or unit.state().name != "active":
+            return
+        time.sleep(POLL_INTERVAL)
+    files.remove(service.listens_file)
+
+
+def note_listening(service: Service) -> None:
+    """Remember for its next start that a container is a server: it need not declare its ports."""
+    if service.is_container and sockets.reachable_ports(service):
+        files.replace(service.listens_file, b"")
 
 
 def _outlast_doubt(probe: Probe, unit: Unit, state: State, deadline: Deadline) -> State:
@@ -187,7 +209,9 @@ def _outlast_doubt(probe: Probe, unit: Unit, state: State, deadline: Deadline) -
 
 
 def _first_failure(probes: list[Probe], state: State, timeout: float) -> str:
+    # An application goes on with a request that we give up, so repeated ones would pile up.
+    patience = max(RESPONSE_TIMEOUT, timeout / 2)
     for probe in probes:
-        if failure := probe.attempt(timeout) or probe.false_success(state):
+        if failure := probe.attempt(timeout, patience) or probe.false_success(state):
             return failure
     return ""

@@ -10,10 +10,10 @@ import time
 from .. import ocf
 from ..commands import run
 from . import processes
+from .processes import TRANSIENT_UNITS
 from .state import PROPERTIES, State
 
 POLL_INTERVAL = 0.2
-TRANSIENT_UNITS = "/run/systemd/transient"  # systemd.unit(5)
 
 
 class Deadline:

@@ -46,7 +46,7 @@ def convert(draft: Draft, name: str) -> dict[str, Any]:
     entry |= ports.convert(draft, name)
     entry |= mounts.convert(draft, name)
     entry |= settings.convert(draft, name, entry["configs"])
-    entry["after"] = _earlier_services(draft, name)
+    entry["depends-on"] = _earlier_services(draft, name)
     for key, convert_key in (("healthcheck", _probe), ("deploy", _resources)):
         try:
             entry |= convert_key(project, name)

@@ -30,6 +30,8 @@ READY = "ready"
 PROXY_GUARD = f"_proxy.{READY}"
 # The order of a service and its database.
 _USES = "uses"
+# Holds a service back until its dependencies are ready, and is removed once it has run: orders.py.
+DEPENDS = "depends"
 # Stops services before others start, for as long as their removal takes: services/change.py.
 BEFORE = "before"
 # Shares the nodes between a service on trial and the one that it replaces: services/trial.py.
@@ -48,6 +50,7 @@ _KINDS = {
     _LEAVES,
     READY,
     _USES,
+    DEPENDS,
     BEFORE,
     TRIAL,
     DATABASE,
@@ -166,13 +169,15 @@ def follow_promotions(cib: ET.Element) -> None:
     promotable = {name for name, clone in clones.items() if edit.meta(clone, "promotable") == "true"}
     everywhere = clones.keys() - promotable
     for constraint in edit.section(cib, "constraints"):
-        waits_for_promotion = _kind(constraint) in (_AFTER, _USES) and constraint.get("first") in promotable
+        waits_for_promotion = (
+            _kind(constraint) in (_AFTER, _USES, DEPENDS) and constraint.get("first") in promotable
+        )
         if waits_for_promotion and constraint.get("then") in everywhere:
             # Interleaved, each copy would wait for a promotion on its own node.
             edit.set_meta(clones[constraint.get("then")], "interleave", "false")
         if _kind(constraint) == _LEAVES:  # earlier versions made it mandatory
             constraint.set("kind", "Optional")
-        if _kind(constraint) not in (_AFTER, _WITH, _APART):
+        if _kind(constraint) not in (_AFTER, DEPENDS, _WITH, _APART):
             continue
         for name in ("first-action", "then-action", "rsc-role", "with-rsc-role"):
             constraint.attrib.pop(name, None)

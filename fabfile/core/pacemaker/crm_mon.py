@@ -6,6 +6,7 @@ The nodes' package links to this file, so it uses only the standard library of P
 
 import re
 import xml.etree.ElementTree as ET
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import datetime, timedelta, timezone
 
@@ -18,6 +19,14 @@ ROLL = "sirikata-roll"
 _UNREADY = "sirikata-unready-"
 # Likewise: why the success of its probe proves nothing.  sirikata_node/service/doubts.py
 _DOUBT = "sirikata-doubt-"
+# Likewise: its start or its stop goes on in the background.  sirikata_node/service/background.py
+_STARTING = "sirikata-starting-"
+_STOPPING = "sirikata-stopping-"
+# Likewise: the exit code, the seconds and the reason of such a start.  sirikata_node/service/failures.py
+_START_FAILURE = "sirikata-start-failure-"
+# The operation that fails if a service reports its own end (crm_resource(8), --fail).
+ENDED = "asyncmon"
+_SERVICE_AGENT = "ocf:sirikata:service"
 _PENDING_CALL = -1  # the number of an operation that has not ended
 
 
@@ -70,6 +79,8 @@ class ResourceState:
     settled_role  its role apart from the operation that is `pending`, such as Starting
     container     what `within` is: group, clone, promotable or bundle
     orphaned      it was removed from the configuration, and has not stopped yet
+    is_detached   its start or stop goes on in the background, so Pacemaker does not wait for it
+    has_vanished  Pacemaker takes it for running, but its node has no process of it; it counts as `failed`
     """
 
     id: str
@@ -86,6 +97,14 @@ class ResourceState:
     pending: str = field(default="", compare=False)
     container: str = field(default="", compare=False)
     orphaned: bool = field(default=False, compare=False)
+    is_detached: bool = field(default=False, compare=False)
+    has_vanished: bool = field(default=False, compare=False)
+
+    @property
+    def needs_unit(self) -> bool:
+        """Whether it is a service that should have a unit now, under a name that systemd does not escape."""
+        is_running = self.role == "Started" and not self.failed
+        return is_running and self.agent == _SERVICE_AGENT and bool(re.fullmatch(r"[A-Za-z0-9_.-]+", self.id))
 
     @property
     def fences(self) -> bool:
@@ -254,6 +273,15 @@ class ClusterStatus:
             blocked=any(each.blocked for each in copies),
         )
 
+    def checked(self, units: Mapping[str, Collection[str]]) -> "ClusterStatus":
+        """The status, in which no service runs on a node that lacks its unit.  `units`: ids, by node."""
+        resources = []
+        for resource in self.resources:
+            lacks_unit = any(node in units and resource.id not in units[node] for node in resource.nodes)
+            has_vanished = resource.needs_unit and lacks_unit
+            resources.append(replace(resource, failed=True, has_vanished=True) if has_vanished else resource)
+        return replace(self, resources=tuple(resources))
+
     def member(self, name: str) -> MemberState | None:
         return next((member for member in self.nodes if member.name == name), None)
 
@@ -321,6 +349,9 @@ def parse(xml: str) -> ClusterStatus:
         for top in root.iterfind("resources/*")
         for resource in top.iter("resource")
     ]
+    resources = _with_starts(resources, _unready(root, _STARTING))
+    resources = _with_stops(resources, _unready(root, _STOPPING))
+    start_failures = _unready(root, _START_FAILURE)
     failures = []
     for each in root.iterfind("failures/failure"):
         # svc_monitor_10000: the resource's id may itself contain underscores.
@@ -337,7 +368,7 @@ def parse(xml: str) -> ClusterStatus:
             exit_code=each.get("exitcode", ""),
             is_explained=bool(each.get("exitreason")),
         )
-        failures.append(failure)
+        failures.append(_described(failure, start_failures))
     return ClusterStatus(
         quorate=_yes(dc, "with_quorum"),
         mixed=_yes(dc, "mixed_version"),
@@ -368,6 +399,54 @@ def parse(xml: str) -> ClusterStatus:
         doubts=_unready(root, _DOUBT),
         guests=_guests(root),
     )
+
+
+def _with_starts(resources: list[ResourceState], marks: tuple[Unready, ...]) -> list[ResourceState]:
+    """The resources, with the role Starting for those whose start goes on in the background."""
+    places = {(mark.resource, (mark.node,)) for mark in marks}
+    return [
+        replace(resource, role="Starting", pending="Starting", is_detached=True)
+        if (resource.id, resource.nodes) in places and resource.role != "Stopping" and not resource.failed
+        else resource
+        for resource in resources
+    ]
+
+
+def _with_stops(resources: list[ResourceState], marks: tuple[Unready, ...]) -> list[ResourceState]:
+    """The resources, with those that are still stopping.  A start on the same node waits for that."""
+    resources = list(resources)
+    for mark in marks:
+        instances = [resource for resource in resources if resource.id == mark.resource]
+        if not instances:
+            continue
+        # Any stopped instance of a clone can stand for the one that stops.
+        instance = min(instances, key=lambda each: (mark.node not in each.nodes, each.active))
+        if instance.blocked:
+            continue
+        stopping = replace(
+            instance, role="Stopping", pending="Stopping", active=True, nodes=(mark.node,), is_detached=True
+        )
+        if instance.active and mark.node not in instance.nodes:
+            resources.append(stopping)
+        else:
+            resources[resources.index(instance)] = stopping
+    return resources
+
+
+def _described(failure: Failure, start_failures: tuple[Unready, ...]) -> Failure:
+    """A failure, as that of a start if it is one.  Pacemaker takes these for the end of a running service."""
+    for mark in start_failures:
+        parts = re.fullmatch(r"(\d+) (\d+\.\d+) (.*)", mark.reason)
+        if parts and (failure.operation, failure.resource, failure.node) == (ENDED, mark.resource, mark.node):
+            return replace(
+                failure,
+                operation="start",
+                exit_code=parts[1],
+                seconds=float(parts[2]),
+                reason=parts[3].encode().decode("unicode_escape", errors="replace"),
+                is_explained=True,
+            )
+    return failure
 
 
 def _unfinished_starts(root: ET.Element) -> set[tuple[str, str]]:

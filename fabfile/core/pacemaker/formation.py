@@ -170,17 +170,22 @@ def configure_script(
         mark=mark,
         running=running,
         stopped=stopped,
+        about=[*running, *stopped],
         seconds=min(int(seconds), _SHORT),
     )
 
 
-def until_script(*, running: Collection[str] = (), stopped: Collection[str] = ()) -> Script:
+def until_script(
+    *, running: Collection[str] = (), stopped: Collection[str] = (), about: Collection[str] = ()
+) -> Script:
     """Wait until those services run, and those others have stopped, or the cluster has settled.
 
-    Without any: until it has settled.  Prints `reached`, `settled` or, after some seconds, WAITING; then
+    Without any: until it has settled.  If services are named, also as `about`, it may settle while others
+    start or stop in the background.  Prints `reached`, `settled` or, after some seconds, WAITING; then
     crm_mon's XML.
     """
-    return script(*WATCH, UNTIL, id="", running=running, stopped=stopped, seconds=_SHORT)
+    about = [*running, *stopped, *about]
+    return script(*WATCH, UNTIL, id="", running=running, stopped=stopped, about=about, seconds=_SHORT)
 
 
 def forget_script(resources: Collection[str]) -> Script:
@@ -218,9 +223,12 @@ def mark_script(names: Sequence[str], mark: str) -> Script:
 _STAY = "services/stay.sh"
 
 
-def abort_script(service_ids: Sequence[str]) -> Script:
-    """Abort starts of services on this very node; those that are not to stop are started again."""
-    return script(CIB, "services/abort.sh", ids=service_ids)
+def abort_script(service_ids: Sequence[str], *, background: bool = False) -> Script:
+    """Abort starts of services on this very node; those that are not to stop are started again.
+
+    `background`: also the starts for which Pacemaker does not wait.
+    """
+    return script(CIB, "services/abort.sh", ids=service_ids, background="yes" if background else "")
 
 
 def restart_script(service_id: str, *, seconds: int = TIMEOUT) -> Script:
@@ -229,7 +237,15 @@ def restart_script(service_id: str, *, seconds: int = TIMEOUT) -> Script:
     Waits for `seconds` until it has stopped and its start has begun; then like until_script().
     """
     files = (*WATCH, _STAY, "services/restart.sh", UNTIL)
-    return script(*files, id=service_id, running=service_id, stopped="", patience=seconds, seconds=_SHORT)
+    return script(
+        *files,
+        id=service_id,
+        running=service_id,
+        stopped="",
+        about=service_id,
+        patience=seconds,
+        seconds=_SHORT,
+    )
 
 
 def move_script(
@@ -248,11 +264,12 @@ def move_script(
     Fails if the node is not online, or the service does not start there; then it may run where it was before.
     """
     files = (*WATCH, _STAY, "services/move.sh", UNTIL)
+    about = sorted({service_id, *leaders, *affected})
     return script(
         *files,
         id=service_id,
         leaders=leaders,
-        affected=sorted({service_id, *leaders, *affected}),
+        about=about,
         node=node,
         running=service_id,
         stopped="",
@@ -263,4 +280,4 @@ def move_script(
 def cleanup_script(service_id: str) -> Script:
     """Clear the failures of the service on all nodes, so that it starts again; then like until_script()."""
     files = (*WATCH, "services/cleanup.sh", UNTIL)
-    return script(*files, id=service_id, running=service_id, stopped="", seconds=_SHORT)
+    return script(*files, id=service_id, running=service_id, stopped="", about=service_id, seconds=_SHORT)

@@ -14,11 +14,10 @@ from ..spec.service import Service, database_of
 from ..spec.types import required_capability
 from .addresses import resource_id
 from .constraints import CAPABLE
+from .crm_mon import ENDED as ENDED
 from .rolling import held_for
 from .status import RUNNING, ClusterStatus, Failure, MemberState, ResourceState
 
-# The operation that fails if a service reports its own end (crm_resource(8), --fail).
-ENDED = "asyncmon"
 # The bytes that Pacemaker keeps of the reason which an agent gives for a failure.
 _REASON = 128
 # How our agent replaces characters in that reason: sirikata_node/ocf.py.
@@ -40,6 +39,7 @@ def reasons(spec: ClusterSpec, service: Service, found: ClusterStatus) -> tuple[
     failures = [failure for failure in found.failures if failure.resource in own]
     said = sentences(failures)
     said += output_advice([failure.reason for failure in failures])
+    said += _vanished(spec, service.id, found)
     if resource.blocked:
         said.append(
             "it could not be stopped, so Pacemaker no longer manages it. Stop it manually, then: fab"
@@ -54,10 +54,39 @@ def reasons(spec: ClusterSpec, service: Service, found: ClusterStatus) -> tuple[
         said.append(f"services of {lost} do not start elsewhere before {lost} is fenced")
     if not (resource.target == "Stopped" or resource.nodes):
         said += _in_flight(spec, service, found)
-    why = holds(name, found, [service.id]) or _place(spec, service, found)
+    return (*said, *_obstacles(spec, service, found, holds(name, found, [service.id])))
 
-    # Services that it needs and that do not run
+
+def problems(spec: ClusterSpec, found: ClusterStatus) -> list[str]:
+    """The services that have no process or cannot start, with reasons that the status has nowhere else."""
+    lines = []
+    for service in spec.services:
+        lines += [f"{service.id} has failed: {reason}" for reason in _vanished(spec, service.id, found)]
+        resource = found.resource(service.id)
+        is_wanted = resource is not None and resource.managed and resource.target != "Stopped"
+        if resource and is_wanted and not resource.nodes and found.quorate and not found.halted:
+            obstacles = _obstacles(spec, service, found, [])
+            lines += [f"{service.id} does not run: {'; '.join(obstacles)}"] if obstacles else []
+    return lines
+
+
+def _vanished(spec: ClusterSpec, service_id: str, found: ClusterStatus) -> list[str]:
+    instances = [resource for resource in found.resources if resource.id == service_id]
+    nodes = [node for instance in instances if instance.has_vanished for node in instance.nodes]
+    if not nodes:
+        return []
+    return [
+        f"it has no process on {listed(nodes)}, and Pacemaker has not restarted it yet. To see its output:"
+        f" fab service.logs {spec.name} {service_id}"
+    ]
+
+
+def _obstacles(spec: ClusterSpec, service: Service, found: ClusterStatus, held: Sequence[str]) -> list[str]:
+    """The nodes and other services that a service lacks.  `held`: the settings that keep it from starting."""
+    why = held or _place(spec, service, found)
+
     waits = [(f"it runs after {other}", other) for other in service.after]
+    waits += [(f"it depends on {other}", other) for other in service.depends_on]
     waits += [(f"it shares the node of {other}", other) for other in service.beside]
     needed = []
     database = found.resource(database_of(service))
@@ -66,9 +95,9 @@ def reasons(spec: ClusterSpec, service: Service, found: ClusterStatus) -> tuple[
     for what, other in waits:
         needs = found.resource(other)
         if needs is None or needs.role not in RUNNING or not needs.nodes:
-            halted = f": {stopped(name, needs)}" if needs and needs.target == "Stopped" else ""
+            halted = f": {stopped(spec.name, needs)}" if needs and needs.target == "Stopped" else ""
             needed.append(f"{what}, which does not run{halted}")
-    return (*said, *why, *needed, *([] if why else _nowhere(spec, service, found)))
+    return [*why, *needed, *([] if why else _nowhere(spec, service, found))]
 
 
 def _place(spec: ClusterSpec, service: Service, found: ClusterStatus) -> list[str]:
@@ -146,7 +175,7 @@ def _in_flight(spec: ClusterSpec, service: Service, found: ClusterStatus) -> lis
     """Starts and stops of other services in progress, which Pacemaker waits for."""
     lines = []
     for resource in found.resources:
-        if resource.id == service.id or resource.role not in ("Starting", "Stopping"):
+        if resource.id == service.id or resource.role not in ("Starting", "Stopping") or resource.is_detached:
             continue
         other, starts = spec.service(resource.id), resource.role == "Starting"
         limit = f" (at most {other.start_timeout if starts else other.stop_timeout} s)" if other else ""

@@ -16,15 +16,20 @@ def nodes_running(status: ClusterStatus, service_id: str) -> set[str]:
     return nodes
 
 
-def starts_in_progress(status: ClusterStatus) -> set[tuple[str, str]]:
-    """The id of each resource that is starting, with its node."""
-    starting = [resource for resource in status.resources if resource.role == "Starting"]
-    return {(resource.id, node) for resource in starting for node in resource.nodes}
+def unstoppable_starts(status: ClusterStatus) -> set[tuple[str, str]]:
+    """The id of each resource whose start Pacemaker has to finish before it can stop it, with its node."""
+    starts = set()
+    for resource in status.resources:
+        if resource.role == "Starting" and not resource.is_detached:
+            starts |= {(resource.id, node) for node in resource.nodes}
+    return starts
 
 
 def is_starting(status: ClusterStatus, service_id: str) -> bool:
     """Whether a start of a service is under way, and it runs nowhere yet."""
-    starting = {resource for resource, _ in starts_in_progress(status)}
+    starting = {
+        resource.id for resource in status.resources if resource.role == "Starting" and resource.nodes
+    }
     return service_id in starting and not nodes_running(status, service_id)
 
 
@@ -53,7 +58,7 @@ class Attempts:
     once each usable node has tried it.
 
     known    the failures from before the change
-    earlier  the starts that were in progress then: their failures belong to the former settings
+    earlier  the unstoppable starts of that time: their failures belong to the former settings
     """
 
     def __init__(
@@ -62,6 +67,7 @@ class Attempts:
         known: Collection[Failure] = (),
         earlier: Collection[tuple[str, str]] = (),
     ) -> None:
+        self.ids = [service.id for service in services]
         self._services = services
         self._known = set(known)
         self._earlier = set(earlier)

@@ -5,7 +5,7 @@ from collections.abc import Collection, Mapping, Sequence
 from copy import deepcopy
 
 from ..errors import Problem
-from ..pacemaker import edit, influence
+from ..pacemaker import edit, influence, orders
 from ..pacemaker.addresses import IPADDR2, Agent, is_address
 from ..pacemaker.cib import ADVISED, AGENT, META, ON_TRIAL, PREVIOUS, is_own, service_resource, services_xml
 from ..pacemaker.constraints import (
@@ -113,6 +113,7 @@ def put(cib: ET.Element, services: Sequence[Service], nodes: Sequence[Node], age
                 constraint.set(name, copies_id(service) if copies_id(service) in clones else service)
     follow_promotions(cib)
     influence.limit(cib)
+    orders.spare_clients(cib)
     _prune(cib)
 
 
@@ -160,8 +161,8 @@ def _prune(cib: ET.Element) -> None:
 
 def halt(cib: ET.Element, ids: Collection[str], before: Collection[str] = ()) -> None:
     """Stop services, and start the others only after that: both may use the same port."""
-    orders = ET.Element("configuration")
-    constraints = ET.SubElement(orders, "constraints")
+    configuration = ET.Element("configuration")
+    constraints = ET.SubElement(configuration, "constraints")
     # Pacemaker ignores an order that names a resource inside a clone.
     clone_ids = [clone.attrib["id"] for clone in cib.iterfind(".//resources/clone")]
     clones = {service_of(clone_id): clone_id for clone_id in clone_ids}
@@ -171,7 +172,7 @@ def halt(cib: ET.Element, ids: Collection[str], before: Collection[str] = ()) ->
         for new in before:
             order_id = f"{old}.{BEFORE}.{new}"
             constraints.append(stop_before_start(order_id, clones.get(old, old), clones.get(new, new)))
-    edit.put(cib, orders)
+    edit.put(cib, configuration)
 
 
 def stop_before_start(order_id: str, first: str, then: str) -> ET.Element:

@@ -87,7 +87,7 @@ def _tried(transition: Transition, changes: Sequence[Step], unready: Collection[
         if service.id in tried:
             continue
         tried.add(service.id)
-        needed = [*service.after, *service.beside, *service.apart_from, service.extends]
+        needed = [*service.after, *service.depends_on, *service.beside, *service.apart_from, service.extends]
         waiting += added.intersection([*needed, *references.addressed(service.env_from)])
         # All return to their former release if one of them fails.
         waiting += [other.id for other in switched if release_owner(other) == release_owner(service)]

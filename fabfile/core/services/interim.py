@@ -38,7 +38,9 @@ def leaving(removed: Sequence[Service], services: Sequence[Service]) -> list[Ser
     bases = {service.id for service in (*others, *removed) if not service.extends}
     untied = []
     for service in removed:
-        service = replace(service, after=(), beside=(), apart_from=(), env_from=(), peers=(), address="")
+        service = replace(
+            service, after=(), depends_on=(), beside=(), apart_from=(), env_from=(), peers=(), address=""
+        )
         if service.extends not in bases:
             service = replace(service, extends="")
         if routes.problems([*others, service]):

@@ -13,7 +13,7 @@ from ..spec.images import is_path
 from ..spec.relations import in_start_order, needed_by
 from ..spec.release import Content, Release
 from ..spec.routes import routes_of
-from ..spec.service import Service, release_owner
+from ..spec.service import Service, release_owner, restarts_with
 from . import difference, handover, interim, ports
 from .difference import Changed, described, differing
 from .rolling import is_switched
@@ -396,9 +396,11 @@ def _dependent_restarts(transition: Transition, changes: Sequence[Step]) -> list
     """Pacemaker also restarts the services that start after one that restarts."""
     restarted = {step.subject for step in changes if step.effect == "restart"}
 
+    known = transition.after
     steps = []
-    for service in in_start_order(list(transition.after.values())):
+    for service in in_start_order(list(known.values())):
         causes = [other for other in service.after if other in restarted]
+        causes = [other for other in causes if other not in known or restarts_with(service, known[other])]
         if causes and service.id in transition.running and service.id not in restarted:
             restarted.add(service.id)
             steps.append(Step(service.id, f"restart, since it starts after {causes[0]}", effect="restart"))

@@ -23,5 +23,11 @@ class Transition:
         """The ids of the present databases, and of those that a file adds before its services."""
         named_ids = set()
         for service in self.after.values():
-            named_ids |= {*service.after, *service.beside, *service.apart_from, database_of(service)}
+            named_ids |= {
+                *service.after,
+                *service.depends_on,
+                *service.beside,
+                *service.apart_from,
+                database_of(service),
+            }
         return {*self.spec.database_ids, *(named_ids - self.after.keys())}

@@ -29,7 +29,6 @@ _ALSO = {
     "on": "node true",
     "cwd": "working_dir WorkingDirectory",
     "env": "environment",
-    "after": "depends_on",
     "timezone": "tz",
     "open_files": "LimitNOFILE",
     "start_timeout": "TimeoutStartSec",

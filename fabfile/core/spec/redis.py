@@ -137,11 +137,16 @@ def _unknown(name: str, ids: Sequence[str]) -> str:
 
 
 def without_orders(services: Sequence[Service], servers: Sequence[Redis]) -> list[Service]:
-    """The services without a Redis in their `after`.
+    """The services without a Redis in their `after` and `depends_on`.
 
     Pacemaker does not run Redis, so it can have no such order.  `up` starts each Redis before the services.
     """
     ids = {redis.id for redis in servers}
+
+    def without_redis(others: Sequence[str]) -> list[str]:
+        return [other for other in others if other not in ids]
+
     return [
-        replace(service, after=[other for other in service.after if other not in ids]) for service in services
+        replace(service, after=without_redis(service.after), depends_on=without_redis(service.depends_on))
+        for service in services
     ]

@@ -1,8 +1,8 @@
 """Relations between services, and conflicts among them.
 
-`after` is an order that always holds, `beside` (in commands and files: with) one node for both, `apart_from`
-never one node.  Services with the same address share a node, too.  A conflict of several services is reported
-for the last of them, which is the new one.
+`after` is an order that always holds, `depends_on` an order of first starts, `beside` (in commands and files:
+with) one node for both, `apart_from` never one node.  Services with the same address share a node, too.  A
+conflict of several services is reported for the last of them, which is the new one.
 """
 
 from collections import Counter, deque
@@ -22,6 +22,7 @@ Known = Mapping[str, Service]
 MOST_CONFLICTS = 20
 # The ids that a message offers in place of an unknown one.
 _MOST_OFFERED = 20
+_ORDERS = ("after", "depends_on")
 
 
 def set_problems(
@@ -68,7 +69,7 @@ def set_problems(
                 text = f"{named('env_from')} needs the address of {other}, which {lack}"
                 problems.append(Problem(service.id, "env_from", text))
     problems += family.problems(services)
-    problems += _cycle_problems(known, "after") + _cycle_problems(known, "beside")
+    problems += _cycle_problems(known, *_ORDERS) + _cycle_problems(known, "beside")
     problems += _share_problems(known, nodes, holders or {})
     return problems + _apart_problems(known, nodes, holders or {})
 
@@ -144,7 +145,7 @@ def needed(service_id: str, services: Sequence[Service]) -> set[str]:
         next_id = waiting.pop()
         if next_id in known and next_id not in ids:
             ids.add(next_id)
-            waiting += [*known[next_id].after, *known[next_id].beside, *known[next_id].apart_from]
+            waiting += [other for field in RELATIONS for other in getattr(known[next_id], field)]
     return ids
 
 
@@ -152,7 +153,7 @@ def in_start_order(services: Sequence[Service]) -> list[Service]:
     """The services, each after those that it depends on; in the given order if there is a cycle."""
     known = {service.id: service for service in services}
     try:
-        order = list(TopologicalSorter(_links(known, "after")).static_order())
+        order = list(TopologicalSorter(_links(known, *_ORDERS)).static_order())
     except CycleError:
         return list(services)
     return [known[service_id] for service_id in order]
@@ -201,11 +202,11 @@ def distinct(known: Known) -> Iterable[list[str]]:
     return {id(group): group for group in groups(known).values()}.values()
 
 
-def _links(known: Known, field: str) -> dict[str, list[str]]:
-    """For each service, the others that its field refers to, without duplicates."""
+def _links(known: Known, *fields: str) -> dict[str, list[str]]:
+    """For each service, the others that those fields refer to, without duplicates."""
     links = {}
     for service_id, service in known.items():
-        others = dict.fromkeys(getattr(service, field))
+        others = dict.fromkeys(other for field in fields for other in getattr(service, field))
         links[service_id] = [other for other in others if other in known and other != service_id]
     return links
 
@@ -221,11 +222,11 @@ def _positions(known: Known) -> dict[str, int]:
     return {service_id: position for position, service_id in enumerate(known)}
 
 
-def _cycle_problems(known: Known, field: str) -> list[Problem]:
+def _cycle_problems(known: Known, *fields: str) -> list[Problem]:
     """Cycles, each from its first service on; leaving out the last link of each leaves none."""
     problems: list[Problem] = []
     position = _positions(known)
-    links = _links(known, field)
+    links = _links(known, *fields)
     while len(problems) < MOST_CONFLICTS:
         try:
             TopologicalSorter(links).prepare()
@@ -234,6 +235,7 @@ def _cycle_problems(known: Known, field: str) -> list[Problem]:
             cycle = error.args[1][:0:-1]  # each is followed by its successor; the first was also the last
         first = cycle.index(min(cycle, key=position.__getitem__))
         cycle = [*cycle[first:], *cycle[:first]]
+        field = next(name for name in fields if cycle[0] in getattr(known[cycle[-1]], name))
         text = f"circular {named(field)}: {' -> '.join([*cycle, cycle[0]])}. Leave one of them out"
         problems.append(of_last(known, cycle, field, text))
         links[cycle[-1]].remove(cycle[0])

@@ -270,6 +270,12 @@ class Service:
     )
     log: str = _option("", "the log file on the node", unset="the journal", **_PATH)
     after: Ids = _option((), "a service that must run before this one starts", **_IDS)
+    depends_on: Ids = _option(
+        (),
+        "a service that must be ready before this one first starts; it restarts nothing",
+        meta=True,
+        **_IDS,
+    )
     beside: Ids = _option((), "a service to share a node with", word="with", **_IDS)
     apart_from: Ids = _option((), "a service never to share a node with", **_IDS)
     start_timeout: int = _option(60, "seconds to become ready", **_SECONDS)
@@ -408,6 +414,17 @@ def relocated(service: Service, locate: Callable[[str], str]) -> Service:
         path = locate(service.image)
         service = replace(service, image=path if images.is_path(path) else f"./{path}")
     return replace(service, configs=config_files.relocated(service.configs, locate))
+
+
+def is_proxied(service: Service) -> bool:
+    """Whether its clients reach it through the proxy, which chooses a ready copy."""
+    return bool(service.port or service.image or service.publish or service.expose)
+
+
+def restarts_with(service: Service, first: Service) -> bool:
+    """Whether a service restarts with one that it names in `after`.  As in core/pacemaker/orders.py."""
+    reaches_any_copy = first.copies == "all" and is_proxied(first)
+    return not reaches_any_copy or bool(service.copies) or first.id in service.beside
 
 
 def drain_seconds(service: Service) -> int:

@@ -13,11 +13,13 @@ from ...core.pacemaker.views import ServiceView
 from ...core.services import jobs
 from ...core.spec.node import Node
 from ...core.spec.service import Service
+from ...core.templates import script
 from ...effects import changes
 from ..session import Session
 
 STATUS = Question(STATUS_COMMAND, status_of, checked=False)
 CIB = Question(QUERY, lambda result: result.out)
+UNITS = Question(script("services/units.sh"), lambda result: result.out.split())
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -36,7 +38,7 @@ class Look:
 
 def questions(session: Session, node: Node) -> list[Question[Any]]:
     """The questions behind these facts, for a phase."""
-    return [STATUS, CIB] if node.role == "node" else []
+    return [STATUS, CIB, UNITS] if node.role == "node" else []
 
 
 def look(session: Session, nodes: Sequence[Node]) -> Look:
@@ -45,7 +47,7 @@ def look(session: Session, nodes: Sequence[Node]) -> Look:
     if running and (problem := session.key_problem()):
         return Look(found=None, problems=[problem], answered=False)
 
-    answers = session.ask(running, STATUS, CIB)
+    answers = session.ask(running, STATUS, CIB, UNITS)
     problems = []
     for name, answer in answers.items():
         if isinstance(answer, NotRunning):
@@ -57,6 +59,21 @@ def look(session: Session, nodes: Sequence[Node]) -> Look:
         problems=problems,
         answered=not all(isinstance(answer, NodeError) for answer in answers.values()) or not answers,
     )
+
+
+def checked_look(session: Session, nodes: Sequence[Node]) -> Look:
+    """Like look(), but a service runs only where its node has a process of it."""
+    looked = look(session, nodes)
+    if looked.found is None:
+        return looked
+    running = [node for node in nodes if node.running]
+    status = looked.found.checked(session.answers(running, UNITS))
+    doubted = {name for resource in status.resources if resource.has_vanished for name in resource.nodes}
+    if not doubted:
+        return looked
+    # Such a node may have answered before the start that the coordinator has reported.
+    units = session.poll([node for node in running if node.name in doubted], UNITS)
+    return replace(looked, found=looked.found.checked(units))
 
 
 def online(session: Session, nodes: Sequence[Node]) -> Collection[str]:
@@ -81,7 +98,7 @@ def member(session: Session, nodes: Sequence[Node]) -> Node:
 
     Raises NodeError if no node can be reached, ClusterError if there is none, or if Pacemaker runs on none.
     """
-    answers = session.ask(nodes, STATUS, CIB)
+    answers = session.ask(nodes, STATUS, CIB, UNITS)
     if best := _best(answers)[0]:
         return next(node for node in nodes if node.name == best)
     idle = [name for name, answer in answers.items() if isinstance(answer, NotRunning)]
@@ -150,5 +167,5 @@ def responsive(session: Session) -> list[Node]:
     nodes = session.running()
     if session.batch:
         return nodes
-    statuses = session.ask(nodes, STATUS, CIB)
+    statuses = session.ask(nodes, STATUS, CIB, UNITS)
     return [node for node in nodes if not isinstance(statuses[node.name], NodeError)]

@@ -37,7 +37,7 @@ def shortcomings(session: Session, nodes: Sequence[Node]) -> list[str]:
     spec = session.spec
     if not (spec.services or spec.software):
         return []
-    answers = session.ask(nodes, partial(question, session), pacemaker.STATUS, pacemaker.CIB)
+    answers = session.ask(nodes, partial(question, session), pacemaker.STATUS, pacemaker.CIB, pacemaker.UNITS)
     repair = f". To repair it: fab up {spec.name}"
 
     lines = []

@@ -50,7 +50,7 @@ def world(session: Session, nodes: Sequence[Node]) -> World:
         return World(objects=dict.fromkeys(spaces))
 
     # With the other questions of a status, so that one command asks them all.
-    others = (pacemaker.STATUS, pacemaker.CIB, _COUNTS, monitor.question())
+    others = (pacemaker.STATUS, pacemaker.CIB, pacemaker.UNITS, _COUNTS, monitor.question())
     session.ask(nodes, partial(requirements.question, session), *others)
 
     counts: dict[str, int] = {}

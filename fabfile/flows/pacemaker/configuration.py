@@ -79,13 +79,10 @@ def until(
     waiting.  Then, or after that many `seconds`, the current status is returned.  `output`: the latest output
     of a script, if there is any.
     """
-    deadline = time.monotonic() + seconds
     script = until_script(running=running, stopped=stopped)
+    deadline = time.monotonic() + seconds
     while True:
-        if not output:
-            output = member.run(session, session.running(), script, silence=_SILENCE)
-        outcome, _, xml = output.partition("\n")
-        status = parse_status(xml)
+        outcome, status = _outcome(output or _run(session, script))
         # The script takes a long start for a finished one; the status does not.
         is_premature = outcome == REACHED and any(is_starting(status, name) for name in running)
         is_waiting = outcome == WAITING or is_premature
@@ -93,4 +90,31 @@ def until(
             return status
         output = ""
         if is_premature:
-            member.run(session, session.running(), until_script(), silence=_SILENCE)
+            _run(session, until_script(about=running))
+
+
+def settle(
+    session: Session,
+    ids: Collection[str],
+    *,
+    seconds: float,
+    watch: Callable[[ClusterStatus], bool] = lambda status: False,
+) -> ClusterStatus:
+    """The status once the cluster has settled, apart from slow starts and stops of other services.
+
+    Otherwise like until().
+    """
+    deadline = time.monotonic() + seconds
+    while True:
+        outcome, status = _outcome(_run(session, until_script(about=ids)))
+        if outcome != WAITING or time.monotonic() >= deadline or watch(status):
+            return status
+
+
+def _run(session: Session, script: str) -> str:
+    return member.run(session, session.running(), script, silence=_SILENCE)
+
+
+def _outcome(output: str) -> tuple[str, ClusterStatus]:
+    outcome, _, xml = output.partition("\n")
+    return outcome, parse_status(xml)

@@ -49,7 +49,7 @@ def hold(session: Session, node: Node, *, roll: str = "") -> list[ServiceView]:
     primaries.vacate(session, node)
     with session.report.step(f"move the services of {node.name}"):
         member.run(session, session.running(), standby_script(node.name, on=True, roll=roll))
-        configuration.until(session, seconds=seconds, watch=show_progress)
+        configuration.settle(session, ids, seconds=seconds, watch=show_progress)
 
     nodes = session.members()
     all_views = pacemaker.service_views(session, nodes, pacemaker.look(session, nodes))

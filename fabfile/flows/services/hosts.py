@@ -29,7 +29,7 @@ def look(
             needs.update(needs_on(session, service, node))
         return requirements.lacking(needs)
 
-    questions: list[Question[Any]] = [pacemaker.STATUS, pacemaker.CIB]
+    questions: list[Question[Any]] = [pacemaker.STATUS, pacemaker.CIB, pacemaker.UNITS]
     if any(service.address for service in services):
         questions.append(addresses.question(session, services))
     questions += [agents.question(service) for service in agents.of(services)]

@@ -18,7 +18,7 @@ from ...core.services.attempts import Attempts, nodes_running
 from ...core.spec.capabilities import holders
 from ...core.spec.node import Node
 from ...core.spec.relations import groups, in_start_order, move_problems, needed_by
-from ...core.spec.service import Service
+from ...core.spec.service import Service, is_proxied
 from ...core.templates import script
 from ...effects import changes
 from ..facts import failures, pacemaker
@@ -123,7 +123,7 @@ def restart(session: Session, service_id: str) -> ServiceView:
     service = views.definition(session, service_id)
     seconds = settling.seconds_for(session.spec.services)
     settling.require_free(session, quorum.require(session), [service_id])
-    if service.copies and service.domains and _is_running(session, service_id):
+    if service.copies and is_proxied(service) and _is_running(session, service_id):
         changes.begin(Step(service_id, "drain and restart its copies one at a time"))
         return _restart_copies(session, service)
     others = needed_by(service_id, session.spec.services)
@@ -158,8 +158,8 @@ def _restart_copy(session: Session, service: Service, node: str) -> None:
     ban = partial(script, "services/restart-copy.sh", clone=copies_id(service.id), node=node)
     try:
         member.run(session, session.running(), ban(ban="yes"))
-        before = configuration.until(
-            session, seconds=seconds, watch=lambda status: service.id not in status.on(node)
+        before = configuration.settle(
+            session, [service.id], seconds=seconds, watch=lambda status: service.id not in status.on(node)
         )
     finally:
         member.run(session, session.running(), ban(ban=""))
@@ -168,7 +168,7 @@ def _restart_copy(session: Session, service: Service, node: str) -> None:
         failed = [failure for failure in status.failures if failure not in before.failures]
         return node in nodes_running(status, service.id) or any(f.resource == service.id for f in failed)
 
-    after = configuration.until(session, seconds=seconds, watch=has_result)
+    after = configuration.settle(session, [service.id], seconds=seconds, watch=has_result)
     if node not in nodes_running(after, service.id):
         reason = _failure_on(session, service, node)
         raise ClusterError(reason or f"{service.id} has not started again on {node}")
@@ -181,7 +181,7 @@ def cleanup(session: Session, service_id: str) -> ServiceView:
     settling.require_free(session, quorum.require(session), [service_id])
     changes.begin(Step(service_id, "clear its failures, so that it is started again if it does not run"))
     if not _is_running(session, service_id):
-        running.abort_starts(session, [service_id])
+        running.abort_starts(session, [service_id], background=True)
     return running.run(session, "clean up", service, cleanup_script(service_id), seconds)
 
 

@@ -9,7 +9,7 @@ from functools import partial
 from typing import Any
 
 from ...core.look import Question
-from ...core.pacemaker import edit, influence, readiness
+from ...core.pacemaker import edit, influence, orders, readiness
 from ...core.pacemaker.constraints import follow_promotions
 from ...core.postgresql.resources import configured
 from ...core.preview import Step, of_kind
@@ -38,12 +38,16 @@ class Facts:
 
     follow_any_replica  the ids of those whose constraints lack role=Promoted
     move_others         the ids of those whose failures would move another service
+    restart_with_copies the ids of the single instances that would restart with one of several copies
+    await_dependencies  the ids of those that run, but could not start again without their dependencies
     """
 
     goal: Goal
     services: planner.Facts
     follow_any_replica: Sequence[str] = ()
     move_others: Sequence[str] = ()
+    restart_with_copies: Sequence[str] = ()
+    await_dependencies: Sequence[str] = ()
 
 
 def questions(session: Session, node: Node) -> list[Question[Any]]:
@@ -61,8 +65,15 @@ def _facts(session: Session, goal: Goal, cib: str) -> Facts:
         return Facts(goal, services)
     # The phase of databases corrects their own constraints.
     follow_any_replica = change.satisfied_by_standbys(cib).difference(session.spec.database_ids)
-    move_others = influence.limit(edit.parse(cib))
-    return Facts(goal, services, sorted(follow_any_replica), sorted(move_others))
+    root = edit.parse(cib)
+    return Facts(
+        goal,
+        services,
+        follow_any_replica=sorted(follow_any_replica),
+        move_others=sorted(influence.limit(root)),
+        restart_with_copies=sorted(orders.spare_clients(root)),
+        await_dependencies=sorted(orders.awaiting(root).intersection(services.running)),
+    )
 
 
 def gather_saved(session: Session) -> Facts:
@@ -127,10 +138,16 @@ def plan(
     ]
     action = "keep its failures from moving other services"
     limits = [Step(service_id, action) for service_id in facts.move_others]
+    action = "keep it running while a copy that it starts after restarts"
+    spared = [Step(service_id, action) for service_id in facts.restart_with_copies]
+    action = "let it start again without waiting for its dependencies"
+    released = [Step(service_id, action) for service_id in facts.await_dependencies]
     batch = planner.plan(spec, facts.goal, facts.services)
     return [
         Operation(relations, _follow_promotions),
         Operation(limits, _limit_influence),
+        Operation(spared, _spare_clients),
+        Operation(released, partial(_release_dependents, ids=facts.await_dependencies)),
         Operation(batch, lambda session: execute(session, facts.goal, batch)),
     ]
 
@@ -141,6 +158,14 @@ def _follow_promotions(session: Session) -> None:
 
 def _limit_influence(session: Session) -> None:
     configuration.change(session, influence.limit, seconds=0)
+
+
+def _spare_clients(session: Session) -> None:
+    configuration.change(session, orders.spare_clients, seconds=0)
+
+
+def _release_dependents(session: Session, ids: Sequence[str]) -> None:
+    configuration.change(session, partial(orders.release, ids=ids), seconds=0)
 
 
 def _restore(session: Session, goal: Goal, steps: Sequence[Step]) -> None:

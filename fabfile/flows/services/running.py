@@ -6,6 +6,7 @@ from contextlib import suppress
 from functools import partial
 
 from ...core.errors import ClusterError, NodeError, NodeFailures
+from ...core.pacemaker import orders
 from ...core.pacemaker.addresses import resource_id
 from ...core.pacemaker.edit import Edit
 from ...core.pacemaker.formation import abort_script, forget_script
@@ -14,7 +15,7 @@ from ...core.pacemaker.status import ClusterStatus
 from ...core.pacemaker.views import ServiceView
 from ...core.report import listed
 from ...core.services import change
-from ...core.services.attempts import Attempts, nodes_running, starts_in_progress
+from ...core.services.attempts import Attempts, nodes_running, unstoppable_starts
 from ...core.spec.service import Service
 from ..facts import failures, pacemaker
 from ..machines import data_restore
@@ -50,7 +51,10 @@ def put(
     awaited = [service.id for service in started]
     awaited += {resource_id(service.address) for service in started if service.address}
     former = _status(session)
-    attempts = Attempts(started, former.failures, starts_in_progress(former))
+    attempts = Attempts(started, former.failures, unstoppable_starts(former))
+    dependents = [
+        service for service in started if service.depends_on and not nodes_running(former, service.id)
+    ]
     # If a start fails, Pacemaker tries the next node.
     seconds = settling.seconds_for([*list(new) * len(nodes), *gone, *displaced])
     advised = agents.advised_timeouts(session, [*new, *gone])
@@ -58,18 +62,14 @@ def put(
 
     def edit(cib: ET.Element) -> None:
         change.put(cib, new, nodes, agent)
+        orders.await_dependencies(cib, dependents)
         change.raise_timeouts(cib, new, advised)
         change.resume(cib, before, keep_stopped)
         change.halt(cib, leaving, before=ids)
         also(cib)
 
     watch = partial(_watch, session, attempts, ids, leaving)
-    actions = []
-    if ids:
-        actions.append(f"start {listed(ids)}")
-    if leaving:
-        actions.append(f"stop {listed(leaving)}")
-    with session.report.step(" and ".join(actions)):
+    with session.report.step(_title(ids, leaving)):
         status = configuration.change(
             session, edit, running=awaited, stopped=leaving, seconds=seconds, watch=watch
         )
@@ -90,9 +90,20 @@ def put(
         if any(service.copies and nodes_running(status, service.id) for service in started):
             status = _await_all(session, attempts, status, seconds)
 
+    if have_run := [service.id for service in dependents if nodes_running(status, service.id)]:
+        configuration.change(session, partial(orders.release, ids=have_run), seconds=0)
     _warn_of_overdue_copies(session, attempts, status)
     reach.warn_of_closed(session, started, status)
     return status
+
+
+def _title(ids: Sequence[str], leaving: Sequence[str]) -> str:
+    actions = []
+    if ids:
+        actions.append(f"start {listed(ids)}")
+    if leaving:
+        actions.append(f"stop {listed(leaving)}")
+    return " and ".join(actions)
 
 
 def _watch(
@@ -104,7 +115,7 @@ def _watch(
         session.report.node("services", f"{len(done)} of {len(ids)} run")
 
     remaining = [resource for resource in status.resources if resource.id in leaving and resource.active]
-    if starting := [resource.id for resource in remaining if resource.role == "Starting"]:
+    if starting := sorted({name for name, _ in unstoppable_starts(status) if name in leaving}):
         abort_starts(session, starting)
     return attempts.are_hopeless(status) and not remaining
 
@@ -126,12 +137,12 @@ def _await_all(session: Session, attempts: Attempts, status: ClusterStatus, seco
     """The status once all services and copies run or are overdue, or the cluster has settled."""
     if attempts.are_complete(status):
         return status
-    return configuration.until(session, seconds=seconds, watch=attempts.are_complete)
+    return configuration.settle(session, attempts.ids, seconds=seconds, watch=attempts.are_complete)
 
 
-def abort_starts(session: Session, ids: Sequence[str]) -> None:
-    """Abort starts of services that are in progress, on any node: Pacemaker would wait for them."""
-    script = abort_script(ids)
+def abort_starts(session: Session, ids: Sequence[str], *, background: bool = False) -> None:
+    """Abort the starts of services that Pacemaker waits for, on any node; with `background`, all of them."""
+    script = abort_script(ids, background=background)
     # A node that cannot be reached starts nothing; otherwise Pacemaker waits for it as usual.
     with suppress(NodeFailures):
         session.remote.fan_out(

@@ -91,7 +91,7 @@ def _pause(session: Session, service: Service) -> Activity:
 def _abort_and_forget(session: Session, service: Service) -> None:
     """Wait until the cluster has settled, without the starts and the failures of other settings."""
     running.abort_starts(session, [service.id])
-    settle = partial(configuration.until, session, seconds=settling.seconds_for([service]))
+    settle = partial(configuration.settle, session, [service.id], seconds=settling.seconds_for([service]))
     status = _surviving(session, settle)
     # Failures of the other release would keep the service off its nodes.
     if any(count.resource == service.id for count in status.fail_counts):

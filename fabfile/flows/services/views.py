@@ -20,7 +20,7 @@ _LAST_WORDS = 3
 def overview(session: Session) -> list[ServiceView]:
     """Every service and the node that runs it."""
     nodes = session.members()
-    return pacemaker.service_views(session, nodes, pacemaker.look(session, nodes))
+    return pacemaker.service_views(session, nodes, pacemaker.checked_look(session, nodes))
 
 
 def find(session: Session, service_id: str, *, wait: float = 0) -> ServiceView:
@@ -57,7 +57,7 @@ def find(session: Session, service_id: str, *, wait: float = 0) -> ServiceView:
 def _with_details(session: Session, service: Service) -> ServiceView:
     """A service that does not run, with the whole reasons of its failures, and the output of its last run."""
     nodes = session.members()
-    look = pacemaker.look(session, nodes)
+    look = pacemaker.checked_look(session, nodes)
     failed_on = set()
     if look.found:
         failed_on = {failure.node for failure in look.found.failures if failure.resource == service.id}

@@ -27,7 +27,7 @@ services:
 @pytest.mark.parametrize("others", ["[queue, my-db]", "{queue: {condition: service_healthy}, my-db: {}}"])
 def test_a_service_may_depend_on_a_redis(others: str) -> None:
     [web] = edits(builders.spec(), parsed(f"{SHOP}    depends_on: {others}")).final.services
-    assert web.after == ("my-db",)
+    assert (web.depends_on, web.after) == (("my-db",), ())
 
 
 def test_a_services_file_may_depend_on_a_redis_of_the_cluster() -> None:

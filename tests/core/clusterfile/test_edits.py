@@ -207,7 +207,7 @@ def test_a_replaced_key_of_an_operator_is_revoked() -> None:
 SERVICE: dict[str, Any] = {
     **dict.fromkeys(("command", "cwd", "pidfile", "ready", "health", "log", "data"), "/srv/other"),
     **dict.fromkeys(("monitor", "start-timeout", "stop-timeout", "min-uptime", "drain-timeout", "on"), 2),
-    **dict.fromkeys(("after", "with", "apart-from"), "other"),
+    **dict.fromkeys(("after", "depends-on", "with", "apart-from"), "other"),
     **dict.fromkeys(("build", "migrate", "user", "source", "probe-host"), "make"),
     "env": {"A": "b"},
     "failover": False,

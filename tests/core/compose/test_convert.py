@@ -66,7 +66,7 @@ def test_the_application_keeps_its_names_and_gets_the_new_logins() -> None:
     assert "password = {database.password}\ntitle = db-password" in Path("web-shop.ini.template").read_text()
 
     worker = spec.service("worker-1")
-    assert (worker.command, worker.copies, worker.memory, worker.after) == (
+    assert (worker.command, worker.copies, worker.memory, worker.depends_on) == (
         "work --all",
         "all",
         "1024M",

@@ -5,7 +5,7 @@ from dataclasses import replace
 import pytest
 
 from fabfile.core.pacemaker.status import Failure, ResourceState
-from fabfile.core.services.attempts import Attempts, starts_in_progress
+from fabfile.core.services.attempts import Attempts, unstoppable_starts
 from tests.builders import service
 from tests.core.pacemaker.test_reasons import cluster, resource
 
@@ -26,7 +26,7 @@ def test_only_a_start_that_has_used_up_its_time_ends_the_wait(failed: Failure, i
 
 def test_starts_with_the_former_settings_do_not_count() -> None:
     before = cluster(resource("web", "node0", role="Starting"), failures=(failure(36),))
-    attempts = Attempts([WEB], before.failures, starts_in_progress(before))
+    attempts = Attempts([WEB], before.failures, unstoppable_starts(before))
     times = ["12:00:00", "12:00:36", "12:00:36", "12:01:12"]
     verdicts = [attempts.are_hopeless(cluster(failures=(failure(36, when),))) for when in times]
     assert verdicts == [False, False, False, True]

@@ -331,7 +331,7 @@ services:
     working_dir: /srv
     environment: {<<: *env, B: x=y}
     failover: no
-    depends_on: {db: {condition: service_healthy}, oh: {condition: service_started}}
+    after: {db: {condition: service_healthy}, oh: {condition: service_started}}
     start-timeout: 1m30s
     stop_grace_period: 1m
     stop_signal: SIGINT

@@ -40,7 +40,9 @@ def test_what_cannot_move_keeps_a_node_as_it_is() -> None:
 
 def test_a_service_that_does_not_leave_is_named_with_the_next_step(monkeypatch: pytest.MonkeyPatch) -> None:
     cluster = Cluster().with_services(WEB)
-    monkeypatch.setattr(configuration, "until", lambda *arguments, **rest: cluster.places.update(web="node0"))
+    monkeypatch.setattr(
+        configuration, "settle", lambda *arguments, **rest: cluster.places.update(web="node0")
+    )
     with pytest.raises(ClusterError, match=r"node0 still runs web") as raised:
         standby.hold(cluster.session, node(0))
     assert "fab cluster.nodes.standby demo 0 --off" in str(raised.value)

@@ -128,3 +128,21 @@ def test_a_copy_that_has_failed_starts_again_on_its_own_node(scene: Scene) -> No
     scene.run("app", *NODES)
     scene.wait(1)
     assert [event.node for event in scene.events if event.kind == "service-started"] == ["node1"]
+
+
+def test_a_service_without_a_process_is_down_whatever_pacemaker_says() -> None:
+    scene = Scene()
+    scene.run("web", "node1", has_unit=True)
+    scene.fail("web", "node1")
+    scene.reports["node1"] = replace(scene.reports["node1"], units=[])
+    scene.wait(60)
+    scene.change(failures=())
+    scene.run("web", "node1")
+    scene.wait(600)
+    assert "service-started" not in scene.kinds
+    assert [message.partition(":")[0] for message in scene.messages] == ["firing"]
+
+    scene.reports["node1"] = replace(scene.reports["node1"], units=["web"])
+    scene.wait(70)
+    assert scene.kinds.count("service-started") == 1
+    assert scene.messages[-1].startswith("resolved: web runs on node1")

@@ -35,7 +35,7 @@ class sirikata_cluster::install {
 
   $settings = {
     'corosync'  => ['formed', 'files', 'restart', 'catch-up'],
-    'pacemaker' => ['formed', 'rejoin'],
+    'pacemaker' => ['formed', 'rejoin', 'await-stops'],
     'puppet'    => ['interval'],
   }
   $settings.each |String $daemon, Array[String] $names| {

@@ -10,7 +10,8 @@ class sirikata_cluster::programs {
     ensure => directory,
   }
 
-  ['event-agent', 'install-daemon', 'reset-connections', 'service-ended', 'tools/membership'].each |String $source| {
+  $programs = ['event-agent', 'install-daemon', 'reset-connections', 'service-failed', 'service-ended', 'tools/membership']
+  $programs.each |String $source| {
     $name = $source.split('/')[-1]
     file { "${folder}/${name}":
       mode    => '0755',
