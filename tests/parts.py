@@ -76,7 +76,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     "postgresql-returns": ("test_returning_primary.py",),
     "postgresql-membership": ("test_postgresql_membership.py",),
     "restore": ("test_restore_after_down.py",),
-    "disaster": ("test_disaster.py",),
+    "disaster": ("test_distant_bucket.py", "test_disaster.py"),
     "postgresql-release": ("test_postgresql_release.py",),
     "upgrade": ("test_upgrade.py",),
     "conversion": ("test_conversion.py",),

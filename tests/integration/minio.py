@@ -19,7 +19,7 @@ from .lab import SUDO, call, eventually
 from .rig import Rig
 
 BUCKET = "backups"
-_PORT = 9000
+PORT = 9000
 _INSTALLED = Path("/var/cache/sirikata-cluster/minio")
 
 
@@ -51,7 +51,7 @@ class Minio:
     def backup(self) -> dict[str, str]:
         """The value of the key `backup`."""
         return {
-            "to": f"s3://{BUCKET}/shop?endpoint={self.address}:{_PORT}",
+            "to": f"s3://{BUCKET}/shop?endpoint={self.address}:{PORT}",
             "key": "BACKUP_KEY",
             "ca": "S3_CA",
         }
@@ -67,7 +67,7 @@ class Minio:
             _program(),
             "server",
             "--quiet",
-            f"--address={self.address}:{_PORT}",
+            f"--address={self.address}:{PORT}",
             "--certs-dir=.",
             "data",
         ]
@@ -75,7 +75,7 @@ class Minio:
             self.process = subprocess.Popen(command, cwd=self.folder, env=variables, stdout=log, stderr=log)
         self.client = boto3.Session(key_id, secret, region_name="us-east-1").client(
             "s3",
-            endpoint_url=f"https://{self.address}:{_PORT}",
+            endpoint_url=f"https://{self.address}:{PORT}",
             verify=str(self.folder / "ca.crt"),
             config=Config(proxies={}, retries={"total_max_attempts": 1}),
         )
@@ -112,7 +112,7 @@ class Minio:
         """Put the server into the internet of those hosts, which is this machine."""
         for name in hosts.hosts:
             hosts[name].said(f"ip route replace {self.address} via {hosts.gate}")
-            hosts[name].said(f"curl --silent --insecure --max-time 20 https://{self.address}:{_PORT}/")
+            hosts[name].said(f"curl --silent --insecure --max-time 20 https://{self.address}:{PORT}/")
 
 
 def make_certificates(folder: Path, address: str) -> None:

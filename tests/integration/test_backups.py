@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from .clock import zone_where_the_night_begins
 from .database import Running, added, archive_queue_limit
 from .lab import Cluster, eventually
 from .test_database_settings import sql
@@ -127,10 +128,14 @@ def test_with_damaged_or_missing_wal_the_present_data_stays(db: Running, folder:
     db.cluster.ok("service.remove", "app")
 
 
-def test_the_nightly_backup_runs_on_the_primary_only(db: Running) -> None:
+def test_the_nightly_backup_runs_once_and_on_the_primary_only(db: Running) -> None:
     before = len(db.status()["backups"])
-    for index in range(3):
-        db.cluster.machine(index).said("systemctl start sirikata-postgresql-backup@db.service")
+    unit = "sirikata-postgresql-backup@db.service"
+    machines = [db.cluster.machine(index) for index in range(3)]
+    zone = zone_where_the_night_begins()
+    for machine in machines * 2:
+        machine.said(f"systemctl set-environment 'TZ={zone}' && systemctl start {unit}")
+        machine.said("systemctl unset-environment TZ")
     status = db.status()
     assert len(status["backups"]) == before + 1
     assert status["backup_age"] < 300

@@ -55,7 +55,7 @@ def main(_arguments: list[str]) -> int:
         for redis_id, repository in known["redis"].items():
             with _noting(problems, redis_id):
                 if redis.is_primary(redis_id):
-                    redis.back_up(redis_id, repository)
+                    redis.back_up(redis_id, repository, is_hourly=True)
         if known["certificates"]:
             back_up_certificates(known["secrets"])
     files.replace(settings.PROBLEMS, json.dumps(problems).encode())

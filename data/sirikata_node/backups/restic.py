@@ -3,7 +3,10 @@
 import json
 import os
 import re
-from datetime import datetime
+from collections.abc import Sequence
+from contextlib import suppress
+from dataclasses import asdict, dataclass
+from datetime import date, datetime
 from typing import Any, TypedDict
 
 from .. import files
@@ -17,6 +20,9 @@ from .settings import Repository
 _INCOMPLETE = 3
 _VANISHED = re.compile("no such file or directory|stale (NFS )?file handle", re.IGNORECASE)
 PROGRAM = "/usr/bin/restic"
+# In the repository, since any node may make the next backup.  restic ignores the file.
+_CHECKS = "checks.json"
+_MOST_ATTEMPTS = 3
 
 
 class Snapshot(TypedDict):
@@ -26,6 +32,15 @@ class Snapshot(TypedDict):
     time: int
     cluster: str
     tags: list[str]
+
+
+@dataclass
+class _Checks:
+    """The `attempts` to check a repository on a `day`, and the `error` of the last one."""
+
+    day: str
+    attempts: int = 0
+    error: str = ""
 
 
 def identity(repository: Repository) -> str:
@@ -87,17 +102,53 @@ def back_up(repository: Repository, folder: str, tag: str = "") -> None:
         _output(repository, result)
 
 
-def maintain(repository: Repository, *retention: str) -> None:
-    """Expire old snapshots, also of a cluster that this one has replaced, and verify the repository."""
+def maintain(repository: Repository, *retention: str, only_if_due: bool = False) -> None:
+    """Expire old snapshots, also of a cluster that this one has replaced, and verify the repository.
+
+    This downloads a seventh of the repository.  So with `only_if_due` it does nothing once it has succeeded
+    today, and after a few failures it only raises the last one again.  Raises Failure, OSError.
+    """
     # The backup before this may have taken hours.
     places.require_own(repository)
+    today = datetime.now().astimezone().date()
+    checks = _read_checks(repository, today)
+    if only_if_due and checks.attempts and not checks.error:
+        return
+    if only_if_due and checks.attempts >= _MOST_ATTEMPTS:
+        raise Failure(checks.error)
+
+    checks.attempts += 1
+    checks.error = f"the check of {repository['place']} was interrupted"
+    _write_checks(repository, checks)
+    try:
+        _expire(repository, retention)
+        # All structures, and in the course of a week all data.
+        _must(repository, "--no-lock", "check", "--quiet", f"--read-data-subset={today.isoweekday()}/7")
+    except Failure as error:
+        checks.error = str(error)
+        _write_checks(repository, checks)
+        raise
+    _write_checks(repository, _Checks(checks.day, attempts=1))
+
+
+def _read_checks(repository: Repository, day: date) -> _Checks:
+    content = places.files_of(repository).read(_CHECKS)
+    with suppress(ValueError, TypeError):  # it is missing or damaged
+        checks = _Checks(**json.loads(content))
+        if checks.day == day.isoformat():
+            return checks
+    return _Checks(day.isoformat())
+
+
+def _write_checks(repository: Repository, checks: _Checks) -> None:
+    places.files_of(repository).write(_CHECKS, json.dumps(asdict(checks)).encode())
+
+
+def _expire(repository: Repository, retention: Sequence[str]) -> None:
     result = _run(repository, "forget", "--quiet", "--prune", "--group-by=paths", *retention)
     # The lock of a node that was lost during a backup only postpones that.
     if "already locked" not in result.err:
         _output(repository, result)
-    weekday = datetime.now().astimezone().isoweekday()
-    # All structures, and in the course of a week all data.
-    _must(repository, "--no-lock", "check", "--quiet", f"--read-data-subset={weekday}/7")
 
 
 def _require_whole(repository: Repository, result: Result) -> None:

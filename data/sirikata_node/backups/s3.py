@@ -19,11 +19,13 @@ from ..ec2.signature import Credentials, Request, sign
 from .settings import Repository
 
 _TIMEOUT = 5  # seconds for each attempt
+_THROTTLED = (429, 503)
+_PAUSES = (1, 2, 4)  # seconds before the attempts that follow a throttled one
 _REGION = "Add the bucket's region to its URL, as ?region=REGION"
 # By the codes of the S3 API Reference, "Error responses".
 _ADVICE = {
-    "InvalidAccessKeyId": "Check AWS_ACCESS_KEY_ID",
-    "SignatureDoesNotMatch": "Check AWS_SECRET_ACCESS_KEY",
+    "InvalidAccessKeyId": "Check AWS_ACCESS_KEY_ID, or the variable that 'access-key' names",
+    "SignatureDoesNotMatch": "Check AWS_SECRET_ACCESS_KEY, or the variable that 'secret-key' names",
     "NoSuchBucket": "Check the name of the bucket, or create it",
     "AccessDenied": "Allow the access key to list the bucket, and to read, write and delete its objects",
     "PermanentRedirect": _REGION,
@@ -34,6 +36,10 @@ _ADVICE = {
 
 class _Outage(Failure):
     """Another attempt may succeed."""
+
+
+class _Throttled(Failure):
+    """Another attempt may succeed after a pause."""
 
 
 class Bucket:
@@ -62,10 +68,14 @@ class Bucket:
         self._call("DELETE", f"/{self._folder}/{name}")
 
     def _call(self, method: str, target: str, body: bytes = b"") -> bytes:
-        try:
-            return self._attempt(method, target, body)
-        except _Outage:
-            return self._attempt(method, target, body)
+        for pause in _PAUSES:
+            try:
+                return self._attempt(method, target, body)
+            except _Throttled:
+                time.sleep(pause)
+            except _Outage:
+                break
+        return self._attempt(method, target, body)
 
     def _attempt(self, method: str, target: str, body: bytes) -> bytes:
         try:
@@ -88,6 +98,8 @@ class Bucket:
         if code == "NoSuchKey":
             return b""
         reason = f"{code}: {_element('Message', content)}" if code else f"HTTP status {status}"
+        if status in _THROTTLED:
+            raise _Throttled(f"{self._endpoint} is too busy ({reason}). Try again later")
         text = f"{self._endpoint} refuses the request ({reason}). {_ADVICE.get(code, 'Check the endpoint')}"
         raise _Outage(text) if status >= 500 else Failure(text)
 

@@ -4,25 +4,34 @@ Its options are a JSON object on standard input; `configuration` among them repl
 pgbackrest.conf.  It prints a JSON object with the `result`, or with the `error` and then exits with 1.
 """
 
-import fcntl
 import json
 import os
 import sys
 from collections.abc import Callable
-from contextlib import ExitStack
+from contextlib import AbstractContextManager, ExitStack
 from dataclasses import replace
+from datetime import datetime
 from typing import Any
 
+from .. import locks
 from . import dumps, extensions, repository, restore, scratch, trial
 from .repository import Repository
 from .server import Failure, Server, installed, write_file
 
 
+def _lock(server: Server) -> AbstractContextManager[None]:
+    return locks.held(f"/run/sirikata-backups-{server.id}.lock")
+
+
 def _nightly(backups: Repository) -> None:
-    if not (backups.server.data / "postmaster.pid").exists():
+    """The timer calls this each hour, which makes up for a failure, and for a night without a primary."""
+    now = datetime.now().astimezone()
+    # Without the lock at first, since the node's monitor takes a held lock for a backup.
+    if not repository.is_due(backups, now):
         return
-    if backups.server.query("select pg_is_in_recovery()") == "f":
-        repository.back_up(backups)
+    with _lock(backups.server):
+        if repository.is_due(backups, now):
+            repository.back_up(backups)
 
 
 _ACTIONS: dict[str, Callable[..., object]] = {
@@ -43,15 +52,13 @@ _ACTIONS: dict[str, Callable[..., object]] = {
     "clean": lambda backups: restore.clean(backups.server),
 }
 # The others wait for each other, also for one whose command was interrupted.
-_CONCURRENT = ("try-settings", "extensions", "inventory")
+_CONCURRENT = ("try-settings", "extensions", "inventory", "nightly")
 
 
 def _perform(action: str, server: Server, options: dict[str, Any]) -> object:
     with ExitStack() as stack:
         if action not in _CONCURRENT:
-            lock = stack.enter_context(open(f"/run/sirikata-backups-{server.id}.lock", "wb"))
-            os.fchmod(lock.fileno(), 0o600)
-            fcntl.flock(lock, fcntl.LOCK_EX)
+            stack.enter_context(_lock(server))
 
         configuration = server.etc / "pgbackrest.conf"
         if "configuration" in options:

@@ -5,10 +5,11 @@ import re
 import time
 from collections.abc import Mapping
 from dataclasses import dataclass
+from datetime import datetime
 from pathlib import Path
 from typing import Any
 
-from ..backups import places
+from ..backups import nights, places
 from ..files import read_text
 from .server import Failure, Server, make_folder, output, run
 
@@ -173,6 +174,16 @@ def backup_type(info: Any, now: float) -> str:
         if backup["type"] == "full" and now - backup["timestamp"]["start"] < _WEEK:
             return "incr"
     return "full"
+
+
+def is_due(repository: Repository, now: datetime) -> bool:
+    """Whether the primary runs here, and has had no backup since last night.  Raises Failure."""
+    server = repository.server
+    if not (server.data / "postmaster.pid").exists() or server.query("select pg_is_in_recovery()") != "f":
+        return False
+    repository.require_own()
+    ends = [backup["timestamp"]["stop"] for backup in repository.info()["backup"]]
+    return nights.is_due(max(ends, default=0), now)
 
 
 def back_up(repository: Repository, full: bool = False) -> None:

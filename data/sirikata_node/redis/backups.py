@@ -25,8 +25,11 @@ def is_primary(redis_id: str) -> bool:
     return redis_id in member.ids() and look.state(Member.load(redis_id)).role == "primary"
 
 
-def back_up(redis_id: str, repository: Repository) -> None:
-    """Make and check a backup of this node's server, whose clients go on meanwhile.  Raises Failure."""
+def back_up(redis_id: str, repository: Repository, *, is_hourly: bool = False) -> None:
+    """Make and check a backup of this node's server, whose clients go on meanwhile.  Raises Failure.
+
+    `is_hourly`: the repository is checked only once a day.
+    """
     own = Member.load(redis_id)
     folder = f"{own.home}.backup"
     with snapshot_lock(redis_id):
@@ -41,7 +44,7 @@ def back_up(redis_id: str, repository: Repository) -> None:
             raise Failure(f"{redis_id} cannot save its data: {error}") from error
         finally:
             remove_folder(folder)
-        restic.maintain(repository, *_RETENTION)
+        restic.maintain(repository, *_RETENTION, only_if_due=is_hourly)
 
 
 def _save_in_background(own: Member) -> str:

@@ -3,16 +3,16 @@
 import json
 import sys
 import time
-from datetime import datetime, timedelta
+from datetime import datetime
 from typing import TypedDict
 
 from .. import files, locks
 from ..actions import Failure
 from ..backups import restic
+from ..backups.nights import is_due
 from ..backups.settings import Repository
 from . import brick, compare, layout, mount, settings, sizes
 
-_HOUR = 2  # of the night, as for databases
 _RETENTION = ("--keep-within=7d", "--keep-weekly=5")
 
 
@@ -33,14 +33,6 @@ def record(volume: str, repository: Repository) -> Record:
     return Record(place=repository["place"], time=0, error="")
 
 
-def is_due(last: float, now: datetime) -> bool:
-    """Whether a night has begun since the last backup."""
-    night = now.replace(hour=_HOUR, minute=0, second=0, microsecond=0)
-    if night > now:
-        night -= timedelta(days=1)
-    return last < night.timestamp()
-
-
 def back_up(volume: str, repository: Repository, *, tag: str = "", only_if_due: bool = False) -> None:
     """Make and check a backup, after any that another node is making.  Raises Failure, OSError."""
     with locks.held(f"{layout.home(volume)}/backup.lock"):
@@ -50,7 +42,7 @@ def back_up(volume: str, repository: Repository, *, tag: str = "", only_if_due: 
         try:
             compare.call("--volume", volume)
             restic.back_up(repository, layout.home(volume), tag)
-            restic.maintain(repository, *_RETENTION)
+            restic.maintain(repository, *_RETENTION, only_if_due=only_if_due)
         except (Failure, OSError) as error:
             known["error"] = str(error)
             raise

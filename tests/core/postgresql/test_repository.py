@@ -21,7 +21,7 @@ def lines(backup: str, key: tuple[str, str] | None = None) -> set[str]:
 
 
 def test_a_folder_has_a_folder_for_each_database() -> None:
-    assert lines("/srv/backups") == {"repo1-path=/srv/backups/db", "repo1-retention-full=4"}
+    assert lines("/srv/backups") == {"repo1-path=/srv/backups/db", "repo1-bundle=y", "repo1-retention-full=4"}
 
 
 def test_a_bucket_is_asked_with_the_role_of_the_instance_or_a_key() -> None:

@@ -6,8 +6,8 @@ from typing import Any
 
 import pytest
 
+from sirikata_node.backups import nights
 from sirikata_node.redis import health as redis
-from sirikata_node.volumes import backups
 from sirikata_node.volumes import health as volumes
 from sirikata_node.volumes.settings import Repository, Settings
 
@@ -67,5 +67,5 @@ def test_each_fault_of_a_redis_is_one_danger(fields: dict[str, Any], kinds: list
 
 def test_a_backup_is_due_once_each_night() -> None:
     last = datetime(2027, 1, 15, 2, 3, tzinfo=UTC).timestamp()
-    assert not backups.is_due(last, datetime(2027, 1, 16, 1, 59, tzinfo=UTC))
-    assert backups.is_due(last, datetime(2027, 1, 16, 2, 1, tzinfo=UTC))
+    assert not nights.is_due(last, datetime(2027, 1, 16, 1, 59, tzinfo=UTC))
+    assert nights.is_due(last, datetime(2027, 1, 16, 2, 1, tzinfo=UTC))
