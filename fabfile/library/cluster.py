@@ -261,8 +261,11 @@ class Cluster:
         """Like apply(), with the user's answers as one value, which can also say `keep_data`.
 
         `restore`: make a new cluster from the file's backups, as they were at a `time`, or at their end.
+        The result of `clusterfile.drill()` implies that.
         """
-        request = flows.clusterfile.apply.checked_request(consent, restore=restore, time=time)
+        request = flows.clusterfile.apply.checked_request(
+            consent, restore=restore, time=time, drill=file.is_drill
+        )
         self._open_for(file, request, delete_data=consent.delete_data)
         with self._launch("up", force=True) as session:
             flows.clusterfile.apply.apply(session, file, consent, added, force=force, restore=request)

@@ -17,6 +17,14 @@ def read_cluster_file(path: str) -> "ClusterFile":
     return flows.clusterfile.text.load(path)
 
 
+def drill(file: "ClusterFile", suite: str = "") -> "ClusterFile":
+    """The local copy of a file's cluster that `up --drill` makes from its backups, for Cluster.apply().
+
+    `suite`: the Debian release of its machines, if the file has another one or none.  Raises UsageError.
+    """
+    return flows.clusterfile.text.drill_of(file, suite)
+
+
 def init(path: str, name: str) -> list[str]:
     """Write an example of a cluster file, and its schema.  Returns their paths.  Raises UsageError."""
     return convert(path, name, flows.clusterfile.init.NONE).paths

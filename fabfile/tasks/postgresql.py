@@ -80,7 +80,8 @@ def backup(c: Any, name: str, id: str, to: str = "", json: bool = False, full: b
 
     Each moment since the first backup can be restored.  If a folder is on a local cluster's
     host, all its machines get it; elsewhere, mount it on all nodes.  For S3, set
-    AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY; nodes on EC2 use their instance profile.
+    AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the variables that the cluster file names; nodes on EC2
+    use their instance profile.
     """
     show.postgresql.backups(cluster_named(c, name).back_up_database(id, to, full=full), as_json=json)
 

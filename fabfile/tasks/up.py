@@ -26,6 +26,10 @@ if TYPE_CHECKING:
         ),
         "keep_data": "never replace a lost database with an empty one, even with --yes",
         "restore": "make a new cluster from the backups that --file names",
+        "drill": (
+            "restore those backups into the local cluster NAME-drill, without jobs, alerts, a heartbeat or"
+            " outbound access; --suite chooses its Debian release"
+        ),
         "time": "the moment to restore: '2026-12-24 18:30' (default: the last one in the backups)",
     },
     iterable=flags.repeatable("up"),
@@ -40,6 +44,7 @@ if TYPE_CHECKING:
         "keep_data": False,
         "restore": False,
         "time": "",
+        "drill": False,
     }
 )
 def up(
@@ -53,6 +58,7 @@ def up(
     keep_data: bool,
     restore: bool,
     time: str,
+    drill: bool,
     **arguments: Any,
 ) -> None:
     """Create or repair a cluster; show its status.
@@ -63,7 +69,10 @@ def up(
     if file:
         typed = options.parse.Typed()
         moment = options.parse.moment(typed, time)
-        described = _read(typed, file, arguments)
+        described = _read(typed, file, {**arguments, "suite": ""} if drill else arguments)
+        if drill:
+            name = "" if name == described.spec.name else name
+            described = library.clusterfile.drill(described, arguments["suite"])
         confirm = clusterfile.confirm if clusterfile.has_terminal() else None
         consent = Consent(yes=yes, delete_data=delete_data, keep_data=keep_data, confirm=confirm)
         status = cluster_named(c, name or described.spec.name).apply_with(
@@ -71,7 +80,13 @@ def up(
         )
         show.clusters.brought_up(status)
         return
-    of_file = {"delete_data": delete_data, "keep_data": keep_data, "restore": restore, "time": time}
+    of_file = {
+        "delete_data": delete_data,
+        "keep_data": keep_data,
+        "restore": restore,
+        "time": time,
+        "drill": drill,
+    }
     if given := [flag for flag, value in of_file.items() if value]:
         raise UsageError(Problem("", flag, f"{named(flag)} needs {named('file')}") for flag in given)
 

@@ -17,8 +17,8 @@ from fabfile.effects import certificates
 from sirikata_node.actions import Failure
 from sirikata_node.backups import restic as node_restic
 
-from .lab import Home, eventually
-from .minio import Minio, minio
+from .lab import Cluster, Home, eventually
+from .minio import BUCKET, PORT, Minio, minio
 from .rig import rig
 from .shop import Shop, shop
 from .web import Site, own_authority
@@ -26,6 +26,7 @@ from .web import Site, own_authority
 pytestmark = pytest.mark.timeout(2400)  # the first test also creates the cluster
 
 HOSTS = ("one", "two", "three")
+FOREIGN_KEY = {"AWS_ACCESS_KEY_ID": "of-the-uploads", "AWS_SECRET_ACCESS_KEY": "another-secret"}
 RENEWED = "acme-00000000-old.example.org.pem"
 EARLY = [*["early-data"] * 3, "first-token"]
 LATE = [*["early-data", "later-data"] * 3, "second-token"]
@@ -126,6 +127,46 @@ def test_up_replaces_a_revoked_access_key_and_backs_up_what_was_missed(origin: O
     cluster.ok("cluster.status", "--check")
 
 
+def with_named_key(s3: Minio) -> tuple[dict[str, str], dict[str, str]]:
+    """The value of `backup` that names its own variables, and an environment for it."""
+    backup = s3.backup | {"access-key": "BUCKET_ID", "secret-key": "BUCKET_SECRET"}
+    named = {
+        "BUCKET_ID": s3.environment["AWS_ACCESS_KEY_ID"],
+        "BUCKET_SECRET": s3.environment["AWS_SECRET_ACCESS_KEY"],
+    }
+    return backup, s3.environment | named | FOREIGN_KEY
+
+
+def test_a_file_that_names_its_access_key_ignores_that_of_another_program(
+    origin: Origin, s3: Minio, tmp_path: Path
+) -> None:
+    path = origin.shop.cluster.home.path
+    require_refusal(origin.shop.clone(Home(path, FOREIGN_KEY)), "name other variables as access-key")
+
+    backup, environment = with_named_key(s3)
+    named = origin.shop.clone(Home(path, environment), backup=backup)
+    assert "from BUCKET_ID and BUCKET_SECRET" in named.up().err
+
+    job = named.clone(Home(tmp_path, FOREIGN_KEY))
+    assert "no changes" in job.up("--yes").err
+    job.cluster.ok("volume.backup", "media")
+    wrong = named.clone(Home(path, environment | {"BUCKET_SECRET": "wrong-secret"}))
+    require_refusal(wrong, "the variable that 'secret-key' names")
+    origin.shop.up()
+
+
+def test_the_hourly_backup_of_a_redis_checks_its_repository_once_a_day(origin: Origin, s3: Minio) -> None:
+    def last_check() -> datetime:
+        return s3.client.head_object(Bucket=BUCKET, Key="shop/redis.queue/checks.json")["LastModified"]
+
+    checked = last_check()
+    snapshots = s3.names("shop/redis.queue/snapshots/")
+    for node in origin.shop.nodes:
+        origin.shop.machine(node).said("systemctl start sirikata-backups.service")
+    assert s3.names("shop/redis.queue/snapshots/") - snapshots
+    assert last_check() == checked or last_check().date() > checked.date()
+
+
 def test_a_redis_that_has_lost_all_its_data_gets_its_last_backup(origin: Origin) -> None:
     for command in ("systemctl stop 'sirikata-redis-*'", "rm -r /var/lib/sirikata-redis/queue"):
         for node in origin.shop.nodes:
@@ -192,7 +233,9 @@ def test_a_copy_under_another_name_gets_an_earlier_moment_and_only_reads(origin:
     assert not copy.cluster.spec()["databases"]
     assert not [volume for volume in copy.cluster.spec()["volumes"] if volume["created"]]
 
-    assert "only reads" in copy.up("--restore", f"--time={origin.moment}").err
+    warnings = copy.up("--restore", f"--time={origin.moment}").err
+    assert "only reads" in warnings
+    assert "is a copy, which runs web with the real data and secrets; sends alerts to log" in warnings
     assert copy.read() == EARLY
     assert copy.said("cat media/at-migration").split() == EARLY
     assert copy.steps() == []
@@ -206,6 +249,36 @@ def test_a_copy_under_another_name_gets_an_earlier_moment_and_only_reads(origin:
     assert s3.names("shop/volume.media/") | s3.names("shop/cluster.secrets/snapshots/") == written
     assert not [name for name in s3.names() if segment in name or name.endswith("/writer")]
     copy.cluster.ok("down", "--delete-data")
+
+
+def test_a_drill_from_the_file_of_rented_hosts_has_the_data_and_reaches_nobody(
+    origin: Origin, s3: Minio, suite: str, tmp_path: Path
+) -> None:
+    backup, environment = with_named_key(s3)
+    hosts = [f"root@{host}.invalid" for host in HOSTS]
+    keys = {"hosts": hosts, "outbound": None, "suite": None, "heartbeat": "PING_URL", "backup": backup}
+    drill = origin.shop.clone(Home(origin.shop.cluster.home.path, environment), **keys)
+    drill.cluster = Cluster(drill.cluster.home, f"{origin.shop.cluster.name}-drill")
+    connect = f"curl --silent --insecure --max-time 10 --output /dev/null https://{s3.address}:{PORT}/"
+    services = drill.document["services"]
+    services["invoices"] = {"extends": "web", "command": "/bin/true", "schedule": "* * * * *"}
+    services["web"]["build"] = connect
+    services["web"]["migrate"] += f" && ! {connect}"
+
+    flags = ("--drill", f"--suite={suite}")
+    try:
+        assert "is a drill" in drill.up(*flags).err
+        assert drill.read() == LATE
+        spec = drill.cluster.spec()
+        assert [service["id"] for service in spec["services"]] == ["web"]
+        assert (spec["alerts"], spec["heartbeat"], spec["databases"][0]["backup"]) == ([], "", "")
+        assert not [name for name in s3.names() if name.endswith("/writer")]
+
+        assert "no changes" in drill.up(*flags).err
+        assert "no changes" in drill.up(*flags, home=Home(tmp_path, environment)).err
+        assert drill.run("web", connect).exit != 0
+    finally:
+        drill.cluster.fab("down", "--delete-data")
 
 
 def interrupt(target: Shop, step: str) -> None:

@@ -154,7 +154,7 @@ BACKUPS_PAGES = (
         "backups",
         needs="nothing",
         before={
-            "Restore a whole cluster": _BACK_UP_ORDERS,
+            "Rehearse a restore": _BACK_UP_ORDERS,
             "Recover one table": f"{_SHOP_SQL} <<<'delete from orders where id = 1; {_NEW_ORDER}'",
             "Remove the copy": _CHECK_ORDERS,
         },

@@ -25,7 +25,7 @@ EC2_OPTIONS: Final[Mapping[str, Option]] = _options("ec2")
 DATABASE_OPTIONS: Final[Mapping[str, Option]] = {
     option.word or word(option.name): option for option in database.DATABASE_OPTIONS
 }
-BACKUP_OPTIONS: Final[Mapping[str, Option]] = {option.name: option for option in backup.BACKUP_OPTIONS}
+BACKUP_OPTIONS: Final[Mapping[str, Option]] = {word(option.name): option for option in backup.BACKUP_OPTIONS}
 VOLUME_OPTIONS: Final[Mapping[str, Option]] = {option.name: option for option in volume.VOLUME_OPTIONS}
 REDIS_OPTIONS: Final[Mapping[str, Option]] = {option.name: option for option in redis.REDIS_OPTIONS}
 # The key that makes an entry of `services` a Redis.  In a service, it names one.

@@ -30,7 +30,7 @@ _PATHS: Mapping[str, Path] = {
     "host": ("hosts",),
 }
 _DATABASE_WORDS = {option.flag or option.name: key for key, option in keys.DATABASE_OPTIONS.items()}
-_FLAGS = ("yes", "force", "delete_data", "restore", "time")
+_FLAGS = ("yes", "force", "delete_data", "restore", "time", "drill")
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -43,6 +43,7 @@ class ClusterFile:
     lines      by the paths of its keys
     spellings  its keys as they are written, by their documented paths, where the two differ
     secrets    the values in its `secrets-file`
+    is_drill   whether it is the drill of the file at that path: drill.py
     """
 
     path: str
@@ -51,6 +52,7 @@ class ClusterFile:
     lines: Mapping[Path, int] = field(default_factory=dict, repr=False, compare=False)
     spellings: Mapping[Path, str] = field(default_factory=dict, repr=False, compare=False)
     secrets: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
+    is_drill: bool = False
 
     def error(self, problems: Iterable[Problem]) -> UsageError:
         """An error with these problems of the specification, each with its line and in the file's words."""

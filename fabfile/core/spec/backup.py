@@ -32,6 +32,25 @@ class Backup:
         pattern=SECRET_NAME,
         expected="the name of a secret, such as S3_CA",
     )
+    access_key: str = option(
+        "",
+        "the variable with the id of the access key for S3",
+        unset="AWS_ACCESS_KEY_ID",
+        pattern=SECRET_NAME,
+        expected="the name of a variable, such as BACKUP_ACCESS_KEY",
+    )
+    secret_key: str = option(
+        "",
+        "the variable with the secret of that access key",
+        unset="AWS_SECRET_ACCESS_KEY",
+        pattern=SECRET_NAME,
+        expected="the name of a variable, such as BACKUP_SECRET_KEY",
+    )
+
+    @property
+    def key_variables(self) -> dict[str, str]:
+        """The variables with the access key for all buckets, by field; empty if the file names none."""
+        return {"access_key": self.access_key, "secret_key": self.secret_key} if self.access_key else {}
 
 
 BACKUP_OPTIONS: Final = tuple(declared(Backup))
@@ -44,11 +63,15 @@ class Restore:
     time       the moment to restore, in ISO 8601; empty: the last one
     sources    the name and the place of each repository that has yet to be restored
     read_only  the places of a cluster with another name, to which this one never writes
+    drill      whether `up --drill` has made it
+    isolated   whether that drill has lost its outbound access
     """
 
     time: str = ""
     sources: tuple[tuple[str, str], ...] = ()
     read_only: tuple[str, ...] = ()
+    drill: bool = False
+    isolated: bool = False
 
     @property
     def moment(self) -> datetime | None:
@@ -57,10 +80,16 @@ class Restore:
 
 @dataclass(frozen=True, kw_only=True)
 class RestoreRequest:
-    """`up --restore`.  `time` is in ISO 8601, or empty; `may_lack`: entries without backups start empty."""
+    """`up --restore`.
+
+    time      in ISO 8601, or empty
+    may_lack  entries without backups start empty
+    drill     it only reads the backups, whatever its name, and its services get no outbound access
+    """
 
     time: str = ""
     may_lack: bool = False
+    drill: bool = False
 
 
 def problems(backup: Backup) -> list[Problem]:
@@ -69,10 +98,18 @@ def problems(backup: Backup) -> list[Problem]:
         # The user may have written the key itself.
         is_secret = problem.field != "to"
         found.append(replace(problem, text=problem.text.partition(", got ")[0]) if is_secret else problem)
-    if backup != Backup() and not backup.to:
+    if (backup.key or backup.ca) and not backup.to:
         found.append(
             Problem("", "to", f"it needs a repository: add {named('to')}, such as s3://BUCKET/FOLDER")
         )
     if backup.ca and backup.to.startswith("/"):
         found.append(Problem("", "ca", f"{named('ca')} applies only to S3: leave it out"))
-    return [Problem("", f"backup/{problem.field}", f"backup: {problem.text}") for problem in found]
+    if bool(backup.access_key) != bool(backup.secret_key):
+        text = f"an access key has two parts: name both {named('access_key')} and {named('secret_key')}"
+        found.append(Problem("", "access_key" if backup.access_key else "secret_key", text))
+    return [located(problem.field, problem.text) for problem in found]
+
+
+def located(field: str, text: str) -> Problem:
+    """The problem of a field of Backup, which a file can give its line."""
+    return Problem("", f"backup/{field.replace('_', '-')}", f"backup: {text}")

@@ -2,9 +2,9 @@
 
 from dataclasses import replace
 
-from ...core.backups.places import Access, in_use
-from ...core.errors import Problem, UsageError
-from ...core.spec.backup import Backup
+from ...core.backups.places import Access, in_use, is_bucket
+from ...core.errors import Problem, UsageError, named
+from ...core.spec.backup import Backup, located
 from ...core.spec.cluster import ClusterSpec
 from ...effects import keys, web_certificates
 from ..facts import places as facts
@@ -20,13 +20,13 @@ _SHORTEST_KEY = 16
 def read(session: Session, final: ClusterSpec) -> tuple[dict[str, Access], list[Problem]]:
     """The access to each place of a file, and every problem of that."""
     by_place = {}
-    problems: list[Problem] = []
+    problems = _unused_key_problems(final)
     subjects = {entry.place: entry.subject for entry in entries(final)} | {final.backup.to: ""}
     subjects.pop("", None)
     for place, subject in subjects.items():
         access = facts.access(session, place)
         try:
-            access = places.offered(session, place, subject, "backup")
+            access = places.offered(session, place, subject, "backup", final.backup)
         except UsageError as error:
             problems += error.problems
         if place == final.backup.to:
@@ -35,7 +35,18 @@ def read(session: Session, final: ClusterSpec) -> tuple[dict[str, Access], list[
         elif place not in in_use(session.spec):
             access = Access(key=access.key)
         by_place[place] = access
-    return by_place, problems
+    return by_place, list(dict.fromkeys(problems))
+
+
+def _unused_key_problems(final: ClusterSpec) -> list[Problem]:
+    if not final.backup.key_variables:
+        return []
+    both = f"{named('access_key')} and {named('secret_key')}"
+    if final.provider == "ec2":
+        return [located("access_key", f"nodes on EC2 use their instance profile: leave {both} out")]
+    if not any(is_bucket(place) for place in in_use(final)):
+        return [located("access_key", f"{both} apply only to S3: leave them out")]
+    return []
 
 
 def _with_secrets(session: Session, backup: Backup, access: Access) -> Access:
@@ -57,7 +68,7 @@ def _with_secrets(session: Session, backup: Backup, access: Access) -> Access:
 
 def _problems(session: Session, backup: Backup, access: Access) -> list[Problem]:
     texts = {"key": _key_problem(session, backup, access.passphrase), "ca": _ca_problem(backup, access.ca)}
-    return [Problem("", f"backup/{field}", f"backup: {text}") for field, text in texts.items() if text]
+    return [located(field, text) for field, text in texts.items() if text]
 
 
 def _key_problem(session: Session, backup: Backup, passphrase: str) -> str:

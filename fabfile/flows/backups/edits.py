@@ -13,7 +13,7 @@ from ...core.clusterfile.wanted import Wanted
 from ...core.errors import Problem, UsageError, named
 from ...core.preview import Step
 from ...core.report import listed
-from ...core.spec.backup import Backup
+from ...core.spec.backup import Backup, located
 from ...core.spec.cluster import ClusterSpec
 from ...effects import changes
 from ..facts import pacemaker
@@ -24,6 +24,11 @@ from ..replicas.actions import BACKUPS
 from ..session import Session
 from ..storage import entries
 from . import restore, secrets, survey
+
+_OTHER_PURPOSE = (
+    "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY differ from the access key in use. If they serve another"
+    f" purpose, name other variables as {named('access_key')} and {named('secret_key')}"
+)
 
 
 def phase(wanted: Wanted) -> Phase[Any]:
@@ -46,20 +51,37 @@ def plan(spec: ClusterSpec, stored: Mapping[str, Access], wanted: Wanted) -> lis
     for place, access in wanted.access.items():
         if place not in new and access != stored[place]:
             part = "access key" if access.key != stored[place].key else "certificate authority"
-            step = Step(place, f"try the new {part}, and then use it", consent="terminal")
+            details = (f"from {_key_source(final.backup)}",) if part == "access key" else ()
+            step = Step(place, f"try the new {part}, and then use it", details, consent="terminal")
             operations.append(Operation([step], partial(_replace_access, wanted=wanted, place=place)))
 
     steps = [Step(place, "check this backup repository") for place in new]
     operations.append(Operation(steps, partial(_check, wanted=wanted, new=new)))
     if wanted.restore:
         begin = partial(restore.begin, wanted=wanted)
+        predict = partial(restore.predicted, wanted=wanted)
+        steps = restore.steps(final, wanted.restore)
         # The later repairs depend on the secrets in the backups.
-        operations.append(
-            Operation(restore.steps(final, wanted.restore), begin, rehearse=lambda _: changes.begin())
-        )
-    if final.backup != spec.backup:
-        operations.append(Operation([_step(spec, final)], partial(_save, backup=final.backup)))
+        operations.append(Operation(steps, begin, rehearse=lambda _: changes.begin(), predict=predict))
+
+    backup = final.backup
+    if replace(spec.backup, access_key=backup.access_key, secret_key=backup.secret_key) != backup:
+        step = _step(spec, final)
+        if wanted.restore and wanted.restore.drill:
+            step = Step(spec.name, "make no backups of its own")
+        operations.append(Operation([step], partial(_save, backup=backup)))
+    elif backup != spec.backup:
+        step = Step(spec.name, f"take the access key for its backups from {_key_source(backup)}")
+        operations.append(Operation([step], partial(_save_names, backup=backup)))
     return operations
+
+
+def _key_source(backup: Backup) -> str:
+    return listed(list(backup.key_variables.values()) or ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"])
+
+
+def _save_names(session: Session, backup: Backup) -> None:
+    session.save_spec(replace(session.spec, backup=backup))
 
 
 def _step(spec: ClusterSpec, final: ClusterSpec) -> Step:
@@ -85,10 +107,14 @@ def _connect(session: Session, wanted: Wanted, place: str) -> None:
 
 
 def _replace_access(session: Session, wanted: Wanted, place: str) -> None:
+    assert wanted.final
+    has_new_key = wanted.access[place].key != facts.access(session, place).key
     try:
         _connect(session, wanted, place)
     except UsageError as error:
         if place == session.spec.backup.to:
+            if has_new_key and not wanted.final.backup.key_variables:
+                raise UsageError([*error.problems, located("access_key", _OTHER_PURPOSE)]) from error
             raise
         # Entries may have places with different keys, and the environment has only one.
         session.report.warn(f"{error}. The repository keeps its former access key")

@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 
 from ...core.backups.places import Entry
+from ...core.clusterfile import drill
 from ...core.clusterfile.wanted import Wanted
 from ...core.errors import Problem, UsageError, named
 from ...core.preview import Step
@@ -21,7 +22,17 @@ from . import secrets, survey
 def problems(spec: ClusterSpec, final: ClusterSpec, request: RestoreRequest) -> list[Problem]:
     """Why a cluster cannot be made from the backups of a file.  The same request may be repeated."""
     again = f"Remove it first: fab down {spec.name} cluster.destroy {spec.name}; or choose another name"
-    if spec.restore:
+    flag = named("drill" if request.drill else "restore")
+    if spec.restore and spec.restore.drill and request.drill:
+        again = f"Remove it first: {_removal(spec)}"
+    is_real = not spec.restore.drill if spec.restore else survey.has_data(spec)
+
+    if request.drill and is_real:
+        text = (
+            f"{flag} makes the cluster {spec.name}, which exists and is no drill. Remove that cluster, or use"
+            " another state directory"
+        )
+    elif spec.restore:
         if spec.restore.moment == Restore(time=request.time).moment:
             return []
         text = f"{spec.name} is restored to {spec.restore.time or 'the last moment of its backups'}. {again}"
@@ -31,19 +42,27 @@ def problems(spec: ClusterSpec, final: ClusterSpec, request: RestoreRequest) -> 
             " are lost, `up` restores their data without that flag"
         )
     elif not (final.backup.to or any(entry.place for entry in entries(final))):
-        text = (
-            f"{named('restore')} needs the backup repository: add 'backup: {{to: REPOSITORY, key: SECRET}}'"
-        )
+        text = f"{flag} needs the backup repository: add 'backup: {{to: REPOSITORY, key: SECRET}}'"
     else:
         return []
     return [Problem("", "backup", text)]
 
 
+def _removal(spec: ClusterSpec) -> str:
+    return f"fab down {spec.name} --delete-data cluster.destroy {spec.name}"
+
+
 def steps(final: ClusterSpec, request: RestoreRequest) -> list[Step]:
     when = (f"as it was at {request.time}",) if request.time else ()
-    planned = [
-        Step(final.name, "take over the backups if their cluster has this name; otherwise only read them")
-    ]
+    if request.drill:
+        planned = [
+            Step(final.name, "only read the backups"),
+            Step(final.name, "turn outbound access off before migrations and services run"),
+        ]
+    else:
+        action = "take over the backups if their cluster has this name; otherwise only read them"
+        warning = _copy_warning(final, "warning: if it only reads them, it is a copy, which")
+        planned = [Step(final.name, action, (warning,) if warning else ())]
     if final.backup.key:
         planned.append(Step(final.name, f"restore its secrets: {final.backup.to}"))
     for entry in entries(final):
@@ -54,11 +73,26 @@ def steps(final: ClusterSpec, request: RestoreRequest) -> list[Step]:
     return planned
 
 
+def _copy_warning(final: ClusterSpec, subject: str) -> str:
+    """Empty if the cluster does nothing but hold the data."""
+    dangers = drill.dangers(final)
+    if not dangers:
+        return ""
+    return f"{subject} {'; '.join(dangers)}. For a harmless copy, use the original file with --drill"
+
+
+def predicted(spec: ClusterSpec, wanted: Wanted) -> ClusterSpec:
+    """Only of a drill is it known beforehand that it will write no backups."""
+    if wanted.restore and wanted.restore.drill:
+        return replace(spec, restore=Restore(read_only=tuple(wanted.access), drill=True))
+    return spec
+
+
 def begin(session: Session, wanted: Wanted) -> None:
     """Check all backups, take them over, and record the restore.  Raises UsageError before any change."""
     final = wanted.final
     assert final and wanted.restore and wanted.services
-    restore = Restore(time=wanted.restore.time)
+    restore = Restore(time=wanted.restore.time, drill=wanted.restore.drill)
     with session.report.step("read the backups"):
         writers = survey.writers(session, final, wanted.access, restore)
         content = secrets.Content()
@@ -66,12 +100,18 @@ def begin(session: Session, wanted: Wanted) -> None:
             content = secrets.fetch(session, final.backup.to, restore.moment)
     if not writers:
         where = listed(list(wanted.access))
-        text = f"there are no backups in {where}. Check the repository, or leave {named('restore')} out"
+        otherwise = "" if restore.drill else f", or leave {named('restore')} out"
+        text = f"there are no backups in {where}. Check the repository{otherwise}"
         raise UsageError(Problem("", "backup", text))
     if refusals := _lacking_data(final, writers, wanted.restore) + _lacking_secrets(session, final, content):
         raise UsageError(refusals)
 
     read_only = {entry.place for entry, writer in writers.items() if writer.rpartition("-")[0] != final.name}
+    if restore.drill:
+        read_only = set(wanted.access)
+    elif read_only and (warning := _copy_warning(final, f"{final.name} is a copy, which")):
+        session.report.warn(warning)
+
     # Before the data are read: what a returning cluster added later would be a second history.
     for entry in writers:
         if entry.place not in read_only:
@@ -123,7 +163,15 @@ def end(final: ClusterSpec | None) -> Phase[None]:
     return Phase(gather=lambda session: None, plan=plan, warnings=_warnings)
 
 
+def _drill_warning(spec: ClusterSpec, restore: Restore) -> str:
+    if restore.sources:
+        return f"{spec.name} is not restored yet. To go on: fab up --file=FILE --drill"
+    return f"{spec.name} is a drill, with the real data and secrets. To remove it: {_removal(spec)}"
+
+
 def _warnings(spec: ClusterSpec, _: None) -> list[str]:
+    if spec.restore and spec.restore.drill:
+        return [_drill_warning(spec, spec.restore)]
     lines = []
     if spec.restore and spec.restore.sources:
         lines.append(f"{spec.name} is not restored yet. To go on: fab up --file=FILE")

@@ -1,5 +1,6 @@
 """Apply a cluster file: `up`, with all that the file states."""
 
+from dataclasses import replace
 from datetime import datetime
 
 from ...core.clusterfile.read import ClusterFile
@@ -18,8 +19,11 @@ from ..session import Session, unsaved
 from . import wanted
 
 
-def checked_request(consent: Consent, *, restore: bool, time: datetime | None) -> RestoreRequest | None:
+def checked_request(
+    consent: Consent, *, restore: bool, time: datetime | None, drill: bool = False
+) -> RestoreRequest | None:
     """The restore that the flags of `up --file` ask for.  Raises UsageError if they do not fit together."""
+    restore = restore or drill
     problems = []
     if consent.keep_data and consent.delete_data:
         text = f"{named('keep_data')} contradicts {named('delete_data')}: leave one out"
@@ -31,7 +35,7 @@ def checked_request(consent: Consent, *, restore: bool, time: datetime | None) -
     if not restore:
         return None
     moment = time.astimezone().isoformat(sep=" ") if time else ""
-    return RestoreRequest(time=moment, may_lack=consent.delete_data)
+    return RestoreRequest(time=moment, may_lack=consent.delete_data, drill=drill)
 
 
 def require_new(file: ClusterFile, report: Report, restore: RestoreRequest | None = None) -> None:
@@ -76,6 +80,8 @@ def apply(
 
     `force`: allow more nodes than this host bears.
     """
+    if file.is_drill and session.spec.restore and session.spec.restore.isolated:
+        file = replace(file, spec=replace(file.spec, outbound=False))
     stated = wanted.checked(session, file, force=force, restore=restore)
     wanted.save_local_parts(session, stated)
     loop = up.prepare(session, stated, consent, added=added)

@@ -5,7 +5,7 @@ from collections import Counter
 from dataclasses import replace
 from pathlib import Path
 
-from ...core.clusterfile import read, schema, write
+from ...core.clusterfile import drill, read, schema, write
 from ...core.clusterfile.read import ClusterFile
 from ...core.errors import ClusterError
 from ...core.services.change import halted
@@ -28,6 +28,10 @@ def load(path: str) -> ClusterFile:
     file = read.read(path, files.read_text(path), surroundings.of_file(path))
     log.conceal(value for service in file.spec.services for _, value in service.env)
     return file
+
+
+def drill_of(file: ClusterFile, suite: str) -> ClusterFile:
+    return drill.of(file, suite)
 
 
 def export(session: Session) -> str:

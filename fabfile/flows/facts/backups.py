@@ -9,7 +9,7 @@ from ...core.errors import NodeError, UsageError
 from ...core.postgresql import repository, status, timelines
 from ...core.postgresql.timelines import End, Inventory, Target
 from ...core.result import Result
-from ...core.spec.database import Database
+from ...core.spec.database import VERSIONS, Database
 from ...core.spec.node import Node
 from ...effects.store import files
 from ..session import Session
@@ -91,6 +91,11 @@ def inventory_at(session: Session, database: Database, node: Node, configuration
     return timelines.inventory(administer(session, database, node, "inventory", configuration=configuration))
 
 
+def _release_advice(version: int) -> str:
+    suites = [suite for suite, shipped in VERSIONS.items() if shipped == version]
+    return f". They need new machines with the Debian release {suites[0]}" if suites else ""
+
+
 def target(
     database: Database, content: Inventory, moment: datetime | None = None, end: End | None = None
 ) -> Target:
@@ -99,7 +104,7 @@ def target(
     if version not in (0, database.version):
         raise UsageError(
             f"the backups in {database.backup} are of PostgreSQL {version}, and the nodes have"
-            f" {database.version}, which cannot read them"
+            f" {database.version}, which cannot read them{_release_advice(version)}"
         )
     try:
         return timelines.target(content, moment, end)

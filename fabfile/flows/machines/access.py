@@ -1,5 +1,7 @@
 """The phase of what local machines can reach: Debian's archive, and other systems if the user allows it."""
 
+from dataclasses import replace
+
 from ...core.preview import Step
 from ...core.spec.access import NetworkAccess
 from ...core.spec.cluster import ClusterSpec
@@ -43,6 +45,17 @@ def _serve(session: Session) -> None:
 def _switch_outbound(session: Session) -> None:
     assert is_local(session.provider)
     session.provider.reconcile_outbound()
+
+
+def isolate_drill(session: Session) -> None:
+    """Take the outbound access of a drill, which has needed it for backups, images and builds."""
+    spec = session.spec
+    if spec.restore is None or not spec.restore.drill or spec.restore.isolated:
+        return
+    # Saved first: after an interruption, this phase completes it before any service starts.
+    session.save_spec(replace(spec, outbound=False, restore=replace(spec.restore, isolated=True)))
+    with session.report.step("turn outbound access off"):
+        _switch_outbound(session)
 
 
 PHASE = Phase(gather=gather, plan=plan)

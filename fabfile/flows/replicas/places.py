@@ -5,7 +5,8 @@ from dataclasses import replace
 from ...core import limits
 from ...core.backups import files, places
 from ...core.backups.places import Access
-from ...core.errors import NodeFailures, Problem, UsageError
+from ...core.errors import NodeFailures, Problem, UsageError, named
+from ...core.spec.backup import Backup, located
 from ...effects import keys
 from ...effects.providers import is_local
 from ..facts import pacemaker
@@ -14,18 +15,28 @@ from ..puppet import programs
 from ..session import Session
 from .actions import BACKUPS
 
+_TEMPORARY = "AWS_SESSION_TOKEN is set, so that access key expires: backups need a permanent access key"
 
-def offered(session: Session, place: str, subject: str, field: str) -> Access:
-    """The stored access to a place, with the environment's access key.  Raises UsageError about `field`."""
+
+def offered(session: Session, place: str, subject: str, field: str, backup: Backup) -> Access:
+    """The stored access to a place, with the environment's access key.  Raises UsageError about `field`.
+
+    `backup` may name the variables of that key.
+    """
     stored = facts.access(session, place)
     if not places.is_bucket(place) or session.spec.provider == "ec2":
         return stored
+    if backup.key_variables:
+        access = replace(stored, key=_named_key(session, backup, stored))
+        facts.conceal(access)
+        return access
+
     key = keys.of_s3()
     if keys.has_session_token():
-        text = "AWS_SESSION_TOKEN is set, so that access key expires: backups need a permanent access key"
+        text = _TEMPORARY
     elif key is None:
         text = f"{place} needs an access key: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY"
-    elif not all(limits.is_line(part) and part.isascii() for part in key):
+    elif not all(_is_well_formed(part) for part in key):
         text = "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY must each be one line of ASCII: export them again"
     else:
         access = replace(stored, key=key)
@@ -36,11 +47,39 @@ def offered(session: Session, place: str, subject: str, field: str) -> Access:
     return stored
 
 
+def _named_key(session: Session, backup: Backup, stored: Access) -> tuple[str, str]:
+    """Raises UsageError.  Once the cluster has used the variables, both may be unset."""
+    key = keys.of_environment(backup.access_key), keys.of_environment(backup.secret_key)
+    saved = session.spec.backup
+    kept = stored.key or facts.access(session, saved.to).key
+    if kept and not any(key) and backup.key_variables == saved.key_variables:
+        return kept
+
+    problems = []
+    for field, variable in backup.key_variables.items():
+        value = keys.of_environment(variable)
+        if not value:
+            # Its name is not shown, since the user may have written the key itself.
+            text = f"{named(field)} names a variable that is not set. Export it"
+            problems.append(located(field, text))
+        elif not _is_well_formed(value):
+            problems.append(located(field, f"{variable} must be one line of ASCII: export it again"))
+        elif variable == "AWS_ACCESS_KEY_ID" and keys.has_session_token():
+            problems.append(located(field, _TEMPORARY))
+    if problems:
+        raise UsageError(problems)
+    return key
+
+
+def _is_well_formed(part: str) -> bool:
+    return limits.is_line(part) and part.isascii()
+
+
 def for_entry(session: Session, place: str, subject: str, field: str) -> Access:
     """Like offered(), except that a place in use keeps its access key, since other entries rely on it."""
     if place in places.in_use(session.spec):
         return facts.access(session, place)
-    return offered(session, place, subject, field)
+    return offered(session, place, subject, field, session.spec.backup)
 
 
 def connect(session: Session, place: str, access: Access, repository: str, *, writes: bool) -> None:

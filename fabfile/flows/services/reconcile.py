@@ -37,7 +37,7 @@ from ...core.spec import streams
 from ...core.spec.routes import routes_of
 from ...core.spec.service import Service
 from ...effects import changes, keys
-from ..machines import data_restore
+from ..machines import access, data_restore
 from ..pacemaker import addresses, configuration, quorum, settling
 from ..proxy import routing
 from ..puppet import programs
@@ -209,6 +209,8 @@ def _stage(session: Session, steps: Sequence[Step]) -> None:
     """Give every node the releases and the secrets, and run the migrations.  No service changes."""
     services = [step.service for step in of_kind(steps, Stage)]
     if not services:
+        if of_kind(steps, Save):
+            access.isolate_drill(session)
         return
     data_restore.restore(session, services)  # a migration may change the data
     _record(session, steps)
@@ -221,6 +223,7 @@ def _stage(session: Session, steps: Sequence[Step]) -> None:
     except NodeFailures as error:
         raise ClusterError(f"{error}\nNo service was changed") from error
     hosts.check_staged(session, nodes, services)
+    access.isolate_drill(session)
 
     for step in of_kind(steps, Migrate):
         pending = history.with_status(session.spec, step.subject, "pending")

@@ -37,6 +37,11 @@ def test_an_export_names_the_place_once() -> None:
     assert parsed(yaml.safe_load(text)).spec == parsed(FILE).spec
 
 
+def test_an_export_keeps_the_variables_of_the_access_key() -> None:
+    spec = parsed(FILE | {"backup": {"to": "s3://bucket", "access-key": "ID", "secret-key": "SECRET"}}).spec
+    assert parsed(yaml.safe_load(write(spec))).spec.backup == spec.backup
+
+
 def test_a_text_is_the_place() -> None:
     assert parsed({"name": "demo", "backup": "/srv/all/"}).spec.backup == Backup(to="/srv/all")
 
@@ -48,6 +53,11 @@ def test_a_text_is_the_place() -> None:
         ({"to": "bucket"}, "to must be the path of a folder"),
         ({"to": "/srv/all", "key": "the key itself"}, "key must be the name of a secret"),
         ({"to": "/srv/all", "ca": "S3_CA"}, "applies only to S3"),
+        ({"to": "s3://bucket", "access-key": "BUCKET_ID"}, "name both access-key and secret-key"),
+        (
+            {"to": "s3://bucket", "access-key": "BUCKET_ID", "secret-key": "the key itself"},
+            "secret-key must be the name of a variable",
+        ),
         ({"to": "/srv/all", "keys": "BACKUP_KEY"}, "Did you mean 'key'"),
     ],
 )

@@ -79,8 +79,8 @@ def customer(venv: Path, tmp_path: Path) -> Iterator[Customer]:
         chat = stack.enter_context(webhook(hosts.gate))
 
         entered = {
-            "AWS_ACCESS_KEY_ID": s3.environment["AWS_ACCESS_KEY_ID"],
-            "AWS_SECRET_ACCESS_KEY": s3.environment["AWS_SECRET_ACCESS_KEY"],
+            "BACKUP_ACCESS_KEY": s3.environment["AWS_ACCESS_KEY_ID"],
+            "BACKUP_SECRET_KEY": s3.environment["AWS_SECRET_ACCESS_KEY"],
             "OPS_URL": f"http://{hosts.gate}:{chat.port}/ops",
             "PING_URL": f"http://{hosts.gate}:{chat.port}/ping",
         }
@@ -90,7 +90,7 @@ def customer(venv: Path, tmp_path: Path) -> Iterator[Customer]:
             "docs/examples": f"{DOCS}/examples",
             "acme: letsencrypt": f"acme: {acme.directory}\nacme-root: ACME_ROOT",
             f"https://{DOMAIN}": f"--noproxy '*' --connect-to ::{address} --cacert {authority} https://{DOMAIN}",
-            '"s3://my-bucket/guestbook?region=eu-central-1"': f'"{s3.backup["to"]}", ca: S3_CA',
+            "s3://my-bucket/guestbook?region=eu-central-1": f"{s3.backup['to']}\n  ca: S3_CA",
         }
 
         home = hosts.owner(tmp_path / "home")
