@@ -1,8 +1,7 @@
-"""The way to a distant S3 server: it delays and counts the requests, and throttles them on demand."""
+"""The way to a distant S3 server: it counts the requests, and throttles them on demand."""
 
 import ssl
 import threading
-import time
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
 from dataclasses import dataclass, field
@@ -16,20 +15,16 @@ _THROTTLED = b"<Error><Code>TooManyRequests</Code><Message>Reduce your request r
 
 @dataclass(frozen=True)
 class Request:
-    """`downloaded` is in bytes."""
-
     method: str
     path: str
-    downloaded: int
 
 
 @dataclass
 class Gateway:
-    """`delay` is in seconds.  `throttles` gets the method and the path, and chooses the answer 429."""
+    """`throttles` gets the method and the path, and chooses the answer 429."""
 
     server: Minio
     port: int = 0
-    delay: float = 0
     throttles: Callable[[str, str], bool] = lambda method, path: False
     requests: list[Request] = field(default_factory=list)
 
@@ -39,9 +34,6 @@ class Gateway:
     def count(self, method: str) -> int:
         return sum(request.method == method for request in self.requests)
 
-    def downloaded(self) -> int:
-        return sum(request.downloaded for request in self.requests)
-
 
 def _handler(way: Gateway) -> type[BaseHTTPRequestHandler]:
     trust = ssl.create_default_context(cafile=way.server.folder / "ca.crt")
@@ -49,24 +41,27 @@ def _handler(way: Gateway) -> type[BaseHTTPRequestHandler]:
     class Handler(BaseHTTPRequestHandler):
         protocol_version = "HTTP/1.1"
         disable_nagle_algorithm = True
+        upstream: HTTPSConnection
+
+        def handle(self) -> None:
+            with closing(HTTPSConnection(way.server.address, PORT, context=trust)) as self.upstream:
+                super().handle()
 
         def forward(self) -> None:
             body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
-            time.sleep(way.delay)
             if way.throttles(self.command, self.path):
                 self.answer(429, [("Content-Length", str(len(_THROTTLED)))], _THROTTLED)
                 return
-            with closing(HTTPSConnection(way.server.address, PORT, context=trust)) as connection:
-                connection.request(self.command, self.path, body, dict(self.headers))
-                response = connection.getresponse()
-                content = response.read()
+            self.upstream.request(self.command, self.path, body, dict(self.headers))
+            response = self.upstream.getresponse()
+            content = response.read()
             headers = [header for header in response.getheaders() if header[0] != "Transfer-Encoding"]
             if response.chunked:
                 headers.append(("Content-Length", str(len(content))))
             self.answer(response.status, headers, content)
 
         def answer(self, status: int, headers: list[tuple[str, str]], content: bytes) -> None:
-            way.requests.append(Request(self.command, self.path, len(content)))
+            way.requests.append(Request(self.command, self.path))
             self.send_response_only(status)
             for name, value in headers:
                 self.send_header(name, value)

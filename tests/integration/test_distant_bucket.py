@@ -120,6 +120,7 @@ def test_an_empty_database_takes_a_few_requests_in_each_direction(backups: Repos
 
 
 def test_bundles_continue_a_backup_that_has_none(backups: Repository) -> None:
+    backups.server.query("drop database db")  # each of its files would be a request
     backups.server.query("create table counter as select 1 as n")
     backups.call("backup", "--type=full", "--no-repo1-bundle")
     backups.server.query("insert into counter values (2)")
