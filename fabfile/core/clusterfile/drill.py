@@ -65,7 +65,8 @@ def _local_service(service: Service, drill: ClusterSpec) -> Service:
     capability = required_capability(service.on)
     if capability and capability not in holders(drill):
         service = replace(service, on=None)
-    return service
+    # Without outbound access, a repeated `up --drill` cannot ask a registry.
+    return replace(service, require_current_image=False)
 
 
 def dangers(copy: ClusterSpec) -> list[str]:

@@ -70,6 +70,11 @@ def test_a_job_stays_if_a_service_is_built_on_it() -> None:
     assert [service.id for service in drill_of(services=services).services] == ["base", "web"]
 
 
+def test_it_keeps_an_image_whose_tag_it_can_no_longer_check() -> None:
+    [service] = drill_of(services={"web": {"image": "nginx", "require-current-image": True}}).services
+    assert not service.require_current_image
+
+
 def test_a_local_cluster_without_a_bucket_gets_no_outbound_access() -> None:
     assert not drill_of(backup="/srv/backups").outbound
 
