@@ -12,7 +12,7 @@ from ..actions import Failure, must, remove_folder
 from ..backups import restic
 from ..backups.settings import Repository
 from ..commands import run
-from . import backups, brick, compare, contents, layout, mount, verdict
+from . import backups, brick, compare, contents, layout, mount, settings, verdict
 
 # GF_CLIENT_PID_ADD_REPLICA_MOUNT: by it glusterd announces an empty replica.  It needs no quorum.
 _ANNOUNCER = -12
@@ -57,7 +57,8 @@ def format_replica(volume_id: str) -> None:
     if not brick.is_formatted():
         for name in (".glusterfs", "volumes", "aside"):
             remove_folder(f"{layout.BRICK}/{name}")
-        brick.format_empty(volume_id)
+        known = settings.read()
+        brick.format_empty(volume_id, is_alone=known is None or len(known["holders"]) == 1)
     must("systemctl", "start", "--", layout.BRICK_UNIT)
 
 

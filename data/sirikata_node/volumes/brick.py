@@ -10,15 +10,18 @@ import uuid
 from collections.abc import Sequence
 from contextlib import suppress
 
-from .layout import BRICK
+from .. import files
+from .layout import BRICK, GENERATION, INCOMPLETE
 
 _VOLUME_ID = "trusted.glusterfs.volume-id"
 _INDEX = f"{BRICK}/.glusterfs/indices/xattrop"
+_OUTDATED = f"{BRICK}/.glusterfs/outdated"
 _DIRTY_INDEX = f"{BRICK}/.glusterfs/indices/dirty"
 # Three counters of changes that have begun and not ended: of data, of metadata and of entries.
 _DIRTY = "trusted.afr.dirty"
 # Seconds in which a change that is under way touches its folder again.
 _UNDER_WAY = 0.5
+_LOOKS = 25
 ROOT_GFID = "00000000-0000-0000-0000-000000000001"
 
 
@@ -34,12 +37,31 @@ def has_data() -> bool:
     return is_formatted() and os.path.isdir(f"{BRICK}/volumes")
 
 
-def format_empty(volume_id: str) -> None:
-    """Make an empty folder a replica."""
+def format_empty(volume_id: str, *, is_alone: bool) -> None:
+    """Make an empty folder a replica.  One that has peers is incomplete until it has been compared."""
     os.makedirs(os.path.dirname(_INDEX), exist_ok=True)
     os.chmod(f"{BRICK}/.glusterfs", 0o600)
+    files.replace(GENERATION, b"")
+    if not is_alone:
+        os.setxattr(BRICK, INCOMPLETE, b"1")
     os.setxattr(BRICK, _VOLUME_ID, uuid.UUID(volume_id).bytes)
     os.sync()
+
+
+def is_incomplete() -> bool:
+    return INCOMPLETE in os.listxattr(BRICK)
+
+
+def retire() -> None:
+    """Keep an outdated replica from starting, like an empty disk.  Its files stay until `up` replaces it."""
+    files.replace(_OUTDATED, b"")
+    with suppress(OSError):
+        os.removexattr(BRICK, _VOLUME_ID)
+    files.sync_parent(f"{BRICK}/.glusterfs")
+
+
+def is_outdated() -> bool:
+    return os.path.exists(_OUTDATED)
 
 
 def pending() -> list[str]:
@@ -82,12 +104,37 @@ def forget_abandoned_changes() -> None:
 def _dirty_folders() -> set[tuple[str, int]]:
     """The handle of each folder with an unfinished change of its entries, and the time of its last change."""
     folders = set()
-    for gfid in os.listdir(_DIRTY_INDEX) if os.path.isdir(_DIRTY_INDEX) else []:
+    for gfid in _dirty():
         path = handle_of(gfid)
         with suppress(OSError):
             if _is_folder(path) and any(os.getxattr(path, _DIRTY)[8:]):
                 folders.add((path, os.stat(path).st_ctime_ns))
     return folders
+
+
+def unfinished_writes() -> list[str]:
+    """The ids of the files to which a client has begun a write, and has not ended it.
+
+    The mark of a lost client stays, whereas a file that is being written is unmarked between two writes.
+    """
+    gfids = _dirty()
+    for _ in range(_LOOKS):
+        gfids = [gfid for gfid in gfids if _has_dirty_content(handle_of(gfid))]
+        if not gfids:
+            break
+        time.sleep(_UNDER_WAY / _LOOKS)
+    return gfids
+
+
+def _dirty() -> list[str]:
+    return os.listdir(_DIRTY_INDEX) if os.path.isdir(_DIRTY_INDEX) else []
+
+
+def _has_dirty_content(handle: str) -> bool:
+    try:
+        return any(os.getxattr(handle, _DIRTY, follow_symlinks=False)[:4])
+    except OSError:
+        return False
 
 
 def _is_folder(handle: str) -> bool:

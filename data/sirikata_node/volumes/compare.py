@@ -62,6 +62,7 @@ def _compare_all(known: Settings, chosen: dict[str, int], *, is_nightly: bool) -
     walk = Walk(range(count), Repairs(known["holders"]), reads, chosen, is_nightly)
     try:
         _take(walk, "")
+        unfinished = _finish_filling(walk)
     except (Failure, OSError) as error:
         # A missing replica has an alert of its own.
         if len(mount.connected(count)) == count:
@@ -71,11 +72,31 @@ def _compare_all(known: Settings, chosen: dict[str, int], *, is_nightly: bool) -
     if walk.unhealed:
         verdict.write(verdict.Verdict(last.has_read, sorted({*walk.disputed, *last.disputed})))
         raise Failure(f"{listed(layout.names(sorted(walk.unhealed)))} must heal first")
+    if unfinished:
+        verdict.write(verdict.Verdict(last.has_read or not walk.has_gaps, last.disputed))
+        raise Failure(
+            f"the new replicas need another comparison, because of {listed(layout.names(unfinished))}"
+        )
     verdict.write(verdict.Verdict(has_read=True, disputed=sorted(walk.disputed)))
+
+
+def _finish_filling(walk: Walk) -> list[str]:
+    """Declare the new replicas complete if the walk has proved that.  Returns the paths that raise doubts."""
+    if not walk.incomplete:
+        return []
+    repaired = {path for paths in walk.repairs.paths.values() for path in paths}
+    doubts = repaired.difference(walk.disputed)
+    if walk.has_gaps:
+        doubts |= walk.moved
+    if not (doubts or walk.has_gaps or walk.unhealed or walk.disputed):
+        for replica in walk.incomplete:
+            views.declare_complete(replica)
+    return sorted(doubts)
 
 
 def _take(walk: Walk, top: str) -> None:
     views.mount(walk.replicas)
+    walk.incomplete = [replica for replica in walk.replicas if views.is_incomplete(replica)]
     try:
         walk.run(top)
     finally:

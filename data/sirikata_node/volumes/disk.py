@@ -11,7 +11,7 @@ from contextlib import suppress
 
 from .. import files
 from ..commands import run
-from . import layout, settings
+from . import generation, layout, settings
 from .brick import forget_abandoned_changes
 from .recovery import recover
 
@@ -110,6 +110,9 @@ def main(_arguments: list[str]) -> int:
             make_synchronous(layout.BRICK)
     recover()
     forget_abandoned_changes()
+
+    if not generation.admit(known):
+        return 1
 
     os.makedirs(layout.RUNTIME, exist_ok=True)
     reserve = gross_reserve(layout.BRICK, known["reserve"])

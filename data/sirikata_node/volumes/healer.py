@@ -1,16 +1,18 @@
 """volumes.healer: runs GlusterFS's healer while it can heal, and has the replicas compared when one returns.
 
 A node that is lost in the middle of a change leaves it in some replicas, and nobody marks the others.
+It also keeps the generation of this node's replica, and settles unfinished writes while a replica is missing.
 """
 
 import os
 import subprocess
 import time
 from collections.abc import Sequence
+from threading import Thread
 from typing import NoReturn
 
 from .. import files
-from . import brick, compare, layout, mount, settings, verdict
+from . import brick, compare, generation, layout, mount, settings, settle, verdict
 
 # -6 is GF_CLIENT_PID_SELF_HEALD, by which the replicas know this daemon.
 # On its port, a client uses TLS only with --secure-mgmt.
@@ -33,6 +35,10 @@ class Child:
         self._process: subprocess.Popen[bytes] | None = None
         self._next_start = 0.0
         self._pause = _INTERVAL
+
+    @property
+    def is_running(self) -> bool:
+        return self._process is not None
 
     def keep_running(self) -> bool:
         """Start it, also after a failure.  Returns whether it has just ended with success."""
@@ -65,6 +71,10 @@ def main(_arguments: list[str]) -> NoReturn:
     count = len(known["holders"])
     daemon = Child(_DAEMON)
     comparison = Child(compare.COMMAND)
+    settling = Child(settle.COMMAND)
+    if count > 1:
+        # The mount can hang for some seconds.
+        Thread(target=generation.keep, args=[known], daemon=True).start()
 
     looked = time.monotonic()
     while True:
@@ -78,6 +88,11 @@ def main(_arguments: list[str]) -> NoReturn:
         else:
             brick.forget_abandoned_changes()
             daemon.keep_running()
+
+        if settling.is_running or (0 < reached < count and brick.unfinished_writes()):
+            settling.keep_running()
+        else:
+            settling.stop()
 
         if reached < count or was_absent:
             files.remove(verdict.CURRENT)

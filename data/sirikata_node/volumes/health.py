@@ -35,6 +35,7 @@ class State:
     """
 
     is_formatted: bool = False
+    is_outdated: bool = False
     has_data: bool = False
     works: bool = False
     connected: list[int] = field(default_factory=list)
@@ -57,6 +58,9 @@ def dangers(known: Settings, state: State, now: float) -> Iterator[Danger]:
     if state.is_formatted and state.free < state.disk * _ROOM:
         text = f"the disk of {node} has only {state.free >> 20} MiB left for volumes"
         yield Danger("volume-space", node, node, text)
+    if state.is_outdated:
+        text = f"the replica of the volumes on {node} has returned in an older state. Run `up` to replace it"
+        yield Danger("replica", f"volumes {node}", node, text)
     if not state.works:
         text = f"{node} cannot use the volumes, since it reaches too few current replicas"
         yield Danger("mount", node, node, text)

@@ -7,6 +7,7 @@ MOUNT/volumes/NAME/files        what services see; a volume exists once this fol
                   /incoming     files on their way into the volume
                   /outgoing     files on their way out
 MOUNT/aside/TIME-NODE/NAME      the versions of a node's replica that have lost a comparison
+MOUNT/.generation-NUMBER        its size is the generation that the replica of that number has reached
 """
 
 ETC = "/etc/sirikata-cluster/volumes"
@@ -21,6 +22,10 @@ MOUNT = f"{ROOT}/mount"
 DIRECT = f"{ROOT}/direct"
 MOUNTS = (MOUNT, DIRECT)
 ASIDE = f"{MOUNT}/aside"
+# An attribute of the top folder of a new replica.  GlusterFS's healer copies no attribute with this prefix.
+INCOMPLETE = "trusted.afr.incomplete"
+# Empty in a new replica, and absent in one from an earlier version.
+GENERATION = f"{BRICK}/.glusterfs/generation"
 RUNTIME = "/run/sirikata-volumes"
 PRELOAD = "/usr/local/lib/sirikata-cluster/gluster-handles.so"
 

@@ -29,11 +29,12 @@ _LOGIN_IDS = range(1000, 60000)
 def state(known: Settings, max_age: float, *, sample: int | None = None) -> State:
     """With `sample`, only that many of the pending files are asked which replicas they blame."""
     count = len(known["holders"])
-    pending = brick.pending()
+    pending = [] if brick.is_outdated() else brick.pending()
     roots = mount.mounted()
     works = layout.MOUNT in roots and all(map(mount.works, roots))
     found = State(
         is_formatted=brick.is_formatted(),
+        is_outdated=brick.is_outdated(),
         has_data=brick.has_data(),
         works=works,
         connected=mount.connected(count, roots) if works else [],

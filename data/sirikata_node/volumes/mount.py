@@ -42,12 +42,16 @@ def works(root: str = MOUNT) -> bool:
 
 
 def await_working(seconds: float, root: str = MOUNT) -> bool:
-    """Wait at most that long until it works; returns whether it does."""
+    """Wait at most that long until it works, and unfinished writes are settled.  Returns whether it works."""
+    from . import settle  # which imports this module
+
     deadline = time.monotonic() + seconds
     while not works(root):
         if time.monotonic() >= deadline:
             return False
         time.sleep(_POLL_INTERVAL)
+    if root == MOUNT:
+        settle.await_settled(deadline - time.monotonic())
     return True
 
 

@@ -7,12 +7,12 @@ import os
 import shutil
 import stat
 import time
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 
 from ..actions import must
 from . import layout, views
-from .differences import Difference
+from .differences import Difference, unfinished_renames
 
 
 @dataclass
@@ -50,25 +50,10 @@ class Repairs:
         if wanted:
             views.heal(path)
 
-    def finish_renames(self, differences: Sequence[Difference]) -> set[str]:
-        """Move each folder that one replica has under another name.  Returns the old and the new paths."""
-        surplus = {}
-        missing = {}
-        for difference in differences:
-            present = {replica: entry for replica, entry in difference.entries.items() if entry}
-            absent = [replica for replica in difference.entries if replica not in present]
-            replica, entry = min(present.items())
-            if not (absent and stat.S_ISDIR(entry.mode) and difference.majority()):
-                continue
-            if len(present) == 1:
-                surplus[replica, entry.identity] = difference.path
-            else:
-                missing[absent[0], entry.identity] = difference.path
-
+    def finish_renames(self, differences: Sequence[Difference], incomplete: Collection[int]) -> set[str]:
+        """Give each folder the same name in all replicas.  Returns the old and the new paths."""
         moved = set()
-        for replica, identity in surplus.keys() & missing.keys():
-            old = surplus[replica, identity]
-            new = missing[replica, identity]
+        for replica, old, new in unfinished_renames(differences, incomplete):
             os.rename(views.place(replica, old), views.place(replica, new))
             self._note(replica, new)
             moved |= {old, new}

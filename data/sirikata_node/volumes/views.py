@@ -52,17 +52,31 @@ class Changes(NamedTuple):
 
 def mount(replicas: Sequence[int]) -> None:
     """The caller has namespaces of its own, with which the mounts end.  Raises Failure."""
+    prepare()
+    for replica in replicas:
+        mount_replica(replica)
+    heals = [f"--xlator-option=replicate.{kind}-self-heal=on" for kind in ("entry", "data")]
+    mount_volfile("healing", "".join(translators()), 0, *heals)
+
+
+def prepare() -> None:
+    """Make the private folder of the mounts.  Raises Failure."""
     os.makedirs(_FOLDER, exist_ok=True)
     must("mount", "--types=tmpfs", "--options=mode=700", "views", _FOLDER)
-    # The clients of the replicas, then the translator that joins them.
-    translators = re.findall(r"(?ms)^volume replica.*?^end-volume\n", files.read_text(layout.MOUNT_VOLFILE))
-    for replica in replicas:
-        _mount(place(replica, ""), translators[replica], CACHED)
-    heals = [f"--xlator-option=replicate.{kind}-self-heal=on" for kind in ("entry", "data")]
-    _mount(_HEALING, "".join(translators), 0, *heals)
 
 
-def _mount(folder: str, volfile: str, cached: int, *more: str) -> None:
+def translators() -> list[str]:
+    """From this node's volume file: the clients of the replicas, then the translator that joins them."""
+    return re.findall(r"(?ms)^volume replica.*?^end-volume\n", files.read_text(layout.MOUNT_VOLFILE))
+
+
+def mount_replica(replica: int) -> None:
+    mount_volfile(str(replica), translators()[replica], CACHED)
+
+
+def mount_volfile(name: str, volfile: str, cached: int, *more: str) -> str:
+    """Returns the folder.  `cached` is in seconds, and `more` are options of glusterfs(8)."""
+    folder = f"{_FOLDER}/{name}"
     os.mkdir(folder)
     files.replace(f"{folder}.vol", volfile.encode())
     caches = [f"--attribute-timeout={cached}", f"--entry-timeout={cached}", "--fopen-keep-cache=off"]
@@ -70,6 +84,7 @@ def _mount(folder: str, volfile: str, cached: int, *more: str) -> None:
     must("glusterfs", *options, f"--volfile={folder}.vol", folder)
     # A service's link must not lead root elsewhere.
     must("mount", "--options=remount,bind,nosymfollow,nodev", folder)
+    return folder
 
 
 def place(replica: int, path: str) -> str:
@@ -104,13 +119,18 @@ def checksum(replica: int, path: str) -> str:
 
 def marks(replica: int, path: str, name: str) -> Changes:
     """The changes that `replica-N` lacks, or for `dirty` those that have begun and not ended."""
+    value = _attribute(replica, path, f"trusted.afr.{name}")
+    return Changes(*struct.unpack("!3i", value)) if value else Changes()
+
+
+def _attribute(replica: int, path: str, name: str) -> bytes:
+    """Empty if the file lacks it."""
     try:
-        value = os.getxattr(place(replica, path), f"trusted.afr.{name}", follow_symlinks=False)
+        return os.getxattr(place(replica, path), name, follow_symlinks=False)
     except OSError as error:
         if error.errno != errno.ENODATA:
             raise
-        return Changes()
-    return Changes(*struct.unpack("!3i", value))
+        return b""
 
 
 def blame(replica: int, path: str, outdated: int) -> None:
@@ -119,10 +139,28 @@ def blame(replica: int, path: str, outdated: int) -> None:
     os.setxattr(place(replica, path), f"trusted.afr.replica-{outdated}", value, follow_symlinks=False)
 
 
+def is_incomplete(replica: int) -> bool:
+    """Whether no comparison has yet found that a new replica has all files."""
+    return _attribute(replica, "", layout.INCOMPLETE) == b"1"
+
+
+def declare_complete(replica: int) -> None:
+    os.removexattr(place(replica, ""), layout.INCOMPLETE)
+
+
 def heal(path: str) -> None:
-    """Create a path in the replica that lacks it, and heal what its marks say.  The caller checks the result.
+    """Create a path where it is missing, and heal what its marks say.  The caller checks the result."""
+    with suppress(OSError):
+        request_healing(f"{_HEALING}/{path}")
+
+
+def request_healing(file: str) -> None:
+    """Heal a file of a mount, and wait for that.  Raises OSError.
 
     `gluster volume heal split-brain` asks for this attribute, too.  Without a policy, that is a plain heal.
     """
-    with suppress(OSError):
-        os.getxattr(f"{_HEALING}/{path}", "glusterfs.heal-sbrain", follow_symlinks=False)
+    try:
+        os.getxattr(file, "glusterfs.heal-sbrain", follow_symlinks=False)
+    except OSError as error:
+        if error.errno != errno.ENODATA:
+            raise

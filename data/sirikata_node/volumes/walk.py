@@ -8,7 +8,7 @@ import os
 import stat
 import time
 from collections import Counter
-from collections.abc import Callable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from itertools import permutations
@@ -32,8 +32,11 @@ class Walk:
     reads       whether the content of a file is compared, although its sizes are equal
     chosen      the replica that the operator has declared right, by path
     is_nightly  it rests as long as it has read, and heals the marked files that no index may list
+    incomplete  the new replicas, from which the healer may have left out files without a mark
     disputed    the differences that could not be repaired, by path
     unhealed    the folders that were left out, since they still heal
+    has_gaps    whether it has given up a path that kept changing, or was still being copied
+    moved       the paths to which folders have moved while it ran
     """
 
     replicas: Sequence[int]
@@ -41,8 +44,12 @@ class Walk:
     reads: Callable[[str, Entry], bool]
     chosen: Mapping[str, int] = field(default_factory=dict)
     is_nightly: bool = False
+    incomplete: Collection[int] = ()
     disputed: dict[str, Difference] = field(default_factory=dict)
     unhealed: set[str] = field(default_factory=set)
+    has_gaps: bool = False
+    moved: set[str] = field(default_factory=set)
+    _first_paths: dict[int, str] = field(default_factory=dict)
     _folders: list[str] = field(default_factory=list)
     _entered: set[str] = field(default_factory=set)
     _later: set[str] = field(default_factory=set)
@@ -88,6 +95,8 @@ class Walk:
         if path not in self._later and self._looks[path] < _LOOKS:
             self._looks[path] += 1
             self._later.add(path)
+        if path not in self._later:
+            self.has_gaps = True
         return path in self._later
 
     def _enter(self, folder: str) -> None:
@@ -101,8 +110,13 @@ class Walk:
 
         listings = {replica: views.listing(replica, folder) for replica in self.replicas}
         for path in set().union(*listings.values()):
-            with self._following_renames(path, path):
+            try:
                 self._examine(path, {replica: listing.get(path) for replica, listing in listings.items()})
+            except OSError as error:
+                if error.errno not in views.GONE:
+                    raise
+                # That look tells a deleted file from one whose folder has moved.
+                self._look_later(path)
 
     def _examine_again(self, path: str) -> None:
         entries = {replica: views.entry(replica, path) for replica in self.replicas}
@@ -118,6 +132,8 @@ class Walk:
         if first and is_one_file and stat.S_ISDIR(first.mode) and path not in self._entered:
             self._entered.add(path)
             self._folders.append(path)
+            if self._first_paths.setdefault(first.identity, path) != path:
+                self.moved.add(path)
 
         looks_equal = len(set(entries.values())) == 1
         if looks_equal and not (first and stat.S_ISREG(first.mode) and self.reads(path, first)):
@@ -172,8 +188,11 @@ class Walk:
         if difference.aspect == "identity":
             return self._lacks_entries(os.path.dirname(path))
         if any(map(any, self._blames(path))):
-            if self.is_nightly:
+            # The healer drops a file from its index if a rename hides that file for a moment.
+            if self.is_nightly or self.incomplete:
                 views.heal(path)
+            if self.incomplete and any(map(any, self._blames(path))):
+                self._look_later(path)
             return True
         return any(any(views.marks(replica, path, "dirty")) for replica in self.replicas)
 
@@ -187,7 +206,7 @@ class Walk:
                 self.disputed[difference.path] = difference
         self._steady.clear()
 
-        moved = self.repairs.finish_renames(differences)
+        moved = self.repairs.finish_renames(differences, self.incomplete)
         for difference in differences:
             if difference.path not in moved and self._is_unchanged(difference):
                 self.repairs.repair(difference, self._winners(difference))
@@ -195,7 +214,7 @@ class Walk:
     def _winners(self, difference: Difference) -> list[int]:
         if difference.path in self.chosen:
             return difference.agreeing(self.chosen[difference.path])
-        return difference.majority()
+        return difference.winners(self.incomplete)
 
     def _is_unchanged(self, difference: Difference) -> bool:
         """The repairs before this one may have taken long."""

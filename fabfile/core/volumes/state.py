@@ -36,6 +36,7 @@ class State:
     can_compare   whether its version of the nodes' programs compares replicas, and prepares their disks
     has_preload   whether it has the library that a replica's server preloads
     is_formatted  whether it has a replica; `has_data`: that has ever had a volume
+    is_outdated   whether its disk has such an older replica, which counts as none
     connected     the replicas that its mount reaches, if they are a majority
     works         whether it can use the volumes: one of those replicas has all that the others have
     pending       how many files and folders of its replica others lack; `blamed`: which replicas
@@ -51,6 +52,7 @@ class State:
     can_compare: bool = False
     has_preload: bool = False
     is_formatted: bool = False
+    is_outdated: bool = False
     has_data: bool = False
     works: bool = False
     connected: tuple[int, ...] = ()

@@ -120,8 +120,16 @@ def _plan_configuration(found: Facts, words: Mapping[str, str]) -> list[Operatio
 
 
 def _filling_steps(spec: ClusterSpec, found: Facts, empty: Sequence[str]) -> list[Step]:
-    steps = [Step(name, "give it a replica of the volumes") for name in empty]
     survivors = [name for name in spec.holder_names if found.states[name].has_data]
+    steps = []
+    for name in empty:
+        if not found.states[name].is_outdated:
+            steps.append(Step(name, "give it a replica of the volumes"))
+        elif survivors:
+            steps.append(Step(name, "replace its outdated replica of the volumes"))
+        else:
+            action = "delete its outdated replica of the volumes, although no other replica is left"
+            steps.append(Step(name, action, consent="delete_data"))
     # The single replica of a cluster that grows is still the whole of its file system.
     if len(survivors) == 1 and len(empty) > 1 and not found.states[survivors[0]].works:
         action = (

@@ -89,6 +89,14 @@ def test_a_single_surviving_replica_is_copied_only_with_consent() -> None:
     assert (first.subject, first.consent) == ("node0", "yes")
 
 
+def test_an_outdated_replica_is_deleted_without_consent_only_if_a_majority_is_left() -> None:
+    outdated = State(is_outdated=True)
+    [replacement] = steps(WITHOUT_LAST, WITHOUT_LAST, outdated)
+    assert (replacement.action, replacement.consent) == ("replace its outdated replica of the volumes", "")
+    assert steps(State(is_formatted=True, has_data=True), outdated, outdated)[0].consent == "yes"
+    assert steps(outdated, State(), State(), archived=("media",))[0].consent == "delete_data"
+
+
 def test_a_lost_volume_returns_from_its_archive_or_its_backups_and_empty_only_with_consent() -> None:
     blank = [State()] * 3
     assert steps(*blank, archived=("media",))[-1].action == "restore its files"

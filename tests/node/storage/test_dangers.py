@@ -29,6 +29,7 @@ PRIMARY = redis.State(
         ({}, []),
         ({"works": False, "connected": []}, ["mount"]),
         ({"connected": [0, 1]}, ["replica"]),
+        ({"is_outdated": True}, ["replica"]),
         ({"pending": 9, "stalled": 60}, []),
         ({"pending": 9, "stalled": 600}, ["healing"]),
         ({"stalled": 600, "split": ["volumes/media/files/a"]}, ["split-brain"]),

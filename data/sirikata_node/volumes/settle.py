@@ -1,0 +1,123 @@
+"""volumes.settle: makes the replicas that this node reaches agree on the writes that a lost client has begun.
+
+Such a write may have reached only some replicas, and none blames another.  GlusterFS chooses a version when
+it heals, which waits for all replicas.  A program that has read the other version by then has built on bytes
+that change: SQLite loses all later commits.  So we let GlusterFS heal these files at once, among the replicas
+that run.  It does so under its own locks, which makes that safe while services write.
+"""
+
+import errno
+import os
+import re
+import sys
+import time
+from collections.abc import Sequence
+
+from ..actions import Failure, must
+from ..commands import run
+from . import brick, bulk, layout, mount, settings, views
+
+COMMAND = (*bulk.UNSHARE, "/usr/lib/sirikata-cluster/launch", "volumes.settle")
+# All in seconds.
+_POLL_INTERVAL = 0.05
+_RETRY_INTERVAL = 0.5
+# For a node without a replica, while all replicas run: it cannot tell unfinished writes from busy services.
+_GLANCE = 2
+# Makes the file of each id a child of the folder .gfid.
+_BY_ID = "--aux-gfid-mount"
+
+
+def await_settled(seconds: float) -> None:
+    """Return once a program can rely on what it reads, or with a warning after that time."""
+    known = settings.read()
+    if known is None or len(known["holders"]) == 1:
+        return
+    holders = known["holders"]
+    reached = [holders[replica] for replica in mount.connected(len(holders))]
+
+    if known["node"] in reached:
+        is_settled = not brick.unfinished_writes() or run(*COMMAND, timeout=seconds).ok
+    else:
+        is_settled = _await_no_writes(seconds if reached != holders else min(seconds, _GLANCE))
+    if not is_settled:
+        print("volumes: a file may have an unfinished write, whose bytes can still change", file=sys.stderr)
+
+
+def _await_no_writes(seconds: float) -> bool:
+    """Only the nodes of the replicas can list the files, and their healers settle them."""
+    deadline = time.monotonic() + seconds
+    while time.monotonic() < deadline:
+        try:
+            count = os.getxattr(layout.MOUNT, "glusterfs.xattrop_dirty_count")
+        except OSError:
+            return False
+        if count.rstrip(b"\0") == b"0":
+            return True
+        time.sleep(_POLL_INTERVAL)
+    return False
+
+
+def _mount_all(reached: Sequence[int]) -> str:
+    """A client to which the missing replicas refuse at once.  It would wait ten seconds for a silent one."""
+    *clients, replicate = views.translators()
+    for replica in set(range(len(clients))).difference(reached):
+        clients[replica] = re.sub(r"remote-host \S+", "remote-host localhost", clients[replica])
+        clients[replica] = re.sub(r"remote-port \S+", "remote-port 1", clients[replica])
+    return views.mount_volfile("all", "".join([*clients, replicate]), 0, _BY_ID)
+
+
+def _mount_reached(reached: Sequence[int]) -> str:
+    """A client that knows no other replicas, and so heals without them."""
+    *clients, replicate = views.translators()
+    names = [f"replica-{replica}" for replica in reached]
+    replicate = re.sub(r"afr-pending-xattr .*", f"afr-pending-xattr {','.join(names)}", replicate)
+    replicate = re.sub(r"subvolumes .*", f"subvolumes {' '.join(names)}", replicate)
+    volfile = "".join([*(clients[replica] for replica in reached), replicate])
+    # If the two blame each other, the missing replica has the right version.
+    options = ["data-self-heal=on", "favorite-child-policy=none"]
+    return views.mount_volfile(
+        "reached", volfile, 0, _BY_ID, *(f"--xlator-option=replicate.{option}" for option in options)
+    )
+
+
+def _blame_missing(file: str) -> None:
+    """To GlusterFS, this is a write, although it changes no byte.  Raises Failure if the file is unusable."""
+    must("fallocate", "--keep-size", "--length=1", "--", file)
+
+
+def _heal(file: str, reached: list[int], count: int) -> None:
+    """Raises OSError."""
+    while True:
+        try:
+            return views.request_healing(file)
+        except OSError as error:
+            # GlusterFS gives the same error while another node is healing the file.
+            if error.errno != errno.ENOTCONN or mount.connected(count) != reached:
+                raise
+        time.sleep(_RETRY_INTERVAL)
+
+
+def main(_arguments: list[str]) -> int:
+    known = settings.read()
+    if known is None:
+        return 1
+    count = len(known["holders"])
+    reached = mount.connected(count)
+    if len(reached) < 2:
+        return 1
+    views.prepare()
+    among_all = _mount_all(reached)
+    among_reached = _mount_reached(reached)
+
+    code = 0
+    for gfid in brick.unfinished_writes():
+        try:
+            # A missing replica has a version of its own, which must not win when it returns.
+            _blame_missing(f"{among_all}/.gfid/{gfid}")
+            _heal(f"{among_reached}/.gfid/{gfid}", reached, count)
+            # That healing has taken the file off the list of those that the missing replica needs.
+            _blame_missing(f"{among_all}/.gfid/{gfid}")
+        except (Failure, OSError) as error:
+            print(f"cannot settle the file {gfid}: {error}", file=sys.stderr)
+            code = 1
+    return code
