@@ -205,6 +205,8 @@ def test_a_replica_that_returns_in_an_older_state_never_starts(site: Stores) -> 
     with snapshot(site, "node2"):
         set_counters(site, 2)
 
+    # As after the boot of a local node.
+    site.machine("node2").said("rm /dev/fuse")
     assert site.machine("node2").sudo("systemctl start sirikata-volumes-brick").exit
     assert site.machine("node2").sudo("pidof glusterfsd").exit
     require_refill(site, "node2")

@@ -61,6 +61,9 @@ def mount(replicas: Sequence[int]) -> None:
 
 def prepare() -> None:
     """Make the private folder of the mounts.  Raises Failure."""
+    # Containers, such as local nodes, boot without the device, and a replica starts before the node's mount.
+    with suppress(FileExistsError):
+        os.mknod("/dev/fuse", stat.S_IFCHR | 0o600, os.makedev(10, 229))
     os.makedirs(_FOLDER, exist_ok=True)
     must("mount", "--types=tmpfs", "--options=mode=700", "views", _FOLDER)
 
