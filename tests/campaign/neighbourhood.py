@@ -11,6 +11,7 @@ from functools import partial
 from http.client import HTTPConnection, HTTPException
 from pathlib import Path
 from typing import Any
+from urllib.parse import urlsplit
 
 from ..integration.lab import Cluster, Home
 from ..integration.web import Site, node_addresses, own_authority
@@ -143,6 +144,7 @@ def neighbourhood(home: Home, folder: Path, suite: str) -> Iterator[Neighbourhoo
     addresses = dict(zip(NODES, node_addresses(cluster), strict=True))
     authority = own_authority(cluster)
     [healthy] = [view for view in cluster.status()["services"] if view["id"] == "healthy"]
+    own_address = urlsplit(healthy["own_address"]).netloc
 
     def through_proxy(service: str) -> HTTPConnection:
         return Site(f"{service}.example.org", addresses[scene.entrance], authority).connect()
@@ -150,7 +152,7 @@ def neighbourhood(home: Home, folder: Path, suite: str) -> Iterator[Neighbourhoo
     judges: list[tuple[float, Callable[[], None]]] = [
         (0.1, partial(scene.look_at_processes, groups)),
         (2, scene.check_status),
-        (0.2, partial(scene.visit, "healthy", lambda: HTTPConnection(healthy["own_address"], timeout=10))),
+        (0.2, partial(scene.visit, "healthy", lambda: HTTPConnection(own_address, timeout=10))),
     ]
     for service in SERVICES.keys() - {"healthy"}:
         judges.append((1, partial(scene.visit, service, partial(through_proxy, service))))
@@ -170,6 +172,14 @@ def neighbourhood(home: Home, folder: Path, suite: str) -> Iterator[Neighbourhoo
         thread.start()
     try:
         yield scene
+    except AssertionError as error:
+        error.add_note(cluster.fab("cluster.timeline").out)
+        error.add_note(cluster.fab("cluster.status").out)
+        for node in NODES:
+            journal = cluster.machine(node).sudo("journalctl --output=short-precise --since=-5min")
+            (folder / f"{node}.log").write_text(journal.out)
+        error.add_note(f"the journals of the nodes are in {folder}")
+        raise
     finally:
         ended.set()
         for thread in threads:
