@@ -5,7 +5,7 @@ import shutil
 import threading
 import time
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from dataclasses import dataclass, field
 from functools import partial
 from http.client import HTTPConnection, HTTPException
@@ -82,11 +82,10 @@ class Neighbourhood:
         sent = time.monotonic()
         processes = self.processes[service]
         try:
-            connection = connect()
-            connection.request("GET", "/")
-            response = connection.getresponse()
-            version = response.read().decode() if response.status == 200 else ""
-            connection.close()
+            with closing(connect()) as connection:
+                connection.request("GET", "/")
+                with connection.getresponse() as response:
+                    version = response.read().decode() if response.status == 200 else ""
         except (OSError, HTTPException):
             version = ""
         if version:

@@ -11,7 +11,7 @@ from typing import Any, cast
 
 from fabfile.core.errors import NodeError
 from fabfile.core.fencing.device import Fencing
-from fabfile.core.pacemaker import edit, influence
+from fabfile.core.pacemaker import edit, influence, stickiness
 from fabfile.core.pacemaker.cib import QUERY, parse_services, services_xml
 from fabfile.core.pacemaker.formation import UNTIL as UNTIL_FILE
 from fabfile.core.pacemaker.status import STATUS_COMMAND
@@ -288,6 +288,7 @@ class Cluster:
     def _cib(self) -> str:
         configuration = ET.fromstring(services_xml(list(self.present.values()), self.machines))
         influence.limit(configuration)
+        stickiness.keep_restarts_in_place(configuration)
         for primitive in configuration.iter("primitive"):
             if primitive.get("id") in self.stopped:
                 edit.set_meta(primitive, "target-role", "Stopped")

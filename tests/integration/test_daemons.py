@@ -219,6 +219,9 @@ def test_services_keep_their_order_their_node_and_their_distance(trixie: Cluster
     add("web", SLEEP, "--after=db", "--with=db")
     add("far", SLEEP, "--apart-from=db", "--on=1")
     assert constraints(trixie) == {
+        "db.stays",
+        "web.stays",
+        "far.stays",
         "db.prefers",
         "web.after.db",
         "web.with.db",
@@ -355,7 +358,7 @@ def test_a_restart_starts_anew_in_place_also_what_was_told_to_stop(trixie: Clust
     )
     trixie.ok("service.restart", "again")
     assert len(trixie.runs_on("again")) == 1
-    assert constraints(trixie) == {"again.prefers"}
+    assert constraints(trixie) == {"again.prefers", "again.stays"}
 
 
 def test_whatever_happens_a_service_never_runs_twice_at_once(trixie: Cluster, add: Adder) -> None:

@@ -116,7 +116,7 @@ def test_a_service_is_restarted_while_another_one_stops_which_never_runs_twice(
     before = processes(debian, "slow")
     with held(debian, "stop"):
         move = debian.home.start("service.move", debian.name, "slow", "2")
-        eventually(lambda: "node2" in view(debian, "slow")["node"], within=20, what="its start is due")
+        await_state(debian, "slow", "stopping")
         require_return(debian, "victim", kill(debian, "victim"))
         await_idle_pacemaker(debian)
         assert processes(debian, "slow") == before
@@ -142,6 +142,26 @@ def test_a_service_is_restarted_while_another_one_migrates(
     assert command.returncode == 0
 
 
+def test_a_slow_restart_stays_on_its_node(debian: Cluster, add: Adder, tmp_path: Path) -> None:
+    (tmp_path / "version").write_text("1")
+    add("slow", *SLOW_TO_STOP, f"--source={tmp_path}", "--on=0")
+    debian.ok("service.move", "slow", "2")
+    # As an earlier version has left it.
+    debian.machine(0).said("""cibadmin --delete --xml-text '<rsc_location id="slow.stays"/>'""")
+    assert "slow: keep it on its node when it restarts" in debian.ok("up").err
+
+    (tmp_path / "version").write_text("2")
+    with held(debian, "stop"):
+        deployment = debian.home.start("service.deploy", debian.name, "slow", str(tmp_path))
+        await_state(debian, "slow", "stopping")
+        await_idle_pacemaker(debian)
+    deployment.communicate(timeout=120)
+    assert (deployment.returncode, list(processes(debian, "slow"))) == (0, ["node2"])
+
+    debian.ok("service.remove", "slow")
+    assert "sirikata-stopped-slow" not in debian.machine(0).said("crm_mon -A1")
+
+
 def test_a_removal_waits_for_the_end_of_the_process(debian: Cluster, add: Adder) -> None:
     add("slow", *SLOW_TO_STOP)
     with held(debian, "stop"):
@@ -161,7 +181,8 @@ def test_a_node_does_not_leave_before_its_stops_have_ended(debian: Cluster, add:
     try:
         with held(debian, "stop"):
             node.said("crm_resource --resource slow --ban --node node2")
-            await_state(debian, "slow", "starting")
+            await_state(debian, "slow", "stopping")
+            await_idle_pacemaker(debian)
             node.said("systemctl stop --no-block pacemaker")
             eventually(lambda: node.sudo("pgrep -x flock").exit == 0, within=10, what="Pacemaker waits")
             await_idle_pacemaker(debian)
@@ -179,7 +200,8 @@ def test_a_stop_goes_on_when_its_worker_is_killed(debian: Cluster, add: Adder) -
     node = debian.machine(2)
     with held(debian, "stop"):
         node.said("crm_resource --resource slow --ban --node node2")
-        await_state(debian, "slow", "starting")
+        await_state(debian, "slow", "stopping")
+        await_idle_pacemaker(debian)
         node.said("kill -9 $(cat /run/resource-agents/sirikata-service-slow.service.stopping-worker)")
     require_return(debian, "slow", before, within=40)
     assert debian.online() == set(NODES)

@@ -4,6 +4,7 @@ What is asserted is asked of the machines.
 """
 
 import json
+import re
 from collections.abc import Iterator
 
 import pytest
@@ -62,7 +63,8 @@ def test_a_service_moves_and_leaves_no_constraint(trixie: Cluster, web: str) -> 
     there = (home_of(trixie, web) + 1) % 3
     trixie.ok("service.move", web, str(there))
     assert trixie.runs_on(web) == [f"node{there}"]
-    assert "rsc_location" not in trixie.machine(0).said("cibadmin --query --scope constraints")
+    constraints = trixie.machine(0).said("cibadmin --query --scope constraints")
+    assert re.findall(r'<rsc_location id="([^"]*)"', constraints) == [f"{web}.stays"]
 
 
 def test_a_failed_move_starts_with_its_whole_cause(trixie: Cluster) -> None:

@@ -5,7 +5,7 @@ from collections.abc import Callable
 from functools import partial
 
 from .. import files, ocf
-from . import failures, waiting
+from . import failures, place, waiting
 from .background import Operation
 from .parameters import Service, parameter
 
@@ -28,6 +28,7 @@ def start(service: Service, action: Action) -> None:
         waiting.before_start(service)
 
     files.remove(service.failing_file)
+    place.forget(service)
     Operation(service, "starting").run(
         wait, partial(action, service), lambda: waiting.may_detach(service, is_stop=False)
     )
@@ -38,6 +39,7 @@ def stop(service: Service, action: Action) -> None:
     starting = Operation(service, "starting")
     stopping = Operation(service, "stopping")
     has_failed_before = stopping.is_unfinished and not stopping.has_worker
+    place.remember(service)
     starting.end_worker()
     starting.unmark()
     # Without that file, the service has ended, and is of no use to those that start after it.

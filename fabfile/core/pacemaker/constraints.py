@@ -30,6 +30,8 @@ READY = "ready"
 PROXY_GUARD = f"_proxy.{READY}"
 # The order of a service and its database.
 _USES = "uses"
+# Keeps a restart on its node: stickiness.py.
+STAYS = "stays"
 # Holds a service back until its dependencies are ready, and is removed once it has run: orders.py.
 DEPENDS = "depends"
 # Stops services before others start, for as long as their removal takes: services/change.py.
@@ -50,6 +52,7 @@ _KINDS = {
     _LEAVES,
     READY,
     _USES,
+    STAYS,
     DEPENDS,
     BEFORE,
     TRIAL,

@@ -413,7 +413,7 @@ def _with_starts(resources: list[ResourceState], marks: tuple[Unready, ...]) -> 
 
 
 def _with_stops(resources: list[ResourceState], marks: tuple[Unready, ...]) -> list[ResourceState]:
-    """The resources, with those that are still stopping.  A start on the same node waits for that."""
+    """The resources, with those that are still stopping.  Such a stop hides a start that waits for it."""
     resources = list(resources)
     for mark in marks:
         instances = [resource for resource in resources if resource.id == mark.resource]
@@ -426,7 +426,8 @@ def _with_stops(resources: list[ResourceState], marks: tuple[Unready, ...]) -> l
         stopping = replace(
             instance, role="Stopping", pending="Stopping", active=True, nodes=(mark.node,), is_detached=True
         )
-        if instance.active and mark.node not in instance.nodes:
+        is_waiting = instance.role == "Starting" and not instance.within
+        if instance.active and mark.node not in instance.nodes and not is_waiting:
             resources.append(stopping)
         else:
             resources[resources.index(instance)] = stopping

@@ -5,7 +5,7 @@ from collections.abc import Collection, Mapping, Sequence
 from copy import deepcopy
 
 from ..errors import Problem
-from ..pacemaker import edit, influence, orders
+from ..pacemaker import edit, influence, orders, stickiness
 from ..pacemaker.addresses import IPADDR2, Agent, is_address
 from ..pacemaker.cib import ADVISED, AGENT, META, ON_TRIAL, PREVIOUS, is_own, service_resource, services_xml
 from ..pacemaker.constraints import (
@@ -114,6 +114,7 @@ def put(cib: ET.Element, services: Sequence[Service], nodes: Sequence[Node], age
     follow_promotions(cib)
     influence.limit(cib)
     orders.spare_clients(cib)
+    stickiness.keep_restarts_in_place(cib)
     _prune(cib)
 
 

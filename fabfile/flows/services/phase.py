@@ -9,7 +9,7 @@ from functools import partial
 from typing import Any
 
 from ...core.look import Question
-from ...core.pacemaker import edit, influence, orders, readiness
+from ...core.pacemaker import edit, influence, orders, readiness, stickiness
 from ...core.pacemaker.constraints import follow_promotions
 from ...core.postgresql.resources import configured
 from ...core.preview import Step, of_kind
@@ -39,6 +39,7 @@ class Facts:
     follow_any_replica  the ids of those whose constraints lack role=Promoted
     move_others         the ids of those whose failures would move another service
     restart_with_copies the ids of the single instances that would restart with one of several copies
+    move_at_restarts    the ids of the single instances that a restart could take to another node
     await_dependencies  the ids of those that run, but could not start again without their dependencies
     """
 
@@ -47,6 +48,7 @@ class Facts:
     follow_any_replica: Sequence[str] = ()
     move_others: Sequence[str] = ()
     restart_with_copies: Sequence[str] = ()
+    move_at_restarts: Sequence[str] = ()
     await_dependencies: Sequence[str] = ()
 
 
@@ -72,6 +74,7 @@ def _facts(session: Session, goal: Goal, cib: str) -> Facts:
         follow_any_replica=sorted(follow_any_replica),
         move_others=sorted(influence.limit(root)),
         restart_with_copies=sorted(orders.spare_clients(root)),
+        move_at_restarts=sorted(stickiness.keep_restarts_in_place(root)),
         await_dependencies=sorted(orders.awaiting(root).intersection(services.running)),
     )
 
@@ -140,6 +143,7 @@ def plan(
     limits = [Step(service_id, action) for service_id in facts.move_others]
     action = "keep it running while a copy that it starts after restarts"
     spared = [Step(service_id, action) for service_id in facts.restart_with_copies]
+    kept = [Step(service_id, "keep it on its node when it restarts") for service_id in facts.move_at_restarts]
     action = "let it start again without waiting for its dependencies"
     released = [Step(service_id, action) for service_id in facts.await_dependencies]
     batch = planner.plan(spec, facts.goal, facts.services)
@@ -147,6 +151,7 @@ def plan(
         Operation(relations, _follow_promotions),
         Operation(limits, _limit_influence),
         Operation(spared, _spare_clients),
+        Operation(kept, _keep_restarts_in_place),
         Operation(released, partial(_release_dependents, ids=facts.await_dependencies)),
         Operation(batch, lambda session: execute(session, facts.goal, batch)),
     ]
@@ -162,6 +167,10 @@ def _limit_influence(session: Session) -> None:
 
 def _spare_clients(session: Session) -> None:
     configuration.change(session, orders.spare_clients, seconds=0)
+
+
+def _keep_restarts_in_place(session: Session) -> None:
+    configuration.change(session, stickiness.keep_restarts_in_place, seconds=0)
 
 
 def _release_dependents(session: Session, ids: Sequence[str]) -> None:

@@ -34,6 +34,8 @@ def test_services_share_the_node_of_their_address_and_only_one_that_binds_to_it_
         "web.at.address.10.0.3.50",
         "api.at.address.10.0.3.50",
         "api.bound.address.10.0.3.50",
+        "web.stays",
+        "api.stays",
     ]
     assert parse_services(ET.tostring(cib, encoding="unicode"), nodes()) == {"web": WEB, "api": API}
 
@@ -53,7 +55,7 @@ def test_an_address_goes_with_its_last_service() -> None:
 def test_a_service_that_gets_another_address_loses_the_first_and_a_failed_change_restores_it() -> None:
     cib, before = cib_of(WEB), cib_of(WEB)
     put(cib, [service("web", address="fd00::5")], nodes())
-    assert ids(cib) == ["web", "address.fd00--5", "web.at.address.fd00--5"]
+    assert ids(cib) == ["web", "address.fd00--5", "web.at.address.fd00--5", "web.stays"]
     restore(cib, before, ["web"])
     assert sorted(ids(cib)) == sorted(ids(before))
 

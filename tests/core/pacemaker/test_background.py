@@ -40,8 +40,9 @@ def status_xml(*marks: str, ended: str = "") -> str:
         (
             ["node0 starting-worker", "node1 stopping-worker"],
             "worker",
-            {"node0": "Starting", "node1": "Stopping"},
+            {"node1": "Stopping"},
         ),
+        (["node1 stopping-worker"], "worker", {"node0": "Started", "node1": "Stopping"}),
         (["node1 starting-site"], "site", {"node0": "Started", "node1": "Starting"}),
         (["node1 stopping-site"], "site", {"node0": "Started", "node1": "Stopping"}),
         (["node0 stopping-removed"], "removed", {}),

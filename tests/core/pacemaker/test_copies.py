@@ -55,7 +55,8 @@ def test_a_relation_means_the_promoted_instance_while_there_is_one(
     web: Service, roles: dict[str, str]
 ) -> None:
     def written() -> dict[str, str]:
-        [relation] = (each for each in cib.iterfind(".//constraints/*") if "web." in each.attrib["id"])
+        relations = [*cib.iter("rsc_order"), *cib.iter("rsc_colocation")]
+        [relation] = (each for each in relations if "web." in each.attrib["id"])
         return {name: value for name, value in relation.items() if name.endswith(("role", "action"))}
 
     cib = cib_of(REDIS)

@@ -61,4 +61,4 @@ def test_a_removed_service_takes_its_address_along() -> None:
     cib = configured(DB, APP)
     change.drop(cib, ["app"])
     assert [resource.get("id") for resource in cib.iter("primitive")] == ["db"]
-    assert cib.findall(".//constraints/*") == []
+    assert [constraint.get("id") for constraint in cib.iterfind(".//constraints/*")] == ["db.stays"]

@@ -64,7 +64,14 @@ def test_of_what_is_changed_only_what_other_tools_have_set_stays(cib: ET.Element
 
 def test_a_new_service_inherits_no_ban_of_a_former_one(cib: ET.Element) -> None:
     put(cib, [WEB], nodes(3))
-    assert ids(cib, "constraints/*") == ["db.prefers", "theirs", "near", "web.after.db"]
+    assert ids(cib, "constraints/*") == [
+        "db.prefers",
+        "theirs",
+        "near",
+        "web.after.db",
+        "db.stays",
+        "web.stays",
+    ]
 
 
 def test_what_goes_stops_before_what_comes_starts(cib: ET.Element) -> None:
