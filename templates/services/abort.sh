@@ -14,8 +14,9 @@ abort() {
       *'/launch service.agent start '* | *'service.main()) start '* | *'/sirikata/service start '*)
         # Until its stop has ended, the unit is the former one.
         ! [ -e "/run/resource-agents/sirikata-service-$id.service.stopping" ] || continue
-        set -- $(ps -o ppid= -o etimes= -p "$process")
-        if [ "$(cat "/proc/${1:-0}/comm" 2>/dev/null)" = pacemaker-execd ]; then
+        parent_and_age=$(ps -o ppid= -o etimes= -p "$process") || continue
+        set -- $parent_and_age
+        if [ "$(cat "/proc/$1/comm" 2>/dev/null)" = pacemaker-execd ]; then
           starting=yes
           [ "$background" ] || [ "$2" -ge 3 ] || continue
         else
