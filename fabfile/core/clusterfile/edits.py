@@ -62,7 +62,7 @@ def edits(existing: ClusterSpec, file: ClusterFile, *, is_new: bool = False) -> 
     spec = replace(spec, types=_types(spec, wanted.types, leaving, problems))
     if set(wanted.alerts) != set(spec.alerts):
         spec = replace(spec, alerts=wanted.alerts)
-    spec = replace(spec, heartbeat=wanted.heartbeat)
+    spec = replace(spec, heartbeat=wanted.heartbeat, dns=wanted.dns)
     databases = [completed(spec, entry) for entry in wanted.databases]
     for entry in wanted.databases:
         problems += _database_problems(existing, entry)

@@ -4,7 +4,7 @@ from collections.abc import Mapping
 from dataclasses import fields
 from typing import Final
 
-from ..spec import backup, database, redis, volume
+from ..spec import backup, database, dns, redis, volume
 from ..spec.alerts import Alert
 from ..spec.cluster import CLUSTER_OPTIONS
 from ..spec.options import Option
@@ -26,6 +26,7 @@ DATABASE_OPTIONS: Final[Mapping[str, Option]] = {
     option.word or word(option.name): option for option in database.DATABASE_OPTIONS
 }
 BACKUP_OPTIONS: Final[Mapping[str, Option]] = {word(option.name): option for option in backup.BACKUP_OPTIONS}
+DNS_OPTIONS: Final[Mapping[str, Option]] = {option.name: option for option in dns.DNS_OPTIONS}
 VOLUME_OPTIONS: Final[Mapping[str, Option]] = {option.name: option for option in volume.VOLUME_OPTIONS}
 REDIS_OPTIONS: Final[Mapping[str, Option]] = {option.name: option for option in redis.REDIS_OPTIONS}
 # The key that makes an entry of `services` a Redis.  In a service, it names one.
@@ -50,6 +51,7 @@ SECTIONS: Final[Mapping[str, str]] = {
         "a private file of NAME=VALUE lines; it supplies the secrets that are not in your environment"
     ),
     "backup": "where all databases, volumes, Redis, secrets and certificates are backed up",
+    "dns": "the DNS provider at which the cluster keeps the records of its domains",
     "alerts": "the receivers of alerts, by id",
     "heartbeat": "the name of the secret with a URL that the cluster requests each minute",
 }

@@ -47,7 +47,18 @@ def setting_steps(existing: ClusterSpec, wanted: ClusterSpec, *, renew_lifetime:
     steps += _by_name("receiver of alerts", _receivers(existing), _receivers(wanted))
     if wanted.heartbeat != existing.heartbeat:
         steps.append(Step(existing.name, f"change heartbeat: {wanted.heartbeat or '(unset)'}"))
+    if wanted.dns != existing.dns:
+        steps.append(_dns_step(wanted))
     return steps
+
+
+def _dns_step(wanted: ClusterSpec) -> Step:
+    if not wanted.dns:
+        return Step(wanted.name, "no longer update its DNS records, which stay as they are")
+    if not wanted.writes_dns:
+        return Step(wanted.name, "save dns, but change no record: it is a local cluster or a restored copy")
+    action = f"keep its DNS records at {wanted.dns.provider}, with a TTL of {wanted.dns.seconds} s"
+    return Step(wanted.name, action)
 
 
 def _operators(spec: ClusterSpec) -> dict[str, object]:

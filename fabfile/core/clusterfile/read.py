@@ -123,6 +123,7 @@ def read(path: str, text: str, surroundings: Surroundings) -> ClusterFile:
         volumes=reader.volumes(),
         redis=tuple(sorted(entries.redis, key=lambda redis: redis.id)),
         backup=reader.backup(),
+        dns=reader.dns(),
     )
     if not backup.problems(spec.backup):
         spec = storage.with_place(spec, "", spec.backup.to)

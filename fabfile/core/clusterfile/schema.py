@@ -46,6 +46,7 @@ def schema() -> Schema:
         "services": {"type": ["object", "null"], "additionalProperties": _service()},
         "alerts": {"type": "object", "additionalProperties": _object(alert | {"format": _choice(FORMATS)})},
         "backup": _options(keys.BACKUP_OPTIONS) | {"type": ["object", "string", "null"]},
+        "dns": _options(keys.DNS_OPTIONS),
         "secrets-file": _TEXT,
         "heartbeat": _TEXT,
     }

@@ -10,6 +10,7 @@ from ..files.yaml import Document, Path
 from ..spec.alerts import Alert
 from ..spec.backup import Backup
 from ..spec.cluster import CLUSTER_OPTIONS, MAX_INDEX, PROVIDERS, ClusterSpec
+from ..spec.dns import Dns
 from ..spec.ec2 import KEEP_QUORUM
 from ..spec.host import Host
 from ..spec.operators import Operator, public_key
@@ -212,6 +213,10 @@ class Reader:
         section = {"to": value} if isinstance(value, str) else value
         backup = Backup(**self.values.options(("backup",), section, keys.BACKUP_OPTIONS, "to: /mnt/backups"))
         return replace(backup, to=backup.to.rstrip("/") or backup.to)
+
+    def dns(self) -> Dns:
+        example = "provider: cloudflare"
+        return Dns(**self.values.options(("dns",), self.top.get("dns"), keys.DNS_OPTIONS, example))
 
     def volumes(self) -> tuple[Volume, ...]:
         volumes = []

@@ -47,6 +47,7 @@ def write(spec: ClusterSpec, relative: Relative = str, comments: Sequence[str] =
         "volumes": {volume.name: _stated(volume, keys.VOLUME_OPTIONS) for volume in spec.volumes},
         "services": _services(spec, relative),
         "backup": _stated(spec.backup, keys.BACKUP_OPTIONS),
+        "dns": _stated(spec.dns, keys.DNS_OPTIONS),
         "alerts": {alert.id: _set_fields(alert, without="id") for alert in spec.alerts},
         "heartbeat": spec.heartbeat,
     }

@@ -47,6 +47,7 @@ UNTAGGED: tuple[str, ...] = (
     "revoked",
     "alerts",
     "heartbeat",
+    "dns",
 )
 UNTAGGED += ("proxy_address", "proxy_ip", "acme", "acme_root", "certificates", "metrics_clients", "databases")
 UNTAGGED += ("trusted_proxies", "acme_check")

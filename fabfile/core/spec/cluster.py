@@ -18,6 +18,8 @@ from .alerts import problems as alert_problems
 from .backup import Backup, Restore
 from .backup import problems as backup_problems
 from .database import Database
+from .dns import Dns
+from .dns import problems as dns_problems
 from .ec2 import EC2_OPTIONS, Ec2Options, ec2_problems
 from .host import AdhocOptions, Host, adhoc_problems
 from .names import is_host, is_new_user
@@ -76,6 +78,7 @@ class Specification:
     volumes    the folders that its services share
     redis      its Redis servers
     backup     where and how all its data and secrets are backed up
+    dns        the provider at which it keeps the records of its domains
     software   the packages, users, files and Puppet code of its nodes
     operators  whose keys its machines accept
     alerts     the receivers of its alerts
@@ -259,6 +262,7 @@ class Specification:
     volumes: tuple[Volume, ...] = ()
     redis: tuple[Redis, ...] = ()
     backup: Backup = field(default_factory=Backup)
+    dns: Dns = field(default_factory=Dns)
     software: Software = field(default_factory=Software)
     operators: tuple[Operator, ...] = ()
     alerts: tuple[Alert, ...] = ()
@@ -377,6 +381,12 @@ class ClusterSpec(DurableState, Specification):
     def holder_names(self) -> list[str]:
         return [node_name(index) for index in self.holders]
 
+    @property
+    def writes_dns(self) -> bool:
+        """Whether it changes its zone.  A local rehearsal does not, nor a copy without its own backups."""
+        is_copy = self.restore and self.restore.read_only and not self.writable(self.backup.to)
+        return bool(self.dns) and self.provider != "local" and not is_copy
+
     def writable(self, place: str) -> str:
         """That place of backups; empty if this cluster only reads it."""
         return "" if self.restore and place in self.restore.read_only else place
@@ -465,6 +475,7 @@ def validate(spec: ClusterSpec) -> list[Problem]:
     problems += database.problems(spec.databases, {service.id for service in spec.services})
     problems += storage_problems(spec)
     problems += backup_problems(spec.backup)
+    problems += dns_problems(spec.dns)
     problems += software_problems(spec.software)
     problems += operator_problems(spec.operators)
     problems += alert_problems(spec.alerts, spec.heartbeat)

@@ -54,6 +54,7 @@ def without_contents(file: ClusterFile) -> ClusterSpec:
         "volumes",
         "redis",
         "backup",
+        "dns",
         "software",
         "operators",
         "alerts",

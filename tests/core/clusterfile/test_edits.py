@@ -185,6 +185,7 @@ SECTIONS: dict[str, Any] = {
     "services": {"web": "/bin/true"},
     "volumes": {"media": {}},
     "alerts": {"ops": {"webhook": "URL"}},
+    "dns": {"provider": "cloudflare", "token": "DNS_TOKEN"},
     "heartbeat": "URL",
     "backup": {"to": "/srv/backups"},
 }
