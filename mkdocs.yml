@@ -31,6 +31,7 @@ nav:
       - guides/images.md
       - guides/compose.md
       - guides/https.md
+      - guides/dns.md
       - guides/postgresql.md
       - guides/volumes.md
       - guides/redis.md

@@ -19,6 +19,8 @@ LAYERS = {"core", "effects", "flows", "library", "console", "tasks"}
 SLOW = {"boto3", "botocore", "jinja2", "rich"}
 # Of the kinds of machine only the one that a cluster has is imported.
 SLOW |= {"adhoc", "ec2", "local"}
+# Likewise of the DNS providers, each of which loads a library.
+SLOW |= {"cloudflare", "digitalocean", "hetzner", "rfc2136", "route53"}
 
 
 def name(path: Path) -> str:
@@ -153,7 +155,11 @@ DOORS = {
         # What a thread raises.
         | {"console/hooks.py"},
     ),
-    "clouds": ({"boto3", "botocore"}, {f"effects/providers/ec2/{module}.py" for module in ("api", "errors")}),
+    "clouds": (
+        {"boto3", "botocore"},
+        {f"effects/providers/ec2/{module}.py" for module in ("api", "errors")} | {"effects/dns/route53.py"},
+    ),
+    "DNS providers": ({"requests", "dns.query"}, {"effects/dns/rest.py", "effects/dns/rfc2136.py"}),
     "serving pages": ({"flask", "werkzeug", "werkzeug.serving"}, {"effects/web.py"}),
     "programs": ({"subprocess"}, {"effects/host.py"}),
     "randomness": (

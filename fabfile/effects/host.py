@@ -220,6 +220,17 @@ def reaches(host: str, port: int, timeout: float = _CONNECT_TIMEOUT) -> bool:
         return False
 
 
+def only_address(name: str) -> str:
+    """The IPv4 address of a host, or else its IPv6 address; empty if it has none, or several."""
+    for family in (socket.AF_INET, socket.AF_INET6):
+        try:
+            addresses = {str(entry[4][0]) for entry in socket.getaddrinfo(name, None, family)}
+        except (OSError, UnicodeError):
+            continue
+        return addresses.pop() if len(addresses) == 1 else ""
+    return ""
+
+
 def free_port(wanted: int) -> int:
     """A port of this computer on which nothing listens: the one that is wanted, if possible."""
     for port in (wanted, 0):

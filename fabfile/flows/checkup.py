@@ -15,7 +15,7 @@ from .status import Status
 _HELD = ("standby", "maintenance")
 # The kinds of dangers that the status has, too.
 _IN_THE_STATUS = (
-    *("proxy", "certificate", "job", "redis", "memory", "persistence"),
+    *("proxy", "certificate", "dns", "job", "redis", "memory", "persistence"),
     *("mount", "replica", "healing", "split-brain", "volume-space", "volume-backup"),
 )
 

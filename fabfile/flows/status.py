@@ -18,7 +18,7 @@ from ..core.spec.absence import absent_master, described
 from ..core.spec.node import Node, master, members
 from ..core.volumes.state import VolumeView
 from . import inventory
-from .facts import failures, pacemaker, requirements, sirikata, storage
+from .facts import dns, failures, pacemaker, requirements, sirikata, storage
 from .facts.corosync import links, quorum_device
 from .nodes import elsewhere, updates
 from .proxy import status as proxy
@@ -149,6 +149,7 @@ def status(session: Session) -> Status:
     device = None
     if cluster:
         online = [node for node in nodes if node.name in cluster.online]
+        problems += dns.problems(session, online, cluster)
         device = quorum_device(session, online)
     if device:
         problems += view_problems(spec, device)

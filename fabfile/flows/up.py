@@ -13,6 +13,9 @@ from .alerts import phase as alerts
 from .backups import edits as wanted_backups
 from .backups import phase as backups
 from .backups import restore, secrets
+from .dns import claims as dns_claims
+from .dns import keeper as dns_keeper
+from .dns import setup as dns_setup
 from .fencing import phase as fencing
 from .loop import Loop
 from .machines import access, data_restore, exposure, firewall, names
@@ -76,8 +79,11 @@ def prepare(
         *(phase for kind in KINDS for phase in kind.before_services(wanted, added)),
         restore.end(wanted.final),
         releases.PHASE,
+        dns_setup.PHASE,
         routing.PHASE,
         services.phase(wanted.services),
+        dns_claims.phase(wanted),
+        dns_keeper.PHASE,
         *(phase for kind in KINDS for phase in kind.after_services(wanted)),
         software.removals(wanted.software),
         shrink.after_services(wanted),

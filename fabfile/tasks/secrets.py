@@ -26,7 +26,10 @@ def list_secrets(c: Any, name: str, json: bool = False) -> None:
         document(found)
     elif found:
         rows = [
-            (secret.name, " ".join(secret.services) or ("the proxy" if secret.proxy else "-"))
+            (
+                secret.name,
+                " ".join(secret.services) or ("the proxy" if secret.proxy else "DNS" if secret.dns else "-"),
+            )
             for secret in found
         ]
         present(table(("secret", "used by"), rows, {"alerts": [" ".join(secret.alerts) for secret in found]}))

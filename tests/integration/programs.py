@@ -1,6 +1,7 @@
 """Programs of Debian that only some tests need on this host."""
 
 import shutil
+from pathlib import Path
 
 from .lab import SUDO, call, eventually
 
@@ -15,7 +16,7 @@ def require(program: str, *packages: str) -> str:
         eventually(lambda: call([*_APT, "update"]).exit == 0, within=60, what="apt-get update")
         done = call([*_APT, "install", "--no-install-recommends", *packages])
         assert done.exit == 0, f"{', '.join(packages)} cannot be installed: {done}"
-        call([*_ENV, "systemctl", "disable", f"{program}.service"])
+        call([*_ENV, "systemctl", "disable", f"{Path(program).name}.service"])
     path = shutil.which(program)
     assert path, program
     return path

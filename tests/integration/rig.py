@@ -111,6 +111,23 @@ class Rig:
         assert call([*inside, "sysctl", *(f"net.ipv4.{setting}" for setting in forwarding)]).exit == 0
         assert call([*inside, "nft", "--file=-"], stdin=firewall.encode()).exit == 0
 
+    @contextmanager
+    def cut(self, name: str, *, only_from_hosts: bool = False) -> Iterator[None]:
+        """Let the packets of a host vanish.  Unlike with a pulled cable, no failing ARP warns its clients."""
+        own = self.hosts[name]
+        nft = [*SUDO, "ip", "netns", "exec", f"sirikata-{own.cluster}.{name}", "nft", "--file=-"]
+        peers = ", ".join(other.address for other in self.hosts.values() if other != own)
+        chains = ""
+        for hook, link, peer in (("prerouting", "iif", "saddr"), ("postrouting", "oif", "daddr")):
+            match = f"ip {peer} {{ {peers} }}" if only_from_hosts else f"{link} eth0"
+            chains += f"chain {hook} {{ type filter hook {hook} priority -400; {match} drop; }}\n"
+        done = call(nft, stdin=f"table ip cut {{\n{chains}}}\n".encode())
+        assert done.exit == 0, done
+        try:
+            yield
+        finally:
+            assert call(nft, stdin=b"delete table ip cut\n").exit == 0
+
     def know(self, *names: str) -> None:
         """Have the owner's known_hosts hold those hosts' keys, and no others."""
         lines = []

@@ -242,6 +242,7 @@ TYPED_ELSEWHERE = {"tour": "tests/integration/test_tour.py"}
 SKIPPED_PAGES = {
     "README": "its commands set up the clone and run the tests; .ci/run runs the second one as it stands",
     "CONTRIBUTING": "its commands set up the clone and run the tests, and its code belongs into the sources",
+    "dns": "its provider is a foreign host; tests/integration/test_dns.py has the same line for BIND",
     "production": "tests/integration/pages/test_production.py types it, with stand-ins for its foreign hosts",
     "architecture": "its code is an excerpt of the sources",
 }

@@ -10,6 +10,7 @@ _GRACE = {
     "master": 180,  # a Puppet server is slow to restart
     "proxy": 30,  # systemd restarts it
     "certificate": 0,
+    "dns": 30,  # a request is repeated
     "job": 0,
     "backup": 120,  # a new repository is empty until its first backup begins
     "standby": 120,  # standbys reconnect after a switchover
@@ -34,7 +35,7 @@ _OF_A_NODE = (
     "split-brain",
 )
 _OF_THE_CLUSTER = (
-    *("master", "certificate", "replica", "volume-backup", "hourly-backup"),
+    *("master", "certificate", "dns", "replica", "volume-backup", "hourly-backup"),
     *("redis", "redis-failover", "memory", "persistence"),
 )
 _CRITICAL = ("split-brain", "redis")
@@ -48,6 +49,7 @@ _RESOLUTIONS = {
     "master": "the Puppet master responds again",
     "proxy": "the proxy of {0} responds again",
     "certificate": "{0} has no expiring certificate any more",
+    "dns": "the DNS records are updated again",
     "job": "the last run of {0} has succeeded",
     "backup": "{0} has a recent backup again",
     "standby": "the standby of {0} on {1} streams again",

@@ -18,6 +18,7 @@ from ..backups import settings as backups
 from ..commands import one_line, run
 from ..dbadmin.repository import Repository
 from ..dbadmin.server import Failure, Server, installed
+from ..dns import layout as dns
 from ..files import read_text
 from ..guard import kills, memory, units
 from . import filesystems, proxy, puppet, storage
@@ -127,6 +128,8 @@ class Probes:
         dangers += [
             Danger("hourly-backup", subject, node, text) for subject, text in backups.problems().items()
         ]
+        if reason := read_text(dns.PROBLEM):
+            dangers.append(Danger("dns", "records", node, f"the DNS records are not updated: {reason}"))
         dangers += kill_dangers(node, kills.recent())
         if memory.is_stalling():
             dangers.append(stall_danger(node, memory.sample().sizes))

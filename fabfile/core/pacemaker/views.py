@@ -10,7 +10,7 @@ from ..spec.node import Node
 from ..spec.previews import preview_url
 from ..spec.service import Service
 from ..spec.types import DEFAULT
-from . import readiness
+from . import dns, readiness
 from .addresses import at_own_address, bracketed, is_address, reached
 from .reasons import holds, reasons
 from .status import RUNNING, ClusterStatus, ResourceState
@@ -146,7 +146,7 @@ def services(spec: ClusterSpec, machines: Sequence[Node], found: ClusterStatus) 
         views.append(view)
 
     # Resources of other tools; a clone has an instance on each of many nodes.
-    known = {view.id for view in views}
+    known = {dns.RESOURCE, *(view.id for view in views)}
     others: dict[str, list[ResourceState]] = {}
     for resource in found.resources:
         if resource.id not in known and not resource.fences and not is_address(resource.id):

@@ -5,7 +5,7 @@ from collections.abc import Collection, Mapping, Sequence
 from copy import deepcopy
 
 from ..errors import Problem
-from ..pacemaker import edit, influence, orders, stickiness
+from ..pacemaker import dns, edit, influence, orders, stickiness
 from ..pacemaker.addresses import IPADDR2, Agent, is_address
 from ..pacemaker.cib import ADVISED, AGENT, META, ON_TRIAL, PREVIOUS, is_own, service_resource, services_xml
 from ..pacemaker.constraints import (
@@ -55,6 +55,7 @@ def foreign(cib: str) -> dict[str, str]:
         primitive.get("id", ""): ":".join(filter(None, map(primitive.get, AGENT)))
         for primitive in ET.fromstring(cib).iterfind(".//resources//primitive")
         if not (is_own(primitive) or is_own_device(primitive) or is_address(primitive.get("id", "")))
+        and primitive.get("id") != dns.RESOURCE
     }
 
 

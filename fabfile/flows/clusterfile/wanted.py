@@ -32,6 +32,7 @@ from ..alerts import phase as alerts
 from ..backups import access as backup_access
 from ..backups import restore as restores
 from ..backups import secrets as backed_up_secrets
+from ..dns import access as dns_access
 from ..machines import boot, data_restore, memory
 from ..proxy import certificates
 from ..releases import secrets
@@ -109,6 +110,9 @@ def read(session: Session, file: ClusterFile, restore: RestoreRequest | None = N
 
     cluster_secrets, refusals = certificates.offered(session, edited.grown)
     cluster_secrets |= _alert_secrets(session, edited, refusals)
+    dns_token, dns_refusals = dns_access.offered(session, edited.final, file.secrets, restores=bool(restore))
+    cluster_secrets |= dns_token
+    refusals += dns_refusals
     problems += [problem for problem in refusals if (problem.subject, problem.field) not in awaited]
     problems += bundle.wildcard_problems(edited.final, routes_of(file.spec.services))
     software = existing.software

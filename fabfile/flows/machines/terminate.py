@@ -3,12 +3,13 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ...core.errors import NodeError, Problem, UsageError, named
+from ...core.errors import ClusterError, NodeError, Problem, UsageError, named
 from ...core.preview import Step
 from ...core.spec.absence import absent, described
 from ...core.spec.node import Node
 from ...effects import changes
 from .. import storage
+from ..dns import withdrawal
 from ..fencing import setup as fencing
 from ..nodes import charges
 from ..pacemaker import quorum, settling
@@ -140,6 +141,10 @@ def end_node(session: Session, node: Node) -> None:
     """Remove a node from the cluster, its services first, then terminate its machine or release its host."""
     with charges.report_costs_on_error(session):
         if node.running:
+            try:
+                withdrawal.begin(session, node)
+            except ClusterError as error:  # the node may be broken, or in the wrong hands
+                session.report.warn(str(error))
             try:
                 with session.report.step(f"move the services of {node.name}"):
                     settling.leave(session, node)

@@ -14,6 +14,7 @@ from ...effects import changes
 from ...effects.providers import is_ec2
 from .. import loop, storage
 from ..corosync import distribute, key
+from ..dns import keeper
 from ..fencing import setup as fencing
 from ..machines import hosts, terminate
 from ..nodes import credentials
@@ -95,6 +96,7 @@ def _adapt_to_size(session: Session, name: str) -> None:
     routes = routes_of(session.spec.services)
     if bundle.is_needed(session.spec, routes):
         delivery.deliver(session, routes)
+    keeper.follow(session)
     for kind in storage.KINDS:
         kind.replace_replicas(session)
     # Last, since it may restart nodes, which needs current replicas.

@@ -13,6 +13,7 @@ from ...core.spec.node import Node
 from ...effects import changes
 from .. import storage
 from ..corosync import distribute, form
+from ..dns import withdrawal
 from ..facts import pacemaker
 from ..facts.corosync import known_statuses
 from ..nodes import commands, updates
@@ -119,6 +120,7 @@ def _roll_node(session: Session, node: Node, work: Work, hear: Hear | None, agai
         if state is None or not state.online:
             with session.report.step(f"bring {node.name} back"):
                 _rejoin(session, node)
+        withdrawal.begin(session, node)
         if not held_by_user:
             standby.hold(session, node, roll=work.mark)
         storage.hand_over(session, node)
@@ -131,6 +133,7 @@ def _roll_node(session: Session, node: Node, work: Work, hear: Hear | None, agai
         free = f"fab cluster.nodes.standby {session.spec.name} {node.index} --off"
         remedy = f"Stopped at {node.name}. To resume there: {again}; to end its standby: {free}"
         raise ClusterError(f"{error}\n{remedy}") from error
+    withdrawal.end(session, [node.name])
     mark = work.done(time.time())
     if held_by_user:
         member.run(session, session.running(), mark_script([node.name], mark))

@@ -10,6 +10,7 @@ from ...core.services.change import foreign, halted
 from ...core.services.difference import Plan
 from ...core.services.steps import Handover
 from ...core.spec.service import Service, shell_problems
+from ..dns import keeper
 from ..facts import pacemaker
 from ..pacemaker import addresses
 from ..session import Session
@@ -53,6 +54,7 @@ def apply(
     result = reconcile.execute(session, reconcile.with_images(session, goal, steps))
     # Unchanged services have to run, too.
     reconcile.require_running(session, result, [service.id for service in wanted])
+    keeper.follow(session)
     return differences
 
 

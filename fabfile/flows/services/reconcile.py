@@ -37,6 +37,7 @@ from ...core.spec import streams
 from ...core.spec.routes import routes_of
 from ...core.spec.service import Service
 from ...effects import changes, keys
+from ..dns import keeper
 from ..machines import access, data_restore
 from ..pacemaker import addresses, configuration, quorum, settling
 from ..proxy import routing
@@ -58,7 +59,9 @@ def run(session: Session, goal: Goal) -> Result:
     """Plan, check and take the steps to a goal.  A dry run ends here.  Raises like execute()."""
     steps = planning.steps(session, goal)
     begin(session, steps)
-    return execute(session, with_images(session, goal, steps))
+    result = execute(session, with_images(session, goal, steps))
+    keeper.follow(session)
+    return result
 
 
 def with_images(session: Session, goal: Goal, steps: Sequence[Step]) -> Sequence[Step]:

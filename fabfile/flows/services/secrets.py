@@ -17,6 +17,8 @@ from ...effects.files.text import SECRET, expanded, read_secret
 from ...effects.store import log
 from .. import loop
 from ..alerts import receivers
+from ..dns import access as dns_access
+from ..dns import setup as dns_setup
 from ..proxy import certificates, routing
 from ..releases import secrets
 from ..session import Session
@@ -31,6 +33,7 @@ class SecretView:
     services: tuple[str, ...]
     alerts: tuple[str, ...] = ()
     proxy: bool = False
+    dns: bool = False
 
 
 def overview(session: Session) -> list[SecretView]:
@@ -39,7 +42,15 @@ def overview(session: Session) -> list[SecretView]:
     views = []
     for name in secrets.names(session):
         users = tuple(service.id for service in _users(session, name))
-        views.append(SecretView(name, users, _receivers(session, name), proxy=name in of_proxy))
+        views.append(
+            SecretView(
+                name,
+                users,
+                _receivers(session, name),
+                proxy=name in of_proxy,
+                dns=_is_dns_token(session, name),
+            )
+        )
     return views
 
 
@@ -54,6 +65,8 @@ def set_secret(session: Session, name: str, value: str = "", file: str = "") -> 
     proxy_field = certificates.secret_fields(session.spec).get(name)
     if proxy_field and (problem := certificates.value_problem(session, proxy_field, value)):
         raise UsageError(f"the new value of {name} {problem}")
+    if _is_dns_token(session, name):
+        dns_access.require_working(session, value)
     steps = receivers.check_secret(session, name, value)
     if secrets.value(session, name) != value:
         changes.announce(*steps)
@@ -62,7 +75,13 @@ def set_secret(session: Session, name: str, value: str = "", file: str = "") -> 
         receivers.update(session)
     if proxy_field and any(node.running for node in session.members()):
         loop.take(session, routing.PHASE)
+    if _is_dns_token(session, name) and any(node.running for node in session.members()):
+        loop.take(session, dns_setup.PHASE)
     return restarted
+
+
+def _is_dns_token(session: Session, name: str) -> bool:
+    return session.spec.writes_dns and name == session.spec.dns.token
 
 
 def _save(session: Session, name: str, value: str) -> list[str] | None:
@@ -106,6 +125,8 @@ def remove(session: Session, name: str) -> None:
         raise UsageError(
             f"{name} is used by the proxy: first remove it from {word(field)} in the cluster file"
         )
+    if _is_dns_token(session, name):
+        raise UsageError(f"{name} is the token for DNS: first remove dns from the cluster file")
     secrets.forget(session, name)
     changes.begin(Step(name, "delete it"))
 

@@ -1,0 +1,1 @@
+../../../fabfile/core/pacemaker/dns.py

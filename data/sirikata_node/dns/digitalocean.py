@@ -1,0 +1,1 @@
+../../../fabfile/effects/dns/digitalocean.py

@@ -1,0 +1,1 @@
+../../../fabfile/effects/dns/hetzner.py

@@ -1,0 +1,37 @@
+"""What this node knows of its cluster, and whether it may write."""
+
+import hashlib
+import json
+import re
+import xml.etree.ElementTree as ET
+
+from .. import files
+from ..actions import Failure
+from ..commands import run
+from . import cib, layout
+from .provider import Account
+
+_TIMEOUT = 5  # seconds
+
+
+def cluster() -> cib.Cluster:
+    """Raises Failure."""
+    result = run("cibadmin", "--query", timeout=_TIMEOUT)
+    if not result.ok:
+        raise Failure(f"Pacemaker does not answer: {result.reason}")
+    return cib.parse(ET.fromstring(result.out))
+
+
+def account(parameters: cib.Parameters) -> Account:
+    """Raises Failure if the cluster has got another account, or none, while this node was away."""
+    content = files.read_bytes(layout.ACCOUNT)
+    if hashlib.sha256(content).hexdigest() != parameters.account:
+        raise Failure("this node lacks the current settings for DNS, which the next `up` gives it")
+    return Account(**json.loads(content))
+
+
+def require_quorum() -> None:
+    """Raises Failure.  Corosync knows of a lost quorum before the CIB does."""
+    status = run("corosync-quorumtool", "-s", timeout=_TIMEOUT).out
+    if not re.search(r"^Quorate:\s+Yes", status, re.MULTILINE):
+        raise Failure("this node has no quorum, so it changes no DNS record")

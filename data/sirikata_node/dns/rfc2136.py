@@ -1,0 +1,1 @@
+../../../fabfile/effects/dns/rfc2136.py

@@ -1,0 +1,97 @@
+"""Reads and writes the records of names, in whichever zone of an account they are."""
+
+import re
+from collections.abc import Collection, Iterator, Sequence
+from contextlib import contextmanager
+
+from .domain import ADDRESS_TYPES, Domain, marker_name
+from .provider import Account, DnsError, Provider, Record
+
+AT_ONCE = 4  # names; Route 53 allows five requests in a second
+
+
+class UnknownZone(DnsError):
+    """The account has no zone for a name."""
+
+
+def _provider(account: Account) -> Provider:
+    """A node has only the library that its provider needs."""
+    if account.provider == "rfc2136":
+        from .rfc2136 import NameServer
+
+        return NameServer(account)
+    if account.provider == "route53":
+        from .route53 import Route53
+
+        return Route53(account)
+    from .cloudflare import Cloudflare
+    from .digitalocean import DigitalOcean
+    from .hetzner import Hetzner
+
+    if account.provider == "cloudflare":
+        return Cloudflare(account)
+    return Hetzner(account) if account.provider == "hetzner" else DigitalOcean(account)
+
+
+class Zones:
+    """The constructor and all methods raise DnsError."""
+
+    def __init__(self, account: Account) -> None:
+        # The error of an HTTP library would quote such a token.
+        if not re.fullmatch(r"[!-~]+", account.token):
+            raise DnsError("the token must be one word of ASCII characters")
+        self.account = account
+        self._provider = _provider(account)
+        self._zones: dict[str, str] = {}
+
+    def zone_of(self, name: str) -> str:
+        if name not in self._zones:
+            with self._parsing():
+                zone = self._provider.zone_of(name)
+            if not zone:
+                provider = self.account.server or self.account.provider
+                raise UnknownZone(f"{provider} has no zone for {name} that the token may use")
+            self._zones[name] = zone
+        return self._zones[name]
+
+    def domain(self, name: str) -> Domain:
+        records = self._read(name, ADDRESS_TYPES)
+        return Domain(name, records, self.texts(marker_name(name)))
+
+    def texts(self, name: str) -> list[Record]:
+        return self._read(name, ["TXT"])
+
+    def set_texts(self, name: str, old: Sequence[Record], texts: Collection[str]) -> None:
+        self._replace(name, old, [Record("TXT", text, self.account.ttl) for text in texts])
+
+    def point(self, domain: Domain, addresses: Collection[str], own_addresses: Collection[str]) -> None:
+        """Give a name exactly those addresses, and mark it and all `own_addresses` as this cluster's."""
+        if not addresses:
+            raise DnsError(f"{domain.name} would have no address")
+        records = [Record("AAAA" if ":" in ip else "A", ip, self.account.ttl) for ip in sorted(addresses)]
+        marker = domain.marker_for(self.account.cluster, own_addresses)
+        if domain.records:
+            # The marker stops a former owner.
+            self.set_texts(marker_name(domain.name), domain.marker, marker)
+            self._replace(domain.name, domain.records, records)
+        else:
+            # A marker alone would hide the name from a wildcard (RFC 4592, 2.2.2).
+            self._replace(domain.name, [], records)
+            self.set_texts(marker_name(domain.name), domain.marker, marker)
+
+    def _read(self, name: str, types: Collection[str]) -> list[Record]:
+        with self._parsing():
+            return self._provider.read(self.zone_of(name), name, types)
+
+    def _replace(self, name: str, old: Sequence[Record], new: Sequence[Record]) -> None:
+        has_ttl = all(record.ttl in (None, self.account.ttl) for record in old)
+        if set(old) != set(new) or not has_ttl:
+            with self._parsing():
+                self._provider.replace(self.zone_of(name), name, old, new)
+
+    @contextmanager
+    def _parsing(self) -> Iterator[None]:
+        try:
+            yield
+        except (KeyError, TypeError, ValueError) as error:
+            raise DnsError(f"{self.account.provider} has sent an unexpected response: {error}") from error

@@ -1,0 +1,1 @@
+"""The DNS records of the domains of a cluster."""

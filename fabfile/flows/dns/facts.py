@@ -1,0 +1,66 @@
+"""What the provider and the machines say about DNS."""
+
+from collections.abc import Sequence
+
+from ...core.dns import files, resource
+from ...core.errors import UsageError
+from ...core.pacemaker import dns as cib
+from ...core.spec.cluster import ClusterSpec
+from ...core.spec.node import Node
+from ...effects import host
+from ...effects.dns.domain import Domain
+from ...effects.dns.provider import Account
+from ...effects.dns.zones import AT_ONCE, Zones
+from ...effects.ssh.config import destination
+from ...effects.ssh.fan_out import at_once
+from ..facts import dns
+from ..releases import secrets
+from ..replicas.actions import Program
+from ..session import Session
+
+ADMIN = Program("dns.admin")
+
+
+def token(session: Session) -> str:
+    """Raises UsageError if this home lacks it."""
+    spec = session.spec
+    stored = secrets.value(session, spec.dns.token)
+    if not stored:
+        raise UsageError(
+            f"the token for DNS is unknown. To set it: fab secrets.set {spec.name} {spec.dns.token}"
+        )
+    return stored
+
+
+def zones(spec: ClusterSpec, token_value: str) -> Zones:
+    """Raises DnsError."""
+    return Zones(Account(**files.account(spec, token_value)))
+
+
+def domains(account: Zones, names: Sequence[str]) -> list[Domain]:
+    """This computer asks the provider, since the plan may come before any node.  Raises DnsError."""
+    return at_once(names, account.domain, max_workers=AT_ONCE)
+
+
+def ssh_address(session: Session, ssh_host: str) -> str:
+    """The address at which SSH reaches one of the user's hosts; empty if it has none or several."""
+    return host.only_address(destination(ssh_host, options=session.remote.access.options).host)
+
+
+def hosts(session: Session) -> tuple[cib.Host, ...]:
+    """The user's hosts, also those that are down."""
+    if session.spec.provider != "adhoc":
+        return ()
+    known = dns.cluster(session).parameters.hosts
+
+    def located(node: Node) -> cib.Host:
+        return resource.host(node, ssh_address(session, node.ssh_host), known)
+
+    return tuple(at_once([node for node in session.members() if node.address], located))
+
+
+def addresses(session: Session) -> list[str]:
+    """The addresses for visitors of all nodes."""
+    if session.spec.provider == "adhoc":
+        return [entry.public for entry in hosts(session)]
+    return [node.public_address or node.address for node in session.members() if node.running]

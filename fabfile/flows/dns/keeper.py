@@ -1,0 +1,69 @@
+"""The last phase of DNS: the keeper knows the names and the nodes."""
+
+from dataclasses import dataclass, field, replace
+from functools import partial
+
+from ...core.clusterfile.wanted import Wanted
+from ...core.dns import files
+from ...core.pacemaker import dns as cib
+from ...core.pacemaker.dns import RESOURCE
+from ...core.preview import Step
+from ...core.report import listed
+from ...core.spec.cluster import ClusterSpec
+from ...core.spec.names import is_private
+from ..facts import dns
+from ..loop import Loop
+from ..phase import Operation, Phase
+from ..session import Session
+from . import claims, facts, setup, withdrawal
+
+
+@dataclass(frozen=True)
+class Facts:
+    cluster: cib.Cluster = field(default_factory=cib.Cluster)
+    hosts: tuple[cib.Host, ...] = ()
+
+
+def gather(session: Session) -> Facts:
+    return Facts(dns.cluster(session), facts.hosts(session)) if session.spec.writes_dns else Facts()
+
+
+def plan(spec: ClusterSpec, found: Facts) -> list[Operation]:
+    present = found.cluster.parameters
+    if not present.account:
+        return []
+    wanted = replace(present, names=tuple(files.names(spec)), hosts=found.hosts)
+    dropped = [name for name in present.names if name not in wanted.names]
+    steps = [Step(name, "no longer update its DNS records, which stay as they are") for name in dropped]
+    if wanted != present:
+        addresses = tuple(f"{host.name} has {host.public}" for host in wanted.hosts)
+        steps.append(Step(RESOURCE, "get the current domains and nodes", addresses))
+
+    withdrawn = sorted(found.cluster.withdrawn)
+    returns = [Step(node, "return to the DNS records") for node in withdrawn]
+    return [
+        Operation(steps, partial(setup.configure, parameters=wanted)),
+        Operation(returns, partial(withdrawal.end, nodes=withdrawn)),
+    ]
+
+
+def warnings(spec: ClusterSpec, found: Facts) -> list[str]:
+    private = [host.public for host in found.hosts if is_private(host.public)]
+    if not private:
+        return []
+    return [f"the DNS records name {listed(private)}, which only visitors in that private network can reach"]
+
+
+PHASE = Phase(gather=gather, plan=plan, warnings=warnings)
+
+
+def follow(session: Session) -> None:
+    """After a command other than `up` that may have changed the domains or the nodes."""
+    if not session.spec.writes_dns:
+        return
+    present = dns.cluster(session).parameters
+    has_new_names = present.account and not set(files.names(session.spec)) <= set(present.names)
+    loop = Loop(session, [claims.phase(Wanted()), PHASE] if has_new_names else [PHASE])
+    loop.take_once()
+    if has_new_names:
+        loop.warn()
