@@ -106,6 +106,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     "dns": ("test_dns.py",),
     "dns-ec2": ("test_dns_ec2.py",),
     "lost-hosts": ("test_lost_hosts.py",),
+    "outages": ("test_outages.py",),
     "small-hosts": ("test_small_hosts.py",),
     "ec2": ("test_ec2lab.py", "test_ec2.py"),
     "ec2-file": ("test_ec2_cluster_file.py",),
@@ -166,6 +167,7 @@ ON_EACH_RELEASE = (
 # These follow `--debian` too, and run on Debian 12 only on request.
 ON_ANY_RELEASE = (
     "neighbours",
+    "outages",
     "images",
     "images-hosts",
     "proxy",

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 from . import files
 
 if TYPE_CHECKING:
+    import ssl
     from http.client import HTTPResponse, HTTPSConnection
 
 # The folders of the agent's settings, with the default folder of its certificates: as in
@@ -39,25 +40,42 @@ def _managed_settings(puppet_conf: str) -> dict[str, str]:
     return settings
 
 
+def tls_context(settings: dict[str, str], protocol: int) -> "ssl.SSLContext":
+    """Presents the agent's certificate, and requires one that the master has signed."""
+    import ssl
+
+    ssldir = settings["ssldir"]
+    certname = settings["certname"]
+    context = ssl.SSLContext(protocol)
+    context.verify_mode = ssl.CERT_REQUIRED
+    context.load_verify_locations(f"{ssldir}/certs/ca.pem")
+    context.load_cert_chain(f"{ssldir}/certs/{certname}.pem", f"{ssldir}/private_keys/{certname}.pem")
+    return context
+
+
 @contextmanager
-def connect(settings: dict[str, str], timeout: float) -> "Iterator[HTTPSConnection]":
-    """A connection to the master.  The block raises OSError if that is silent for `timeout` seconds."""
+def connect(
+    settings: dict[str, str],
+    timeout: float,
+    *,
+    address: tuple[str, int] | None = None,
+    source: tuple[str, int] | None = None,
+) -> "Iterator[HTTPSConnection]":
+    """A connection to the server of the settings, by default at its name and Puppet's port.
+
+    The block raises OSError if the server is silent for `timeout` seconds.
+    """
     # A node that is not an agent yet, as when a cluster is formed, saves the time of these imports.
     import http.client
     import socket
     import ssl
 
-    ssldir = settings["ssldir"]
-    certname = settings["certname"]
-    context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
-    context.load_verify_locations(f"{ssldir}/certs/ca.pem")
-    context.load_cert_chain(f"{ssldir}/certs/{certname}.pem", f"{ssldir}/private_keys/{certname}.pem")
-
+    context = tls_context(settings, ssl.PROTOCOL_TLS_CLIENT)
     server = settings["server"]
     master = http.client.HTTPSConnection(server, PORT, timeout=timeout, context=context)
     try:
         # A dead master is noticed soon, but a busy one may take long for the TLS handshake.
-        master.sock = socket.create_connection((server, PORT), CONNECT_TIMEOUT)
+        master.sock = socket.create_connection(address or (server, PORT), CONNECT_TIMEOUT, source)
         master.sock.settimeout(timeout)
         master.sock = context.wrap_socket(master.sock, server_hostname=server)
         yield master
@@ -74,15 +92,17 @@ def request(master: "HTTPSConnection", path: str, environment: str = "production
     return master.getresponse()
 
 
+def get(master: "HTTPSConnection", name: str) -> bytes:
+    """One of the cluster's files; empty if the server lacks it.  Raises OSError if the server fails."""
+    response = request(master, f"cluster/{name}")
+    content = response.read()
+    if response.status >= 500:
+        raise OSError(f"status {response.status} for {name}")
+    return content if response.status == 200 else b""
+
+
 def fetch(settings: dict[str, str], names: tuple[str, ...], timeout: float) -> dict[str, bytes]:
     """Those of the cluster's files that the master has.  Raises OSError if it does not respond."""
-    contents = {}
     with connect(settings, timeout) as master:
-        for name in names:
-            response = request(master, f"cluster/{name}")
-            content = response.read()
-            if response.status == 200:
-                contents[name] = content
-            elif response.status >= 500:
-                raise OSError(f"status {response.status} for {name}")
-    return contents
+        contents = {name: get(master, name) for name in names}
+    return {name: content for name, content in contents.items() if content}

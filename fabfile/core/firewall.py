@@ -16,6 +16,7 @@ from .files import answers
 from .files.contents import Files
 from .look import Question
 from .metrics import exporters
+from .releases import manifest
 from .result import Result
 from .spec import routes
 from .spec.cluster import ClusterSpec
@@ -73,6 +74,8 @@ def certificate_ports(spec: ClusterSpec) -> list[int]:
         ports.append(routes.PEERS)
     if spec.proxies_tcp:
         ports.append(routes.DATABASE_PEERS)
+    if routes.PEERS in ports or manifest.is_needed(spec):
+        ports.append(routes.DEPOT)
     return ports
 
 

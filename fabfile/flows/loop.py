@@ -58,8 +58,11 @@ class Loop:
 
     def ask(self) -> None:
         """Raise UsageError unless the user allows all steps that can be foreseen."""
-        foreseen = self._forecast()
-        self._require_consent([step for operations in foreseen.values() for step in steps_of(operations)])
+        self._require_consent(self.foresee())
+
+    def foresee(self) -> list[Step]:
+        """The steps from the saved specification to the wanted one, without the repairs."""
+        return [step for operations in self._forecast().values() for step in steps_of(operations)]
 
     def converge(self) -> None:
         """Take the phases until none has a step left.  Raises ClusterError with the steps that remain."""

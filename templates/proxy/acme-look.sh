@@ -1,11 +1,7 @@
 # shellcheck shell=sh
-# Prints the state of the cluster's ACME client on the Puppet master, as lines of key=value: core/proxy/acme.py.
-find_home || exit 0
-[ -d "$home/acme" ] || exit 0
+# Prints the state of this node's ACME client, as lines of key=value: core/proxy/acme.py.
+document=/etc/sirikata-cluster/depot/acme.json
+folder=/etc/sirikata-cluster/acme
+grep -qs settings "$document" || exit 0
 echo installed=yes
-if systemctl is-active --quiet "sirikata-acme-$id.timer" && command -v dehydrated >/dev/null; then
-  echo "checksum=$(cat "$home/acme/checksum" 2>/dev/null)"
-fi
-for file in "$home"/acme/*.problem; do
-  [ ! -e "$file" ] || echo "problem=$(basename "$file" .problem) $(head -n 1 "$file")"
-done
+if command -v dehydrated >/dev/null; then echo "checksum=$(sha256sum <"$document" | cut -d' ' -f1)"; fi

@@ -1,5 +1,5 @@
 # shellcheck shell=sh
-# Removes the cluster's ACME client from the Puppet master.
+# Removes the ACME client that an earlier version has set up on the Puppet master.
 if [ -e "/etc/systemd/system/sirikata-acme-$id.timer" ]; then
   systemctl disable --quiet --now "sirikata-acme-$id.timer"
   systemctl stop "sirikata-acme-$id.service"

@@ -1,10 +1,7 @@
 # shellcheck shell=sh
-# Standard input: archives, one after the other, that the master serves to the cluster's nodes from now on.
+# Standard input: archives, one after the other, that this machine serves from its $folder, as that $group.
 #   archives   CHECKSUM:BYTES of each; one with another checksum is not served
 #   total      the bytes of all of them
-find_home || fail 'this Puppet master does not serve the cluster yet (fab puppet.master.config)'
-folder=$home/files/sirikata
-install -d -m 750 -o root -g puppet "$folder"
 # Left by a transfer that was killed: this one holds the lock.
 rm -f "$folder"/.new.*
 free=$(df --output=avail --block-size=1M "$folder" | tail -n 1)
@@ -18,7 +15,7 @@ for archive in $archives; do
   sum=$(sha256sum <"$new")
   [ "${sum%% *}" = "${archive%:*}" ] || fail 'an archive arrived incomplete or damaged'
   chmod 640 "$new"
-  chgrp puppet "$new"
+  chgrp "$group" "$new"
   sync "$new"
   mv -f "$new" "$folder/${archive%:*}"
 done

@@ -1,5 +1,6 @@
 # shellcheck shell=sh
-# Runs a $program of the nodes' package.  The packages that it installs for images need no Puppet run.
+# Runs a $command of the nodes' package.  The packages that it installs need no Puppet run.
 by_others=$(installations)
-/usr/lib/sirikata-cluster/launch "$program"
+# shellcheck disable=SC2086  # a module and its options
+/usr/lib/sirikata-cluster/launch $command
 [ -n "$by_others" ] || accept_installations

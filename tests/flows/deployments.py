@@ -6,10 +6,12 @@ its node for a while, and then fails.
 """
 
 import hashlib
+import io
 import json
 import re
 import shlex
 import shutil
+import tarfile
 import xml.etree.ElementTree as ET
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
@@ -78,6 +80,7 @@ class Process:
 class Deployments(Cluster):
     """A cluster that keeps its whole configuration, and a Puppet master.
 
+    delivered   the manifest of the nodes; `manifest` is the master's
     received    the checksums of the archives that the master has got
     staged      the releases and files of secrets that the nodes have
     migrations  the service and the script of each migration that ran
@@ -92,6 +95,7 @@ class Deployments(Cluster):
     processes: dict[Place, Process] = field(default_factory=dict)
     failures: dict[Place, int] = field(default_factory=dict)
     manifest: bytes = b""
+    delivered: bytes = b""
     received: set[str] = field(default_factory=set)
     staged: dict[str, Any] = field(default_factory=dict)
     migrations: list[tuple[str, str]] = field(default_factory=list)
@@ -195,6 +199,11 @@ class Deployments(Cluster):
             self.count_change()
             self.manifest = stdin
             return Result(0, "", "")
+        if "depot/put.sh" in summary:
+            with tarfile.open(fileobj=io.BytesIO(stdin)) as tar:
+                [member] = tar.getmembers()
+                self.delivered = cast(Any, tar.extractfile(member)).read()
+            return Result(0, "1", "")
         if "releases/run.sh" in summary or "releases/install.sh" in summary:
             self.count_change()
             return self._migrate(json.loads(stdin)) if stdin else self._synchronize()
@@ -206,7 +215,7 @@ class Deployments(Cluster):
         return "".join(f"{need}\n" for need in delivered if need.partition(" ")[2] not in self.staged)
 
     def _synchronize(self) -> Result:
-        manifest = json.loads(self.manifest)
+        manifest = json.loads(self.delivered)
         for name in list(self.staged):
             version = name.replace("/", ".").rpartition(".")[2]
             if name not in manifest["kept_releases"] and f'value="{version}"' not in self.cib:

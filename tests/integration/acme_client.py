@@ -1,5 +1,6 @@
-"""The master's ACME client on this host, with the real dehydrated and pebble."""
+"""A node's ACME client on this host, with the real dehydrated and pebble."""
 
+import json
 import os
 import subprocess
 import threading
@@ -13,7 +14,7 @@ from pathlib import Path
 
 import pytest
 
-from fabfile.core.proxy.acme import file_name, files
+from fabfile.core.proxy.acme import document, file_name
 from fabfile.effects import web_certificates
 from tests.builders import spec
 
@@ -32,7 +33,7 @@ class Challenges(SimpleHTTPRequestHandler):
 
 
 @dataclass
-class Master:
+class Client:
     """The client's folder.  Here the name leads to nothing on port 80, but the authority finds it."""
 
     folder: Path
@@ -43,13 +44,11 @@ class Master:
         """Run the client once.  Returns its problem."""
         acme = self.folder / "acme"
         cluster = spec(acme=self.directory.directory, acme_check=check)
-        for path, (text, _) in files(
-            cluster, [NAME], self.account, "thumbprint", self.directory.root
-        ).items():
-            (self.folder / path).write_text(text)
+        files = json.loads(document(cluster, [NAME], self.account, "thumbprint", self.directory.root))
+        for name, text in files.items():
+            (acme / name).write_text(text)
         (self.folder / "hosts").write_text("".join(f"{address} {NAME}\n" for address in addresses))
-        (self.folder / "group").write_text("puppet:x:0:\n")
-        mounts = f"mount --bind {self.folder}/hosts /etc/hosts; mount --bind {self.folder}/group /etc/group"
+        mounts = f"mount --bind {self.folder}/hosts /etc/hosts"
         command = ["unshare", "--mount", "sh", "-ec", f"{mounts}; bash {acme}/renew"]
         subprocess.run(command, env={"PATH": f"{self.folder}/bin:{os.environ['PATH']}"}, check=True)
         problem = acme / f"{NAME}.problem"
@@ -69,11 +68,11 @@ class Master:
 
     @property
     def certificate(self) -> Path:
-        return self.folder / "files" / file_name(spec(acme=self.directory.directory), NAME)
+        return self.folder / "depot" / file_name(spec(acme=self.directory.directory), NAME)
 
 
 @contextmanager
-def master(folder: Path, *, answers: bool = True, bad_nonces: int = 0) -> Iterator[Master]:
+def acme_client(folder: Path, *, answers: bool = True, bad_nonces: int = 0) -> Iterator[Client]:
     if os.geteuid() != 0:
         pytest.skip("it needs root, to give the client another /etc/hosts")
     programs.require("pebble", "pebble")
@@ -86,9 +85,9 @@ def master(folder: Path, *, answers: bool = True, bad_nonces: int = 0) -> Iterat
         ) as ca,
     ):
         threading.Thread(target=server.serve_forever, daemon=True).start()
-        for name in ("acme", "files"):
+        for name in ("acme", "depot"):
             (folder / name).mkdir()
         try:
-            yield Master(folder, ca, web_certificates.account_key())
+            yield Client(folder, ca, web_certificates.account_key())
         finally:
             server.shutdown()

@@ -38,6 +38,8 @@ def pebble(
 ) -> Iterator[Pebble]:
     """A directory at the address `host`, for which every name leads to `target`.
 
+    If `target` is HOST:PORT, it is the name server that the directory asks instead.
+
     lifetime    in seconds
     bad_nonces  the percentage of good nonces that it rejects
     port_80     the port at which it looks for challenges
@@ -59,14 +61,16 @@ def pebble(
     (folder / "pebble.json").write_text(json.dumps({"pebble": settings}))
     resolver = ["pebble-challtestsrv", f"-dns01=127.0.0.1:{dns}", f"-management=127.0.0.1:{dns_management}"]
     resolver += [f"-defaultIPv4={target}", "-defaultIPv6=", "-http01=", "-https01=", "-tlsalpn01="]
-    server = ["pebble", f"-config={folder}/pebble.json", f"-dnsserver=127.0.0.1:{dns}"]
+    has_name_server = ":" in target
+    name_server = target if has_name_server else f"127.0.0.1:{dns}"
+    server = ["pebble", f"-config={folder}/pebble.json", f"-dnsserver={name_server}"]
     environment = {"PATH": os.environ["PATH"], "PEBBLE_VA_NOSLEEP": "1"}
     environment["PEBBLE_WFE_NONCEREJECT"] = str(bad_nonces)
 
     log = folder / "pebble.log"
     with ExitStack() as stack:
         output = stack.enter_context(log.open("w"))
-        for command in (resolver, server):
+        for command in [server] if has_name_server else [resolver, server]:
             process = subprocess.Popen(command, env=environment, stdout=output, stderr=output)
             stack.enter_context(process)
             stack.callback(process.kill)

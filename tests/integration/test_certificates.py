@@ -13,7 +13,7 @@ import pytest
 from fabfile.effects import certificates
 
 from . import programs
-from .acme_client import master
+from .acme_client import acme_client
 from .lab import Home, eventually, machine
 from .mirrored import DOMAIN, Mirrored, mirrored
 from .pebble import Pebble, pebble
@@ -42,9 +42,10 @@ def with_keys(shop: Mirrored, keys: str, **secrets: str) -> Iterator[Mirrored]:
 
 @contextmanager
 def with_acme(shop: Mirrored, folder: Path, lifetime: int) -> Iterator[tuple[Mirrored, Pebble]]:
-    """Only DOMAIN leads to the cluster.  Local machines have no DNS, so the master's hosts file says so."""
+    """Only DOMAIN leads to the cluster.  Local machines have no DNS, so their hosts files say so."""
     address = shop.cluster.spec()["proxy_ip"]
-    shop.cluster.machine("puppet").said(f"echo '{address} {DOMAIN}' >>/etc/hosts")
+    for index in range(3):
+        shop.cluster.machine(index).said(f"echo '{address} {DOMAIN}' >>/etc/hosts")
     with (
         pebble(folder, address.rpartition(".")[0] + ".1", address, lifetime) as directory,
         with_keys(shop, f"acme: {directory.directory}\nacme-root: ROOT\n", ROOT=directory.root) as operator,
@@ -115,7 +116,10 @@ def test_a_certificate_renews_without_this_host_and_one_that_cannot_raises_an_al
     eventually(is_reported, within=60, what="an alert about the certificate")
     shop.up()
     assert shop.cluster.status()["problems"] == []
-    assert shop.cluster.machine("puppet").said("systemctl list-timers --quiet 'sirikata-acme-*'") == ""
+    for index in range(3):
+        assert (
+            shop.cluster.machine(index).said("find /etc/sirikata-cluster -name acme -o -name 'acme-*'") == ""
+        )
 
 
 def test_a_certificate_survives_new_machines_without_another_order(shop: Mirrored, tmp_path: Path) -> None:
@@ -126,7 +130,7 @@ def test_a_certificate_survives_new_machines_without_another_order(shop: Mirrore
         assert None not in ordered
         assert operator.colleague("bob").steps() == []
 
-        # Like one that the master has renewed since the last command.
+        # Like one that a node has renewed since the last command.
         secrets = shop.home.path / "clusters" / cluster.name / "secrets"
         saved = max(secrets.glob(f"acme-*-{DOMAIN}.pem"), key=os.path.getmtime)
         saved.unlink()
@@ -143,8 +147,8 @@ def test_a_certificate_survives_new_machines_without_another_order(shop: Mirrore
         assert json.loads(cluster.ok("service.status", "web", "--json").out)["state"] == "running"
 
 
-def test_a_master_that_does_not_reach_its_own_name_orders_without_the_check(tmp_path: Path) -> None:
-    with master(tmp_path) as client:
+def test_a_node_that_does_not_reach_its_own_name_orders_without_the_check(tmp_path: Path) -> None:
+    with acme_client(tmp_path) as client:
         assert "set 'acme-check: false'" in client.renew(check=True)
         assert client.directory.orders() == 0
         assert client.renew(check=False) == ""
@@ -152,7 +156,7 @@ def test_a_master_that_does_not_reach_its_own_name_orders_without_the_check(tmp_
 
 
 def test_a_rejected_nonce_costs_no_pause(tmp_path: Path) -> None:
-    with master(tmp_path, bad_nonces=5) as client:
+    with acme_client(tmp_path, bad_nonces=5) as client:
         client.stop_clock()
         # An order takes about eight nonces, so ten orders meet a rejection with a probability of 98 %.
         for _ in range(10):
@@ -161,7 +165,7 @@ def test_a_rejected_nonce_costs_no_pause(tmp_path: Path) -> None:
 
 
 def test_pauses_grow_until_the_name_gets_other_addresses(tmp_path: Path) -> None:
-    with master(tmp_path, answers=False) as client:
+    with acme_client(tmp_path, answers=False) as client:
         pauses = []
         for _ in range(8):
             pauses += re.findall(r"after (\d+) minutes", client.renew())
@@ -179,7 +183,7 @@ def test_pauses_grow_until_the_name_gets_other_addresses(tmp_path: Path) -> None
 
 
 def test_the_client_orders_although_a_power_cut_has_emptied_its_files(tmp_path: Path) -> None:
-    with master(tmp_path) as client:
+    with acme_client(tmp_path) as client:
         assert client.renew() == ""
         client.certificate.unlink()
         for path in tmp_path.glob("acme/*/**/*"):

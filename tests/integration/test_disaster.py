@@ -205,7 +205,7 @@ def test_a_region_that_restic_would_send_elsewhere_is_refused(
 
 
 def renew_certificate(site: Shop) -> bytes:
-    """Give a node a certificate as the Puppet master does, without a command, and let the hour pass."""
+    """Give a node a certificate as a renewal does, without a command, and let the hour pass."""
     pem = certificates.issue(certificates.authority("an ACME server"), ["old.example.org"], client=False)
     script = f"cat >/etc/sirikata-cluster/proxy/{RENEWED} && systemctl start sirikata-backups.service"
     assert site.machine("node1").sudo(script, pem).exit == 0

@@ -176,7 +176,7 @@ def test_up_names_the_ports_that_ufw_closes_and_its_advice_opens_them(
 
         said = " ".join(home.ok("up", f"--file={tmp_path}/cluster.yaml").err.split())
         assert "listens on TCP 80, 443, 2222 of node1, but a connection from outside fails" in said
-        assert re.search("another node cannot connect to TCP 12443(, 12444)? of node1,", said)
+        assert re.search("another node cannot connect to TCP 12443(, 12444)?, 12445 of node1,", said)
         assert not is_open(hosts.hosts["two"].address, 443)
 
         for command in re.findall(r"run there: sudo (ufw allow .*?[0-9]{4}(?:/tcp)?)(?= |$)", said):

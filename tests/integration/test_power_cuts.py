@@ -41,7 +41,8 @@ def switch(shop: Stores, state: str, names: Sequence[str]) -> None:
 def power_on(shop: Stores, names: Sequence[str], authority: str = "") -> None:
     switch(shop, "on", names)
     await_service(shop, authority)
-    fetch = "/usr/lib/sirikata-cluster/launch releases.sync && /usr/lib/sirikata-cluster/launch proxy.sync"
+    fetchers = ("corosync_files", "releases.sync", "proxy.sync")
+    fetch = " && ".join(f"/usr/lib/sirikata-cluster/launch {program}" for program in fetchers)
     eventually(lambda: shop.machine("node1").sudo(fetch).exit == 0, within=60, what="the master serves")
 
 
@@ -114,21 +115,18 @@ def test_all_return_from_a_blackout_while_puppet_installs_a_package(shop: Stores
 def test_a_certificate_is_renewed_after_a_cut_during_its_renewal(shop: Stores, tmp_path: Path) -> None:
     programs.require("pebble", "pebble")
     address = sites(shop)[0].address
-    master = shop.machine("puppet")
-    master.said(f"echo '{address} {DOMAIN}' >>/etc/hosts && sync /etc/hosts")
-    ordered = "/etc/puppet/clusters/*/files/acme-*.pem"
-    victims = ("puppet", "node1")
+    for node in shop.nodes:
+        shop.machine(node).said(f"echo '{address} {DOMAIN}' >>/etc/hosts && sync /etc/hosts")
 
-    with pebble(tmp_path, address.rpartition(".")[0] + ".1", address, 86400) as directory:
+    with pebble(tmp_path, address.rpartition(".")[0] + ".1", address, 600) as directory:
         shop.cluster.home.environment["ROOT"] = directory.root
         shop.document |= {"acme": directory.directory, "acme-root": "ROOT"}
         shop.up()
         websites = sites(shop, directory.authority)
         first = websites[0].certificate()
 
-        # A missing certificate is due at once, and the nodes' copies stay valid meanwhile.
-        master.said(f"rm {ordered} && sync --file-system /etc")
-        eventually(lambda: directory.orders() == 2, within=30, what="the timer orders a certificate")
+        victims = ("puppet", shop.cluster.status()["coordinator"])
+        eventually(lambda: directory.orders() == 2, within=120, what="the timer orders a certificate")
         switch(shop, "off", victims)
         power_on(shop, victims, directory.authority)
 

@@ -178,7 +178,7 @@ def test_without_the_firewall_a_stranger_needs_a_certificate_and_is_asked_for_no
     rented.owner.edit("metrics: true\n", "metrics: true\nfirewall: false\n")
     try:
         assert "this host is not a node, but it can connect to TCP 12379" in rented.owner.up().err
-        for port in (12379, 12380, 12443, 12444, 25432):
+        for port in (12379, 12380, 12443, 12444, 12445, 25432):
             plain = socket.create_connection((address, port), timeout=10)
             with context.wrap_socket(plain) as tls, pytest.raises(ssl.SSLError, match=r"(?i)certificate"):
                 tls.recv(1)

@@ -45,7 +45,7 @@ def test_only_what_neither_the_manifest_nor_pacemaker_names_is_pruned(root: Path
 
 
 @pytest.mark.parametrize(
-    ("present", "build", "space"), [(set(), "", 210), ({"base"}, "", 20), ({"base", "change"}, "make", 105)]
+    ("present", "build", "space"), [(set(), "", 220), ({"base"}, "", 20), ({"base", "change"}, "make", 105)]
 )
 def test_a_release_needs_space_for_its_missing_archives_and_its_build(
     present: set[str], build: str, space: int

@@ -19,7 +19,7 @@ from .settings import Repository
 
 
 def back_up_certificates(repository: Repository) -> None:
-    """The Puppet master renews them without a command.  A node with outdated ones finds these backed up."""
+    """The nodes renew them without a command.  A node with outdated ones finds these backed up."""
     paths = sorted(glob.glob(f"{proxy.FOLDER}/acme-*.pem"))
     certificates = {os.path.basename(path): files.read_text(path) for path in paths}
     checksum = hashlib.sha256(json.dumps(certificates).encode()).hexdigest()[:16]

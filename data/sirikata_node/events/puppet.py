@@ -18,7 +18,7 @@ def dangers(node: str) -> list[Danger]:
         return []
     text = (
         f"{node} cannot reach the Puppet master ({settings['server']}:{master.PORT}: {reason}), so it gets no"
-        " releases, secrets or software"
+        " new packages, users or files"
     )
     return [Danger("master", "puppet", node, text)]
 

@@ -3,6 +3,7 @@
 import json
 import os
 import shutil
+from collections.abc import Iterable
 from typing import Any, TypedDict
 
 from .. import files
@@ -10,11 +11,10 @@ from ..actions import must
 from ..guard import disk
 from ..releases import archives
 from ..releases.archives import NoSpace, Rejected
-from ..releases.layout import ROOT
+from ..releases.layout import ROOT, blob_folder
 
 HOME = f"{ROOT}/images"
-# As in templates/releases/blob.sh.
-FOLDER = f"{HOME}/blobs"
+FOLDER = blob_folder()
 # Belongs to the holder of the lock of releases.
 WORK = f"{HOME}/work"
 LAYOUT = f"{WORK}/layout"
@@ -56,6 +56,17 @@ def adopt(folder: str, names: list[str]) -> None:
     archives.flush(folder)
     for sha256 in names:
         os.replace(f"{folder}/{sha256}", path(sha256))
+
+
+def missing(names: Iterable[str]) -> list[str]:
+    return [sha256 for sha256 in names if not os.path.exists(path(sha256))]
+
+
+def fetch(names: list[str]) -> None:
+    """Download blobs, after begin_work().  Raises Rejected."""
+    for sha256 in names:
+        archives.download(f"{archives.SERVED}{sha256}", sha256, f"{WORK}/{sha256}")
+    adopt(WORK, names)
 
 
 def require_space(needed: int) -> None:

@@ -6,7 +6,6 @@ from collections.abc import Mapping
 
 from .. import files
 from ..commands import run
-from ..releases import archives
 from ..releases.archives import Rejected
 from . import blobs, packages
 
@@ -15,11 +14,9 @@ def unpack(description_sha256: str, sizes: Mapping[str, int], unpacked_bytes: in
     """Make the folder that containers/image.py reads.  `sizes`: of its blobs.  Raises Rejected, OSError."""
     packages.install(packages.RUNNING)
     blobs.begin_work()
-    missing = [sha256 for sha256 in sizes if not os.path.exists(blobs.path(sha256))]
+    missing = blobs.missing(sizes)
     blobs.require_space(sum(sizes[sha256] for sha256 in missing) + unpacked_bytes)
-    for sha256 in missing:
-        archives.download(f"{archives.SERVED}{sha256}", sha256, f"{blobs.WORK}/{sha256}")
-    blobs.adopt(blobs.WORK, missing)
+    blobs.fetch(missing)
 
     description: blobs.Description = json.loads(files.read_bytes(blobs.path(description_sha256)))
     blobs.require_architecture(description["architecture"])

@@ -4,6 +4,12 @@ UNIT = "sirikata-proxy.service"
 WATCH_UNIT = "sirikata-proxy-watch.service"
 SYNC_UNIT = "sirikata-proxy-sync.service"
 SYNC_TIMER = "sirikata-proxy-sync.timer"
+RENEWAL_UNIT = "sirikata-proxy-renewal.service"
+
+# The documents in the depot: bundle.py and acme.py in fabfile/core/proxy/.
+BUNDLE = "proxy.json"
+ACME_CLIENT = "acme.json"
+ACME_FOLDER = "/etc/sirikata-cluster/acme"
 
 FOLDER = "/etc/sirikata-cluster/proxy"
 CONFIGURATION = f"{FOLDER}/haproxy.cfg"

@@ -9,6 +9,7 @@ import sys
 import time
 
 from ..commands import run
+from ..depot import store
 from . import certificates, control, layout, loaded
 
 # While a node has this attribute, the proxy's address stays away.  The unit sets it, too.
@@ -42,7 +43,8 @@ def main(_arguments: list[str]) -> int:
     if record:
         with control.locked():
             state["responds"] = control.responds()
-        state["bundle"] = record["bundle"] if loaded.is_intact(record) else ""
+        is_latest = record["bundle"] == loaded.checksum(store.read(layout.BUNDLE))
+        state["bundle"] = record["bundle"] if is_latest and loaded.is_intact(record) else ""
         state["routes"] = record["routes"]
         state["certificates"] = record["certificates"]
         state["expiries"] = list(expiries().values())

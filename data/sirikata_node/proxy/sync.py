@@ -1,9 +1,14 @@
-"""Gives this node the proxy that the bundle on the Puppet master describes, and renewed certificates.
+"""Gives this node the proxy that the newest bundle describes, and renewed certificates.
 
 The bundle is made by fabfile/core/proxy/bundle.py.  Exits with 1 and a reason after a failure.
+
+proxy.sync              for the timer: asks the other machines first, and then starts the renewal
+proxy.sync --delivered  uses the depot as it is
+proxy.sync --boot       replaces the files of a proxy that has not started yet
 """
 
 import fcntl
+import glob
 import json
 import os
 import shutil
@@ -11,61 +16,118 @@ import sys
 import time
 from typing import Any
 
-from .. import files, master
+from .. import files, locks, master
 from ..commands import one_line, run
 from ..containers import hosts
+from ..depot import refresh, store
 from . import certificates, control, layout, loaded
 from .loaded import Loaded
 
-BUNDLE = "proxy.json"
 LOCK = "/run/sirikata-cluster-proxy.lock"
 HAPROXY = "/usr/sbin/haproxy"
 _CANDIDATE = f"{layout.FOLDER}.new"
-_TIMEOUT = 30  # seconds for the master, and for a reload
+_TIMEOUT = 30  # seconds for a reload
+_BOOT_TIMEOUT = 3  # seconds for the other machines, while visitors wait
 _POLL_INTERVAL = 0.05
+
+# The certificates of each other machine, by the names of their files.
+Offers = list[dict[str, bytes]]
 
 
 class Refused(Exception):
     """The proxy cannot be set up."""
 
 
-def main(_arguments: list[str]) -> int:
+def main(arguments: list[str]) -> int:
     os.umask(0o022)
     settings = master.agent_settings()
     if settings is None:
         print("this node has no certificate of the Puppet master yet", file=sys.stderr)
         return 1
 
-    # Fetched under the lock, so that an older bundle never replaces a newer one.
-    fcntl.flock(os.open(LOCK, os.O_CREAT | os.O_RDONLY, 0o600), fcntl.LOCK_EX)
     try:
-        _synchronize(settings)
+        if "--boot" in arguments:
+            _prepare_start(settings)
+        elif refresh.DELIVERED in arguments:
+            _synchronize(settings, [])
+        else:
+            _catch_up(settings)
     except (Refused, OSError) as error:
         print(error, file=sys.stderr)
         return 1
     return 0
 
 
-def _synchronize(settings: dict[str, str]) -> None:
-    text = _fetch(settings, (BUNDLE,)).get(BUNDLE)
-    if text is None:  # a new master, which `up` has not configured yet
+def _catch_up(settings: dict[str, str]) -> None:
+    try:
+        offers = _fetch(settings, refresh.TIMEOUT)
+    except OSError as error:  # the node still has to renew its certificates
+        print(error, file=sys.stderr)
+        offers = []
+    _synchronize(settings, offers)
+    if _document(layout.ACME_CLIENT) or os.path.exists(layout.ACME_FOLDER):
+        _must("systemctl", "start", "--no-block", layout.RENEWAL_UNIT)
+
+
+def _prepare_start(settings: dict[str, str]) -> None:
+    try:
+        fcntl.flock(os.open(LOCK, os.O_CREAT | os.O_RDONLY, 0o600), fcntl.LOCK_EX | fcntl.LOCK_NB)
+    except BlockingIOError:  # the holder has placed the files, and waits for this start
         return
-    bundle = json.loads(text)
-    if not bundle:
-        _remove()
-        return
+    offers = _fetch(settings, _BOOT_TIMEOUT)
+    if bundle := _document(layout.BUNDLE):
+        contents = _contents(settings, bundle, offers)
+        _check(contents)
+        _place(contents)
+
+
+def _document(name: str) -> dict[str, Any]:
+    return dict(json.loads(store.read(name) or "{}"))
+
+
+def _fetch(settings: dict[str, str], timeout: float) -> Offers:
+    documents = [layout.BUNDLE, layout.ACME_CLIENT]
+    return refresh.refresh(settings, documents, timeout, lambda: _ordered_names(_document(layout.BUNDLE)))
+
+
+def _synchronize(settings: dict[str, str], offers: Offers) -> None:
+    # Read under the lock, so that an older bundle never replaces a newer one.
+    with locks.held(LOCK):
+        if text := store.read(layout.BUNDLE):
+            refresh.start_serving()
+            _apply(settings, text, offers)
+
+
+def _contents(settings: dict[str, str], bundle: dict[str, Any], offers: Offers) -> dict[str, bytes]:
+    """The files of this node's proxy, by name."""
     configuration = bundle["configurations"].get(settings["certname"].partition(".")[0])
     if configuration is None:
         raise Refused("the proxy's configuration lacks this node")
 
     contents = {name: content.encode() for name, content in bundle["files"].items()}
     contents["haproxy.cfg"] = _for_this_kernel(configuration).encode()
-    contents |= _ordered_certificates(settings, bundle)
+    contents |= _keep_latest_certificates(_ordered_names(bundle), offers)
+    contents["certificates.list"] = certificates.listing(_served(bundle, contents)).encode()
+    return contents
+
+
+def _served(bundle: dict[str, Any], contents: dict[str, bytes]) -> dict[str, str]:
+    """The file of each name's certificate."""
     served = {}
     for name, candidates in bundle["certificates"].items():
         served[name] = next(file for file in candidates if file in contents)
-    contents["certificates.list"] = certificates.listing(served).encode()
+    return served
 
+
+def _apply(settings: dict[str, str], text: bytes, offers: Offers) -> None:
+    bundle = json.loads(text)
+    _prune_certificates(_ordered_names(bundle))
+    if not bundle:
+        _remove()
+        return
+
+    contents = _contents(settings, bundle, offers)
+    served = _served(bundle, contents)
     checksums = {name: loaded.checksum(content) for name, content in contents.items()}
     present = loaded.read()
     is_loaded = present is not None and present["files"] == checksums and loaded.is_intact(present)
@@ -90,32 +152,39 @@ def _synchronize(settings: dict[str, str]) -> None:
     loaded.write(record)
 
 
-def _fetch(settings: dict[str, str], names: tuple[str, ...]) -> dict[str, bytes]:
-    try:
-        return master.fetch(settings, names, _TIMEOUT)
-    except OSError as error:
-        raise Refused(f"the Puppet master {settings['server']} does not respond: {error}") from error
-
-
 def _for_this_kernel(configuration: str) -> str:
     if os.path.exists("/proc/net/if_inet6"):
         return configuration
     return "".join(line for line in configuration.splitlines(keepends=True) if " v6only" not in line)
 
 
-def _ordered_certificates(settings: dict[str, str], bundle: dict[str, Any]) -> dict[str, bytes]:
-    """The latest ones of the master's ACME client.  This node keeps those that a new master lacks."""
+def _ordered_names(bundle: dict[str, Any]) -> list[str]:
+    """The files of the certificates that come from an ACME directory."""
     names = []
-    for candidates in bundle["certificates"].values():
+    for candidates in bundle.get("certificates", {}).values():
         names += [file for file in candidates if file not in bundle["files"]]
-    offered = _fetch(settings, tuple(names)) if names else {}
+    return names
 
+
+def _keep_latest_certificates(names: list[str], offers: Offers) -> dict[str, bytes]:
+    """Give the depot the latest version of each file.  Returns the files that exist."""
     contents = {}
     for name in names:
-        present = files.read_bytes(f"{layout.FOLDER}/{name}")
-        if content := certificates.newer(present, offered.get(name, b"")):
-            contents[name] = content
+        stored = store.read(name)
+        latest = certificates.newer(files.read_bytes(f"{layout.FOLDER}/{name}"), stored)
+        for offer in offers:
+            latest = certificates.newer(latest, offer.get(name, b""))
+        if latest != stored:
+            store.write(name, latest)
+        if latest:
+            contents[name] = latest
     return contents
+
+
+def _prune_certificates(kept: list[str]) -> None:
+    for path in glob.glob(store.path("acme-*.pem")):
+        if os.path.basename(path) not in kept:
+            files.remove(path)
 
 
 def _install_package() -> None:

@@ -8,7 +8,9 @@ import time
 from collections import Counter
 from collections.abc import Iterable, Sequence
 
-from . import control, copies
+from ..commands import run
+from ..releases import layout as releases
+from . import control, copies, layout
 from .control import Server
 
 INTERVAL = 0.5  # seconds between two looks
@@ -16,6 +18,7 @@ INTERVAL = 0.5  # seconds between two looks
 # this node does not count against another one.  The kernel of a busy node still accepts connections.
 LOOKS_UNREACHABLE = 4
 LOOKS_SILENT = 30
+_FROZEN = 10  # seconds for one look
 
 # Values of `check_status`: HAProxy's management guide, "CSV format".
 _PASSED = "L7OK"
@@ -57,8 +60,11 @@ def non_primaries(servers: Sequence[Server]) -> set[str]:
     return {server.path for server in down if server.check == _DECLINED or server.backend in with_primary}
 
 
-def look(silence: Silence) -> None:
-    """Close the connections that the checks of the current worker condemn, and keep its map current."""
+def look(silence: Silence) -> set[str]:
+    """Close the connections that the checks of the current worker condemn, and keep its map current.
+
+    Returns the nodes that are lost.
+    """
     with control.locked():
         servers = {worker: control.servers(worker) for worker in control.workers()}
         current = next(iter(servers.values()), [])
@@ -72,10 +78,17 @@ def look(silence: Silence) -> None:
                 if server.sessions and (server.node in lost or server.path in deposed):
                     control.close_sessions(worker, server)
                     print(f"closed {server.sessions} connections to {server.path}", flush=True)
+    return lost
 
 
 def main(_arguments: list[str]) -> int:
     silence = Silence()
+    lost: set[str] = set()
     while True:
-        look(silence)
+        began = time.monotonic()
+        formerly_lost = lost
+        lost = look(silence)
         time.sleep(INTERVAL)
+        # This node may have been cut off or frozen during a deployment.
+        if formerly_lost - lost or time.monotonic() - began > _FROZEN:
+            run("systemctl", "start", "--no-block", layout.SYNC_UNIT, releases.UNIT, timeout=5)

@@ -7,15 +7,18 @@ import shutil
 import tarfile
 import zlib
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
+from functools import cache
 from http.client import HTTPException
 from typing import IO
 from urllib.parse import urlsplit
 
 from .. import master
 from ..commands import run
+from ..depot import suppliers
+from ..depot.suppliers import Supplier
 
-# The archives that the Puppet master serves, each by its checksum: fabfile/core/puppet/archives.py.
+# The archives that the Puppet master and the nodes serve by checksum: fabfile/core/puppet/archives.py.
 SERVED = "puppet:///cluster/sirikata/"
 TIMEOUT = 120  # seconds without a byte; the master first finishes the catalog that it is compiling
 CHUNK = 1 << 20  # bytes
@@ -36,15 +39,22 @@ def install(url: str, sha256: str, folder: str, required: str = "") -> None:
     """
     if os.path.isdir(folder):
         return
+    with creating(folder) as content:
+        download(url, sha256, f"{content}.archive")
+        unpack(f"{content}.archive", content)
+        os.unlink(f"{content}.archive")
+        if required and not os.path.isdir(f"{content}/{required}"):
+            raise Rejected(f"the archive has no {required}/ at its top")
+
+
+@contextmanager
+def creating(folder: str) -> Iterator[str]:
+    """Yields an empty folder, which gets that path if the block succeeds.  Files beside it are removed."""
     work = f"{folder}.new"
     remove(work)
     os.makedirs(f"{work}/content")
     try:
-        download(url, sha256, f"{work}/archive")
-        unpack(f"{work}/archive", f"{work}/content")
-        os.unlink(f"{work}/archive")
-        if required and not os.path.isdir(f"{work}/content/{required}"):
-            raise Rejected(f"the archive has no {required}/ at its top")
+        yield f"{work}/content"
         flush(work)
         os.rename(f"{work}/content", folder)
     finally:
@@ -52,17 +62,49 @@ def install(url: str, sha256: str, folder: str, required: str = "") -> None:
 
 
 def download(url: str, sha256: str, path: str) -> None:
-    """Raises Rejected if the content has another checksum."""
+    """Raises Rejected if the content cannot be had with that checksum."""
+    if not url.startswith(SERVED):
+        _save(_open(url), url, sha256, path)
+        return
+
+    reasons = []
+    candidates = _suppliers()
+    for supplier in list(candidates):
+        try:
+            _save(_request(supplier, url), f"{url} from {supplier}", sha256, path)
+        except Rejected as error:
+            reasons.append(str(error))
+            # The other layers of an image need not wait for it again.
+            candidates.remove(supplier)
+            candidates.append(supplier)
+        else:
+            return
+    raise Rejected("\n".join(reasons))
+
+
+def _save(opening: AbstractContextManager[IO[bytes]], title: str, sha256: str, path: str) -> None:
     digest = hashlib.sha256()
     try:
-        with _open(url) as source, open(path, "wb") as target:
+        with opening as source, open(path, "wb") as target:
             while chunk := source.read(CHUNK):
                 digest.update(chunk)
                 target.write(chunk)
     except (OSError, HTTPException) as error:
-        raise Rejected(f"cannot download {url}: {error}") from error
+        raise Rejected(f"cannot download {title}: {error}") from error
     if digest.hexdigest() != sha256:
-        raise Rejected(f"the checksum of {url} is {digest.hexdigest()}, not {sha256}")
+        raise Rejected(f"the checksum of {title} is {digest.hexdigest()}, not {sha256}")
+
+
+@cache
+def _suppliers() -> list[Supplier]:
+    return suppliers.living_first(_agent_settings())
+
+
+def _agent_settings() -> dict[str, str]:
+    settings = master.agent_settings()
+    if settings is None:
+        raise Rejected("this node has no certificate of the Puppet master")
+    return settings
 
 
 @contextmanager
@@ -75,15 +117,19 @@ def _open(url: str) -> Iterator[IO[bytes]]:
             yield response
         return
 
-    settings = master.agent_settings()
-    if settings is None:
-        raise OSError("this node has no certificate of the Puppet master")
-    environment = settings["certname"].partition(".")[2].replace("-", "_")
+    settings = _agent_settings()
     settings["server"] = parts.hostname or settings["server"]
-    with master.connect(settings, TIMEOUT) as connection:
-        response = master.request(connection, parts.path.lstrip("/"), environment)
+    with _request(Supplier(settings), url) as response:
+        yield response
+
+
+@contextmanager
+def _request(supplier: Supplier, url: str) -> Iterator[IO[bytes]]:
+    environment = supplier.settings["certname"].partition(".")[2].replace("-", "_")
+    with supplier.connect(TIMEOUT) as connection:
+        response = master.request(connection, urlsplit(url).path.lstrip("/"), environment)
         if response.status != 200:
-            raise OSError(f"the Puppet master responds with status {response.status}")
+            raise OSError(f"it responds with status {response.status}")
         yield response
 
 

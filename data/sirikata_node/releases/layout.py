@@ -9,6 +9,15 @@ LOCK = "/run/sirikata-cluster-releases.lock"
 UNIT = "sirikata-releases.service"
 
 
+def blob_folder() -> str:
+    """Has the layers of images and the packed archives of sources.  As in templates/depot/."""
+    return f"{ROOT}/images/blobs"
+
+
+def blob(sha256: str) -> str:
+    return f"{blob_folder()}/{sha256}"
+
+
 def archive_folder(sha256: str) -> str:
     return f"{ROOT}/archives/{sha256}"
 

@@ -1,4 +1,4 @@
-"""Stages what the manifest on the Puppet master lists for this node, and prunes the rest.
+"""Stages what the newest manifest lists for this node, and prunes the rest.
 
 Prints the failures as JSON, by their subjects, and exits with 1 if there are any.
 """
@@ -15,6 +15,7 @@ from .. import files, master
 from ..commands import run
 from ..containers import storage
 from ..containers.layout import BUILD_CACHES as IMAGE_CACHES
+from ..depot import refresh, store
 from ..images import blobs
 from . import archives, freshness, layout, sirikata, tree
 from .archives import Rejected
@@ -24,21 +25,25 @@ MANIFEST = "releases.json"
 SIRIKATA = "Sirikata archive"
 
 
-def main(_arguments: list[str]) -> int:
+def main(arguments: list[str]) -> int:
     os.umask(0o022)
     settings = master.agent_settings()
     if settings is None:
         print("this node has no certificate of the Puppet master yet", file=sys.stderr)
         return 0
 
-    # Fetched under the lock, so that an older manifest never prunes what a newer one has staged.
-    fcntl.flock(os.open(layout.LOCK, os.O_CREAT | os.O_RDONLY, 0o600), fcntl.LOCK_EX)
     try:
-        text = master.fetch(settings, (MANIFEST,), archives.TIMEOUT).get(MANIFEST)
+        if refresh.DELIVERED not in arguments:
+            refresh.refresh(settings, [MANIFEST])
     except OSError as error:
-        print(f"the Puppet master {settings['server']} does not respond: {error}", file=sys.stderr)
+        print(error, file=sys.stderr)
         return 1
 
+    # Read under the lock, so that an older manifest never prunes what a newer one has staged.
+    fcntl.flock(os.open(layout.LOCK, os.O_CREAT | os.O_RDONLY, 0o600), fcntl.LOCK_EX)
+    text = store.read(MANIFEST)
+    if text:
+        refresh.start_serving()
     failures = synchronize(json.loads(text), settings["certname"].partition(".")[0]) if text else {}
     print(json.dumps(failures))
     return 1 if failures else 0

@@ -8,7 +8,7 @@ from typing import TypedDict
 from .. import files
 from ..commands import run
 from ..guard import disk
-from ..images import unpack
+from ..images import blobs, unpack
 from . import archives, jobs, layout
 from .archives import NoSpace, Rejected
 
@@ -61,8 +61,13 @@ def _make_from_source(release: Release, folder: str) -> None:
     # Only through a release can other users read the objects.
     os.makedirs(f"{layout.ROOT}/archives", mode=0o700, exist_ok=True)
     _require_space(release)
-    for sha256 in release["archives"]:
-        archives.install(f"{archives.SERVED}{sha256}", sha256, layout.archive_folder(sha256))
+    packed = [sha256 for sha256 in release["archives"] if not os.path.isdir(layout.archive_folder(sha256))]
+    # The packed archives stay among the blobs, for the other nodes.
+    blobs.begin_work()
+    blobs.fetch(blobs.missing(packed))
+    for sha256 in packed:
+        with archives.creating(layout.archive_folder(sha256)) as content:
+            archives.unpack(blobs.path(sha256), content)
 
     assemble(release, folder)
     if release["build"]:
@@ -72,9 +77,9 @@ def _make_from_source(release: Release, folder: str) -> None:
 def needed_space(release: Release, present: set[str]) -> int:
     """The free bytes that staging needs on a node with those archives."""
     missing = [size for sha256, size in release["archives"].items() if sha256 not in present]
-    download = max(missing, default=0)
     copy = release["bytes"] if release["build"] else 0
-    return sum(missing) + download + copy + RESERVE
+    packed_and_unpacked = 2 * sum(missing)
+    return packed_and_unpacked + copy + RESERVE
 
 
 def _require_space(release: Release) -> None:

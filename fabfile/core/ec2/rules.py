@@ -27,6 +27,7 @@ POSTGRESQL = ("tcp", 5432, 5439)
 PATRONI = ("tcp", 25432, 25439)
 ETCD = ("tcp", 12379, 12380)
 PROXIES = ("tcp", routes.PEERS, routes.DATABASE_PEERS)
+DEPOT = ("tcp", routes.DEPOT, routes.DEPOT)
 GLUSTER = ("tcp", GLUSTER_PORT, GLUSTER_PORT)
 REDIS = ("tcp", redis.FIRST_SERVER_PORT, redis.FIRST_SENTINEL_PORT + redis.MOST - 1)
 HTTP = ("tcp", routes.HTTP, routes.HTTP)
@@ -43,6 +44,7 @@ _PURPOSES = {
     PATRONI: "Patroni",
     ETCD: "etcd",
     PROXIES: "proxies",
+    DEPOT: "releases and certificates",
     GLUSTER: "volumes",
     REDIS: "Redis",
     HTTP: "HTTP",
@@ -134,7 +136,7 @@ def wanted_rules(group: str, ssh_from: Iterable[str], opened: Iterable[str]) -> 
     # No ICMP: knet probes the path's MTU by its own packets, and no router within a VPC reduces it.
     own = [
         Rule(*ports, group)
-        for ports in (KNET, PUPPET, QNETD, POSTGRESQL, PATRONI, ETCD, PROXIES, GLUSTER, REDIS)
+        for ports in (KNET, PUPPET, QNETD, POSTGRESQL, PATRONI, ETCD, PROXIES, DEPOT, GLUSTER, REDIS)
     ]
     ssh = [Rule(*SSH, str(ipaddress.ip_network(text))) for text in ssh_from]
     return tuple(sorted({*own, *ssh, *(_opening(word) for word in opened)}))

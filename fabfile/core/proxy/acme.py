@@ -1,4 +1,4 @@
-"""The ACME client on the Puppet master: its files, and the scripts that look at it and change it."""
+"""The ACME client of the nodes: its files, and the scripts that look at it and change it."""
 
 import base64
 import hashlib
@@ -6,24 +6,30 @@ import json
 import shlex
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
+from typing import Final
 
+from .. import depot
 from ..files import answers
-from ..files.contents import Files
 from ..look import Question
 from ..puppet.master import FOUND
+from ..releases.manifest import installing_script
 from ..result import Result
 from ..spec.cluster import ClusterSpec
 from ..spec.proxy import acme_directory
+from ..spec.routes import file_stem, is_wildcard
 from ..templates import Script, program, script
 
-_NODE_FOLDER = "/etc/sirikata-cluster/proxy"
+FILE: Final = "acme.json"
+# The document of a cluster without a client.
+EMPTY: Final = b"{}"
+_PROXY_FOLDER = "/etc/sirikata-cluster/proxy"
 
 
 @dataclass(frozen=True, kw_only=True)
 class Client:
     """The state of the client.
 
-    checksum  that of its files; empty if its timer does not run
+    checksum  that of its document; empty if it cannot run, or if the machines differ
     problems  why names lack a new certificate, by name
     """
 
@@ -38,68 +44,89 @@ def _prefix(spec: ClusterSpec) -> str:
 
 
 def file_name(spec: ClusterSpec, name: str) -> str:
-    """The file of a name's certificate: on the master, on the nodes, and among the secrets of a home."""
-    return f"{_prefix(spec)}-{name}.pem"
+    """The file of a name's certificate on the nodes, and among the secrets of a home."""
+    return f"{_prefix(spec)}-{file_stem(name)}.pem"
 
 
-def files(spec: ClusterSpec, names: Sequence[str], account: bytes, thumbprint: str, root: str) -> Files:
-    """The folder of the client.  `root`: the certificate that verifies the directory; empty: the system's."""
+def has_dns_challenge(spec: ClusterSpec, name: str) -> bool:
+    """Whether the cluster proves a name by a TXT record, which works before the name leads to the nodes."""
+    return spec.writes_dns and spec.dns.covers(name)
+
+
+def can_order(spec: ClusterSpec, name: str) -> bool:
+    """Authorities issue wildcards only through the DNS challenge."""
+    return not is_wildcard(name) or has_dns_challenge(spec, name)
+
+
+def document(spec: ClusterSpec, names: Sequence[str], account: bytes, thumbprint: str, root: str) -> bytes:
+    """The client's files, by name.  `root`: the certificate that verifies the directory, if it needs one."""
     settings = {
         "directory": acme_directory(spec.acme),
         "prefix": _prefix(spec),
         "thumbprint": thumbprint,
-        "names": " ".join(names),
+        "names": " ".join(map(file_stem, names)),
+        "by_dns": " ".join(file_stem(name) for name in names if has_dns_challenge(spec, name)),
         "check": "yes" if spec.acme_check else "no",
     }
     lines = [f"{key}={shlex.quote(value)}\n" for key, value in settings.items()]
-    return {
-        "acme/renew": (program("acme/renew"), 0o700),
-        "acme/settings": ("".join(lines), 0o600),
-        "acme/account.pem": (account.decode(), 0o600),
-        "acme/root.crt": (root, 0o600),
+    files = {
+        "renew": program("acme/renew"),
+        "dns-hook": program("acme/dns-hook"),
+        "settings": "".join(lines),
+        "account.pem": account.decode(),
+        "root.crt": root,
     }
+    return json.dumps(files, sort_keys=True).encode()
 
 
-def checksum(client_files: Files) -> str:
-    return hashlib.sha256(json.dumps(client_files, sort_keys=True).encode()).hexdigest()
+def _read_client(result: Result) -> Client:
+    values = answers.parse(result.out)
+    problems = {}
+    for line in values["problem"]:
+        stem, _, reason = line.partition(" ")
+        problems[stem.replace("_", "*")] = reason
+    return Client(
+        installed=bool(values["installed"]), checksum="".join(values["checksum"]), problems=problems
+    )
 
 
-def client(spec: ClusterSpec) -> Question[Client]:
-    def read(result: Result) -> Client:
-        values = answers.parse(result.out)
-        problems = dict(line.split(" ", 1) for line in values["problem"])
-        installed = bool(values["installed"])
-        return Client(installed=installed, checksum="".join(values["checksum"]), problems=problems)
-
-    return Question(_on_master(spec, "proxy/acme-look.sh"), read)
+CLIENT: Final = Question(script("proxy/acme-look.sh", "proxy/acme-problems.sh"), _read_client)
 
 
-def certificates(spec: ClusterSpec, *, of_master: bool) -> Question[Mapping[str, bytes]]:
-    """The ordered certificates that a machine has, with their keys, by the names of their files."""
-
-    def read(result: Result) -> dict[str, bytes]:
-        rows = [line.partition(" ") for line in result.out.splitlines()]
-        return {name: base64.b64decode(content) for name, _, content in rows}
-
-    if of_master:
-        return Question(_on_master(spec, "proxy/certificates.sh", folder=""), read)
-    return Question(script("proxy/certificates.sh", folder=_NODE_FOLDER), read)
+def former_client(spec: ClusterSpec) -> Question[Client]:
+    """The client that an earlier version has set up on the Puppet master."""
+    return Question(_on_master(spec, "proxy/acme-former.sh", "proxy/acme-problems.sh"), _read_client)
 
 
-def install_script(spec: ClusterSpec, client_files: Files) -> Script:
-    """Set up the client from a tar of its files and of the certificates on standard input."""
-    parts = ("sh/folder.sh", "puppet/applied.sh", "puppet/install.sh.j2", "proxy/acme-install.sh")
-    return _on_master(spec, *parts, checksum=checksum(client_files), catalog="")
+def combined(clients: Sequence[Client]) -> Client:
+    """The clients of several machines as one."""
+    checksums = {client.checksum for client in clients}
+    return Client(
+        installed=any(client.installed for client in clients),
+        checksum=checksums.pop() if len(checksums) == 1 else "",
+        problems={name: reason for client in clients for name, reason in client.problems.items()},
+    )
 
 
-def run_script(spec: ClusterSpec) -> Script:
-    """Order the certificates that are due."""
-    return script("sh/heartbeat.sh", "proxy/acme-run.sh", id=spec.id)
+def _read_certificates(result: Result) -> list[tuple[str, bytes]]:
+    rows = [line.partition(" ") for line in result.out.splitlines()]
+    return [(name, base64.b64decode(content)) for name, _, content in rows]
 
 
-def remove_script(spec: ClusterSpec) -> Script:
+# The name of each file with an ordered certificate on a node, and its content.
+CERTIFICATES: Final = Question(
+    script("proxy/certificates.sh", folders=[_PROXY_FOLDER, depot.FOLDER]), _read_certificates
+)
+
+
+def run_script() -> Script:
+    """Give a node the published client.  The coordinator orders the certificates that are due."""
+    return installing_script("proxy.renewal")
+
+
+def remove_former_script(spec: ClusterSpec) -> Script:
     return _on_master(spec, "proxy/acme-remove.sh")
 
 
-def _on_master(spec: ClusterSpec, *parts: str, **values: str) -> Script:
-    return script(*FOUND, *parts, cluster=spec.name, id=spec.id, **values)
+def _on_master(spec: ClusterSpec, *parts: str) -> Script:
+    return script(*FOUND, *parts, cluster=spec.name, id=spec.id)

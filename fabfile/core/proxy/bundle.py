@@ -1,4 +1,4 @@
-"""The bundle: all files of the nodes' proxies, as one file on the Puppet master.
+"""The bundle: all files of the nodes' proxies, as one document.
 
 sirikata_node/proxy/sync.py fetches it, so a node that was off catches up by itself.
 """
@@ -19,7 +19,7 @@ from ..spec.node import Node
 from ..spec.previews import preview_ports
 from ..spec.proxy import trusted
 from ..spec.redis import USUAL_PORT
-from ..spec.routes import Route, is_wildcard, names_of
+from ..spec.routes import Route, file_stem, is_wildcard, names_of
 from ..templates import render as render_template
 from ..templates import text
 from . import acme
@@ -98,20 +98,15 @@ def _addresses(spec: ClusterSpec) -> dict[str, str]:
 
 
 def wildcard_problems(spec: ClusterSpec, routes: Sequence[Route]) -> list[Problem]:
-    """The wildcards for which the cluster would have to order a certificate: that needs access to DNS."""
+    """The wildcards for which the cluster would have to order a certificate without access to DNS."""
     if not spec.acme or spec.certificates:
         return []
-    remedy = f"Name your own certificate in {named('certificates')}, or list each name"
+    remedy = f"Add {named('dns')}, name your own certificate in {named('certificates')}, or list each name"
     return [
         Problem(route.service, "domains", f"{named('domains')}: ACME cannot certify {route.name}. {remedy}")
         for route in routes
-        if is_wildcard(route.name)
+        if is_wildcard(route.name) and not spec.dns.covers(route.name)
     ]
-
-
-def file_stem(name: str) -> str:
-    """A name as part of a file's.  No name of DNS has an underscore."""
-    return name.replace("*", "_")
 
 
 def _example_of(name: str) -> str:

@@ -5,6 +5,7 @@ from dataclasses import dataclass, field
 from typing import Final
 
 from ..look import Question, json_reader
+from ..releases.manifest import installing_script
 from ..result import Result
 from ..templates import Script, script
 
@@ -46,5 +47,5 @@ def trial_script() -> Script:
 
 
 def sync_script() -> Script:
-    """Give a node the proxy of the master's bundle, with its package."""
-    return script("sh/heartbeat.sh", "puppet/applied.sh", "proxy/sync.sh", catalog="")
+    """Give a node the proxy of the published bundle, with its package."""
+    return installing_script("proxy.sync", "--delivered")

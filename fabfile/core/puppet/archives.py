@@ -3,7 +3,7 @@
 They hold Sirikata, the releases of services, the user's Puppet code, and the contents of kept files.
 """
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 
 from ..releases import history
 from ..spec.cluster import ClusterSpec
@@ -57,11 +57,14 @@ def parse_list(out: str) -> dict[str, int]:
 
 def receive_script(spec: ClusterSpec, sizes: Mapping[str, int]) -> str:
     """Stores archives of those checksums and sizes from its standard input; fails at one that is damaged."""
+    return receiving_script([*FOUND, "puppet/archive-folder.sh"], sizes, cluster=spec.name, id=spec.id)
+
+
+def receiving_script(beginning: Sequence[str], sizes: Mapping[str, int], **values: str) -> str:
+    """Like receive_script(), after those templates have chosen the folder."""
     archives = [f"{sha256}:{size}" for sha256, size in sizes.items()]
     total = sum(sizes.values())
-    return script(
-        *FOUND, "puppet/archive-receive.sh", cluster=spec.name, id=spec.id, archives=archives, total=total
-    )
+    return script(*beginning, "puppet/archive-receive.sh", archives=archives, total=total, **values)
 
 
 def adopt_script(spec: ClusterSpec, blobs: Collection[str]) -> str:

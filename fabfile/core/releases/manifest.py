@@ -11,7 +11,7 @@ from ..spec.service import Service, release_owner
 from ..templates import Script, script
 from . import history
 
-# Its name among the private files of the cluster on the Puppet master.
+# Its name in the depots and on the Puppet master.
 FILE = "releases.json"
 # The subject of a node's failure to install Sirikata.  Other subjects are releases.
 SIRIKATA = "Sirikata archive"
@@ -99,13 +99,13 @@ def secrets_file(service: Service) -> str:
 
 
 def sync_script() -> Script:
-    """Stage what the master's manifest lists, and prune the rest.  parse_failures() reads the output."""
-    return installing_script("releases.sync")
+    """Stage what the published manifest lists, and prune the rest.  parse_failures() reads the output."""
+    return installing_script("releases.sync", "--delivered")
 
 
-def installing_script(program: str) -> Script:
-    """Run a program of the nodes that may install the packages for images."""
-    return script("sh/heartbeat.sh", "puppet/applied.sh", "releases/install.sh", program=program, catalog="")
+def installing_script(*command: str) -> Script:
+    """Run a program of the nodes that may install packages."""
+    return script("sh/heartbeat.sh", "puppet/applied.sh", "releases/install.sh", command=command, catalog="")
 
 
 def migrate_script() -> Script:

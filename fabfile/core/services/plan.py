@@ -55,6 +55,7 @@ class Goal:
     removed        the ids of the services that are removed by name
     remove_others  whether the other services of the specification are removed
     remove_strays  whether also those are removed that only Pacemaker has
+    untouched      the ids of the other services that stay all the same
     start_stopped  whether those that a command has stopped are started
     add_missing    whether those that Pacemaker lacks are added; else they are only saved
     """
@@ -66,6 +67,7 @@ class Goal:
     removed: Sequence[str] = ()
     remove_others: bool = False
     remove_strays: bool = False
+    untouched: Collection[str] = ()
     start_stopped: bool = False
     add_missing: bool = True
 
@@ -170,8 +172,9 @@ def differences(spec: ClusterSpec, goal: Goal, facts: Facts) -> difference.Plan:
     halted = facts.halted if goal.start_stopped else ()
     known = dict(facts.present) if goal.remove_strays else {}
     known |= {service.id: service for service in spec.services}
+    removable = [service for service in known.values() if service.id not in goal.untouched]
     return difference.plan(
-        goal.services, facts.present, list(known.values()), halted=halted, keep_others=not goal.remove_others
+        goal.services, facts.present, removable, halted=halted, keep_others=not goal.remove_others
     )
 
 

@@ -13,6 +13,8 @@ HTTPS: Final = 443
 PEERS: Final = 12443
 DATABASE_PEERS: Final = 12444
 METRICS: Final = 9101
+# Where nodes fetch releases, routes and certificates from each other.
+DEPOT: Final = 12445
 
 
 @dataclass(frozen=True)
@@ -44,6 +46,11 @@ def routes_of(services: Iterable[Service]) -> list[Route]:
         if target := _main_name(service):
             routes += [Route(name.lower(), "", service.id, redirect=target) for name in service.redirect_from]
     return routes
+
+
+def file_stem(name: str) -> str:
+    """A name as part of a file's.  No name of DNS has an underscore."""
+    return name.replace("*", "_")
 
 
 def is_wildcard(name: str) -> bool:

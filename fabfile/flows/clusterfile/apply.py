@@ -4,16 +4,19 @@ from dataclasses import replace
 from datetime import datetime
 
 from ...core.clusterfile.read import ClusterFile
+from ...core.clusterfile.wanted import Wanted
 from ...core.consent import Consent
-from ...core.errors import Problem, UsageError, named
+from ...core.errors import ClusterError, Problem, UsageError, named
 from ...core.pacemaker import foreign
 from ...core.preview import Step
 from ...core.puppet import archives
 from ...core.report import Report
 from ...core.services import change
 from ...core.spec.backup import RestoreRequest
-from .. import cluster, up
+from ...effects import changes
+from .. import cluster, outage, up
 from ..facts import pacemaker
+from ..loop import Loop
 from ..replicas.kind import Added
 from ..session import Session, unsaved
 from . import wanted
@@ -59,7 +62,7 @@ def plan(session: Session, file: ClusterFile) -> list[str]:
     """In a dry run, announce the steps of apply().  Returns what other tools have configured."""
     stated = wanted.checked(session, file, force=True)
     wanted.save_local_parts(session, stated)
-    loop = up.prepare(session, stated)
+    loop, _ = _prepare(session, stated, Consent(), lambda view, passwords: None)
     # First, since steps that boot machines leave them unknown.
     others = unmanaged(loop.batched())
     with session.store.keeping_archives():
@@ -84,17 +87,32 @@ def apply(
         file = replace(file, spec=replace(file.spec, outbound=False))
     stated = wanted.checked(session, file, force=force, restore=restore)
     wanted.save_local_parts(session, stated)
-    loop = up.prepare(session, stated, consent, added=added)
+    loop, waiting = _prepare(session, stated, consent, added)
     try:
         with session.store.keeping_archives():
             up.bring_up(loop)
-    except BaseException:
+    except BaseException as error:
+        # A missing package may be the reason.
+        if waiting.steps and isinstance(error, ClusterError):
+            session.report.warn(waiting.text())
         # What the file has saved so far is no change by a command.
         if loop.steps:
             _finish(session)
         raise
     _finish(session)
+    waiting.require_none()
     return loop.steps
+
+
+def _prepare(session: Session, stated: Wanted, consent: Consent, added: Added) -> tuple[Loop, outage.Waiting]:
+    """The loop for a file, and the steps that it leaves out because hosts are down."""
+    lost = outage.lost_hosts(session)
+    if not lost:
+        return up.prepare(session, stated, consent, added=added), outage.Waiting()
+    loop, waiting = outage.prepare(session, stated, consent, lost)
+    if changes.active():
+        changes.announce(*waiting.marked())
+    return loop, waiting
 
 
 def _finish(session: Session) -> None:

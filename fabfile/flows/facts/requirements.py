@@ -50,7 +50,14 @@ def shortcomings(session: Session, nodes: Sequence[Node]) -> list[str]:
         for service in spec.services:
             needs = needs_on(session, service, node)
             unmet = [need for need in needs if need in missing and needs[need] != "cpu"]
-            if unmet:
+            if unmet and not _is_superseded(session, service):
                 remedy = repair if unmet[0] in requirements.staged(service) else ""
                 lines.append(f"{service.id} cannot run on {node.name}, which has {lack(unmet[0])}{remedy}")
     return lines
+
+
+def _is_superseded(session: Session, service: Service) -> bool:
+    """Whether the cluster has another release or other secrets, as after a deployment by a colleague."""
+    cib = pacemaker.cib_if_formed(session)
+    configured = pacemaker.parsed(session, cib, session.members()).get(service.id) if cib else None
+    return configured is not None and requirements.staged(configured) != requirements.staged(service)

@@ -1,63 +1,69 @@
-"""Certificates from an ACME directory.  The Puppet master orders them, and the nodes fetch them there.
+"""Certificates from an ACME directory.  One node orders them, and the others fetch them there.
 
-A new master gets those that the nodes or the home have, so nothing is ordered twice.
+New nodes get the certificates that the other nodes or the home have, so nothing is ordered twice.
 """
 
+import hashlib
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 
 from ...core.errors import ClusterError
-from ...core.files.contents import Files, packed
 from ...core.proxy import acme
 from ...core.proxy.acme import Client
+from ...core.spec.node import Node
 from ...core.spec.routes import names_of, routes_of
 from ...effects import web_certificates
 from ..puppet import host
-from ..releases import secrets
+from ..releases import depot, secrets
 from ..session import Session
 from . import certificates
 
 
-def client(session: Session) -> Client:
-    """The state of the client.  Raises ClusterError if the master does not respond."""
-    return host.ask(session, acme.client(session.spec))
+def client(session: Session, nodes: Sequence[Node]) -> Client:
+    """The state of the client on the machines that respond."""
+    clients = list(session.answers(nodes, acme.CLIENT).values())
+    former = _former_client(session)
+    return acme.combined([*clients, former] if former.installed else clients)
+
+
+def _former_client(session: Session) -> Client:
+    with suppress(ClusterError):  # the phase of Puppet and the status report a silent master
+        host.require(session)
+        return host.ask(session, acme.former_client(session.spec))
+    return Client()
 
 
 def wanted_checksum(session: Session, names: Sequence[str]) -> str:
-    """That of a client for those names; empty if none of them needs one."""
+    """The checksum of a client for those names; empty if none of them needs one."""
     ordered = certificates.to_order(session, names)
-    return acme.checksum(_files(session, ordered)) if ordered else ""
+    return hashlib.sha256(_document(session, ordered)).hexdigest() if ordered else ""
 
 
-def _files(session: Session, ordered: Sequence[str]) -> Files:
+def _document(session: Session, ordered: Sequence[str]) -> bytes:
+    if not ordered:
+        return acme.EMPTY
     spec = session.spec
     account = certificates.account(session)
     root = secrets.value(session, spec.acme_root) if spec.acme_root else ""
-    return acme.files(spec, ordered, account, web_certificates.thumbprint(account), root or "")
+    return acme.document(spec, ordered, account, web_certificates.thumbprint(account), root or "")
 
 
-def configure(session: Session, names: Sequence[str]) -> bool:
-    """Set up or remove the client, and order the missing certificates.  Returns whether there is a client.
+def configure(session: Session, names: Sequence[str]) -> dict[str, bytes]:
+    """Set up or remove the client, and order the missing certificates.  Returns all of them, like save().
 
     A name that gets none is a matter of problems().
     """
-    spec = session.spec
-    master = host.find(session)
     ordered = certificates.to_order(session, names)
-    present = client(session)
-    if not ordered:
-        if present.installed:
-            master.sudo(acme.remove_script(spec))
-        return False
+    if not (ordered or client(session, session.running()).installed):
+        return {}
 
-    files = _files(session, ordered)
-    with session.report.step("order the certificates"):
-        if present.checksum != acme.checksum(files):
-            known = {f"files/{name}": (pem.decode(), 0o640) for name, pem in save(session, ordered).items()}
-            master.sudo(acme.install_script(spec, files), stdin=packed({**files, **known}))
-        master.sudo(acme.run_script(spec))
-    save(session, ordered)
-    return True
+    title = "order the certificates" if ordered else "end the renewal of certificates"
+    with session.report.step(title):
+        nodes = depot.publish(session, acme.FILE, _document(session, ordered))
+        session.remote.fan_out(nodes, title, lambda node: session.remote.sudo(node, acme.run_script()))
+        if _former_client(session).installed:
+            host.find(session).sudo(acme.remove_former_script(session.spec))
+    return save(session, ordered)
 
 
 def save_before_removal(session: Session) -> None:
@@ -67,18 +73,19 @@ def save_before_removal(session: Session) -> None:
 
 
 def save(session: Session, names: Sequence[str]) -> dict[str, bytes]:
-    """Save the latest certificate of each name that any machine has.  Returns all of them, by their files."""
+    """Save the latest certificate of each name that any node has.  Returns all of them, by their files."""
+    if not names:
+        return {}
     spec = session.spec
     nodes = [node for node in session.members() if node.running]
-    holdings = list(session.answers(nodes, acme.certificates(spec, of_master=False)).values())
-    with suppress(ClusterError):  # the nodes have them, too
-        holdings.append(host.ask(session, acme.certificates(spec, of_master=True)))
+    answers = session.patient().answers(nodes, acme.CERTIFICATES)
+    held = [certificate for answer in answers.values() for certificate in answer]
 
     latest = {}
     for name in names:
         file = acme.file_name(spec, name)
         stored = session.store.secret(file)
-        pem = newest([stored or b"", *(holding.get(file, b"") for holding in holdings)])
+        pem = newest([stored or b"", *(content for other, content in held if other == file)])
         if pem:
             latest[file] = pem
         if pem and pem != stored:

@@ -4,10 +4,10 @@ from collections.abc import Callable, Mapping, Sequence
 from datetime import UTC, datetime
 
 from ...core.errors import ClusterError, Problem, named
-from ...core.proxy import state
-from ...core.proxy.bundle import PEER_NAME, Credentials, file_stem
+from ...core.proxy import acme, state
+from ...core.proxy.bundle import PEER_NAME, Credentials
 from ...core.spec.cluster import ClusterSpec
-from ...core.spec.routes import is_wildcard
+from ...core.spec.routes import file_stem
 from ...effects import certificates, keys, web_certificates
 from ...effects.store import log
 from ...effects.web_certificates import Certificate
@@ -43,7 +43,7 @@ def to_order(session: Session, names: Sequence[str]) -> list[str]:
     """Those of the names whose certificates come from an ACME directory."""
     if not session.spec.acme:
         return []
-    return [name for name in uncovered(session, names) if not is_wildcard(name)]
+    return [name for name in uncovered(session, names) if acme.can_order(session.spec, name)]
 
 
 def uncovered(session: Session, names: Sequence[str]) -> list[str]:

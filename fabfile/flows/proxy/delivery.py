@@ -1,4 +1,4 @@
-"""Give the nodes their proxy: the Puppet master gets the bundle, and every node fetches it."""
+"""Give the nodes their proxy: each gets the bundle, and loads it."""
 
 import hashlib
 from collections.abc import Sequence
@@ -14,10 +14,10 @@ from ...core.spec.routes import Route, names_of, routes_of
 from ...core.spec.service import Service
 from ...effects.providers import own_hosts
 from ..facts import redis as redis_facts
-from ..puppet import master as puppet_master
 from ..puppet import programs
+from ..releases import depot
 from ..session import Session
-from . import certificates
+from . import acme, certificates
 
 # Seconds without a heartbeat after which a node counts as lost.
 _SILENCE = 30
@@ -80,14 +80,15 @@ def _cause(spec: ClusterSpec, routes: Sequence[Route], port: int) -> tuple[str, 
 def deliver(session: Session, routes: Sequence[Route], coming: Sequence[Service] = ()) -> None:
     """Let all running nodes route so; or remove a proxy without a use.  Raises ClusterError."""
     programs.install_programs(session)
-    puppet_master.publish(session, bundle.FILE, render(session, routes, coming))
+    ordered = acme.save(session, certificates.to_order(session, names_of(routes)))
+    nodes = depot.publish(session, bundle.FILE, render(session, routes, coming), ordered)
     is_needed = bundle.is_needed(with_services(session.spec, coming), routes)
     with session.report.step("configure the proxy" if is_needed else "remove the proxy"):
-        synchronize(session)
+        synchronize(session, nodes)
 
 
-def synchronize(session: Session) -> None:
-    """Let all running nodes fetch the bundle and its certificates."""
+def synchronize(session: Session, nodes: Sequence[Node]) -> None:
+    """Let nodes load the bundle and the certificates that they were just given."""
 
     def fetch(node: Node) -> None:
         try:
@@ -99,7 +100,7 @@ def synchronize(session: Session) -> None:
         if not result.ok:
             raise NodeError(node.name, "cannot set up its proxy", result.last_words)
 
-    session.remote.fan_out(session.running(), "set up the proxy", fetch)
+    session.remote.fan_out(nodes, "set up the proxy", fetch)
 
 
 def deliver_before_joining(session: Session) -> None:

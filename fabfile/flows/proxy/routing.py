@@ -18,7 +18,7 @@ from ...core.spec import streams
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import MASTER_NAME, Node
 from ...core.spec.proxy import acme_directory
-from ...core.spec.routes import Route, is_wildcard, names_of, routes_of
+from ...core.spec.routes import Route, names_of, routes_of
 from ...core.spec.service import Service, ip_of
 from ...core.spec.service_checks import AUTO
 from ...effects.providers import is_ec2
@@ -26,6 +26,7 @@ from ..facts import pacemaker
 from ..pacemaker import addresses, configuration
 from ..phase import Operation, Phase
 from ..puppet import host
+from ..releases import depot
 from ..session import Session
 from . import acme, certificates, delivery
 
@@ -70,8 +71,8 @@ def route(session: Session, routes: Sequence[Route], coming: Sequence[Service] =
     delivery.deliver(session, routes, coming)
     reserved = {ip_of(service.address) for service in coming if service.address}
     _place_address(session, routes, reserved)
-    if acme.configure(session, names_of(routes)):
-        delivery.synchronize(session)
+    if ordered := acme.configure(session, names_of(routes)):
+        delivery.synchronize(session, depot.put(session, ordered))
 
 
 def _place_address(session: Session, routes: Sequence[Route], reserved: Collection[str]) -> None:
@@ -99,12 +100,13 @@ def warn_of_certificates(session: Session) -> None:
             f"the certificate in the secret {secret} does not match the domain of any service"
         )
     if spec.acme and names:
-        reasons = dict(acme.client(session).problems)
-        for name in filter(is_wildcard, certificates.uncovered(session, names)):
-            reasons[name] = (
-                "none of your certificates covers this wildcard, and the cluster cannot order wildcards by"
-                " ACME"
-            )
+        reasons = dict(acme.client(session, session.running()).problems)
+        for name in certificates.uncovered(session, names):
+            if not acme_scripts.can_order(spec, name):
+                reasons[name] = (
+                    "none of your certificates covers this wildcard, and the cluster cannot order it without"
+                    " changing its DNS records"
+                )
         for sentence in acme.problems(reasons):
             session.report.warn(sentence)
 
@@ -130,8 +132,8 @@ class Facts:
 
 def questions(session: Session, node: Node) -> list[Question[Any]]:
     if node.role == "node":
-        return [state.STATE, *pacemaker.questions(session, node)]
-    return [published_checksum(session.spec, bundle.FILE), acme_scripts.client(session.spec)]
+        return [state.STATE, acme_scripts.CLIENT, *pacemaker.questions(session, node)]
+    return [published_checksum(session.spec, bundle.FILE), acme_scripts.former_client(session.spec)]
 
 
 def gather(session: Session) -> Facts:
@@ -144,11 +146,14 @@ def gather(session: Session) -> Facts:
     closed = []
     if _has_clients(spec, routes) and is_ec2(session.provider):
         closed = [str(rule) for rule in session.provider.closed_web_ports(bundle.public_ports(spec, routes))]
+    wanted = delivery.checksum(delivery.render(session, routes))
     return Facts(
         nodes=nodes,
-        bundle=delivery.checksum(delivery.render(session, routes)),
-        published=host.ask(session, published_checksum(spec, bundle.FILE)),
-        client=acme.client(session),
+        bundle=wanted,
+        published=wanted
+        if host.is_down(session)
+        else host.ask(session, published_checksum(spec, bundle.FILE)),
+        client=acme.client(session, session.running()),
         wanted_client=acme.wanted_checksum(session, names_of(routes)),
         address=address.configured(pacemaker.cib(session, session.running())),
         closed=closed,
@@ -170,9 +175,9 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
         action = f"give the proxy the address: {wanted}" if wanted else "remove the proxy's address"
         steps.append(Step(spec.name, action))
     if facts.wanted_client not in ("", facts.client.checksum):
-        steps.append(Step(master, f"order and renew certificates: {acme_directory(spec.acme)}"))
+        steps.append(Step(spec.name, f"order and renew certificates: {acme_directory(spec.acme)}"))
     elif facts.client.installed and not facts.wanted_client:
-        steps.append(Step(master, "no longer renew certificates"))
+        steps.append(Step(spec.name, "no longer renew certificates"))
     check = partial(require_possible, routes=routes)
     return [Operation(steps, partial(_repair, routes=routes), rehearse=check)]
 

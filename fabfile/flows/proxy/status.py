@@ -1,9 +1,7 @@
 """The problems of a running proxy."""
 
 from collections.abc import Sequence
-from contextlib import suppress
 
-from ...core.errors import ClusterError
 from ...core.proxy import bundle, state
 from ...core.spec.node import Node
 from ...core.spec.routes import routes_of
@@ -28,6 +26,5 @@ def problems(session: Session, nodes: Sequence[Node]) -> list[str]:
             sentences.append(f"the proxy of {name} does not know {missing[0].split()[0]}. {repair}")
         sentences += proxy.expiries
     if spec.acme:
-        with suppress(ClusterError):  # the status names a master that is off
-            sentences += acme.problems(acme.client(session).problems)
+        sentences += acme.problems(acme.client(session, nodes).problems)
     return list(dict.fromkeys(sentences))

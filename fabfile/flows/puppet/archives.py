@@ -1,16 +1,16 @@
 """The archives of a cluster: kept here, and served to the nodes by the Puppet master."""
 
 import base64
-from collections.abc import Callable, Mapping
+from collections.abc import Callable, Iterable, Mapping
+from functools import partial
 from pathlib import Path
 
 from ...core.errors import ClusterError
 from ...core.look import Question
 from ...core.puppet import archives
-from ...core.releases import history
 from ...core.report import listed
 from ...core.spec.cluster import ClusterSpec
-from ...effects.files import archive, objects
+from ...effects.files import archive
 from ...effects.files.text import writing
 from ...effects.ssh.runner import COMMAND_TIMEOUT
 from ..session import Session
@@ -68,61 +68,47 @@ def supply(session: Session, master: MasterHost) -> None:
                 f" Install it again: {archives.remedies(session.spec)[sha256]}"
             )
         sources[sha256] = source
-    if sources:
-        names = list(dict.fromkeys(subjects[sha256] for sha256 in sources))
-        with session.report.step(f"send {listed(names)} to {master.name}"):
-            _send(session, master, sources)
+    send(session, master, sources, partial(archives.receive_script, session.spec))
 
 
-def _send(session: Session, master: MasterHost, sources: Mapping[str, Path]) -> None:
+def send(
+    session: Session,
+    machine: MasterHost,
+    sources: Mapping[str, Path],
+    receive_script: Callable[[Mapping[str, int]], str],
+) -> None:
+    """Upload archives, by their checksums.  `receive_script` gets their sizes."""
+    if not sources:
+        return
     sizes = {sha256: source.stat().st_size for sha256, source in sources.items()}
     total = sum(sizes.values())
 
     def show(percent: int) -> None:
         if total > 10 * SLOWEST:
-            session.report.node(master.name, f"{percent} % sent")
+            session.report.node(machine.name, f"{percent} % sent")
 
     def stream(write: Callable[[bytes], object]) -> None:
         archive.send(list(sources.values()), write, show)
 
-    master.sudo(
-        archives.receive_script(session.spec, sizes), stdin=stream, timeout=COMMAND_TIMEOUT + total / SLOWEST
-    )
+    with session.report.step(f"send {named(session.spec, sources)} to {machine.name}"):
+        machine.sudo(receive_script(sizes), stdin=stream, timeout=COMMAND_TIMEOUT + total / SLOWEST)
 
 
-def retrieve(session: Session) -> None:
-    """Download the archives that another home has uploaded: a new master will need them.
-
-    Most commands work without them, so a failure is a warning.
-    """
-    subjects = archives.subjects(session.spec)
-    lacking = [sha256 for sha256 in subjects if session.store.archive(sha256) is None]
-    if not lacking or not session.store.state().certified:
-        return
-    try:
-        held = host.ask(session, sizes(session.spec))
-        for sha256 in lacking:
-            if sha256 in held:
-                with session.report.step(f"fetch {subjects[sha256]}"):
-                    _download(session, sha256, held[sha256])
-    except ClusterError as error:
-        names = list(dict.fromkeys(subjects[sha256] for sha256 in lacking))
-        session.report.warn(f"this computer lacks the files of {listed(names)}: {error}")
+def named(spec: ClusterSpec, checksums: Iterable[str]) -> str:
+    """The subjects of those archives, for a message."""
+    subjects = archives.subjects(spec)
+    return listed(list(dict.fromkeys(subjects[sha256] for sha256 in checksums)))
 
 
-def _download(session: Session, sha256: str, size: int) -> None:
+def download(session: Session, sha256: str, size: int, path: Path) -> None:
+    """Save an archive of the master as that file.  Raises ClusterError."""
     master = host.find(session)
-    with session.store.scratch() as scratch:
-        path = scratch / "archive"
-        with writing(path), path.open("wb") as file:
-            for offset in range(0, size, _PART):
-                [result] = master.look([archives.send_script(session.spec, sha256, offset, _PART)])
-                file.write(base64.b64decode(result.out))
-        if archive.checksum(str(path)) != sha256:
-            raise ClusterError(f"the archive {sha256} on {master.name} is damaged")
-        releases = [release for release in history.stored(session.spec) if not release.content.image]
-        is_release = any(sha256 in dict(release.content.archives) for release in releases)
-        session.store.adopt_archive(path, sha256, objects.listing(path) if is_release else None)
+    with writing(path), path.open("wb") as file:
+        for offset in range(0, size, _PART):
+            [result] = master.look([archives.send_script(session.spec, sha256, offset, _PART)])
+            file.write(base64.b64decode(result.out))
+    if archive.checksum(str(path)) != sha256:
+        raise ClusterError(f"the archive {sha256} on {master.name} is damaged")
 
 
 def prune(session: Session, master: MasterHost) -> None:

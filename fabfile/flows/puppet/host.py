@@ -105,9 +105,20 @@ def own(session: Session) -> MasterHost:
 
 
 def require(session: Session) -> None:
-    """Raise ClusterError if the cluster's own master does not run, before a command that needs it."""
+    """Raise ClusterError if is_down(), before a command that needs the master."""
     if session.spec.own_master:
         own(session)
+    elif is_down(session):
+        node = find(session).node
+        raise ClusterError(f"this needs the Puppet master, but {node.name} {session.absence(node)}")
+
+
+def is_down(session: Session) -> bool:
+    """Whether the master is a machine of the cluster, and does not run."""
+    if session.spec.own_master:
+        machine = master(session.machines())
+        return machine is None or not machine.running
+    return is_a_node(session.spec) and not find(session).node.running
 
 
 def is_a_node(spec: ClusterSpec) -> bool:

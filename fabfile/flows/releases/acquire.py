@@ -1,7 +1,6 @@
 """Let one node pull, import or build an image.  Its blobs become archives of the cluster."""
 
 import json
-import os
 from collections.abc import Callable
 from pathlib import Path
 from typing import Any
@@ -15,16 +14,13 @@ from ...core.spec.images import is_path, parse
 from ...core.spec.node import Node
 from ...core.spec.release import Content, Image
 from ...core.spec.service import Service
-from ...core.templates import script
 from ...effects.files import archive, context, objects
-from ...effects.files.text import writing
 from ..puppet import host, programs
 from ..session import Session
-from . import images, secrets
+from . import archives, images, secrets
 
 # Seconds without a heartbeat after which a node counts as lost.
 _SILENCE = 30
-_CHUNK = 1 << 20  # bytes
 _VERBS = {"registry": "pull", "archive": "import", "build": "build"}
 
 
@@ -119,18 +115,5 @@ def _collect(session: Session, node: Node, service: Service, blobs: dict[str, in
     size = decimal(sum(blobs[sha256] for sha256 in missing))
     with session.report.step(f"keep the new layers of {service.id} ({size})"):
         for sha256 in missing:
-            _download(session, node, sha256, scratch / "blob")
-
-
-def _download(session: Session, node: Node, sha256: str, path: Path) -> None:
-    def save(read: Callable[[int], bytes]) -> None:
-        with writing(path), path.open("wb") as file:
-            while chunk := read(_CHUNK):
-                file.write(chunk)
-            file.flush()
-            os.fsync(file.fileno())
-
-    session.remote.receive(node, script("releases/blob.sh", checksum=sha256), save, sudo=True)
-    if archive.checksum(str(path)) != sha256:
-        raise NodeError(node.name, f"has a damaged layer of an image: {sha256}")
-    session.store.adopt_archive(path, sha256)
+            archives.download(session, node, sha256, scratch / "blob")
+            session.store.adopt_archive(scratch / "blob", sha256)

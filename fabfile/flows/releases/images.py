@@ -7,7 +7,7 @@ from contextlib import suppress
 from pathlib import Path
 from typing import Any
 
-from ...core.errors import ClusterError, NodeError, Problem, UsageError, named
+from ...core.errors import NodeError, Problem, UsageError, named
 from ...core.releases import history, index
 from ...core.spec import images
 from ...core.spec.node import Node
@@ -16,9 +16,8 @@ from ...core.spec.service import Service
 from ...core.templates import script
 from ...effects.files import archive, context, objects
 from ...effects.store import log
-from ..puppet import archives, host
 from ..session import Session
-from . import secrets
+from . import archives, secrets
 
 _TIMEOUT = 60  # seconds, longer than a node waits for a registry
 
@@ -116,9 +115,6 @@ def _checksum_of_build(service: Service, folder: Path) -> str:
 
 
 def is_kept(session: Session, content: Content) -> bool:
-    """Whether this computer or the Puppet master has each blob of an image."""
+    """Whether this computer or the cluster has each blob of an image."""
     lacking = {sha256 for sha256, _ in content.archives if not session.store.archive(sha256)}
-    if lacking:
-        with suppress(ClusterError):
-            lacking.difference_update(host.ask(session, archives.sizes(session.spec)))
-    return not lacking
+    return not lacking or archives.locate(session, lacking).keys() == lacking

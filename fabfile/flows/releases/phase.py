@@ -15,16 +15,16 @@ from ...core.spec.capabilities import may_run
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import MASTER_NAME, Node
 from ..phase import Operation, Phase
-from ..puppet import archives, host
+from ..puppet import host
 from ..session import Session
-from . import secrets, staging
+from . import archives, secrets, staging
 
 
 @dataclass(frozen=True, kw_only=True)
 class Facts:
     """The state of releases and secrets.
 
-    published  whether the master has the present manifest
+    published  whether the master has the present manifest, or is down
     lacking    what each node has not staged
     unknown    the ids of the services whose release or secrets are missing in the cluster's folder
     """
@@ -66,7 +66,8 @@ def gather(session: Session) -> Facts:
     answers = session.ask(session.running(), lambda node: _lacking(session, node))
     checksum = hashlib.sha256(staging.render(session)).hexdigest()
     return Facts(
-        published=host.ask(session, published_checksum(spec, manifest.FILE)) == checksum,
+        published=host.is_down(session)
+        or host.ask(session, published_checksum(spec, manifest.FILE)) == checksum,
         lacking={
             name: sorted(needs) for name, needs in answers.items() if not isinstance(needs, ClusterError)
         },
@@ -100,7 +101,7 @@ def _stage(session: Session) -> None:
         # Other services need not wait for this one.  The step remains, so `up` fails in the end.
         session.report.warn(str(error))
         return
-    archives.prune(session, host.find(session))
+    archives.prune(session)
 
 
 def stage_before_joining(session: Session) -> list[str]:

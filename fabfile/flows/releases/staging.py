@@ -1,4 +1,4 @@
-"""Staging: the Puppet master gets archives and the manifest, and every node fetches what that lists."""
+"""Staging: the cluster gets archives and the manifest, and every node fetches what that lists."""
 
 import json
 from collections.abc import Collection, Iterator, Sequence
@@ -13,10 +13,9 @@ from ...core.spec.capabilities import may_run
 from ...core.spec.node import Node
 from ...core.spec.release import Release
 from ...core.spec.service import Service
-from ..puppet import archives, host, programs
-from ..puppet import master as puppet_master
+from ..puppet import programs
 from ..session import Session
-from . import secrets
+from . import archives, depot, secrets
 
 # Seconds without a heartbeat after which a node counts as lost.
 _SILENCE = 30
@@ -40,11 +39,10 @@ def render(
 
 def publish(
     session: Session, candidates: Sequence[Service] = (), unsaved: secrets.Unsaved | None = None
-) -> None:
-    """Give the master the archives and the manifest.  Raises ClusterError if it does not run."""
-    master = host.find(session)
-    archives.supply(session, master)
-    puppet_master.publish(session, manifest.FILE, render(session, candidates, unsaved))
+) -> list[Node]:
+    """Give the cluster the archives and the manifest.  Returns the nodes that have the manifest."""
+    archives.supply(session)
+    return depot.publish(session, manifest.FILE, render(session, candidates, unsaved))
 
 
 def synchronize(
@@ -92,8 +90,7 @@ def stage(
     `subjects`, UsageError if that is only for lack of space.
     """
     programs.install_programs(session)
-    publish(session, candidates, unsaved)
-    nodes = session.running()
+    nodes = publish(session, candidates, unsaved)
     with session.report.step(f"stage {title}"):
         built = [service for service in candidates or session.spec.services if service.build]
         builders = [node for node in nodes for service in built if may_run(session.spec, service, node.index)]
@@ -131,9 +128,9 @@ def prune(session: Session) -> None:
     The command has its result by now, so a failure is only a warning.
     """
     try:
-        publish(session)
-        archives.prune(session, host.find(session))
-        synchronize(session, session.running())
+        nodes = publish(session)
+        archives.prune(session)
+        synchronize(session, nodes)
     except ClusterError as error:
         session.report.warn(f"old releases and secrets stay on the machines for now: {error}")
 

@@ -16,7 +16,6 @@ from ...effects import changes
 from ..facts import pacemaker
 from ..pacemaker import quorum, settling
 from ..proxy import routing
-from ..puppet import host
 from ..releases import secrets
 from ..session import Session
 from . import goals, hosts, views
@@ -88,7 +87,6 @@ def require_possible(session: Session, planned: Sequence[Step]) -> None:
         settling.require_free(session, status, touched)
     require_suppliers(session, [step.service for step in of_kind(planned, Stage)])
     if needs_routes_first(planned) or adds_streams(session, planned):
-        host.require(session)
         routing.require_possible(session, routes_meanwhile(session, planned), coming(planned))
 
 
@@ -109,10 +107,9 @@ def routes_meanwhile(session: Session, planned: Sequence[Step]) -> list[Route]:
 
 
 def require_suppliers(session: Session, services: Sequence[Service]) -> None:
-    """Raise ClusterError if the Puppet master or a database that the services need does not run."""
+    """Raise ClusterError if a database that the services need does not run."""
     if not services:
         return
-    host.require(session)
     states = {view.id: view.running for view in views.overview(session)}
     for service in services:
         database = database_of(service)

@@ -12,7 +12,7 @@ from ...effects import changes
 from ...effects.providers import own_hosts
 from ...effects.providers.local import provider as local
 from ...effects.store.replica import Replica, spec_of
-from ..puppet import archives
+from ..releases import archives
 from ..session import Session
 
 _RECORD = Question(lock.read_script(), lambda result: lock.parse(result.out))

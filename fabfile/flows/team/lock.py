@@ -23,7 +23,7 @@ from ...effects.ssh.runner import Remote
 from ...effects.store.home import lock_wait as lock_wait
 from ...effects.store.replica import Replica
 from ...effects.waiting import wait_until
-from ..puppet import archives
+from ..releases import archives
 from ..session import Session
 from . import discovery
 

@@ -65,6 +65,7 @@ def test_a_group_of_ours_has_what_a_cluster_needs_and_no_more() -> None:
         Rule("tcp", 5432, 5439, GROUP),
         Rule("tcp", 12379, 12380, GROUP),
         Rule("tcp", 12443, 12444, GROUP),
+        Rule("tcp", 12445, 12445, GROUP),
         Rule("tcp", 12450, 12469, GROUP),
         Rule("tcp", 24007, 24007, GROUP),
         Rule("tcp", 25432, 25439, GROUP),

@@ -43,7 +43,15 @@ def rules(name: str = "sirikata") -> set[Rule]:
 
 def needed(group: str, *more: Rule) -> set[Rule]:
     own = {Rule("udp", 5405, 5412, group), Rule("tcp", 8140, 8140, group), Rule("tcp", 5403, 5403, group)}
-    ranges = ((5432, 5439), (12379, 12380), (12443, 12444), (12450, 12469), (24007, 24007), (25432, 25439))
+    ranges = (
+        (5432, 5439),
+        (12379, 12380),
+        (12443, 12444),
+        (12445, 12445),
+        (12450, 12469),
+        (24007, 24007),
+        (25432, 25439),
+    )
     own |= {Rule("tcp", *ports, group) for ports in ranges}
     return {*own, Rule("tcp", 22, 22, HOME), *more}
 

@@ -133,7 +133,12 @@ def closed_web_ports(
     """The group of the machines as it is now, and the rules that it lacks for the proxy."""
     known = group(api, spec)
     present = next(iter(find_groups(api, known.id)), known)
-    return present, rules.closed_web_ports(present.id, present.rules, ports)
+    closed = rules.closed_web_ports(present.id, present.rules, ports)
+    # A group of the user's may lack it, since the nodes still have the Puppet master.
+    depot = Rule(*rules.DEPOT, present.id)
+    if present.ours and not any(rule.covers(depot) for rule in present.rules):
+        closed += (depot,)
+    return present, closed
 
 
 def require_web_ports(api: Api, spec: ClusterSpec, ports: Sequence[int] = rules.WEB) -> None:

@@ -24,7 +24,7 @@ class sirikata_cluster::install {
   # They run when a program of ours starts them.
   $units = [
     'releases.service', 'software.service', 'proxy.service', 'proxy-sync.service', 'proxy-sync.timer', 'job@.service',
-    'proxy-watch.service',
+    'proxy-watch.service', 'proxy-boot.service', 'proxy-renewal.service', 'depot.socket', 'depot@.service',
   ]
   $units.each |String $name| {
     file { "/etc/systemd/system/sirikata-${name}":

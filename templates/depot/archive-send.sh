@@ -1,3 +1,3 @@
 # shellcheck shell=sh
-# Prints the blob of an image that has the $checksum.
+# Prints the archive in this node's depot that has the $checksum.
 cat "/opt/sirikata-cluster/images/blobs/$checksum"
