@@ -4,6 +4,8 @@ from collections.abc import Iterable
 from dataclasses import dataclass, field
 from typing import Literal, TypeVar
 
+from .verdict import Survival
+
 # What allows a step: the answer at a terminal, if there is one; that answer or `yes`; only `delete_data`.
 Approval = Literal["", "terminal", "yes", "delete_data"]
 
@@ -85,7 +87,12 @@ class Preview:
 
 @dataclass(frozen=True, kw_only=True)
 class FilePlan(Preview):
-    """The steps that make a cluster match a file; `unmanaged`: what other tools have made, which stays."""
+    """The steps that make a cluster match a file.
+
+    unmanaged  what other tools have made, which stays
+    survival   of the cluster that the file describes, while all of it works
+    """
 
     name: str
     unmanaged: tuple[str, ...] = ()
+    survival: Survival = field(default_factory=Survival)

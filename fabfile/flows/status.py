@@ -16,6 +16,8 @@ from ..core.pacemaker.views import NodeView, ServiceView
 from ..core.redis.state import RedisView
 from ..core.spec.absence import absent_master, described
 from ..core.spec.node import Node, master, members
+from ..core.survival import present
+from ..core.verdict import Survival
 from ..core.volumes.state import VolumeView
 from . import inventory
 from .facts import dns, failures, pacemaker, requirements, sirikata, storage
@@ -45,6 +47,7 @@ class Status:
     objects  the number of objects in each space of a Sirikata world; None for one that does not answer
     price    the price of its machines; None if they are free of charge
     ends     when they expire, `2026-01-31T18:00Z`; empty: never
+    survival  whether it would survive the loss of any one machine now
     """
 
     name: str
@@ -68,6 +71,7 @@ class Status:
     warnings: list[str] = field(default_factory=list)
     volumes: list[VolumeView] = field(default_factory=list)
     redis: list[RedisView] = field(default_factory=list)
+    survival: Survival = field(default_factory=Survival)
 
     @property
     def missing(self) -> list[str]:
@@ -147,9 +151,11 @@ def status(session: Session) -> Status:
 
     online = []
     device = None
+    dns_problems = []
     if cluster:
         online = [node for node in nodes if node.name in cluster.online]
-        problems += dns.problems(session, online, cluster)
+        dns_problems = dns.problems(session, online, cluster)
+        problems += dns_problems
         device = quorum_device(session, online)
     if device:
         problems += view_problems(spec, device)
@@ -185,21 +191,33 @@ def status(session: Session) -> Status:
         redis=stores.redis,
     )
     if cluster is None:
-        return basics
+        return replace(basics, survival=present.survival(spec, None))
 
     cib = pacemaker.cib(session, [node for node in nodes if node.running])
     for view in basics.services:
         if view.last_result == "failed":
             problems.append(f"{view.id}: {view.runs}. To see why: fab service.logs {spec.name} {view.id}")
     problems += reasons.problems(spec, cluster)
+    of_other_tools = foreign(cib)
+    facts = present.Facts(
+        cluster=cluster,
+        nodes=node_views,
+        services=basics.services,
+        volumes=stores.volumes,
+        redis=stores.redis,
+        device=device,
+        foreign=of_other_tools,
+        has_dns_problems=bool(dns_problems),
+    )
     return replace(
         basics,
+        survival=present.survival(spec, facts),
         coordinator=cluster.coordinator,
         failures=sentences(failures.whole(session, cluster.failures, cluster.online)),
         problems=[*problems, *fencing_problems(spec, cluster), *readiness.problems(spec, cluster)],
         fenced=in_force(cluster),
         holds=holds(spec.name, cluster),
-        foreign=foreign(cib),
+        foreign=of_other_tools,
         updates=updates.waiting(session, online),
         warnings=[*readiness.doubts(cluster, [service.id for service in spec.services]), *stores.warnings],
     )

@@ -5,6 +5,7 @@
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager, nullcontext
+from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, Unpack
 
 from fabric import Group, ThreadingGroup
@@ -273,14 +274,15 @@ class Cluster:
 
     def plan(self, file: "ClusterFile") -> "FilePlan":
         """The steps of apply(), from the file and the live cluster; changes nothing."""
-        unmanaged: list[str] = []
+        plans = [FilePlan(name=self.name)]
 
         def compare() -> None:
             self._open_for(file)
             with self._change("plan") as session:
-                unmanaged.extend(flows.clusterfile.apply.plan(session, file))
+                plans.append(flows.clusterfile.review.plan(session, file))
 
-        return FilePlan(preview(compare).steps, name=self.name, unmanaged=tuple(unmanaged))
+        steps = preview(compare).steps
+        return replace(plans[-1], steps=steps)
 
     def _open_for(
         self, file: "ClusterFile", restore: RestoreRequest | None = None, *, delete_data: bool = False

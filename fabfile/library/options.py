@@ -16,4 +16,5 @@ class Options(TypedDict, total=False):
     firewall: bool | None
     metrics: bool
     proxy_address: str
+    load_balancer: bool
     acme: str

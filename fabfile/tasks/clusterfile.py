@@ -59,6 +59,7 @@ def plan(c: Any, file: str = FILE, json: bool = False, check: bool = False) -> N
                 "differs": not found.empty,
                 "steps": found.steps,
                 "unmanaged": found.unmanaged,
+                "survival": found.survival,
             }
         )
     else:
@@ -66,6 +67,8 @@ def plan(c: Any, file: str = FILE, json: bool = False, check: bool = False) -> N
             line(step_line)
         for phrase in found.unmanaged:
             line(f"created by other tools, and left as it is: {phrase}")
+        for survival_line in found.survival.lines("as described, it "):
+            line(survival_line)
         line(f"{found.name}: {_summary(found.steps)}")
     if check and not found.empty:
         raise Exit(code=DIFFERS)

@@ -21,7 +21,7 @@ from fabfile.core.spec.operators import Operator
 from fabfile.core.spec.routes import routes_of
 from fabfile.core.team.operators import with_operators
 from fabfile.flows import up
-from fabfile.flows.clusterfile import apply, text
+from fabfile.flows.clusterfile import apply, review, text
 from fabfile.flows.loop import Loop
 from fabfile.flows.proxy import routing
 from fabfile.flows.releases import phase as releases
@@ -275,6 +275,14 @@ def test_a_file_that_failed_is_taken_back_without_a_confirmation(applied: Projec
         applied.up()
     applied.write({"services": {"web": WEB}, "operators": {"al": KEY}})
     assert [step.action for step in applied.up()] == ["change profile: cloud -> lan"]
+
+
+def test_the_plan_judges_the_survival_of_the_file_and_not_of_the_saved_cluster(applied: Project) -> None:
+    applied.write({"services": {"web": WEB, "bound": {"command": "/bin/true", "on": 1, "failover": False}}})
+    file = text.load(str(applied.folder / "cluster.yaml"))
+    plans = []
+    preview(lambda: plans.append(review.plan(applied.cluster.session, file)))
+    assert [gap.text for gap in plans[0].survival.exceptions] == ["bound is bound to node1"]
 
 
 def test_a_terminal_is_asked_before_a_secret_is_replaced_and_a_job_is_not(

@@ -124,6 +124,21 @@ def test_what_no_node_says_is_not_claimed(
     assert states == ({"running"} if quorate else {"unknown"})
 
 
+@pytest.mark.parametrize(
+    ("cluster", "answer"),
+    [
+        (Cluster(), "yes (a rehearsal: all run on this computer)"),
+        (Cluster(unreachable={"node0"}), "no"),
+        (Cluster(unreachable={"node0", "node1", "node2"}), "unknown"),
+        (Cluster(machines=[]), "unknown"),
+    ],
+    ids=["whole", "one silent", "all silent", "not booted"],
+)
+def test_it_says_whether_the_cluster_survives_a_loss(cluster: Cluster, answer: str) -> None:
+    found = status.status(cluster.with_services(builders.service()).session)
+    assert f"survives the loss of any one machine: {answer}" in clusters.status_parts(found)
+
+
 def test_what_other_tools_have_configured_is_shown() -> None:
     ban = '<rsc_location id="cli-ban-web-on-node1" rsc="web" node="node1" score="-INFINITY"/>'
     found = status.status(Cluster(constraints=ban, standby={"node2": ""}).session)

@@ -1,5 +1,6 @@
 """Every key of a cluster file can be planned for a cluster that does not exist yet."""
 
+import json
 import re
 from pathlib import Path
 from typing import Any
@@ -95,6 +96,29 @@ def test_each_commented_line_of_the_first_file_can_be_switched_on(
     for keys in (machines, *groups, every_key):
         file = parsed(re.sub(rf"# ({machines}|{keys}):", r"\1:", text))
         assert edits(without_contents(file), file, is_new=True).final.provider == provider
+
+
+def test_the_plan_names_what_does_not_survive_a_loss_and_succeeds(
+    fab: Fab, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(boot, "check", lambda session, roles: None)
+    web = {"command": "/bin/true", "on": 1, "failover": False}
+    file = tmp_path / "cluster.yaml"
+    file.write_text(dump({"name": "brand-new", "services": {"web": web}}))
+
+    done = fab("plan", f"--file={file}")
+    assert done.returncode == 0, done.stderr
+    headline, exception, _summary = done.stdout.splitlines()[-3:]
+    assert headline.startswith("as described, it survives the loss of any one machine: partly")
+    assert exception == "  web is bound to node1. Remove 'failover: false'"
+
+    gap = {"kind": "service", "subjects": ["web"], "text": "web is bound to node1"}
+    assert json.loads(fab("plan", f"--file={file}", "--json").stdout)["survival"] == {
+        "answer": "partly",
+        "exceptions": [gap | {"remedy": "Remove 'failover: false'"}],
+        "unchecked": [],
+        "rehearsal": True,
+    }
 
 
 def test_the_plan_warns_of_ids_in_the_place_of_hosts(

@@ -50,7 +50,7 @@ UNTAGGED: tuple[str, ...] = (
     "dns",
 )
 UNTAGGED += ("proxy_address", "proxy_ip", "acme", "acme_root", "certificates", "metrics_clients", "databases")
-UNTAGGED += ("trusted_proxies", "acme_check")
+UNTAGGED += ("trusted_proxies", "acme_check", "load_balancer")
 
 
 def cluster_tags(spec: ClusterSpec, home: str = "") -> dict[str, str]:

@@ -167,6 +167,16 @@ def in_force(found: ClusterStatus) -> bool | None:
     return None if found.untried else False
 
 
+def can_fence(spec: ClusterSpec) -> bool:
+    """Whether fencing is wanted, and every node has a device."""
+    has_devices = {
+        "local": True,
+        "ec2": bool(spec.ec2.instance_profile),
+        "adhoc": all(host.fence for host in spec.adhoc.hosts),
+    }
+    return spec.fencing and has_devices[spec.provider]
+
+
 def lacks_devices(spec: ClusterSpec) -> bool:
     """Whether it consists of own hosts none of which has a fence device, as rented ones."""
     return spec.provider == "adhoc" and not any(host.fence for host in spec.adhoc.hosts)

@@ -11,6 +11,7 @@ from dataclasses import asdict
 import yaml
 
 from ..corosync.config import members
+from ..fencing.configuration import can_fence
 from ..fencing.metadata import packages
 from ..files.transfer import Placed, place_input
 from ..look import Question
@@ -100,12 +101,7 @@ def fails_fast(spec: ClusterSpec) -> bool:
     it then loses for one that was shut down, and start its services a second time.  A quorum device does not
     know that either.  Only with fencing.
     """
-    fenced = {
-        "local": True,
-        "ec2": bool(spec.ec2.instance_profile),
-        "adhoc": all(host.fence for host in spec.adhoc.hosts),
-    }
-    return spec.size == 2 and spec.fencing and fenced[spec.provider]
+    return spec.size == 2 and can_fence(spec)
 
 
 def hiera_data(spec: ClusterSpec, corosync_conf: str = "") -> str:

@@ -123,19 +123,10 @@ def message_problems(services: Sequence[Service], size: int) -> list[Problem]:
 def crowd_problems(services: Sequence[Service], size: int) -> list[Problem]:
     """A problem for each set of more than `size` services, or groups, that must all run apart."""
     known = {service.id: service for service in services}
-    together = [sorted(group) for group in distinct(known)]
-    if len(together) <= size:
-        return []
-    apart = _apart(known, together)
-    problems, left = list[Problem](), set(apart)
-    while len(problems) < MOST_CONFLICTS:
-        left = _crowded(apart, left, size)
-        found = islice(_cliques(apart, left), CLIQUES)
-        crowd = sorted(next((clique for clique in found if len(clique) > size), []))
-        if not crowd:
-            break
-        names = [" with ".join(together[number]) for number in crowd]
-        ids = [each for number in crowd for each in together[number]]
+    problems = []
+    for crowd in crowds(services, size):
+        names = [" with ".join(group) for group in crowd]
+        ids = [service_id for group in crowd for service_id in group]
         kept = [f"{each} is bound to node {known[each].on}" for each in ids if pin(known[each]) is not None]
         why = f" ({', '.join(kept)})" if len(kept) > 1 else ""
         text = (
@@ -143,8 +134,25 @@ def crowd_problems(services: Sequence[Service], size: int) -> list[Problem]:
             f"{why}, and the number of nodes is {size}. Leave one of them out"
         )
         problems.append(of_last(known, ids, "apart_from", text))
-        left = left.difference(crowd)
     return problems
+
+
+def crowds(services: Sequence[Service], size: int) -> Iterator[list[list[str]]]:
+    """Sets of more than `size` groups that must all run apart.  A group has the ids that share a node."""
+    known = {service.id: service for service in services}
+    together = [sorted(group) for group in distinct(known)]
+    if len(together) <= size:
+        return
+    apart = _apart(known, together)
+    left = set(apart)
+    for _ in range(MOST_CONFLICTS):
+        left = _crowded(apart, left, size)
+        cliques = islice(_cliques(apart, left), CLIQUES)
+        crowd = sorted(next((clique for clique in cliques if len(clique) > size), []))
+        if not crowd:
+            return
+        yield [together[number] for number in crowd]
+        left = left.difference(crowd)
 
 
 def _crowded(apart: Mapping[int, set[int]], among: set[int], size: int) -> set[int]:

@@ -212,6 +212,12 @@ class Specification:
         valid=proxy.is_proxy_address,
         expected="an IP address, auto or none",
     )
+    load_balancer: bool = option(
+        False,
+        "state that a load balancer keeps clients away from a lost node, for `plan` and the status",
+        tasks=("up",),
+        in_place=True,
+    )
     trusted_proxies: tuple[str, ...] = option(
         (),
         "the networks of a CDN or a balancer that names each client in X-Forwarded-For, or, as"

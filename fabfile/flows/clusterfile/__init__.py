@@ -7,6 +7,7 @@ from ...core.lazy import loader
 if TYPE_CHECKING:
     from . import apply as apply
     from . import init as init
+    from . import review as review
     from . import services_file as services_file
     from . import text as text
     from . import wanted as wanted

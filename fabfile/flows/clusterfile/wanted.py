@@ -64,12 +64,17 @@ def without_contents(file: ClusterFile) -> ClusterSpec:
     return replace(file.spec, **{name: getattr(empty, name) for name in later})
 
 
+def is_blank(session: Session) -> bool:
+    """Whether a cluster has neither had machines nor has contents, so that a file defines it from scratch."""
+    return settings.is_unused(session) and not (session.spec.services or session.spec.software)
+
+
 def checked(
     session: Session, file: ClusterFile, *, force: bool, restore: RestoreRequest | None = None
 ) -> Wanted:
     """Like read(), with the checks of the machines and their provider."""
     saved = session.spec
-    if settings.is_unused(session) and not (saved.services or saved.software):
+    if is_blank(session):
         redefined = provider_for(replace(without_contents(file), uid=saved.uid), session.store).pinned()
         session = session.reopen(redefined)
     if ("ec2",) in file.lines and file.spec.provider == "local":

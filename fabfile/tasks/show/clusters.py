@@ -174,12 +174,7 @@ def status_parts(found: "Status", *, is_brief: bool = False) -> "list[Renderable
     if found.price is not None:
         parts += ["", f"costs {price_text(found.price)}"]
     if found.ends:
-        rest = left(found.ends, datetime.now(UTC))
-        if rest is None:
-            parts.append("never expires")
-        else:
-            hours, minutes = divmod(max(int(rest.total_seconds()) // 60, 0), 60)
-            parts.append(f"expires at {found.ends}, in {hours} h {minutes} min")
+        parts.append(_expiry(found.ends))
     if found.updates:
         packages = sorted({package for waiting in found.updates.values() for package in waiting})
         some = ", ".join(packages[:3]) + (", …" if len(packages) > 3 else "")
@@ -187,12 +182,22 @@ def status_parts(found: "Status", *, is_brief: bool = False) -> "list[Renderable
             f"security updates wait on {', '.join(found.updates)} ({some}). To install them: fab cluster.roll"
             f" {found.name} --upgrade"
         )
+    if not is_brief:
+        parts += ["", *found.survival.lines()]
     parts += [f"held: {hold}" for hold in found.holds]
     parts += [f"created by other tools: {each}" for each in found.foreign]
     parts += [f"warning: {warning}" for warning in found.warnings]
     parts += [f"failed: {failure}" for failure in found.failures]
     parts += [f"problem: {problem}" for problem in found.problems]
     return parts
+
+
+def _expiry(ends: str) -> str:
+    rest = left(ends, datetime.now(UTC))
+    if rest is None:
+        return "never expires"
+    hours, minutes = divmod(max(int(rest.total_seconds()) // 60, 0), 60)
+    return f"expires at {ends}, in {hours} h {minutes} min"
 
 
 def _summary(found: "Status") -> str:

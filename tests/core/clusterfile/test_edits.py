@@ -87,6 +87,7 @@ OPTIONS: dict[str, tuple[Any, str]] = {
     "proxy-address": ("none", "applied"),
     "acme": ("letsencrypt", "applied"),
     "acme-root": ("ROOT", "applied"),
+    "load-balancer": (True, "applied"),
     "acme-check": (False, "applied"),
     "certificates": (["SHOP"], "applied"),
 }

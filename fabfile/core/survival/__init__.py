@@ -1,0 +1,1 @@
+"""Whether a cluster survives the loss of any one machine."""

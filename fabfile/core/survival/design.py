@@ -1,0 +1,115 @@
+"""What a specification survives while all of its cluster works."""
+
+from ..fencing.configuration import can_fence
+from ..report import listed
+from ..spec.cluster import ClusterSpec
+from ..spec.proxy import NONE
+from ..spec.routes import names_of, routes_of
+from ..spec.service import Service, ip_of
+from ..spec.service_checks import AUTO
+from ..verdict import Gap, Survival, answer_of
+from . import placement
+
+SPLIT_BRAIN = Gap(
+    "split-brain",
+    (),
+    "two nodes without fencing both run the services if one of them is only cut off",
+    "Add a third node, a 'quorum-device' or fencing",
+)
+
+
+def survival(spec: ClusterSpec) -> Survival:
+    gaps = []
+    if spec.size == 1:
+        gaps.append(Gap("quorum", tuple(spec.node_names), "the cluster has only one node", "Use three nodes"))
+    else:
+        if spec.size == 2 and not (spec.quorum_device or can_fence(spec)):
+            gaps.append(SPLIT_BRAIN)
+        gaps += placement.gaps(spec)
+        gaps += _dns_gaps(spec)
+    gaps += _backup_gaps(spec)
+
+    return Survival(
+        answer=answer_of(gaps),
+        exceptions=tuple(gaps),
+        unchecked=tuple(_unchecked(spec)),
+        rehearsal=spec.provider == "local",
+    )
+
+
+def _public_services(spec: ClusterSpec) -> list[Service]:
+    """The services that clients reach through the proxy.  A rehearsal has no such clients."""
+    if spec.provider == "local":
+        return []
+    return [service for service in spec.services if service.domains or service.publish]
+
+
+def _floating_address(spec: ClusterSpec, service: Service) -> str:
+    """An address that leads to a service from whichever node has it; AUTO if it is not chosen yet."""
+    if spec.proxy_address in ("", NONE) or not routes_of(spec.services):
+        return ip_of(service.address)
+    if spec.proxy_address == AUTO:
+        return ip_of(spec.proxy_ip) or AUTO
+    return ip_of(spec.proxy_address)
+
+
+def _kept_names(spec: ClusterSpec) -> list[str]:
+    """The domains whose records the cluster updates."""
+    return [name for name in names_of(routes_of(spec.services)) if spec.writes_dns and spec.dns.covers(name)]
+
+
+def _dns_gaps(spec: ClusterSpec) -> list[Gap]:
+    if spec.load_balancer:
+        return []
+    exposed = [service for service in _public_services(spec) if not _floating_address(spec, service)]
+    kept = _kept_names(spec)
+    names = tuple(name for name in names_of(routes_of(exposed)) if name not in kept)
+    # Any kept name also leads to the published ports.
+    if not exposed or (kept and not names):
+        return []
+
+    balancer = "'load-balancer: true' if a balancer is in front"
+    if not names:
+        ids = tuple(service.id for service in exposed)
+        text = f"clients of the published ports of {listed(ids)} may keep trying a lost node"
+        return [Gap("dns", ids, text, f"Add an 'address' to each, or {balancer}")]
+
+    if spec.writes_dns:
+        remedy = "Remove 'zone' from 'dns', so that it covers every domain"
+    elif spec.dns:
+        remedy = "A restored copy leaves them to the real cluster"
+    elif spec.provider == "ec2":
+        remedy = f"Add 'dns', an Elastic IP address as 'proxy-address', or {balancer}"
+    else:
+        remedy = f"Add 'dns', or {balancer}"
+    return [Gap("dns", names, f"nobody takes a lost node out of the DNS records of {listed(names)}", remedy)]
+
+
+def _backup_gaps(spec: ClusterSpec) -> list[Gap]:
+    repositories = {database.id: database.backup for database in spec.databases}
+    repositories |= {volume.subject: volume.backup for volume in spec.volumes}
+    repositories |= dict.fromkeys(spec.redis_ids, spec.backup.to)
+    subjects = tuple(subject for subject, place in repositories.items() if not spec.writable(place))
+    if not subjects:
+        return []
+
+    remedy = "Add 'backup' to the cluster file"
+    if spec.restore and spec.restore.read_only:
+        remedy = "A restored copy only reads its repository: name another one in 'backup'"
+    return [Gap("backup", subjects, f"no backups are made of {listed(subjects)}", remedy)]
+
+
+def _unchecked(spec: ClusterSpec) -> list[str]:
+    """What leads clients to a working node, outside of the cluster."""
+    services = _public_services(spec)
+    if not services:
+        return []
+    if spec.load_balancer:
+        return ["your load balancer"]
+    if _kept_names(spec):
+        return ["the records at your DNS provider"]
+    addresses = sorted({_floating_address(spec, service) for service in services} - {""})
+    return [
+        f"whether clients use {'the private floating address' if address == AUTO else address}"
+        for address in addresses
+    ]
