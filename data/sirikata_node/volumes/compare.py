@@ -80,18 +80,42 @@ def _compare_all(known: Settings, chosen: dict[str, int], *, is_nightly: bool) -
     verdict.write(verdict.Verdict(has_read=True, disputed=sorted(walk.disputed)))
 
 
-def _finish_filling(walk: Walk) -> list[str]:
-    """Declare the new replicas complete if the walk has proved that.  Returns the paths that raise doubts."""
-    if not walk.incomplete:
+def _finish_filling(first: Walk) -> list[str]:
+    """Declare the new replicas complete if two walks prove that.  Returns the paths that raise doubts.
+
+    One walk cannot tell a deleted file from one that a rename hides.  A deleted file is not seen again.
+    """
+    if not first.incomplete:
         return []
-    repaired = {path for paths in walk.repairs.paths.values() for path in paths}
-    doubts = repaired.difference(walk.disputed)
-    if walk.has_gaps:
-        doubts |= walk.moved
-    if not (doubts or walk.has_gaps or walk.unhealed or walk.disputed):
-        for replica in walk.incomplete:
+    if _doubts(first) or first.unhealed or first.disputed:
+        return sorted(_doubts(first))
+
+    repairs = Repairs(first.repairs.holders)
+    second = Walk(first.replicas, repairs, lambda _path, _entry: False, incomplete=first.incomplete)
+    try:
+        second.run("")
+    finally:
+        _report(repairs)
+
+    doubts = {*_doubts(second), *second.unhealed, *second.disputed}
+    doubts |= _seen_elsewhere(first.missed, second) | _seen_elsewhere(second.missed, first)
+    if not (doubts or first.has_gaps or second.has_gaps):
+        for replica in first.incomplete:
             views.declare_complete(replica)
     return sorted(doubts)
+
+
+def _doubts(walk: Walk) -> set[str]:
+    repaired = {path for paths in walk.repairs.paths.values() for path in paths}
+    doubts = repaired.difference(walk.disputed)
+    return doubts | walk.moved if walk.has_gaps else doubts
+
+
+def _seen_elsewhere(missed: dict[int, str], other: Walk) -> set[str]:
+    """The missed paths that another walk knows as folders, or has missed too."""
+    return {
+        path for identity, path in missed.items() if identity in other.folders or identity in other.missed
+    }
 
 
 def _take(walk: Walk, top: str) -> None:

@@ -42,6 +42,13 @@ class Entry(NamedTuple):
         return cls(status.st_ino, status.st_mode, status.st_uid, status.st_gid, size)
 
 
+class Listing(NamedTuple):
+    """The `entries` of a folder by path, and the paths that `vanished` while it was read, by identity."""
+
+    entries: dict[str, Entry]
+    vanished: dict[int, str]
+
+
 class Changes(NamedTuple):
     """The counters of an attribute `trusted.afr.*`."""
 
@@ -101,15 +108,18 @@ def entry(replica: int, path: str) -> Entry | None:
         return None
 
 
-def listing(replica: int, folder: str) -> dict[str, Entry]:
-    """The entries of a folder by their paths, without those of GlusterFS itself."""
-    entries = {}
+def listing(replica: int, folder: str) -> Listing:
+    """The content of a folder, without the files of GlusterFS itself."""
+    content = Listing({}, {})
     with os.scandir(place(replica, folder)) as children:
         for child in children:
             if folder or not child.name.startswith("."):
-                with suppress(FileNotFoundError):
-                    entries[os.path.join(folder, child.name)] = Entry.of(child.stat(follow_symlinks=False))
-    return entries
+                path = os.path.join(folder, child.name)
+                try:
+                    content.entries[path] = Entry.of(child.stat(follow_symlinks=False))
+                except FileNotFoundError:
+                    content.vanished[child.inode()] = path
+    return content
 
 
 def checksum(replica: int, path: str) -> str:

@@ -37,6 +37,8 @@ class Walk:
     unhealed    the folders that were left out, since they still heal
     has_gaps    whether it has given up a path that kept changing, or was still being copied
     moved       the paths to which folders have moved while it ran
+    folders     the first path of each folder that it has seen, by identity
+    missed      the paths of the files and folders that it has seen but could not compare, by identity
     """
 
     replicas: Sequence[int]
@@ -49,8 +51,10 @@ class Walk:
     unhealed: set[str] = field(default_factory=set)
     has_gaps: bool = False
     moved: set[str] = field(default_factory=set)
-    _first_paths: dict[int, str] = field(default_factory=dict)
-    _folders: list[str] = field(default_factory=list)
+    folders: dict[int, str] = field(default_factory=dict)
+    missed: dict[int, str] = field(default_factory=dict)
+    _listed: set[int] = field(default_factory=set)
+    _to_enter: list[tuple[str, int]] = field(default_factory=list)
     _entered: set[str] = field(default_factory=set)
     _later: set[str] = field(default_factory=set)
     _looks: Counter[str] = field(default_factory=Counter)
@@ -66,10 +70,10 @@ class Walk:
             for path in paths:
                 with self._following_renames(path, top):
                     self._examine_again(path)
-            while self._folders:
-                folder = self._folders.pop()
+            while self._to_enter:
+                folder, identity = self._to_enter.pop()
                 with self._following_renames(folder, top):
-                    self._enter(folder)
+                    self._enter(folder, identity)
             with self._following_renames(top, top):
                 self._repair()
             if not self._later:
@@ -99,7 +103,7 @@ class Walk:
             self.has_gaps = True
         return path in self._later
 
-    def _enter(self, folder: str) -> None:
+    def _enter(self, folder: str, identity: int) -> None:
         if self._lacks_entries(folder):
             views.heal(folder)
             if self._lacks_entries(folder):
@@ -108,7 +112,13 @@ class Walk:
                     self.unhealed.add(folder)
                 return
 
-        listings = {replica: views.listing(replica, folder) for replica in self.replicas}
+        listings = {}
+        for replica in self.replicas:
+            listings[replica], vanished = views.listing(replica, folder)
+            self.missed |= vanished
+        self._listed.add(identity)
+        self.missed.pop(identity, None)
+
         for path in set().union(*listings.values()):
             try:
                 self._examine(path, {replica: listing.get(path) for replica, listing in listings.items()})
@@ -126,14 +136,27 @@ class Walk:
             os.lstat(views.place(self.replicas[0], os.path.dirname(path)))
 
     def _examine(self, path: str, entries: Mapping[int, Entry | None]) -> None:
+        """A folder counts as missed until it is listed, and a file until it needs no further look."""
+        present = [entry for entry in entries.values() if entry]
+        for entry in present:
+            if entry.identity not in self._listed:
+                self.missed[entry.identity] = path
+            if stat.S_ISDIR(entry.mode) and self.folders.setdefault(entry.identity, path) != path:
+                self.moved.add(path)
+
+        self._compare(path, entries)
+
+        is_one_file = Difference(path, entries).aspect != "identity"
+        if is_one_file and not stat.S_ISDIR(present[0].mode) and path not in self._later:
+            self.missed.pop(present[0].identity, None)
+
+    def _compare(self, path: str, entries: Mapping[int, Entry | None]) -> None:
         first = entries[self.replicas[0]]
         outline = Difference(path, entries)
         is_one_file = outline.aspect != "identity"
         if first and is_one_file and stat.S_ISDIR(first.mode) and path not in self._entered:
             self._entered.add(path)
-            self._folders.append(path)
-            if self._first_paths.setdefault(first.identity, path) != path:
-                self.moved.add(path)
+            self._to_enter.append((path, first.identity))
 
         looks_equal = len(set(entries.values())) == 1
         if looks_equal and not (first and stat.S_ISREG(first.mode) and self.reads(path, first)):
