@@ -77,7 +77,7 @@ def plan(spec: ClusterSpec, stored: Mapping[str, Access], wanted: Wanted) -> lis
 
 
 def _key_source(backup: Backup) -> str:
-    return listed(list(backup.key_variables.values()) or ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"])
+    return " and ".join(backup.key_variables.values() or ["AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY"])
 
 
 def _save_names(session: Session, backup: Backup) -> None:
