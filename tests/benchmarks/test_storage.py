@@ -14,7 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from ..integration.lab import Home, Machine, eventually
-from ..integration.stores import BRICK, MEDIA, Stores, stores
+from ..integration.stores import BRICK, LOSE_REPLICA, MEDIA, Stores, stores
 from ..measured import Row
 
 FILES = int(os.environ.get("BENCHMARK_FILES", "100000"))
@@ -150,7 +150,7 @@ def test_healing_an_empty_replica(site: Stores, table: list[Row]) -> None:
     node.sudo("cat >/root/fill.py", FILL.encode())
     node.said(f"systemd-run --unit=fill python3 /root/fill.py {MEDIA} {FILES}")
     eventually(lambda: node.sudo("systemctl is-active fill").exit, within=1200, what="the files are written")
-    site.machine("node2").said(f"systemctl stop sirikata-volumes-brick; rm -r {BRICK}; mkdir {BRICK}")
+    site.machine("node2").said(LOSE_REPLICA)
 
     began = time.monotonic()
     site.cluster.ok("up", timeout=7200)

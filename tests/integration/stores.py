@@ -22,6 +22,10 @@ from .lab import Cluster, Done, Home, Machine, eventually
 FAULTS = {kind.name: kind for kind in KINDS if kind.name in ("machine frozen", "cable pulled", "power cut")}
 MEDIA = "/var/lib/sirikata-volumes/mount/volumes/media/files"
 BRICK = "/var/lib/sirikata-volumes/brick"
+# All at once, as a disk is lost: the node keeps writing its generation into that folder.
+LOSE_REPLICA = (
+    f"systemctl stop sirikata-volumes-brick; mv {BRICK} {BRICK}.lost; mkdir {BRICK}; rm -r {BRICK}.lost"
+)
 # The seconds before and after a failure of the primary in which docs/guides/redis.md allows a lost write.
 WINDOW = (2, 3)
 

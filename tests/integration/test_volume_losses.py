@@ -8,7 +8,7 @@ import pytest
 
 from .damage import ASIDE, REPLICA, change_one_replica, listing, require_everywhere
 from .lab import Home, eventually
-from .stores import BRICK, MEDIA, Stores, stores
+from .stores import BRICK, LOSE_REPLICA, MEDIA, Stores, stores
 
 pytestmark = pytest.mark.usefixtures("real_machines")
 
@@ -107,7 +107,7 @@ def python(program: str, *arguments: str) -> str:
 def filling(site: Stores, *nodes: str) -> Iterator[None]:
     """Those nodes lose their disks.  The block begins when `up` has started their new replicas."""
     for node in nodes:
-        site.machine(node).said(f"systemctl stop sirikata-volumes-brick; rm -r {BRICK}; mkdir {BRICK}")
+        site.machine(node).said(LOSE_REPLICA)
 
     def have_started() -> bool:
         return all(site.machine(node).sudo(f"test -d {BRICK}/volumes").exit == 0 for node in nodes)

@@ -14,7 +14,7 @@ from ..pages import DOCS
 from .lab import FAB, Home, eventually, type_in
 from .prometheus import fetch
 from .rules import await_metrics, metrics_of_the_rules
-from .stores import BRICK, FAULTS, MEDIA, Stores, stores
+from .stores import BRICK, FAULTS, LOSE_REPLICA, MEDIA, Stores, stores
 
 pytestmark = pytest.mark.usefixtures("real_machines")
 
@@ -219,7 +219,7 @@ def test_a_service_never_starts_without_its_mount_and_recovers_by_itself(site: S
 
 def test_a_replica_whose_disk_is_lost_serves_nothing_until_up_has_filled_it(site: Stores) -> None:
     site.await_whole()
-    site.machine("node2").said(f"systemctl stop sirikata-volumes-brick; rm -r {BRICK}; mkdir {BRICK}")
+    site.machine("node2").said(LOSE_REPLICA)
     site.machine("node2").said("systemctl start sirikata-volumes-brick")
     assert site.cluster.status()["volumes"][0]["replicas"]["node2"] == "empty"
     assert "node2: give it a replica of the volumes" in site.up().err
@@ -339,7 +339,7 @@ def test_a_full_volume_leaves_a_tenth_of_a_small_disk_free(site: Stores) -> None
     """The replica of node0 gets a disk of its own, as the page says."""
     site.await_whole()
     node = site.machine("node0")
-    node.said(f"systemctl stop sirikata-volumes-brick; rm -r {BRICK}; mkdir {BRICK}")
+    node.said(LOSE_REPLICA)
     node.said(f"mount -t tmpfs -o size=400m,mode=755 small {BRICK}")
     site.up()
     site.await_whole()
