@@ -22,7 +22,7 @@ from .wanted import Wanted
 # The fields of the settings that need neither Puppet nor every node.
 _APPLIED = (
     *("acme", "acme_root", "acme_check", "certificates", "proxy_address", "trusted_proxies"),
-    *("dns", "alerts", "heartbeat", "operators", "revoked", "releases"),
+    *("dns", "load_balancer", "alerts", "heartbeat", "operators", "revoked", "releases"),
 )
 
 
