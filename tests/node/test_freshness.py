@@ -32,7 +32,7 @@ def staged(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 def synchronize(*ids: str, build: str = "") -> None:
     releases = [{"service": "web", "id": release, "build": build, "nodes": ["node0"]} for release in ids]
     manifest: dict[str, Any] = {"releases": releases, "secrets": {}, "sirikata": {"url": ""}}
-    assert sync.synchronize(manifest, "node0") == {}
+    assert sync.synchronize(manifest, "node0", may_prune=True) == {}
 
 
 def time_of(release: str, name: str) -> float:

@@ -32,8 +32,10 @@ def main(arguments: list[str]) -> int:
         print("this node has no certificate of the Puppet master yet", file=sys.stderr)
         return 0
 
+    is_delivered = refresh.DELIVERED in arguments
+    former = store.read(MANIFEST)
     try:
-        if refresh.DELIVERED not in arguments:
+        if not is_delivered:
             refresh.refresh(settings, [MANIFEST])
     except OSError as error:
         print(error, file=sys.stderr)
@@ -42,14 +44,17 @@ def main(arguments: list[str]) -> int:
     # Read under the lock, so that an older manifest never prunes what a newer one has staged.
     fcntl.flock(os.open(layout.LOCK, os.O_CREAT | os.O_RDONLY, 0o600), fcntl.LOCK_EX)
     text = store.read(MANIFEST)
+    failures = {}
     if text:
         refresh.start_serving()
-    failures = synchronize(json.loads(text), settings["certname"].partition(".")[0]) if text else {}
+        # Without a new manifest, an archive that it lacks may belong to a deployment that has just begun.
+        may_prune = is_delivered or text != former
+        failures = synchronize(json.loads(text), settings["certname"].partition(".")[0], may_prune=may_prune)
     print(json.dumps(failures))
     return 1 if failures else 0
 
 
-def synchronize(manifest: dict[str, Any], node: str) -> dict[str, dict[str, object]]:
+def synchronize(manifest: dict[str, Any], node: str, *, may_prune: bool) -> dict[str, dict[str, object]]:
     """Stage everything that can be staged.  Returns the failures."""
     failures: dict[str, dict[str, object]] = {}
     arrived = _write_secrets(manifest["secrets"])
@@ -79,7 +84,8 @@ def synchronize(manifest: dict[str, Any], node: str) -> dict[str, dict[str, obje
     # Without Pacemaker, it is unknown what is in use.
     cib = run("cibadmin", "--query", timeout=20)
     if cib.ok:
-        prune(manifest, cib.out)
+        if may_prune:
+            prune(manifest, cib.out)
         for service in arrived:
             # Pacemaker would not try this node again for a minute.
             if f'name="fail-count-{service}#start_0"' in cib.out:
