@@ -17,6 +17,8 @@ from tests.receivers import Webhook, webhook
 from .checkout import NAME, Checkout
 from .lab import BUSY, eventually
 from .minio import minio
+from .pebble import pebble
+from .programs import require
 from .rig import Rig, rig
 from .test_rented import HOSTS, documented_ports
 from .visitor import Visit, Visitor, visitor
@@ -37,7 +39,7 @@ services:
     command: /usr/bin/python3 -m http.server 8000 --bind 127.0.0.1
     user: nobody
     copies: all
-    domain: [{DOMAIN}]
+    domain: [{DOMAIN}, "*.apps.{DOMAIN}"]
     redirect-from: www.{DOMAIN}
     port: 8000
 """
@@ -82,13 +84,18 @@ def unused_world(folder: Path, suite: str) -> Iterator[World]:
         hosts.know(*hosts.hosts)
         zone = stack.enter_context(name_server(folder, hosts.gate))
         alerts = stack.enter_context(webhook(hosts.gate))
+        require("pebble", "pebble")
+        acme = stack.enter_context(pebble(folder, hosts.gate, zone.server, lifetime=90 * 86400))
+        guest = stack.enter_context(visitor(folder, zone))
+        guest.trust(acme.authority)
 
         owner = Checkout(hosts.owner(folder / "home"), folder / "alice")
         owner.home.environment.update(DNS_TOKEN=zone.token(), OPS_URL=f"http://{hosts.gate}:{alerts.port}/")
         (owner.folder / "site").mkdir(parents=True)
         (owner.folder / "site/index.html").write_text("Welcome")
-        owner.file.write_text(FILE + zone.line)
-        yield World(hosts, owner, zone, stack.enter_context(visitor(folder, zone)), alerts)
+        owner.home.environment["ACME_ROOT"] = acme.root
+        owner.file.write_text(f"{FILE}acme: {acme.directory}\nacme-root: ACME_ROOT\n{zone.line}")
+        yield World(hosts, owner, zone, guest, alerts)
 
 
 def create(world: World) -> None:
@@ -101,7 +108,6 @@ def create(world: World) -> None:
     assert world.rig["one"].sudo("test -e /var/lib/sirikata-cluster/before").exit == 1
 
     print(world.owner.up("--yes"))
-    world.visitor.trust((world.owner.home.path / f"clusters/{NAME}/secrets/proxy-authority.crt").read_text())
 
 
 @pytest.fixture(scope="module")
@@ -139,6 +145,12 @@ def test_visitors_find_the_cluster_and_the_rest_of_the_zone_stays(world: World) 
     assert world.owner.service_ids() == {"web"}
     assert "dns.records" not in world.owner.fab("plan").out
     world.owner.cluster.ok("cluster.status", "--check")
+
+
+def test_a_wildcard_has_records_and_a_certificate(world: World) -> None:
+    visit = world.visitor.curl(f"https://anything.apps.{DOMAIN}/")
+    assert visit.served, visit.done
+    assert [line for line in world.zone.lines() if "_acme-challenge" in line] == []
 
 
 def test_only_root_can_read_the_token(world: World) -> None:
@@ -206,7 +218,7 @@ def test_a_silent_provider_raises_an_alert_and_stops_no_deployment(world: World)
 def test_a_colleague_without_the_token_adds_a_domain(world: World) -> None:
     bob = world.owner.colleague("bob", DNS_TOKEN="")
     assert bob.steps() == []
-    bob.edit(f"[{DOMAIN}]", f"[{DOMAIN}, shop.{DOMAIN}]")
+    bob.edit("domain: [", f"domain: [shop.{DOMAIN}, ")
     bob.up()
     assert world.published(f"shop.{DOMAIN}") == set(HOSTS)
     assert "no longer update its DNS records" in world.owner.up("--yes").err
@@ -267,6 +279,7 @@ def restore_on_the_free_host(world: World, folder: Path) -> None:
         heir.edit("debian@one, debian@two, debian@spare", "debian@three")
         copy = heir.colleague("copy")
         copy.edit(f"name: {NAME}", "name: staging")
+        copy.edit("\nacme", "\n# acme")
         before = world.zone.lines()
         copy.up("--restore", "--yes")
         assert world.zone.lines() == before

@@ -2,9 +2,10 @@
 
 import xml.etree.ElementTree as ET
 from collections.abc import Collection
+from dataclasses import replace
 
 from ..pacemaker import edit
-from ..pacemaker.dns import RESOURCE, Host, Parameters
+from ..pacemaker.dns import RESOURCE, Host, Parameters, parse
 from ..spec.names import is_address, is_loopback, is_private
 from ..spec.node import Node
 
@@ -25,6 +26,11 @@ def put(cib: ET.Element, parameters: Parameters) -> None:
     # It need not wait until its former node is fenced, which can take a minute on EC2.
     edit.set_meta(primitive, "requires", "quorum")
     resources.append(primitive)
+
+
+def put_account(cib: ET.Element, checksum: str) -> None:
+    """Like put(), with the names and the hosts that the resource has."""
+    put(cib, replace(parse(cib).parameters, account=checksum))
 
 
 def host(node: Node, ssh_address: str, known: Collection[Host]) -> Host:

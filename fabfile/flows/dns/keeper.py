@@ -4,7 +4,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from ...core.clusterfile.wanted import Wanted
-from ...core.dns import files
+from ...core.dns import files, resource
 from ...core.pacemaker import dns as cib
 from ...core.pacemaker.dns import RESOURCE
 from ...core.preview import Step
@@ -42,7 +42,7 @@ def plan(spec: ClusterSpec, found: Facts) -> list[Operation]:
     withdrawn = sorted(found.cluster.withdrawn)
     returns = [Step(node, "return to the DNS records") for node in withdrawn]
     return [
-        Operation(steps, partial(setup.configure, parameters=wanted)),
+        Operation(steps, partial(setup.configure, edit=partial(resource.put, parameters=wanted))),
         Operation(returns, partial(withdrawal.end, nodes=withdrawn)),
     ]
 

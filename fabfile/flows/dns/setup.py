@@ -1,7 +1,7 @@
 """The first phase of DNS: the nodes have the account, and Pacemaker runs the keeper; or neither exists."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field, replace
+from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
 
@@ -10,6 +10,7 @@ from ...core.files import answers
 from ...core.files.contents import Files
 from ...core.look import Question
 from ...core.pacemaker.dns import RESOURCE, Parameters
+from ...core.pacemaker.edit import Edit
 from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
@@ -53,10 +54,11 @@ def plan(spec: ClusterSpec, found: Facts) -> list[Operation]:
     steps = [Step(node, "get the settings for DNS") for node in nodes]
     operations = [Operation(steps, partial(_install, nodes=nodes, wanted=found.wanted))]
 
-    parameters = replace(found.parameters, account=files.account_checksum(found.wanted))
-    if parameters != found.parameters:
+    checksum = files.account_checksum(found.wanted)
+    if checksum != found.parameters.account:
+        edit = partial(resource.put_account, checksum=checksum)
         step = Step(RESOURCE, "start it with these settings")
-        operations.append(Operation([step], partial(configure, parameters=parameters)))
+        operations.append(Operation([step], partial(configure, edit=edit)))
     return operations
 
 
@@ -76,9 +78,9 @@ def _install(session: Session, nodes: Sequence[str], wanted: Files) -> None:
         facts.ADMIN.call_on(session, nodes, "install", wanted=wanted, packages=files.packages(session.spec))
 
 
-def configure(session: Session, parameters: Parameters) -> None:
+def configure(session: Session, edit: Edit) -> None:
     with session.report.step(f"configure {RESOURCE}"):
-        configuration.change(session, partial(resource.put, parameters=parameters), running=[RESOURCE])
+        configuration.change(session, edit, running=[RESOURCE])
 
 
 PHASE = Phase(questions=questions, gather=gather, plan=plan)

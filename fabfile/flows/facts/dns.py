@@ -7,6 +7,7 @@ from ...core.look import Question
 from ...core.pacemaker import edit
 from ...core.pacemaker.dns import RESOURCE, Cluster, parse
 from ...core.pacemaker.status import ClusterStatus
+from ...core.report import listed
 from ...core.spec.node import Node
 from ..session import Session
 from . import pacemaker
@@ -32,8 +33,11 @@ def problems(session: Session, nodes: Sequence[Node], status: ClusterStatus) -> 
         reasons.append(f"{RESOURCE} does not run. {repair}")
     sentences = [f"the DNS records are not updated: {reason}" for reason in reasons]
 
-    account = cluster(session).parameters.account
+    parameters = cluster(session).parameters
+    unknown = [name for name in files.names(session.spec) if name not in parameters.names]
+    if keeper and unknown:
+        sentences.append(f"the DNS records of {listed(unknown)} are not kept yet. {repair}")
     for name, checksums in session.answers(nodes, files.checksums()).items():
-        if keeper and account not in checksums.values():
+        if keeper and parameters.account not in checksums.values():
             sentences.append(f"{name} lacks the current settings for DNS. {repair}")
     return sentences

@@ -1,4 +1,4 @@
-"""The path to production, with rented hosts, Pebble, MinIO and a webhook in place of the reader's own."""
+"""The path to production, with rented hosts, BIND, Pebble, MinIO and a webhook for the reader's own."""
 
 import os
 from collections.abc import Iterator
@@ -9,6 +9,7 @@ from pathlib import Path
 import pytest
 
 from tests.manual.reader import Reader, open_shell
+from tests.nameserver import name_server
 from tests.pages import DOCS, Example, examples
 from tests.receivers import Webhook, webhook
 
@@ -69,11 +70,9 @@ def customer(venv: Path, tmp_path: Path) -> Iterator[Customer]:
         hosts.know(*HOSTS)
         s3.connect(hosts)
 
-        # There is no DNS here.
         address = hosts.hosts["two"].address
-        for name in HOSTS:
-            hosts[name].said(f"echo '{address} {DOMAIN}' >>/etc/hosts")
-        acme = stack.enter_context(pebble(tmp_path, hosts.gate, address, lifetime=90 * 86400))
+        zone = stack.enter_context(name_server(tmp_path, hosts.gate))
+        acme = stack.enter_context(pebble(tmp_path, hosts.gate, zone.server, lifetime=90 * 86400))
         authority = tmp_path / "authority.crt"
         authority.write_text(acme.authority)
         chat = stack.enter_context(webhook(hosts.gate))
@@ -81,6 +80,7 @@ def customer(venv: Path, tmp_path: Path) -> Iterator[Customer]:
         entered = {
             "BACKUP_ACCESS_KEY": s3.environment["AWS_ACCESS_KEY_ID"],
             "BACKUP_SECRET_KEY": s3.environment["AWS_SECRET_ACCESS_KEY"],
+            "DNS_TOKEN": zone.token(),
             "OPS_URL": f"http://{hosts.gate}:{chat.port}/ops",
             "PING_URL": f"http://{hosts.gate}:{chat.port}/ping",
         }
@@ -88,6 +88,7 @@ def customer(venv: Path, tmp_path: Path) -> Iterator[Customer]:
         values |= {f"root@{example}": f"debian@{name}" for name, example in HOSTS.items()}
         values |= {
             "docs/examples": f"{DOCS}/examples",
+            "provider: cloudflare": f'provider: rfc2136, server: "{zone.server}"',
             "acme: letsencrypt": f"acme: {acme.directory}\nacme-root: ACME_ROOT",
             f"https://{DOMAIN}": f"--noproxy '*' --connect-to ::{address} --cacert {authority} https://{DOMAIN}",
             "s3://my-bucket/guestbook?region=eu-central-1": f"{s3.backup['to']}\n  ca: S3_CA",
