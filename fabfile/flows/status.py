@@ -6,6 +6,7 @@ from datetime import UTC, datetime
 
 from ..core.corosync.device import DeviceView, view_problems
 from ..core.corosync.status import LinkView, link_problems
+from ..core.dns import files as dns_files
 from ..core.ec2.lifetime import is_over
 from ..core.ec2.prices import Price, total
 from ..core.fencing.configuration import fencing_problems, in_force
@@ -48,6 +49,7 @@ class Status:
     price    the price of its machines; None if they are free of charge
     ends     when they expire, `2026-01-31T18:00Z`; empty: never
     survival  whether it would survive the loss of any one machine now
+    dns      the names whose DNS records it keeps
     """
 
     name: str
@@ -72,6 +74,7 @@ class Status:
     volumes: list[VolumeView] = field(default_factory=list)
     redis: list[RedisView] = field(default_factory=list)
     survival: Survival = field(default_factory=Survival)
+    dns: list[str] = field(default_factory=list)
 
     @property
     def missing(self) -> list[str]:
@@ -187,6 +190,7 @@ def status(session: Session) -> Status:
         ends=ends,
         links=link_views,
         objects=world.objects,
+        dns=dns_files.names(session.spec),
         volumes=stores.volumes,
         redis=stores.redis,
     )

@@ -107,7 +107,7 @@ def create(world: World) -> None:
     assert world.zone.lines() == before
     assert world.rig["one"].sudo("test -e /var/lib/sirikata-cluster/before").exit == 1
 
-    print(world.owner.up("--yes"))
+    assert "the cluster keeps its DNS records" in world.owner.up("--yes").out
 
 
 @pytest.fixture(scope="module")

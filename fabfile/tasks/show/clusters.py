@@ -133,10 +133,12 @@ def brought_up(found: "Status") -> None:
         line("")
     for service in named:
         line(f"{service.id}: {service.address}")
+        name = service.address.split("/")[2]
         if service.preview:
             line(f"  on this host, without DNS: {service.preview}")
+        elif name in found.dns:
+            line("  the cluster keeps its DNS records")
         elif entrances := [node.public_address or node.address for node in found.nodes]:
-            name = service.address.split("/")[2]
             line(f"  point {name} in DNS to {', '.join(entrances)}")
             line(f"  until then: curl -k {service.address} \\")
             line(f"    --resolve {name}:443:{bracketed(entrances[0])}")
