@@ -5,7 +5,6 @@
 
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager, contextmanager, nullcontext
-from dataclasses import replace
 from typing import TYPE_CHECKING, Any, Concatenate, ParamSpec, TypeVar, Unpack
 
 from fabric import Group, ThreadingGroup
@@ -282,7 +281,8 @@ class Cluster:
                 plans.append(flows.clusterfile.review.plan(session, file))
 
         steps = preview(compare).steps
-        return replace(plans[-1], steps=steps)
+        review = plans[-1]
+        return FilePlan(name=self.name, steps=steps, unmanaged=review.unmanaged, survival=review.survival)
 
     def _open_for(
         self, file: "ClusterFile", restore: RestoreRequest | None = None, *, delete_data: bool = False
