@@ -12,7 +12,7 @@ from pathlib import Path
 import pytest
 
 from . import programs
-from .lab import Done, eventually
+from .lab import SUDO, Done, call, eventually
 from .pebble import pebble
 from .registry import busybox, layer, save
 from .rig import Rig, rig
@@ -83,8 +83,11 @@ def rental(suite: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Ren
 
 
 @contextmanager
-def greetings(site: Site) -> Iterator[set[str]]:
-    """The greetings that visitors get there during the block, and `unknown` if the proxy lacks the name."""
+def greetings(site: Site, pattern: str = r'"greeting":"([^"]*)"') -> Iterator[set[str]]:
+    """The greetings that visitors get there during the block, and `unknown` if the proxy lacks the name.
+
+    `pattern` can choose another part of the page.
+    """
     seen = set()
     ended = threading.Event()
 
@@ -93,7 +96,7 @@ def greetings(site: Site) -> Iterator[set[str]]:
             with suppress(OSError, HTTPException):
                 if site.certificate() is None:
                     seen.add("unknown")
-                seen.update(re.findall(r'"greeting":"([^"]*)"', site.request()[1].decode()))
+                seen.update(re.findall(pattern, site.request()[1].decode()))
 
     visitor = threading.Thread(target=visit)
     visitor.start()
@@ -203,3 +206,59 @@ def test_a_certificate_is_renewed_without_the_first_host(rental: Rental, tmp_pat
         del site.document[key]
     rental.await_copy(0, "greeting")
     site.up("--yes")
+
+
+@contextmanager
+def snapshot(rental: Rental, index: int) -> Iterator[None]:
+    """After the block, a host is switched off, and has the disk from before it."""
+    victim = rental.shop.victim(f"node{index}")
+    folder = f"/var/lib/sirikata-cluster/clusters/{victim.cluster}/{victim.name}"
+
+    def run(script: str) -> None:
+        done = call([*SUDO, "sh", "-ec", f"cd {folder}; {script}"])
+        assert done.exit == 0, done
+
+    with rental.without(index, "power cut"):
+        run("sync --file-system disk; cp --sparse=always disk.img snapshot.img")
+    rental.await_well()
+    yield
+    assert victim.cut_power()
+    run("umount --lazy disk; rmdir disk; mv snapshot.img disk.img")
+
+
+@pytest.mark.last
+def test_a_host_that_returns_from_a_snapshot_serves_and_spreads_nothing_old(rental: Rental) -> None:
+    if not os.environ.get("SIRIKATA_LOCAL_DISK"):
+        pytest.skip("a snapshot needs a disk of its own, and so a loop device")
+    site = rental.shop
+    rental.greet_with('"old"')
+    site.up("--yes")
+    # The worst case: on the older disk, this host is the Puppet master and the primary.
+    site.cluster.ok("postgresql.switch", "db", "--index=0")
+    site.write("first")
+    with snapshot(rental, 0):
+        rental.greet_with('"new"')
+        site.cluster.home.environment["TOKEN"] = "new-token"
+        site.up("--yes")
+        site.write("second")
+
+    with greetings(rental.site(0), r'"entries":\["(\w+)".*"greeting":"(\w+)"') as seen:
+        assert site.victim("node0").switch_on()
+        rental.await_copy(0, "greeting")
+        eventually(lambda: seen - {"unknown"}, within=30, what="visitors of that host get the page")
+        eventually(
+            lambda: "older state" in str(site.cluster.status()["problems"]), within=30, what="a notice"
+        )
+        print(site.cluster.fab("cluster.status").out)
+        print(site.up("--yes").err)
+        rental.await_well()
+    assert seen - {"unknown"} == {("second", "new")}
+
+    # The repaired host is now needed for every majority.
+    with rental.without(1, "power cut"):
+        wanted = ["first", "second"] * 3 + ["new-token"]
+        eventually(lambda: rental.site(0).request()[0] == 200, within=60, what="the database is back")
+        eventually(
+            lambda: site.run("queue", "redis-cli ping").out == "PONG\n", within=30, what="Redis is back"
+        )
+        assert site.read() == wanted
