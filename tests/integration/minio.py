@@ -20,6 +20,8 @@ from .rig import Rig
 
 BUCKET = "backups"
 PORT = 9000
+# In a network for examples (RFC 5737).
+ADDRESS = f"203.0.113.{os.getpid() % 100 + 150}"
 _INSTALLED = Path("/var/cache/sirikata-cluster/minio")
 
 
@@ -130,8 +132,8 @@ def make_certificates(folder: Path, address: str) -> None:
 
 @contextmanager
 def minio(folder: Path) -> Iterator[Minio]:
-    """A server with an empty bucket, at an address of a network for examples (RFC 5737)."""
-    server = Minio(folder, f"203.0.113.{os.getpid() % 100 + 150}")
+    """A server with an empty bucket."""
+    server = Minio(folder, ADDRESS)
     folder.mkdir(mode=0o700)
     make_certificates(folder, server.address)
     server.environment = {

@@ -16,6 +16,7 @@ from tests.receivers import Webhook, webhook
 
 from .checkout import NAME, Checkout
 from .lab import BUSY, eventually
+from .minio import ADDRESS as S3_ADDRESS
 from .minio import minio
 from .pebble import pebble
 from .programs import require
@@ -80,7 +81,9 @@ def unused_world(folder: Path, suite: str) -> Iterator[World]:
     wanted = [{"name": host, "rented": True, "suite": suite} for host in (*HOSTS, "spare")]
     with ExitStack() as stack:
         hosts = stack.enter_context(rig(f"dns-{os.getpid()}", folder / "person", *wanted))
-        hosts.route(*(f"{protocol} dport {port}" for protocol, port in documented_ports()))
+        hosts.route(
+            *(f"{protocol} dport {port}" for protocol, port in documented_ports()), internet=S3_ADDRESS
+        )
         hosts.know(*hosts.hosts)
         zone = stack.enter_context(name_server(folder, hosts.gate))
         alerts = stack.enter_context(webhook(hosts.gate))
@@ -233,7 +236,9 @@ def test_a_host_that_has_missed_a_new_token_does_not_use_the_old_one(world: Worl
     world.owner.home.environment["DNS_TOKEN"] = world.zone.token("spare")
     with world.rig.cut("three"):
         world.await_records("one", "two")
-        world.owner.up("--yes")
+        done = world.owner.fab("up", "--yes")
+        waiting = done.err.partition("have to wait for node2")[2]
+        assert (done.exit, "node2: get the settings for DNS" in waiting) == (1, True), done
     world.await_records(*HOSTS)
     challenge = f"/usr/lib/sirikata-cluster/launch dns.challenge remove {DOMAIN} proof"
     assert "lacks the current settings" in world.rig["three"].sudo(challenge).err
@@ -244,8 +249,12 @@ def test_a_host_that_has_missed_a_new_token_does_not_use_the_old_one(world: Worl
 
 def test_a_running_cluster_loses_the_key_and_gets_it_again(world: World) -> None:
     before = world.zone.lines()
-    world.owner.edit(world.zone.line, "# no dns\n")
+    file = world.owner.file.read_text()
+    world.owner.edit(world.zone.line, "")
     try:
+        refused = world.owner.fab("up")
+        assert (refused.exit, "ACME cannot certify" in refused.err) == (2, True), refused
+        world.owner.edit(f', "*.apps.{DOMAIN}"', "")
         world.owner.up()
         assert world.keepers() == []
         assert world.rig["two"].sudo("test -e /etc/sirikata-cluster/dns.json").exit == 1
@@ -254,7 +263,7 @@ def test_a_running_cluster_loses_the_key_and_gets_it_again(world: World) -> None
         world.zone.put(f"_sirikata-cluster.{DOMAIN}", "TXT")
         world.zone.put(DOMAIN, "A", world.rig.hosts["one"].address)
     finally:
-        world.owner.edit("# no dns\n", world.zone.line)
+        world.owner.file.write_text(file)
         world.owner.up()
     assert world.published() == set(HOSTS)
 
