@@ -139,6 +139,8 @@ ROWS: dict[str, str] = {
     "service.remove-all": f"{_SERVICE} service.remove-all {{name}}",
     "service.restart": f"{_SERVICE} service.restart {{name}} web",
     "service.rollback": "service.rollback {name} job",
+    "service.start": "service.start {name} job",
+    "service.stop": f"{_SERVICE} service.stop {{name}} web",
     "service.status": "service.status {name} job",
     "sirikata.cdn": "sirikata.cdn {name}",
     "sirikata.cseg": "sirikata.cseg {name}",

@@ -45,6 +45,7 @@ def rewrite(program: Program) -> None:
     name_command(typed, tasks)
     omit_name(typed, tasks)
     omit_command(typed, tasks)
+    omit_id(typed, tasks)
 
 
 def name_command(typed: list[str], tasks: Collection[str]) -> None:
@@ -53,7 +54,12 @@ def name_command(typed: list[str], tasks: Collection[str]) -> None:
         arguments = typed[place + 1 : place + 4]
         if word not in tasks or word.split(".")[-2:] != ["service", "run"] or len(arguments) < 3:
             continue
-        if arguments[2] not in tasks and not any(argument.startswith("-") for argument in arguments):
+        # As in `docker compose exec`, the command may come last.
+        if arguments[2] == "--exec" and typed[place + 4 : place + 5]:
+            following = typed[place + 4]
+            if following not in tasks and not following.startswith("-"):
+                typed[place + 4] = f"--command={following or ' '}"
+        elif arguments[2] not in tasks and not any(argument.startswith("-") for argument in arguments):
             typed[place + 3] = f"--command={arguments[2] or ' '}"
 
 
@@ -80,6 +86,16 @@ def omit_command(typed: list[str], tasks: Collection[str]) -> None:
         flags = [word.partition("=")[0] for word in rest]
         if "--image" in flags and "--command" not in flags and rest[0].startswith("--"):
             typed.insert(place + 3, "")
+
+
+def omit_id(typed: list[str], tasks: Collection[str]) -> None:
+    """Give `service.logs NAME --all` an empty id."""
+    for place in reversed(range(len(typed))):
+        if typed[place].split(".")[-2:] != ["service", "logs"] or typed[place] not in tasks:
+            continue
+        rest = list(takewhile(lambda word: word not in tasks, typed[place + 2 :]))
+        if "--all" in rest and rest[0].startswith("-"):
+            typed.insert(place + 2, "")
 
 
 def is_group(program: Program, word: str) -> bool:

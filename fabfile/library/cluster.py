@@ -720,16 +720,34 @@ class Cluster:
         """
         return flows.services.open.connect(self._look(), service_id)
 
-    def run_as_service(self, service_id: str, command: str = "", *, on: int | None = None) -> int:
+    def forward_port(self, service_id: str, port: int) -> "AbstractContextManager[int]":
+        """A port of this computer that leads to that port of a service, a database or a Redis.
+
+        The tunnel ends with the context.
+        """
+        return flows.services.open.forward(self._look(), service_id, port)
+
+    def run_as_service(
+        self, service_id: str, command: str = "", *, on: int | None = None, enter: bool = False
+    ) -> int:
         """Run a shell command on one node as that service would run, with the streams of this process.
 
         Without one it opens a shell, or runs a job now.  `on`: the index of the node.  Returns the exit code.
+        `enter`: use the service's running container instead of a new one.
         """
-        return flows.services.run.run(self._look(), service_id, command, on)
+        return flows.services.run.run(self._look(), service_id, command, on, enters=enter)
 
     def move_service(self, service_id: str, *, to: int) -> "ServiceView":
         """Move a service to the node of that index."""
         return self._do("service.move", flows.services.move.move, service_id, to)
+
+    def stop_service(self, service_id: str) -> "ServiceView":
+        """Stop a service until it is started again, or a file is applied.  It raises no alert."""
+        return self._do("service.stop", flows.services.stop.stop, service_id)
+
+    def start_service(self, service_id: str) -> "ServiceView":
+        """Start a service that does not run."""
+        return self._do("service.start", flows.services.stop.start, service_id)
 
     def restart_service(self, service_id: str) -> "ServiceView":
         """Stop a service and start it again."""
@@ -747,25 +765,26 @@ class Cluster:
         """Stop all services and remove them.  Returns their ids."""
         return self._do("service.remove-all", flows.services.remove.remove_all)
 
-    def service_log(self, service_id: str, *, lines: int = 50, access: bool = False) -> "list[LogLine]":
+    def service_log(
+        self, service_id: str, *, lines: int = 50, access: bool = False, since: float = 0
+    ) -> "list[LogLine]":
         """The last lines of a service's log, from every node that ever ran it, by time.
 
-        `access`: the requests that the proxies have received for it instead.
+        An empty id stands for all services, databases and Redis servers.  `since`: the earliest time, in
+        seconds since 1970.  `access`: the requests that the proxies have received for it instead.
         Raises NodeFailures if a node should run and does not, with the lines of the others as `results`.
         """
         session = self._look()
-        service = flows.services.views.service_or_database(session, service_id)
-        return flows.services.logs.complete(
-            session, flows.services.logs.source(service, access=access), lines
-        )
+        sources = flows.services.views.log_sources(session, service_id, access=access)
+        return flows.services.logs.complete(session, sources, lines, int(since))
 
     def follow_log(
-        self, service_id: str, *, lines: int = 50, access: bool = False
+        self, service_id: str, *, lines: int = 50, access: bool = False, since: float = 0
     ) -> "Iterator[Sequence[LogLine]]":
-        """The last lines of a service's log, then the new lines at each item; never ends."""
+        """The lines of service_log(), then the new lines at each item; never ends."""
         session = self._look()
-        service = flows.services.views.service_or_database(session, service_id)
-        return flows.services.logs.follow(session, flows.services.logs.source(service, access=access), lines)
+        sources = flows.services.views.log_sources(session, service_id, access=access)
+        return flows.services.logs.follow(session, sources, lines, int(since))
 
     # Releases and secrets: the programs of services, and their passwords
 

@@ -15,7 +15,8 @@ _ID = {"id": "the database's id"}
     help={
         "id": "lower-case letters, digits, _ and -",
         **flags.helps(),
-        "unset": "remove a setting, a file of --conf, a client or an extension, by its name; may be repeated",
+        "unset": "remove a setting, a file of --conf, a client, an extension or a container login, by its"
+        " name; may be repeated",
     },
     iterable=[*flags.REPEATABLE, "unset"],
 )

@@ -9,6 +9,8 @@ from typing import TYPE_CHECKING, Any
 
 from invoke.exceptions import Exit
 
+from ..console import streams
+from ..core.errors import Problem, UsageError, named
 from ..core.preview import summary
 from ..core.spec.service_options import OPTIONS
 from . import accepts, cluster_named, node_named, options, show, task
@@ -19,6 +21,8 @@ if TYPE_CHECKING:
     from ..core.services.difference import Plan
 
 _ID = {"id": "the service's id"}
+_LINES = 50
+_LINES_SINCE = 10_000
 
 
 @task(changes=True, help=SERVICE_HELP, iterable=REPEATABLE)
@@ -148,20 +152,38 @@ def status(c: Any, name: str, id: str, wait: str = "0", json: bool = False) -> N
     show.services.service(found, as_json=json, verdict=True)
 
 
-@task(name="open", help={**_ID, "print": "print its URL instead"})
-def open_service(c: Any, name: str, id: str, print: bool = False) -> None:
+@task(
+    name="open",
+    help={
+        **_ID,
+        "print": "print its URL instead",
+        "port": "instead, open a tunnel to that private port of a service, a database or a Redis",
+    },
+)
+def open_service(c: Any, name: str, id: str, print: bool = False, port: str = "") -> None:
     """Open a service in the browser."""
-    if print:
-        line(cluster_named(c, name).service_url(id))
-        return
-    with cluster_named(c, name).open_service(id) as (url, tunnel):
-        line(url)
-        webbrowser.open(url)
-        if tunnel:
-            line("through a tunnel, which closes with Ctrl-C")
-            with suppress(KeyboardInterrupt):
-                while True:
-                    time.sleep(3600)
+    cluster = cluster_named(c, name)
+    if port and print:
+        raise UsageError(Problem("", "print", f"{named('print')} does not go with {named('port')}: keep one"))
+    if port:
+        with cluster.forward_port(id, options.parse.number_for(cluster, port, "port", least=1)) as local:
+            line(f"localhost:{local}")
+            _keep_tunnel()
+    elif print:
+        line(cluster.service_url(id))
+    else:
+        with cluster.open_service(id) as (url, tunnel):
+            line(url)
+            webbrowser.open(url)
+            if tunnel:
+                _keep_tunnel()
+
+
+def _keep_tunnel() -> None:
+    streams.out("through a tunnel, which closes with Ctrl-C\n", flush=True)
+    with suppress(KeyboardInterrupt):
+        while True:
+            time.sleep(3600)
 
 
 @task(
@@ -170,15 +192,16 @@ def open_service(c: Any, name: str, id: str, print: bool = False) -> None:
         **_ID,
         "command": "a shell command line; it may also follow the id",
         "on": "the index of the node, from 0 (default: one that runs the service)",
+        "exec": "run it in the service's running container, not in a new one",
     },
 )
-def run(c: Any, name: str, id: str, command: str = "", on: str = "") -> None:
+def run(c: Any, name: str, id: str, command: str = "", on: str = "", exec: bool = False) -> None:
     """Run a command with a service's release, user, variables and database.
 
     Without a command it opens a shell, or runs a scheduled job now.  Exits with the command's code.
     """
     cluster = cluster_named(c, name)
-    code = cluster.run_as_service(id, command, on=options.parse.index_or_any(cluster, on))
+    code = cluster.run_as_service(id, command, on=options.parse.index_or_any(cluster, on), enter=exec)
     if code and not c.config.run.warn:
         raise Exit(code=code)
 
@@ -205,6 +228,21 @@ def remove_all(c: Any, name: str) -> None:
 
 
 @task(changes=True, help=_ID)
+def stop(c: Any, name: str, id: str) -> None:
+    """Stop a service, without an alert.
+
+    It stays stopped until service.start, or until a cluster file is applied.
+    """
+    show.services.service(cluster_named(c, name).stop_service(id))
+
+
+@task(changes=True, help=_ID)
+def start(c: Any, name: str, id: str) -> None:
+    """Start a service that was stopped."""
+    show.services.service(cluster_named(c, name).start_service(id))
+
+
+@task(changes=True, help=_ID)
 def restart(c: Any, name: str, id: str) -> None:
     """Stop a service and start it again."""
     show.services.service(cluster_named(c, name).restart_service(id))
@@ -220,18 +258,32 @@ def cleanup(c: Any, name: str, id: str) -> None:
     help={
         **_ID,
         "follow": "keep printing new lines, until interrupted",
-        "lines": "the number of lines (default 50)",
+        "lines": f"the number of lines (default: {_LINES}, or with --since {_LINES_SINCE:,})",
         "access": "show the requests to its domains instead",
+        "since": "only the lines of this last period, such as 30m or 2h, or after a time such as '2027-01-31"
+        " 14:00'",
+        "all": "show the logs of all services, databases and Redis servers; leave the id out",
     }
 )
-def logs(c: Any, name: str, id: str, follow: bool = False, lines: str = "50", access: bool = False) -> None:
+@accepts({"since": "", "all": False})
+def logs(
+    c: Any, name: str, id: str, follow: bool = False, lines: str = "", access: bool = False, **given: Any
+) -> None:
     """Show a service's log from all nodes."""
     cluster = cluster_named(c, name)
-    last = options.parse.number_for(cluster, lines, "lines", least=1)
+    typed = options.parse.Typed()
+    if given["all"] == bool(id):
+        typed.problem("all", "takes the place of the service's id: give one of them")
+    since = options.parse.earliest(typed, given["since"])
+    last = _LINES_SINCE if since else _LINES
+    if lines:
+        last = typed.number(lines, "lines", least=1, instead=last)
+    typed.refuse(cluster.spec)
+
     if not follow:
-        show.services.logged(partial(cluster.service_log, id, lines=last, access=access))
+        show.services.logged(partial(cluster.service_log, id, lines=last, access=access, since=since))
         return
     with suppress(KeyboardInterrupt):
-        for new in cluster.follow_log(id, lines=last, access=access):
+        for new in cluster.follow_log(id, lines=last, access=access, since=since):
             show.services.log(new)
             time.sleep(1)

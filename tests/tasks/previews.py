@@ -126,6 +126,8 @@ PRINTED = {
     "service.remove-all": "job: stop it, remove it from the cluster",
     "service.restart": "web: stop and start again",
     "service.rollback": "release: b -> a",
+    "service.start": "job is running on node0",
+    "service.stop": "web: stop it until it is started again",
     "service.status": "job is running on node0",
     "sirikata.cdn": "cdn: add",
     "sirikata.cseg": "cseg: add",

@@ -9,6 +9,26 @@ from .. import files
 _MOST_LINKS = 40  # path_resolution(7)
 
 
+def resolve(root: str, path: str) -> str:
+    """A path below the root of an image, which its links never lead out of.  Raises OSError."""
+    ahead = path.split("/")
+    resolved = "/"
+    links = 0
+    while ahead:
+        step = os.path.normpath(os.path.join(resolved, ahead.pop(0)))
+        if not os.path.islink(root + step):
+            resolved = step
+            continue
+        links += 1
+        if links > _MOST_LINKS:
+            raise OSError(f"{path} has too many symbolic links in the image")
+        target = os.readlink(root + step)
+        ahead = [*target.split("/"), *ahead]
+        if target.startswith("/"):
+            resolved = "/"
+    return root + resolved
+
+
 class Image:
     """The image in the folder of a release."""
 
@@ -21,6 +41,7 @@ class Image:
         self.cwd: str = settings.get("WorkingDir") or "/"
         self.stop_signal: str = settings.get("StopSignal") or "SIGTERM"
         self.variables = dict(word.partition("=")[::2] for word in settings.get("Env") or ())
+        self.volumes: list[str] = sorted(settings.get("Volumes") or ())
         self._health_test: list[str] = (settings.get("Healthcheck") or {}).get("Test") or ["NONE"]
         self._shell: list[str] = settings.get("Shell") or ["/bin/sh", "-c"]
 
@@ -33,23 +54,8 @@ class Image:
         return words if kind == "CMD" else []
 
     def locate(self, path: str) -> str:
-        """Where this node has a path of the image.  Links never lead out of the image.  Raises OSError."""
-        ahead = path.split("/")
-        resolved = "/"
-        links = 0
-        while ahead:
-            step = os.path.normpath(os.path.join(resolved, ahead.pop(0)))
-            if not os.path.islink(self.root + step):
-                resolved = step
-                continue
-            links += 1
-            if links > _MOST_LINKS:
-                raise OSError(f"{path} has too many symbolic links in the image")
-            target = os.readlink(self.root + step)
-            ahead = [*target.split("/"), *ahead]
-            if target.startswith("/"):
-                resolved = "/"
-        return self.root + resolved
+        """Where this node has a path of the image.  Raises OSError."""
+        return resolve(self.root, path)
 
     def has_file(self, path: str) -> bool:
         return os.path.isfile(self.locate(path))

@@ -8,11 +8,15 @@ PID = "pid"
 RUNNER_PID = "runner"
 SLOT = "slot"
 HOSTS = "hosts"
+COMPLETED = "completed"
+# Inside that unit, the folder that the name server can read.
+RESOLVER = "/run/sirikata-resolver"
 
 # The upper layer of an overlay cannot be on another overlay, so local machines mount this folder's parent.
 STORAGE = "/var/lib/containers/sirikata-cluster"
 WRITABLE_LAYERS = f"{STORAGE}/layers"
 BUILD_CACHES = f"{STORAGE}/builds"
+LOCAL_VOLUMES = f"{STORAGE}/volumes"
 
 # The slot of a container is the last byte of its address.  As in templates/proxy/haproxy.cfg.j2.
 PREFIX = "10.253.0."

@@ -9,6 +9,7 @@ import os
 import subprocess
 import time
 import zlib
+from collections.abc import Collection
 from ipaddress import IPv4Address
 
 from .. import files
@@ -19,7 +20,11 @@ from . import layout
 
 NAMESPACE = f"{layout.RUNTIME}/network"
 LOG = f"{layout.RUNTIME}/network.log"
-NAME_SERVER = "10.253.1.3"
+# It forwards to the first name server of the node.
+OUTER_NAME_SERVER = "10.253.1.3"
+# As under Docker.  The server has another port, so that the container can listen on port 53 itself.
+NAME_SERVER = "127.0.0.11"
+NAME_SERVER_PORT = 12446
 _OUTBOUND_NETWORK = "10.253.1.0/24"
 # As in fabfile/core/spec/streams.py.
 _SERVICES_NETWORK = "127.128.0.0/9"
@@ -30,8 +35,14 @@ _INSIDE = ("nsenter", f"--net={NAMESPACE}")
 
 _RULES = """
 table inet container {{
+  set closed {{ type ipv4_addr; }}
+  chain refusals {{
+    type filter hook output priority -150;
+    ip daddr @closed tcp flags syn reject with tcp reset
+  }}
   chain services {{
     type nat hook output priority -100;
+    ip daddr {name_server} meta l4proto {{ tcp, udp }} th dport 53 dnat ip to {name_server}:{name_server_port}
     ip daddr {services} meta l4proto tcp dnat ip to {relay}
   }}
   chain output {{
@@ -73,7 +84,14 @@ def create(name: str, *, reaches_metadata: bool) -> int:
     must("unshare", f"--net={NAMESPACE}", "unshare", "--mount-proc", "sh", "-c", setting)
 
     closed = f"{layout.PREFIX}0/24" if reaches_metadata else f"{layout.PREFIX}0/24, {_METADATA}"
-    rules = _RULES.format(services=_SERVICES_NETWORK, relay=_RELAY, closed=closed, node=layout.NODE_ADDRESS)
+    rules = _RULES.format(
+        services=_SERVICES_NETWORK,
+        relay=_RELAY,
+        closed=closed,
+        node=layout.NODE_ADDRESS,
+        name_server=NAME_SERVER,
+        name_server_port=NAME_SERVER_PORT,
+    )
     must(*_INSIDE, "nft", rules)
 
     slot = _add_cable(name)
@@ -83,6 +101,13 @@ def create(name: str, *, reaches_metadata: bool) -> int:
     for device in ("lo", "eth0"):
         must(*_INSIDE, "ip", "link", "set", device, "up")
     return slot
+
+
+def refuse(addresses: Collection[str]) -> None:
+    """Answer new connections to those services, and to no others, as a closed port does.  Raises Failure."""
+    commands = ["flush set inet container closed"]
+    commands += [f"add element inet container closed {{ {address} }}" for address in addresses]
+    must(*_INSIDE, "nft", "; ".join(commands))
 
 
 def _cable(slot: int) -> str:
@@ -121,8 +146,15 @@ def start_relay(service: str) -> "subprocess.Popen[bytes]":
     path = f"{layout.RUNTIME}/relay.cfg"
     source = IPv4Address(zlib.crc32(service.encode()))  # as in fabfile/core/spec/streams.py
     files.replace(path, _RELAY_SETTINGS.format(source=source).encode())
-    process = _start([*_INSIDE, "/usr/sbin/haproxy", "-db", "-f", path])
-    while process.poll() is None and not must(*_INSIDE, "ss", "--no-header", "--tcp", "--listening"):
+    return start_server(["/usr/sbin/haproxy", "-db", "-f", path], _RELAY)
+
+
+def start_server(command: list[str], endpoint: str) -> "subprocess.Popen[bytes]":
+    """Run a program in the namespace.  Returns when it listens at that address and port, or has ended."""
+    process = _start([*_INSIDE, *command])
+    while process.poll() is None and endpoint not in must(
+        *_INSIDE, "ss", "--numeric", "--tcp", "--listening"
+    ):
         time.sleep(_POLL_INTERVAL)
     return process
 

@@ -51,6 +51,8 @@ class Container(TypedDict):
     names             the names that lead to the container itself, its host name first
     mounts            values of --volume
     scratch           the options of each tmpfs, by its path
+    is_run_once       whether its unit stays active after it has succeeded
+    has_probe         whether the agent learns from a probe when it listens
     is_script         whether it runs a command that does not expect to be process 1
     reaches_metadata  whether it may ask the metadata service of EC2
     """
@@ -65,6 +67,8 @@ class Container(TypedDict):
     stop_signal: int
     mounts: list[str]
     scratch: dict[str, str]
+    is_run_once: bool
+    has_probe: bool
     is_script: bool
     reaches_metadata: bool
 
@@ -105,6 +109,7 @@ def run_command(container: Container, options: list[str]) -> list[str]:
     return [*command, "--rootfs", ROOT, *container["command"]]
 
 
-def exec_command(runner_pid: str, words: list[str]) -> list[str]:
+def exec_command(runner_pid: str, words: list[str], *options: str) -> list[str]:
     """The command that runs a program in a running container, with its user and its variables."""
-    return ["/usr/bin/nsenter", "--mount", f"--target={runner_pid}", *_PODMAN, "exec", _NAME, *words]
+    podman = ["/usr/bin/nsenter", "--mount", f"--target={runner_pid}", *_PODMAN]
+    return [*podman, "exec", *options, _NAME, *words]

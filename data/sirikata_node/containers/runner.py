@@ -2,54 +2,85 @@
 
 import json
 import os
+import resource
+import select
 import signal
 import socket
 import subprocess
 import sys
 import time
 from contextlib import suppress
+from typing import NoReturn
 
 from .. import files
 from ..actions import Failure, must
 from ..commands import one_line
-from . import hosts, layout, network, podman, storage
+from . import hosts, layout, network, podman, resolver, storage
+from .image import resolve
+from .peers import Peers
 from .podman import Container
 
 # Podman's code for a failure of its own.
 _NOT_STARTED = 125
-_POLL_INTERVAL = 0.02  # seconds
+# Seconds between two looks while the container starts, and while it runs.
+_POLL_INTERVAL = 0.02
+_UPDATE_INTERVAL = 0.25
 
 
 def main(_arguments: list[str]) -> int:
     container: Container = json.loads(files.read_text(f"{layout.RUNTIME}/{layout.REQUEST}"))
     systemd_socket = os.environ.pop("NOTIFY_SOCKET", "")
-    signal.signal(signal.SIGTERM, lambda *_: _signal(container, container["stop_signal"]))
+    is_stopped = False
+
+    def stop(*_: object) -> None:
+        nonlocal is_stopped
+        is_stopped = True
+        _signal(container, container["stop_signal"])
+
+    signal.signal(signal.SIGTERM, stop)
     signal.signal(signal.SIGINT, lambda *_: _signal(container, signal.SIGINT))
     try:
-        return _run(container, systemd_socket)
+        code = _run(container, systemd_socket)
     except (Failure, OSError) as error:
         print(error, file=sys.stderr)
         return _NOT_STARTED
+    if container["is_run_once"] and code == 0 and not is_stopped:
+        _stay_completed()
+    return code
 
 
 def _run(container: Container, systemd_socket: str) -> int:
     storage.mount(container["image_root"], podman.ROOT)
+    os.makedirs(resolve(podman.ROOT, container["cwd"]), exist_ok=True)
+    # slirp4netns needs a file for each outbound connection.
+    _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
+
     slot = network.create(container["names"][0], reaches_metadata=container["reaches_metadata"])
     helpers = [network.start_outbound(), network.start_relay(container["service"])]
     hosts.create(f"{layout.PREFIX}{slot}", container["names"])
+    name_server = resolver.start() if resolver.is_installed() else None
+    if name_server:
+        helpers.append(name_server)
+    # Jobs and commands get no connections, and have no socket of systemd.
+    may_listen_late = systemd_socket and not (container["has_probe"] or container["is_run_once"])
+    peers = Peers(name_server, container["service"] if may_listen_late else "")
+    peers.update(first_process=0)
     files.replace(f"{layout.RUNTIME}/{layout.SLOT}", str(slot).encode())
     files.replace(f"{layout.RUNTIME}/{layout.RUNNER_PID}", str(os.getpid()).encode())
 
-    process = _start_podman(container)
+    process = _start_podman(container, has_name_server=name_server is not None)
+    ending = os.pidfd_open(process.pid)
     while process.poll() is None and not _first_process():
         time.sleep(_POLL_INTERVAL)
-    if systemd_socket and process.poll() is None:
+    if systemd_socket and (process.poll() is None or container["is_run_once"]):
         _notify_ready(systemd_socket)
 
     while process.poll() is None:
         if any(helper.poll() is not None for helper in helpers):
             raise Failure(f"the container has lost its network: {one_line(files.read_text(network.LOG))}")
-        os.waitid(os.P_ALL, 0, os.WEXITED | os.WNOWAIT)
+        peers.update(_first_process())
+        select.select([ending], [], [], _UPDATE_INTERVAL)
 
     for helper in helpers:
         helper.kill()
@@ -57,9 +88,22 @@ def _run(container: Container, systemd_socket: str) -> int:
     return process.returncode if process.returncode >= 0 else 128 - process.returncode
 
 
-def _start_podman(container: Container) -> "subprocess.Popen[bytes]":
+def _stay_completed() -> NoReturn:
+    """Keep the unit active, so that nothing starts the container again."""
+    files.remove(f"{layout.RUNTIME}/{layout.PID}")
+    signal.signal(signal.SIGTERM, lambda *_: sys.exit(0))
+    files.replace(f"{layout.RUNTIME}/{layout.COMPLETED}", b"yes")
+    while True:
+        signal.pause()
+
+
+def _start_podman(container: Container, *, has_name_server: bool) -> "subprocess.Popen[bytes]":
     files.replace(podman.SETTINGS_FILE, podman.settings(container).encode(), 0o600)
-    options = [f"--network=ns:{network.NAMESPACE}", f"--dns={network.NAME_SERVER}"]
+    options = [f"--network=ns:{network.NAMESPACE}"]
+    if has_name_server:
+        options += [f"--dns={network.NAME_SERVER}", "--dns-option=ndots:0"]
+    else:
+        options.append(f"--dns={network.OUTER_NAME_SERVER}")
     options.append(f"--oom-score-adj={int(files.read_text('/proc/self/oom_score_adj'))}")
     if os.isatty(0):
         options += ["--tty", "--interactive"]

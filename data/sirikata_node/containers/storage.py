@@ -5,7 +5,7 @@ import glob
 import os
 import tempfile
 
-from .. import locks
+from .. import files, locks
 from ..actions import must
 from ..commands import run
 from . import layout
@@ -35,6 +35,22 @@ def mount(image_root: str, target: str) -> None:
         os.mkdir(folder)
     options = f"nodev,volatile,lowerdir={image_root},upperdir={layer}/upper,workdir={layer}/work"
     must("mount", "--types=overlay", f"--options={options}", "overlay", target)
+
+
+def create_volume(folder: str, original: str) -> None:
+    """Make a folder unless it exists, as a copy of one in an image if that has it.  Raises Failure."""
+    os.makedirs(os.path.dirname(folder), exist_ok=True)
+    with locks.held(f"{folder}.lock"):
+        if os.path.exists(folder):
+            return
+        unfinished = f"{folder}.unfinished"
+        must("rm", "-rf", unfinished)
+        os.makedirs(unfinished)
+        if os.path.isdir(original):
+            must("cp", "--archive", "--no-target-directory", original, unfinished)
+        must("sync", "--file-system", unfinished)
+        os.rename(unfinished, folder)
+        files.sync_parent(folder)
 
 
 def sweep() -> None:

@@ -75,9 +75,11 @@ def _build(request: dict[str, Any], skopeo: Skopeo) -> str:
     os.mkdir(context)
     must("tar", "--extract", "--touch", f"--file={_UPLOAD}", f"--directory={context}")
     files.remove(_UPLOAD)
-    return build.build(
-        request["service"], context, request["dockerfile"], request["arguments"], skopeo.login_file
-    )
+    options = [f"--authfile={skopeo.login_file}", f"--file={request['dockerfile']}"]
+    options += [f"--build-arg={name}={value}" for name, value in request["arguments"].items()]
+    if request.get("target"):
+        options.append(f"--target={request['target']}")
+    return build.build(request["service"], context, options)
 
 
 def _decompress() -> None:

@@ -3,7 +3,7 @@
 import os
 import shlex
 import shutil
-from collections.abc import Mapping
+from collections.abc import Sequence
 
 from .. import files
 from ..containers import layout, podman, storage
@@ -22,8 +22,8 @@ class Failed(Rejected):
     """A build has ended with an error."""
 
 
-def build(service: str, context: str, dockerfile: str, arguments: Mapping[str, str], login_file: str) -> str:
-    """Build the image of a folder.  Returns it as a source for skopeo.  Raises Failed."""
+def build(service: str, context: str, own_options: Sequence[str]) -> str:
+    """Build a folder with those options.  Returns its image as a source for skopeo.  Raises Failed."""
     storage.prepare()
     cache = f"{layout.BUILD_CACHES}/{service}"
     # A store that was interrupted or has lost its power may have incomplete layers.
@@ -36,7 +36,7 @@ def build(service: str, context: str, dockerfile: str, arguments: Mapping[str, s
     settings = f"{blobs.WORK}/.config/containers/registries.conf.d"
     os.makedirs(settings)
     files.replace(f"{settings}/search.conf", _REGISTRIES)
-    files.replace(f"{blobs.WORK}/build.sh", _script(cache, dockerfile, arguments, login_file).encode())
+    files.replace(f"{blobs.WORK}/build.sh", _script(cache, own_options).encode())
     variables = {"TMPDIR": blobs.WORK, "HOME": blobs.WORK}
     job = jobs.Job(f"build-{service}", f". {blobs.WORK}/build.sh", "root", context, variables, is_shown=True)
     result = jobs.run_job(job, {"PrivateMounts": "yes", **environment.WITHOUT_METADATA})
@@ -51,13 +51,12 @@ def build(service: str, context: str, dockerfile: str, arguments: Mapping[str, s
     return f"dir:{blobs.WORK}/built"
 
 
-def _script(cache: str, dockerfile: str, arguments: Mapping[str, str], login_file: str) -> str:
+def _script(cache: str, own_options: Sequence[str]) -> str:
     buildah = f"buildah --root={cache}/store --runroot={blobs.WORK}/run --storage-driver=overlay"
     # Only Docker's format has a health check.  With chroot, the steps stay in the build's unit.
     options = ["--layers", "--force-rm", "--format=docker", "--isolation=chroot", f"--tag={_NAME}"]
-    options += [f"--authfile={login_file}", f"--file={dockerfile}", "--pull=true"]
+    options += ["--pull=true", *own_options]
     options += [f"--ulimit={limit}" for limit in podman.limits()]
-    options += [f"--build-arg={name}={value}" for name, value in arguments.items()]
     # Pruning also deletes the steps of all stages but the last, so it waits until space is needed.
     usage = shutil.disk_usage(cache)
     pruning = f"{buildah} rmi --prune >/dev/null" if usage.free < usage.total / 2 else ""

@@ -12,6 +12,7 @@ RUNNING = (
     "netavark",
     "catatonit",
     "slirp4netns",
+    "dnsmasq-base",
     "nftables",
     "iproute2",
     "umoci",

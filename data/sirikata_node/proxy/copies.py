@@ -2,6 +2,8 @@
 
 ID           the port of a copy, from its start until it has ended
 ID.slot      the last byte of its address, if it is a container
+ID.tls       present if its port expects HTTPS
+ID.closed    present while a container without a probe listens on no port, so that no proxy chooses it
 ID.ready     present while the proxies of all nodes are to choose that copy
 ID.unready   present while they are to choose it only if no copy is ready
 
@@ -23,6 +25,20 @@ _POLL_INTERVAL = 0.1
 def serve(service: str, port: str, slot: str = "") -> None:
     """Let a copy get requests."""
     _update({_slot_key(service): slot, service: port, _ready_key(service): "1", _unready_key(service): ""})
+
+
+def set_tls(service: str, *, is_expected: bool) -> None:
+    """Say whether the port of a copy expects HTTPS, before it gets requests."""
+    _update({f"{service}.tls": "1" if is_expected else ""})
+
+
+def set_closed(service: str, *, is_closed: bool) -> None:
+    """Say whether a container has yet to listen on a port."""
+    _update({f"{service}.closed": "1" if is_closed else ""})
+
+
+def is_closed(service: str) -> bool:
+    return f"{service}.closed" in _read()
 
 
 def is_served(service: str) -> bool:
@@ -58,7 +74,8 @@ def _await_answers(service: str, deadline: float) -> None:
 
 def end(service: str) -> None:
     """Forget a copy.  The proxies send the requests that still arrive for it to another one."""
-    _update({_ready_key(service): "", _unready_key(service): "", service: "", _slot_key(service): ""})
+    keys = [_ready_key(service), _unready_key(service), service, _slot_key(service)]
+    _update(dict.fromkeys([*keys, f"{service}.tls", f"{service}.closed"], ""))
 
 
 def _slot_key(service: str) -> str:

@@ -21,4 +21,6 @@ HOSTS = f"{FOLDER}/hosts"
 RUNTIME = "/run/sirikata-proxy"
 MASTER_SOCKET = f"{RUNTIME}/master.sock"
 COPIES = f"{RUNTIME}/copies.map"
+# The ids of the services and servers that accept connections on no node, a line each.
+CLOSED = f"{RUNTIME}/closed"
 LINKS_SOCKET = f"{RUNTIME}/links.sock"

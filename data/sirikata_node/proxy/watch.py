@@ -2,12 +2,15 @@
 
 HAProxy's own `on-marked-down shutdown-sessions` cannot: a former worker runs no checks, and the checks that
 keep new requests from a dead node are so quick that a busy node fails them, too.
+
+It also lists the services that accept no connections, so that containers are refused at once.
 """
 
 import time
 from collections import Counter
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 
+from .. import files
 from ..commands import run
 from ..releases import layout as releases
 from . import control, copies, layout
@@ -26,6 +29,7 @@ _DECLINED = "L7STS"
 _ANSWERED = (_PASSED, _DECLINED, "L7OKC")  # the last one is the 404 of an earlier version's configuration
 _UNREACHABLE = "L4TOUT"
 _DATABASES = "database-servers:"
+_STREAMS = "stream:"
 
 
 class Silence:
@@ -60,6 +64,17 @@ def non_primaries(servers: Sequence[Server]) -> set[str]:
     return {server.path for server in down if server.check == _DECLINED or server.backend in with_primary}
 
 
+def closed_ids(servers: Sequence[Server], lost: Collection[str]) -> list[str]:
+    """The ids that each node has declined, unless it is lost.  A check that is merely late proves nothing."""
+    is_closed: dict[str, bool] = {}
+    for server in servers:
+        if server.backend.startswith((_DATABASES, _STREAMS)):
+            owner = server.backend.partition(":")[2]
+            has_declined = server.is_down and (server.check == _DECLINED or server.node in lost)
+            is_closed[owner] = is_closed.get(owner, True) and has_declined
+    return sorted(owner for owner in is_closed if is_closed[owner])
+
+
 def look(silence: Silence) -> set[str]:
     """Close the connections that the checks of the current worker condemn, and keep its map current.
 
@@ -72,6 +87,7 @@ def look(silence: Silence) -> set[str]:
             copies.catch_up(list(servers)[:1])
         lost = silence.lost_nodes(current)
         deposed = non_primaries(current)
+        files.replace(layout.CLOSED, "".join(f"{owner}\n" for owner in closed_ids(current, lost)).encode())
 
         for worker, own_servers in servers.items():
             for server in own_servers:

@@ -51,7 +51,7 @@ def start(service: Service) -> None:
     if node:
         files.replace(service.running_file, os.fsencode(f"{node} {service.name} {state.main_pid}\n"))
     readiness.announce(service)
-    routing.serve(service)
+    routing.admit(service)
     doubts.review(service, state)
 
 

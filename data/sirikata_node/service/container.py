@@ -34,6 +34,8 @@ def prepare(service: Service, unit: str, script: str | None, patience: float) ->
         owner = image.ids(user)
         storage.prepare()
         mounts = _volume_mounts(service, image, owner, patience)
+        if parameter("local_volumes") == "true":
+            mounts += _local_volume_mounts(service, image, mounts)
     except KeyError as error:
         raise Missing(f"user: the image has no user or group {error.args[0]}") from error
     except Failure as error:
@@ -42,11 +44,13 @@ def prepare(service: Service, unit: str, script: str | None, patience: float) ->
     properties = configs.make_unit_folder(unit)
     mounts += [f"{source}:{path}:ro" for source, path in configs.write(service, unit).items()]
     variables = _DEFAULT_VARIABLES | image.variables | service.variables()
-    host_name = f"{service.name}-{parameter('CRM_meta_on_node')}"[-_LONGEST_HOST_NAME:]
+    own_name = f"{service.name}-{parameter('CRM_meta_on_node')}"[-_LONGEST_HOST_NAME:]
+    # For a command beside the service, the service's names lead to the running container.
+    names = [parameter("hostname") or own_name, service.name] if script is None else [own_name]
     container = podman.Container(
         service=service.name,
         image_root=image.root,
-        names=[host_name, service.name] if script is None else [host_name],
+        names=names,
         command=command,
         user=user,
         cwd=os.path.join(image.cwd, parameter("cwd")),
@@ -54,13 +58,15 @@ def prepare(service: Service, unit: str, script: str | None, patience: float) ->
         stop_signal=stop_signal,
         mounts=mounts,
         scratch=dict.fromkeys(folders.scratch(service), _scratch_options(owner)),
+        is_run_once=script is None and parameter("run_once") == "true",
+        has_probe=bool(service.port or parameter("ready") or parameter("health") or image.health_check),
         is_script=script is not None,
         reaches_metadata=environment.needs_metadata(service.variables()),
     )
     files.replace(f"{unit_folder(unit)}/{layout.REQUEST}", json.dumps(container).encode(), 0o600)
 
     properties["BindPaths"] = f"{unit_folder(unit)}:{layout.RUNTIME}"
-    properties["TemporaryFileSystem"] = "/run/crun"
+    properties["TemporaryFileSystem"] = f"/run/crun {layout.RESOLVER}"
     # The runner passes the right signal on, and the container keeps its network until it has ended.
     properties["KillMode"] = "mixed"
     properties["KillSignal"] = "SIGTERM"
@@ -125,7 +131,21 @@ def _volume_mounts(service: Service, image: Image, owner: tuple[int, int], patie
         folders.make_mount_point(data)
         if contents.is_empty(data):
             os.chown(data, *owner)
-        mounts.append(f"{data}:{data}")
+        mounts.append(f"{data}:{parameter('data_mount') or data}")
+    return mounts
+
+
+def _local_volume_mounts(service: Service, image: Image, others: list[str]) -> list[str]:
+    """As Docker does, keep each VOLUME that has no mount in a folder that starts with the image's files."""
+    mounted = [mount.split(":")[1] for mount in others] + folders.scratch(service)
+    mounts = []
+    for path in map(os.path.normpath, image.volumes):
+        is_mounted = any(f"{path}/".startswith(f"{folder}/") for folder in mounted)
+        if is_mounted or not re.fullmatch("/[^:,]+", path):
+            continue
+        folder = f"{layout.LOCAL_VOLUMES}/{service.name}/{path[1:].replace('/', '+')}"
+        storage.create_volume(folder, image.locate(path))
+        mounts.append(f"{folder}:{path}:nodev")
     return mounts
 
 
@@ -141,6 +161,17 @@ def _hand_over(folder: str, original: str, owner: tuple[int, int]) -> None:
     is_shared = present.st_mode & stat.S_IWOTH or (present.st_mode & stat.S_IWGRP and present.st_gid == gid)
     if uid and not is_shared:
         contents.give_to_ids(folder, uid, gid)
+
+
+def entering_command(service: Service, script: str) -> list[str]:
+    """The command that runs a script, or else a shell, in the running container.  Raises Missing."""
+    if not service.container_value(layout.PID):
+        raise Missing("its container does not run on this node")
+    options = ["--interactive", "--detach-keys="]
+    if os.isatty(0) and os.isatty(1):
+        options.append("--tty")
+    command = _script_command(Image(service.release_folder), script)
+    return podman.exec_command(service.container_value(layout.RUNNER_PID), command, *options)
 
 
 def probe_command(service: Service, command: list[str]) -> list[str]:

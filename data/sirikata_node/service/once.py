@@ -14,6 +14,7 @@ from ..commands import run
 from ..guard import kills
 from . import environment, runtime, startup
 from .parameters import Service
+from .program import Program
 
 _POLL_INTERVAL = 200  # milliseconds
 
@@ -79,6 +80,18 @@ def execute(service: Service, unit: str, script: str | None, *, attached: bool) 
     if reason:
         raise Killed(reason, code)
     return code
+
+
+def enter(service: Service, unit: str, script: str) -> int:
+    """Run a script or a shell in the running container of a service.  Returns its exit code."""
+    from . import container  # slow to load
+
+    program = Program(container.entering_command(service, script), {}, {})
+    streams = "--pty" if os.isatty(0) and os.isatty(1) else "--pipe"
+    options = ["--wait", "--collect", f"--description=Command in {service.name}", streams]
+    with subprocess.Popen(program.request(unit, startup.execution_properties(), *options)) as process:
+        _stop_when_abandoned(process, unit)
+        return process.wait()
 
 
 def _stop_when_abandoned(process: "subprocess.Popen[bytes]", unit: str) -> None:

@@ -93,7 +93,7 @@ class Service:
         self.log = self._path("log")
         self.pidfile = self._path("pidfile")
         self.pid_folder = ""  # only if the agent chooses the PID file
-        if not self.pidfile and "PIDFILE" in PLACEHOLDER.findall(parameter("command")):
+        if not (self.pidfile or self.is_container) and "PIDFILE" in PLACEHOLDER.findall(parameter("command")):
             self.pid_folder = f"/run/sirikata/{escaped_name}"
             self.pidfile = f"{self.pid_folder}/pid"
 
@@ -141,7 +141,8 @@ class Service:
             variables["SIRIKATA_RELEASE"] = parameter("release")
         for number, word in enumerate(_split("env"), 1):
             name, equals, value = word.partition("=")
-            if not (equals and name.isascii() and name.isidentifier()):
+            is_name = bool(name) if self.is_container else name.isascii() and name.isidentifier()
+            if not (equals and is_name):
                 raise Invalid(f"env: word {number} is not NAME=VALUE")
             variables[name] = self._fill("env", value)
         return variables
@@ -196,7 +197,7 @@ class Service:
                 raise Invalid(f"{name}: the value of {match[0]} is not known on this node")
             return value
 
-        return PLACEHOLDER.sub(value_of, text)
+        return text if parameter("literal") == "true" else PLACEHOLDER.sub(value_of, text)
 
     @cached_property
     def _node_values(self) -> dict[str, str]:

@@ -77,8 +77,8 @@ class Probe:
         self._statuses = "[23]"
         self._is_on_this_node = bool(re.fullmatch(_ON_THIS_NODE, parameter(name)))
         if name == "port" and service.port:
-            has_probe = has_ready_probe(service) or parameter("health")
-            self.words = [f"tcp:{service.port}" if has_probe else f"http://127.0.0.1:{service.port}/"]
+            only_connects = has_ready_probe(service) or parameter("health") or parameter("tls") == "true"
+            self.words = [f"tcp:{service.port}" if only_connects else f"http://127.0.0.1:{service.port}/"]
             self._statuses = "[1-5]"
             self._is_on_this_node = True
         self._endpoint = endpoint(name, self.words)
@@ -205,7 +205,7 @@ class Probe:
 
 def _health_check_of_image(service: Service) -> list[str]:
     """It stands in for `ready`, unless the service has a probe of its own."""
-    if not service.is_container or parameter("health"):
+    if not service.is_container or parameter("health") or parameter("run_once") == "true":
         return []
     from ..containers.image import Image
 

@@ -3,6 +3,8 @@
 The modules of the proxy are loaded only for those: each operation of each service would pay for them.
 """
 
+import time
+
 from .. import files
 from ..commands import run
 from ..containers.layout import SLOT
@@ -12,6 +14,7 @@ from .parameters import Service, parameter
 # Seconds.  A single instance answers no new request meanwhile.  As in fabfile/core/spec/service.py.
 _DRAIN_COPY = 30
 _DRAIN_SINGLE = 5
+_POLL_INTERVAL = 0.05  # seconds
 
 
 def prepare(service: Service) -> None:
@@ -33,6 +36,21 @@ def serve(service: Service) -> None:
         from ..proxy import copies
 
         copies.serve(service.name, service.port or "0", service.container_value(SLOT))
+
+
+def admit(service: Service) -> None:
+    """After a start, let the service get requests, and wait until containers are no longer refused."""
+    if not service.is_proxied:
+        return
+    from ..proxy import copies
+
+    copies.set_tls(service.name, is_expected=parameter("tls") == "true")
+    serve(service)
+    deadline = time.monotonic() + 2 * copies.NOTICE_TIME
+    while service.name in files.read_text(layout.CLOSED).split() and time.monotonic() < deadline:
+        if copies.is_closed(service.name):
+            return
+        time.sleep(_POLL_INTERVAL)
 
 
 def hold_back(service: Service) -> None:

@@ -1,7 +1,7 @@
 """What `fab service.run` does on the node.
 
 service.run start TOKEN       runs the request saved under that token: the `service`, the `parameters`
-                              of its agent, and the `command`
+                              of its agent, the `command`, and whether it `enters` the running container
 service.run interrupt TOKEN   sends that command the signal of Ctrl-C
 """
 
@@ -31,6 +31,8 @@ def main(arguments: list[str]) -> int:
     once.configure(request["parameters"])
     service = Service(request["service"])
     try:
+        if request.get("enters"):
+            return once.enter(service, unit, request["command"])
         if parameter("schedule") and not request["command"]:
             return job.run_now(service, unit)
         with once.holding_release(service):

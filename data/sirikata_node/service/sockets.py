@@ -85,7 +85,13 @@ def reachable_ports(service: Service) -> set[int]:
     """The TCP ports at which the proxy can reach the container of a service, or else programs of its node."""
     if not service.is_container:
         return {listener.port for listener in _listeners("tcp", _TCP_LISTENING)}
-    return {listener.port for listener in _in_container(service) if not listener.is_loopback}
+    pid = service.container_value(PID)
+    return open_ports(pid) if pid else set()
+
+
+def open_ports(pid: str) -> set[int]:
+    """The TCP ports at which others can reach the network namespace of a process."""
+    return {listener.port for listener in _listeners("tcp", _TCP_LISTENING, pid) if not listener.is_loopback}
 
 
 def private_ports(service: Service) -> set[int]:

@@ -5,6 +5,7 @@ import time
 
 from .. import files, ocf
 from ..commands import one_line, run
+from ..containers.layout import COMPLETED
 from ..guard import kills
 from . import environment, folders, logs, processes, runtime, sockets
 from .parameters import Missing, Service, cpu_quota, parameter
@@ -160,6 +161,8 @@ def wait_until_ready(service: Service, unit: Unit, deadline: Deadline) -> State:
         remaining = deadline.remaining()
         if processes.is_stale(service.pidfile, state):
             obstacle = f"no process of the service in {service.pidfile}"
+        elif parameter("run_once") == "true" and not service.container_value(COMPLETED):
+            obstacle = "its command has not ended"
         else:
             # When the time is over, the last failure says more than a probe that is cut short.
             if remaining or not failure:

@@ -20,6 +20,7 @@ _AT_THE_TOP = {
     "configs": "Name a file in the service that needs it, as 'configs: {/etc/app.conf: ./app.conf}'",
 }
 _IN_A_SERVICE = {
+    "postgres": "For a database, write 'postgresql' instead",
     "ports": "For HTTPS, write 'domain' and 'port'; for other TCP ports, 'publish'",
     "networks": _AT_THE_TOP["networks"],
     "tmpfs": "Write its paths in 'scratch', and their size in 'scratch-size'",

@@ -7,6 +7,7 @@ import re
 from collections.abc import Callable
 from typing import Any
 
+from .. import limits
 from ..files.yaml import Document, Path
 
 _NAME = r"[A-Za-z_][A-Za-z0-9_]*"
@@ -48,6 +49,7 @@ def expand(text: str, lookup: Lookup, errors: list[str], depth: int = 0) -> str:
     """The text with the values of its variables; `errors` gets a sentence for each one that has none."""
     parts = []
     position = 0
+    length = 0
     while (start := text.find("$", position)) >= 0:
         parts.append(text[position:start])
         if text.startswith("${", start):
@@ -67,6 +69,10 @@ def expand(text: str, lookup: Lookup, errors: list[str], depth: int = 0) -> str:
         else:
             position = start + (2 if text.startswith("$$", start) else 1)
             parts.append("$")
+        length += len(parts[-1])
+        if length > limits.FILE:
+            errors.append(f"with its variables, this value exceeds the limit of {limits.FILE >> 20} MiB")
+            return ""
     return "".join(parts) + text[position:]
 
 

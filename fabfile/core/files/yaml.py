@@ -11,7 +11,7 @@ long.
 
 import json
 import re
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Literal
 
@@ -57,6 +57,7 @@ class Document:
     lines     the line, from 1, by path: of a key or of an item in a list
     problems  the problems of the YAML syntax: the line and a sentence
     styles    by path, of the texts that have one
+    tags      by path, of the values that have one of the tags which load() was to accept
     spellings the keys as they are written, by their documented paths, where the two differ
     """
 
@@ -65,6 +66,7 @@ class Document:
     problems: list[tuple[int, str]] = field(default_factory=list)
     styles: dict[Path, Style] = field(default_factory=dict)
     spellings: dict[Path, str] = field(default_factory=dict)
+    tags: dict[Path, str] = field(default_factory=dict)
 
     def line(self, path: Path) -> int:
         return line_of(self.lines, path)
@@ -82,9 +84,11 @@ class _TooLarge(Exception):
 
 
 class _Budget:
-    """Counts the items and characters of a document while it is read."""
+    """Counts the items and characters of a document while it is read, and knows what else it may have."""
 
-    def __init__(self) -> None:
+    def __init__(self, tags: Collection[str] = (), deepest: int = DEEPEST) -> None:
+        self.tags = tags
+        self.deepest = deepest
         self._items = 0
         self._characters = 0
 
@@ -101,7 +105,7 @@ class _Budget:
         raise _TooLarge(line, f"the file exceeds the limit of {limit}, counting every use of an alias")
 
 
-def load(text: str) -> Document:
+def load(text: str, *, tags: Collection[str] = (), deepest: int = DEEPEST) -> Document:
     """Read a YAML document; never raises, its problems are in what it returns."""
     if text.count("\n") > MOST_ITEMS:
         return Document(problems=[(MOST_ITEMS + 1, f"the file exceeds the limit of {MOST_ITEMS:,} lines")])
@@ -118,7 +122,7 @@ def load(text: str) -> Document:
             line = documents[1].start_mark.line + 1
             return Document(problems=[(line, "another document starts here. Delete the --- above it")])
         if documents:
-            found.value = _plain(documents[0], (), found, _Budget())
+            found.value = _plain(documents[0], (), found, _Budget(tags, deepest))
     except _TooLarge as error:
         return Document(problems=[error.args])
     except yaml.MarkedYAMLError as error:
@@ -199,7 +203,9 @@ def _sentence(error: yaml.MarkedYAMLError, text: str) -> tuple[int, str]:
 
 def _plain(node: yaml.Node, path: Path, found: Document, budget: _Budget) -> Any:
     line = node.start_mark.line + 1
-    if node.tag not in _KINDS:
+    if node.tag in budget.tags:
+        found.tags[path] = node.tag
+    elif node.tag not in _KINDS:
         # It is not shown: it may be a password.
         text = "YAML reads a word that starts with ! as a tag. Put the value in quotes, or leave the tag out"
         found.problems.append((found.line(path), text))
@@ -208,7 +214,7 @@ def _plain(node: yaml.Node, path: Path, found: Document, budget: _Budget) -> Any
         if style := _style(node):
             found.styles[path] = style
         return None if not node.style and node.value in _NULL else node.value
-    if len(path) >= DEEPEST:  # an alias may even hold itself
+    if len(path) >= budget.deepest:  # an alias may even hold itself
         found.problems.append((line, "this value is nested too deeply"))
         return ""
     if isinstance(node, yaml.SequenceNode):

@@ -48,6 +48,7 @@ class ServiceView:
     schedule  of a job, which counts as running while a node has its timer
     runs     a sentence about a job's last run and its next; `last_result`: running, succeeded, failed or ''
     serving  the nodes on which a service runs and is ready; `unready`: those on which its probe `ready` fails
+    run_once  whether it runs to its end; it counts as running once that has succeeded
     copies   the number of its copies in a whole cluster; 0 if it has none, or other services decide that
     """
 
@@ -67,6 +68,7 @@ class ServiceView:
     runs: str = ""
     last_result: str = ""
     own_address: str = ""
+    run_once: bool = False
 
     @property
     def addresses(self) -> str:
@@ -84,9 +86,11 @@ class ServiceView:
 
     @property
     def condition(self) -> str:
-        """Its state for people: also `scheduled`, `not ready`, or `2 of 3 ready`."""
+        """Its state for people: also `scheduled`, `completed`, `not ready`, or `2 of 3 ready`."""
         if self.schedule and self.running:
             return "last run failed" if self.last_result == "failed" else "scheduled"
+        if self.run_once and self.running:
+            return "completed"
         if not self.degraded:
             return self.state
         if not self.serving:
@@ -178,6 +182,7 @@ def unknown(service: Service, why: tuple[str, ...]) -> ServiceView:
         address=reached(service),
         own_address=at_own_address(service),
         schedule=service.schedule,
+        run_once=service.run_once,
     )
 
 

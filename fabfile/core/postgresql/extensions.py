@@ -38,7 +38,9 @@ def _declared(done: Result) -> Declared:
 def statements(database: Database) -> str:
     """The SQL for psql that creates the declared extensions in each database."""
     lines = []
-    for name in database.databases:
+    # New databases are copies of this one.
+    template = ("template1",) if database.container_logins and database.extensions else ()
+    for name in (*template, *database.databases):
         lines.append(f'\\connect "{name}"\n')
         lines += [
             f'create extension if not exists "{extension}" cascade;\n' for extension in database.extensions
@@ -50,8 +52,9 @@ def init_statements(database: Database) -> str:
     """The SQL for psql that runs the option `init`, after the extensions that it may need."""
     if not (database.init and database.databases):
         return ""
-    owner = database.databases[0]
-    return f'{statements(database)}\\connect "{owner}"\nset role "{owner}";\n{database.init}\n'
+    name = database.databases[0]
+    role = database.container_roles[0] if database.container_roles else name
+    return f'{statements(database)}\\connect "{name}"\nset role "{role}";\n{database.init}\n'
 
 
 def question(database: Database) -> Question[list[str]]:

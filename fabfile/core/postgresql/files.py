@@ -24,6 +24,7 @@ def files(database: Database, nodes: Sequence[Node], subnets: Sequence[str], pas
     access = render(
         "postgresql/pg_hba.conf.j2",
         is_proxied=not database.ip,
+        container_roles=database.container_roles,
         addresses=[f"{node.address}/{128 if ':' in node.address else 32}" for node in nodes],
         clients=[*subnets, *(str(ip_network(client)) for client in database.clients)],
     )
@@ -84,7 +85,20 @@ def statements(database: Database, verifiers: Mapping[str, str]) -> str:
         create = f'create database "{name}" owner "{name}"'
         lines.append(_unless(f"{found} or datname = 'template1' and encoding <> {_SQL_ASCII}", create + utf8))
         lines.append(_unless(found, create))
-    return "\n".join([*lines, ""])
+    return "\n".join([*lines, *_container_privileges(database), ""])
+
+
+def _container_privileges(database: Database) -> list[str]:
+    """The first login takes the place of the image's superuser: it has the rights of all other roles."""
+    if not database.container_roles:
+        return []
+    lines = [f'alter role "{role}" nosuperuser createdb;' for role in database.container_roles]
+    first = database.container_roles[0]
+    for other in database.logins:
+        # A membership cannot be mutual, and every role is a member of itself.
+        is_member = f"select where pg_has_role('{other}', '{first}', 'member')"
+        lines.append(_unless(is_member, f'grant "{other}" to "{first}"'))
+    return lines
 
 
 def _unless(found: str, statement: str) -> str:

@@ -17,9 +17,10 @@ def with_default_address(spec: ClusterSpec, database: Database) -> Database:
 
 
 def removable(database: Database) -> set[str]:
-    """The names by which its options can be unset: settings, files, networks, extensions, `init`, `port`."""
+    """The names by which its options can be unset: those of their items, `init` and `port`."""
     database = _normalized(database)
     names = {*dict(database.settings), *dict(database.files), *database.clients, *database.extensions, "port"}
+    names.update(dict(database.container_logins))
     return names | {"init"} if database.init else names
 
 
@@ -53,6 +54,7 @@ def _without(database: Database, unset: Collection[str]) -> Database:
         extensions=tuple(name for name in database.extensions if name not in unset),
         settings=tuple((name, value) for name, value in database.settings if name not in unset_settings),
         files=tuple((name, text) for name, text in database.files if name not in unset),
+        container_logins=tuple(login for login in database.container_logins if login[0] not in unset),
     )
 
 
@@ -88,7 +90,9 @@ def _described(database: Database) -> dict[str, str]:
         value = option.value_in(database)
         if not option.in_place or option.name in ("files", "init"):
             continue
-        if option.is_mapping:
+        if option.name == "container_logins":
+            lines += [f"container login {user}={secret}" for user, secret in value]
+        elif option.is_mapping:
             lines += [f"{name}={text}" for name, text in value]
         else:
             items = value if option.is_list else [value]

@@ -43,6 +43,7 @@ class Credentials:
     served      the one for each name, with its key; for those in `ordered` only until theirs has arrived
     thumbprint  of the key of the ACME account
     redis       the password of services for each Redis
+    logins      the container logins of each database that has some, in the form of logins.py
     """
 
     authority: bytes
@@ -51,6 +52,7 @@ class Credentials:
     ordered: Sequence[str] = ()
     thumbprint: str = ""
     redis: Mapping[str, str] = field(default_factory=dict, repr=False)
+    logins: Mapping[str, str] = field(default_factory=dict, repr=False)
 
 
 def render(spec: ClusterSpec, routes: Sequence[Route], nodes: Sequence[Node], keys: Credentials) -> bytes:
@@ -69,9 +71,7 @@ def render(spec: ClusterSpec, routes: Sequence[Route], nodes: Sequence[Node], ke
         if not route.redirect:
             hosts.setdefault(route.service, _example_of(route.name))
     document = {
-        "configurations": {
-            node.name: configuration(spec, routes, nodes, node, keys.thumbprint, keys.redis) for node in nodes
-        },
+        "configurations": {node.name: _configuration(spec, routes, nodes, node, keys) for node in nodes},
         "files": files,
         "certificates": candidates,
         "hosts": hosts,
@@ -89,7 +89,8 @@ def _files_for_containers(spec: ClusterSpec) -> dict[str, str]:
         if target in addresses:
             addresses[alias] = addresses[target]
     hosts = "".join(f"{address} {name}\n" for name, address in addresses.items())
-    return {"hosts": hosts, "redis-login.lua": text("proxy/redis-login.lua")}
+    scripts = {name: text(f"proxy/{name}") for name in ("redis-login.lua", "postgresql-login.lua")}
+    return {"hosts": hosts, **scripts}
 
 
 def _addresses(spec: ClusterSpec) -> dict[str, str]:
@@ -119,15 +120,12 @@ def described(routes: Sequence[Route]) -> list[str]:
     return sorted(f"{route} {route.service}" for route in routes)
 
 
-def configuration(
-    spec: ClusterSpec,
-    routes: Sequence[Route],
-    nodes: Sequence[Node],
-    node: Node,
-    thumbprint: str = "",
-    redis_passwords: Mapping[str, str] | None = None,
+def _configuration(
+    spec: ClusterSpec, routes: Sequence[Route], nodes: Sequence[Node], node: Node, keys: Credentials
 ) -> str:
     """The haproxy.cfg of a node."""
+    # A login goes through the proxy of the primary's node, since that way is encrypted.
+    tunnelled = [database for database in spec.databases if not database.ip or database.id in keys.logins]
     return render_template(
         "proxy/haproxy.cfg.j2",
         node=node.name,
@@ -145,14 +143,15 @@ def configuration(
             "peers": ports.PEERS,
             "databases": ports.DATABASE_PEERS,
         },
-        databases=spec.proxied_servers,
+        databases=[*tunnelled, *spec.redis],
         local_servers={
-            **{database.id: f"127.0.0.1:{database.port}" for database in spec.proxied_databases},
+            **{database.id: f"127.0.0.1:{database.port}" for database in tunnelled},
             **{redis.id: f"unix@{redis.socket}" for redis in spec.redis},
         },
         database_peers={peer.name: f"{bracketed(peer.address)}:{ports.DATABASE_PEERS}" for peer in nodes},
         streams=streams.of(spec.services),
-        redis_passwords=redis_passwords,
+        redis_passwords=keys.redis,
+        container_logins=keys.logins,
         addresses=_addresses(spec),
         usual_ports={
             **{database.id: f"{PORT} {database.port}" for database in spec.databases},
@@ -161,11 +160,11 @@ def configuration(
         addressed_databases={
             database.id: f"{bracketed(database.ip)}:{database.port}"
             for database in spec.databases
-            if database.ip
+            if database not in tunnelled
         },
         previews=[(_example_of(name), port) for name, port in preview_ports(spec, routes).items()],
         health_path=HEALTH_PATH,
-        thumbprint=thumbprint,
+        thumbprint=keys.thumbprint,
         metrics=f"{bracketed(access.listening_address(spec, node))}:{ports.METRICS}" if spec.metrics else "",
         metrics_clients=access.clients(spec, nodes),
     )

@@ -44,10 +44,11 @@ def of_image(service: Service, image: Image) -> list[str]:
     """A sentence for each VOLUME of an image that its service leaves in the container."""
     folders = [path for _, path in writable_paths(service)]
     if service.data:
-        folders.append(service.data)
+        folders.append(service.data_mount or service.data)
+    fate = "stay on one node, and are in no backup" if service.local_volumes else "are lost at each restart"
     return [
-        f"{service.id}: its image keeps data in {path}, which are lost at each restart. Give it a volume"
-        f" there, as 'volumes: [data:{path}]', or name the path in 'scratch'"
+        f"{service.id}: its image keeps data in {path}, which {fate}. Give it a volume there, as"
+        f" 'volumes: [data:{path}]', or name the path in 'scratch'"
         for path in image.volumes
         if not any(mounts.contains(folder, path) for folder in folders)
     ]

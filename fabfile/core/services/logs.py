@@ -5,6 +5,7 @@ last change, so that the latest node comes last.  Man pages: journalctl(1), syst
 """
 
 import json
+from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
 from ..templates import script
@@ -18,6 +19,7 @@ class LogLine:
     """A line in the log of a service, by the service itself or by systemd.
 
     when    seconds since 1970; `dated` says whether it is the line's own time, or that of its file
+    owner   the id of its service, database or Redis, among the lines of several
     source  who wrote it, as the journal has it, for example python3 or systemd; empty for a file
     """
 
@@ -26,6 +28,7 @@ class LogLine:
     text: str
     source: str = ""
     dated: bool = True
+    owner: str = ""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -47,8 +50,11 @@ def database_units(database_id: str) -> str:
     return f"sirikata-p*@{database_id}.service"
 
 
-def log_script(units: str, log: str, lines: int, place: Place | None = None) -> str:
-    """Print the last `lines` of the journal of `units` and of the file `log`, or all after a `place`."""
+def log_script(units: str, log: str, lines: int, place: Place | None = None, since: int = 0) -> str:
+    """Print the last `lines` of the journal of `units` and of the file `log`, or all after a `place`.
+
+    `since`: the earliest time in the journal, in seconds since 1970.
+    """
     read = place or Place()
     return script(
         "services/log.sh",
@@ -59,10 +65,11 @@ def log_script(units: str, log: str, lines: int, place: Place | None = None) -> 
         cursor=read.cursor,
         inode=read.inode,
         past=read.size,
+        since="" if read.cursor else since or "",
     )
 
 
-def access_script(service_id: str, lines: int, place: Place | None = None) -> str:
+def access_script(service_id: str, lines: int, place: Place | None = None, since: int = 0) -> str:
     """Like log_script(), for the requests to a service that a node's proxy has received."""
     return script(
         "services/log.sh",
@@ -71,10 +78,22 @@ def access_script(service_id: str, lines: int, place: Place | None = None) -> st
         log="",
         lines=lines if place is None else "",
         cursor=place.cursor if place else "",
+        since="" if place and place.cursor else since or "",
         mark=_FILE,
         inode="",
         past=0,
     )
+
+
+def joined(scripts: Mapping[str, str], mark: str) -> str:
+    """One script for those of several owners.  `mark` is a word that no log contains."""
+    return "".join(f"printf '\\n{mark}{owner}\\n'\n(\n{text}\n)\n" for owner, text in scripts.items())
+
+
+def outputs(text: str, mark: str) -> dict[str, str]:
+    """The output of each script in that of joined(), by its owner."""
+    _, *parts = text.split(f"\n{mark}")
+    return {owner: output for owner, _, output in (part.partition("\n") for part in parts)}
 
 
 def last_run_script(service_id: str, log: str, lines: int, *, has_failed: bool) -> str:

@@ -116,7 +116,7 @@ def plan(spec: ClusterSpec, goal: Goal, facts: Facts) -> list[Step]:
 
     deliveries: list[Step] = []
     changes: list[Step] = []
-    for service in goal.services:
+    for service in _run_once_first(goal.services):
         deliveries += _delivery_steps(spec, goal, facts, service)
         changes += _change_steps(transition, goal, facts, service)
     # Those that are not running are in nobody's way, and a failure of theirs undoes nothing.
@@ -135,6 +135,12 @@ def plan(spec: ClusterSpec, goal: Goal, facts: Facts) -> list[Step]:
         action = f"make release {goal.rollback.number} the current one"
         steps.append(Activate(goal.rollback.service.id, action, release=goal.rollback))
     return steps + removals
+
+
+def _run_once_first(services: Sequence[Service]) -> list[Service]:
+    """Those that run once prepare for the new releases of the others."""
+    first = [service for service in in_start_order(services) if service.run_once]
+    return first + [service for service in services if not service.run_once]
 
 
 def _removal_steps(spec: ClusterSpec, goal: Goal, facts: Facts) -> list[Step]:

@@ -9,7 +9,7 @@ from typing import Any, Final
 from .. import limits
 from ..errors import Problem, named, shown
 from .options import declared, option, value_problems
-from .service_checks import server_id
+from .service_checks import secret_names, server_id
 
 PORT = 5432
 NO_ADDRESS = "none"
@@ -18,8 +18,14 @@ LOCALE = "C.UTF-8"
 VERSIONS = {"bookworm": 15, "trixie": 17}
 # One may be lost, and each write is still on two machines before it is acknowledged.
 LEAST_NODES = 3
+# In `container_logins`, in the place of a secret.
+NO_PASSWORD = "none"
+SUPERUSER = "postgres"
+# The role and the database that containers get when they ask for those of the superuser.
+STAND_IN = "postgres_app"
 
 _NAME = re.compile(r"[a-z_][a-z0-9_-]{0,62}")
+_LOGIN = re.compile(r"[A-Za-z0-9_][A-Za-z0-9_.@-]{0,62}")
 _RESERVED = {"postgres", "template0", "template1", "replicator", "public"}
 _SETTING = re.compile(r"[A-Za-z_][A-Za-z0-9_]*(\.[A-Za-z_][A-Za-z0-9_]*)*")
 _FOLDER = r"(/[A-Za-z0-9._-]+)+"
@@ -33,7 +39,8 @@ BACKUP_PLACE: Final[dict[str, Any]] = {
 }
 
 
-def _is_name(name: str) -> bool:
+def is_name(name: str) -> bool:
+    """Whether a database or a role of that name can be declared."""
     return bool(_NAME.fullmatch(name)) and name not in _RESERVED and not name.startswith("pg_")
 
 
@@ -47,7 +54,7 @@ def _network_error(text: str) -> str:
 
 
 _NAMES: Final[dict[str, Any]] = {
-    "valid": _is_name,
+    "valid": is_name,
     "expected": "a name of lower-case letters, digits, _ and -, which PostgreSQL does not use itself",
 }
 
@@ -61,7 +68,7 @@ class Database:
     restored  whether it comes from the backups of another cluster, whose passwords its declared roles lose
 
     The other fields are options.  The flags of `postgresql.add`, the keys of files and their schema follow
-    from these declarations.  `settings` and `files` are pairs of a name and a text.
+    from these declarations.  `settings`, `files` and `container_logins` are pairs of a name and a text.
     """
 
     id: str
@@ -129,6 +136,13 @@ class Database:
         valid=lambda text: limits.is_utf8(text) and "\0" not in text,
         expected="text in UTF-8",
     )
+    container_logins: tuple[tuple[str, str], ...] = option(
+        (),
+        "USER=SECRET, or USER=none without a password: a login that works only from the cluster's containers,"
+        " and may create databases",
+        flag="container_login",
+        in_place=True,
+    )
 
     @property
     def ip(self) -> str:
@@ -144,15 +158,30 @@ class Database:
     @property
     def default_database(self) -> str:
         """The database that it gets if none is named: its id, unless PostgreSQL uses that name itself."""
-        return self.id if _is_name(self.id) else "app"
+        return self.id if is_name(self.id) else "app"
 
     @property
     def logins(self) -> tuple[str, ...]:
         """All roles that may log in."""
-        return tuple(dict.fromkeys((*self.databases, *self.roles)))
+        return tuple(dict.fromkeys((*self.databases, *self.roles, *self.container_roles)))
+
+    @property
+    def container_roles(self) -> tuple[str, ...]:
+        """The roles behind its container logins."""
+        return tuple(dict.fromkeys(role_of(user) for user, _ in self.container_logins))
+
+    @property
+    def login_secrets(self) -> list[str]:
+        """The names of the secrets with the passwords of its container logins."""
+        return [secret for _, secret in self.container_logins if secret != NO_PASSWORD]
 
 
 DATABASE_OPTIONS: Final = tuple(declared(Database))
+
+
+def role_of(user: str) -> str:
+    """The role that a container gets for the user of a container login."""
+    return STAND_IN if user == SUPERUSER else user
 
 
 def is_script_path(init: str) -> bool:
@@ -171,7 +200,7 @@ def problems(databases: Sequence[Database], services: Collection[str]) -> Iterat
         others = [each for each in databases if each is not database]
         for problem in value_problems(database, DATABASE_OPTIONS):
             yield replace(problem, subject=database.id)
-        for check in (_general(database, others, services), _settings(database)):
+        for check in (_general(database, others, services), _settings(database), _container_logins(database)):
             yield from (Problem(database.id, field, text) for field, text in check)
 
 
@@ -199,3 +228,15 @@ def _settings(database: Database) -> Iterator[tuple[str, str]]:
     for name, text in database.files:
         if not re.fullmatch(r"[A-Za-z0-9_-]{1,60}\.conf", name) or not limits.is_utf8(text) or "\0" in text:
             yield "conf", f"{named('conf')} must contain text files NAME.conf, got {shown(name)}"
+
+
+def _container_logins(database: Database) -> Iterator[tuple[str, str]]:
+    option_name = named("container_login")
+    for user, secret in database.container_logins:
+        if not _LOGIN.fullmatch(user) or role_of(user) in (*_RESERVED, "none") or user.startswith("pg_"):
+            expected = "a name of letters, digits and _ . @ -, which PostgreSQL does not use itself"
+            yield "container_login", f"{option_name} expects {expected}, got {shown(user)}"
+        # The value is not shown, since it may be the password.
+        if secret_names((secret,)):
+            expected = f"the name of the secret with the password of {shown(user)}, or {NO_PASSWORD}"
+            yield "container_login", f"{option_name} expects {expected}"

@@ -10,7 +10,7 @@ from . import mounts
 from .service import DATABASE_URL, REDIS_URL, Service, redis_variables, writable_paths
 
 # A service takes these unless it has its own.  Its source and release are always those of its base.
-_SINGLE = ("user", "cwd", "database", "redis", "scratch_size", "entrypoint")
+_SINGLE = ("user", "cwd", "database", "redis", "scratch_size", "entrypoint", "literal")
 
 
 def resolved(services: Sequence[Service], known: Iterable[Service] = ()) -> list[Service]:
@@ -56,7 +56,9 @@ def _inherit(service: Service, base: Service) -> Service:
 
 def as_written(service: Service, base: Service) -> Service:
     """A service without what it has in common with its base."""
-    common: dict[str, Any] = {name: "" for name in _SINGLE if getattr(service, name) == getattr(base, name)}
+    common: dict[str, Any] = {
+        name: getattr(Service, name) for name in _SINGLE if getattr(service, name) == getattr(base, name)
+    }
     return replace(
         service,
         **common,

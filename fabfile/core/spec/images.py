@@ -79,6 +79,18 @@ def dockerfile_problems(path: str) -> list[str]:
     return []
 
 
+def stage_problems(stage: str) -> list[str]:
+    if re.fullmatch(r"[A-Za-z][\w.-]*", stage, re.ASCII):
+        return []
+    return [f"must be the name after AS in a line FROM of the Dockerfile, got {shown(stage)}"]
+
+
+def hostname_problems(name: str) -> list[str]:
+    if re.fullmatch(r"\w[\w.-]{0,63}", name, re.ASCII):
+        return []
+    return [f"must be a name of at most 64 letters, digits and . _ -, got {shown(name)}"]
+
+
 def command_problems(command: str) -> list[str]:
     """The image has a default for the command, and a PATH."""
     return checks.unreadable(command) if command else []

@@ -90,6 +90,12 @@ def path_problems(paths: tuple[str, ...], *, in_container: bool = False) -> list
     return problems
 
 
+def container_path_problems(path: str) -> list[str]:
+    if not path.startswith("/"):
+        return [f"must be an absolute path in the container, got {shown(path)}"]
+    return path_problems((path,), in_container=True)
+
+
 def _hides_kernel(path: str) -> bool:
     return path in ("/", "/dev") or contains("/proc", path) or contains("/sys", path)
 

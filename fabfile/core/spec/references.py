@@ -44,14 +44,17 @@ def needs(owner: str, variables: tuple[tuple[str, str], ...]) -> bool:
     return any(parts.intersection(used(value)) for _, value in variables)
 
 
-def problems(variables: tuple[tuple[str, str], ...], redis_ids: Sequence[str]) -> list[str]:
-    """The problems of the values, as predicates.  `redis_ids`: the Redis servers that the service names."""
+def problems(
+    variables: tuple[tuple[str, str], ...], redis_ids: Sequence[str], secrets: Sequence[str] = ()
+) -> list[str]:
+    """The problems of the values, as predicates.  `redis_ids`, `secrets`: those that the service names."""
     valid = [f"{owner}.{part}" for owner, parts in PARTS.items() for part in parts]
     forms = (
-        f"{', '.join(valid)}, ID.url and the like for an id in its {named('redis')}, or ID.address; within a"
-        " text, in braces"
+        f"{', '.join(valid)}, ID.url and the like for an id in its {named('redis')}, secret.NAME for a name"
+        f" in its {named('secrets')}, or ID.address; within a text, in braces"
     )
     valid += [f"{redis_id}.{part}" for redis_id in redis_ids for part in PARTS["redis"]]
+    valid += [f"secret.{name}" for name in secrets]
     found = []
     for name, value in variables:
         unknown = [word for word in used(value) if word not in valid and not word.endswith(_ADDRESS)]

@@ -140,6 +140,9 @@ class Service:
         unset="none",
         check=checks.limit,
     )
+    run_once: bool = _option(
+        False, "run its container to the end at each start; it is ready once that has succeeded"
+    )
     user: str = _option("", "the user to run as", metavar="USER", unset="root", check=checks.user)
     cwd: str = _option("", "the working directory", unset="/, or its release", **_PATH)
     env: Variables = _option((), "environment variables", metavar="KEY=VALUE", check=checks.environment)
@@ -149,6 +152,12 @@ class Service:
         metavar="KEY=REFERENCE",
         check=checks.environment,
         **_META,
+    )
+    literal: bool = _option(
+        False, "leave words such as NODE and ADDRESS in its container's settings as they are"
+    )
+    hostname: str = _option(
+        "", "the host name of its container", metavar="NAME", unset="ID-NODE", check=images.hostname_problems
     )
     monitor: int = _option(10, "seconds between two checks", parameter=False, **_SECONDS)
     failover: bool = _option(
@@ -187,6 +196,7 @@ class Service:
         unset="none",
         check=checks.port,
     )
+    tls: bool = _option(False, "let the proxy speak HTTPS to the port of its container, with any certificate")
     publish: Ids = _option(
         (),
         "one TCP port to open on every node, and the service's port to forward it to",
@@ -225,6 +235,16 @@ class Service:
         "the folder of its data, which `down` saves and `up` restores; for a service bound to a node",
         metavar="PATH",
         check=checks.folder,
+    )
+    data_mount: str = _option(
+        "",
+        "where its container has its data",
+        metavar="PATH",
+        unset="the same path",
+        check=mounts.container_path_problems,
+    )
+    local_volumes: bool = _option(
+        False, "keep each VOLUME of its image that has no mount on the disk of the node, across restarts"
     )
     volumes: Ids = _option(
         (),
@@ -315,6 +335,14 @@ class Service:
         metavar="PATH",
         unset="Dockerfile",
         check=images.dockerfile_problems,
+        **_META,
+    )
+    build_target: str = _option(
+        "",
+        "the stage of its Dockerfile that is built",
+        metavar="STAGE",
+        unset="the last one",
+        check=images.stage_problems,
         **_META,
     )
     registry_login: Variables = _option(
@@ -509,10 +537,16 @@ _IN_CONTAINER: Final[Mapping[str, Callable[[Any], list[str]]]] = {
     "ready": images.probe_problems,
     "health": images.probe_problems,
     "user": images.user_problems,
+    "env": partial(checks.environment, is_for_shell=False),
+    "env_from": partial(checks.environment, is_for_shell=False),
     "port": lambda port: published.port_problems((str(port),)),
     "volumes": partial(mounts.volume_problems, in_container=True),
     "scratch": partial(mounts.path_problems, in_container=True),
 }
+_ONLY_IN_CONTAINER: Final = (
+    *("entrypoint", "dockerfile", "build_target", "registry_login", "require_current_image", "links"),
+    *("run_once", "literal", "hostname", "tls", "data_mount", "local_volumes"),
+)
 # The options that a service with an image cannot have, with the reason and the next step.
 _NOT_IN_CONTAINER: Final = {
     "source": "the image already contains the program. Keep one of them",
@@ -586,13 +620,14 @@ def _deployment_problems(service: Service) -> Iterator[tuple[str, str]]:
             "build_env",
             "migrate",
             "dockerfile",
+            "build_target",
             "registry_login",
             "require_current_image",
         ):
             if getattr(service, name):
                 yield name, f"{named(name)} runs once for all, so it belongs to {service.extends}"
     elif service.image:
-        for name in ("build_env", "dockerfile"):
+        for name in ("build_env", "dockerfile", "build_target"):
             if getattr(service, name) and not images.is_path(service.image):
                 yield name, f"{named(name)} is for an image that is built from a folder: leave it out"
     elif service.build and not service.source:
@@ -604,14 +639,17 @@ def _deployment_problems(service: Service) -> Iterator[tuple[str, str]]:
 def _image_problems(service: Service) -> Iterator[tuple[str, str]]:
     """The options that only containers have, and those that they lack: each field, and a sentence."""
     if not service.image:
-        for name in ("entrypoint", "dockerfile", "registry_login", "require_current_image", "links"):
+        for name in _ONLY_IN_CONTAINER:
             if getattr(service, name):
                 yield name, f"{named(name)} is for a container: add {named('image')}, or leave it out"
         return
     for name, reason in _NOT_IN_CONTAINER.items():
         if getattr(service, name):
             yield name, f"{named(name)} does not go with {named('image')}: {reason}"
-    if re.search(r"(?<![\w${])PIDFILE\b", service.command):
+    for name, needed in (("tls", "port"), ("data_mount", "data")):
+        if getattr(service, name) and not getattr(service, needed):
+            yield name, f"{named(name)} needs {named(needed)}"
+    if not service.literal and re.search(r"(?<![\w${])PIDFILE\b", service.command):
         yield "command", f"PIDFILE does not go with {named('image')}: {_NOT_IN_CONTAINER['pidfile']}"
     if service.cwd.startswith("WORKDIR"):
         yield "cwd", f"{named('cwd')} is a folder of the image, so it cannot start with WORKDIR"
@@ -629,7 +667,7 @@ def _variable_problems(service: Service) -> Iterator[tuple[str, str]]:
             yield "env_from", f"{name} is in both {named('env_from')} and {other}: keep one of them"
     if service.database and (DATABASE_URL in variables or DATABASE_URL in service.secrets):
         yield "database", f"{named('database')} sets {DATABASE_URL}, which it has already: keep one of them"
-    for predicate in references.problems(service.env_from, redis_ids(service)):
+    for predicate in references.problems(service.env_from, redis_ids(service), service.secrets):
         yield "env_from", f"{named('env_from')} {predicate}"
     if references.needs("database", service.env_from) and not service.database:
         yield "env_from", f"{named('env_from')} refers to its database: add {named('database')}"
@@ -639,7 +677,8 @@ def _variable_problems(service: Service) -> Iterator[tuple[str, str]]:
 
 def _redis_problems(service: Service) -> Iterator[tuple[str, str]]:
     """The conflicts of the variables with the URLs of its Redis servers: each field, and a sentence."""
-    stated = {*dict(service.env), *service.secrets}
+    # A container also names a Redis to be logged in to it, and may keep its own URL.
+    stated = set() if service.image else {*dict(service.env), *service.secrets}
     owners = {DATABASE_URL: database_of(service)} if service.database else {}
     for redis_id, variable in redis_variables(service).items():
         owner = owners.setdefault(variable, redis_id)
@@ -695,13 +734,18 @@ def _job_problems(service: Service) -> Iterator[tuple[str, str]]:
         for name in ("timezone", "time_limit"):
             if getattr(service, name):
                 yield name, f"{named(name)} is for a job: add {named('schedule')}"
+    elif service.run_once:
+        yield "run_once", f"{named('run_once')} does not go with {named('schedule')}: keep one of them"
+    if not (service.schedule or service.run_once):
         return
-    for name in ("copies", "address", "domains", "publish", "expose", "pidfile", "ready", "health"):
+
+    kind = named("schedule" if service.schedule else "run_once")
+    refused = ["copies", "address", "domains", "publish", "expose", "pidfile", "ready", "health"]
+    if service.run_once:
+        refused.append("port")
+    for name in refused:
         if getattr(service, name):
-            yield (
-                name,
-                f"{named(name)} is for a service that keeps running, not for one with {named('schedule')}",
-            )
+            yield name, f"{named(name)} is for a service that keeps running, not for one with {kind}"
 
 
 def _copies_problems(service: Service) -> Iterator[tuple[str, str]]:

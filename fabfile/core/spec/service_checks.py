@@ -182,8 +182,8 @@ def port(number: int) -> list[str]:
     return [] if 1 <= number <= 65535 else [f"must be from 1 to 65535, got {shown(number)}"]
 
 
-def environment(variables: tuple[tuple[str, str], ...]) -> list[str]:
-    """Variables with valid names for a shell, without duplicates, and with valid values.
+def environment(variables: tuple[tuple[str, str], ...], *, is_for_shell: bool = True) -> list[str]:
+    """Variables with valid names, without duplicates, and with valid values.
 
     The values, which may be secret, are not shown.
     """
@@ -198,9 +198,11 @@ def environment(variables: tuple[tuple[str, str], ...]) -> list[str]:
         if count > 1:
             problems.append(f"sets {name} {count} times: keep one of them")
     for name in names:
-        if not re.fullmatch("[A-Za-z_][A-Za-z0-9_]*", name):
+        if is_for_shell and not re.fullmatch("[A-Za-z_][A-Za-z0-9_]*", name):
             expected = "names of letters, digits and '_' that do not start with a digit"
             problems.append(f"expects {expected}, got {shown(name)}")
+        elif not re.fullmatch(r"[\w.:@+\[\]-]+", name, re.ASCII):
+            problems.append(f"expects names of letters, digits and _ . : @ + - [ ], got {shown(name)}")
     return problems
 
 

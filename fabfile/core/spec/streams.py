@@ -49,7 +49,7 @@ def of(services: Iterable[Service]) -> Streams:
     open_ids = set()
     targets = {}
     for service in services:
-        is_open = service.image and not (service.expose or service.schedule)
+        is_open = service.image and not (service.expose or service.schedule or service.run_once)
         if is_open:
             open_ids.add(service.id)
         if is_open or service.publish or (has_containers and _own_ports(service)):

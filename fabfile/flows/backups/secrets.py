@@ -117,6 +117,8 @@ def unknown(session: Session, spec: ClusterSpec) -> list[tuple[str, str, str]]:
     needed = needed_secrets(spec)
     needed += [("", option, name) for name, option in certificates.secret_fields(spec).items()]
     needed += [(service.id, "secrets", name) for service in spec.services for name in secrets_of(service)]
+    for database in spec.databases:
+        needed += [(database.id, "container_login", name) for name in database.login_secrets]
     if spec.writes_dns:
         needed.append(("", "dns/token", spec.dns.token))
     return [need for need in needed if not (secrets.value(session, need[2]) or keys.of_environment(need[2]))]

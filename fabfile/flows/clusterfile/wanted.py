@@ -34,6 +34,7 @@ from ..backups import restore as restores
 from ..backups import secrets as backed_up_secrets
 from ..dns import access as dns_access
 from ..machines import boot, data_restore, memory
+from ..postgresql import container_logins
 from ..proxy import certificates
 from ..releases import secrets
 from ..services import goals
@@ -118,6 +119,9 @@ def read(session: Session, file: ClusterFile, restore: RestoreRequest | None = N
     dns_token, dns_refusals = dns_access.offered(session, edited.final, file.secrets, restores=bool(restore))
     cluster_secrets |= dns_token
     refusals += dns_refusals
+    passwords, login_refusals = container_logins.offered(session, file.spec.databases, file.secrets)
+    cluster_secrets |= passwords
+    refusals += login_refusals
     problems += [problem for problem in refusals if (problem.subject, problem.field) not in awaited]
     problems += bundle.wildcard_problems(edited.final, routes_of(file.spec.services))
     software = existing.software

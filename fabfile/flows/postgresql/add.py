@@ -15,6 +15,7 @@ from ...core.postgresql.status import DatabaseView
 from ...core.preview import Step
 from ...core.report import listed
 from ...core.services.change import id_problems
+from ...core.spec import streams
 from ...core.spec.database import LEAST_NODES, NO_ADDRESS, Database, problems
 from ...core.spec.node import Node
 from ...core.spec.routes import routes_of
@@ -26,9 +27,10 @@ from ..facts import postgresql as facts
 from ..metrics.switch import follow_databases
 from ..pacemaker import addresses, quorum, settling
 from ..proxy import routing
+from ..releases import secrets
 from ..replicas import places
 from ..session import Session
-from . import conversion, copies, declared_extensions, recovery, servers, trial
+from . import container_logins, conversion, copies, declared_extensions, recovery, servers, trial
 
 
 def add(
@@ -60,6 +62,7 @@ def add(
     log.conceal((*stored.values(), *made.values()))
     if made:
         session.store.save_secret(facts.secret(database), json.dumps(stored | made).encode())
+    _save_first_login_secrets(session, database)
     others = tuple(each for each in session.spec.databases if each != known)
     session.save_spec(replace(session.spec, databases=(*others, database)))
     changes.begin(*_steps(known, database, len(nodes)))
@@ -73,11 +76,18 @@ def add(
         primary = next(node for node in nodes if node.name == view.primary)
         facts.run(session, database, primary, "sql.sh", stdin=copies.statements(session, database))
     declared_extensions.create(session, database)
-    if not database.ip:
+    has_logins = database.container_logins or (known and known.container_logins)
+    if not database.ip or (has_logins and streams.of(session.spec.services).has_containers):
         loop.take(session, routing.PHASE)
     follow_databases(session)
     passwords = stored | made if is_new else made
     return view, {role: password for role, password in passwords.items() if role != REPLICATOR}
+
+
+def _save_first_login_secrets(session: Session, database: Database) -> None:
+    values, _ = container_logins.offered(session, [database], {})
+    known = secrets.names(session)
+    secrets.save(session, {name: value for name, value in values.items() if name not in known})
 
 
 def _checked(session: Session, known: Database | None, wanted: Database, unset: Collection[str]) -> Database:
@@ -96,6 +106,7 @@ def _checked(session: Session, known: Database | None, wanted: Database, unset: 
         if problem.subject == database.id:
             refusals.append(problem)
     refusals += settings.problems(database)
+    refusals += container_logins.offered(session, [database], {})[1]
     if spec.size < LEAST_NODES:
         remedy = f"To add nodes: fab up {spec.name} --size={LEAST_NODES}"
         text = f"a database needs {LEAST_NODES} nodes, and {spec.name!r} has {spec.size}. {remedy}"

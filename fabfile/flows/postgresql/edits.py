@@ -104,6 +104,7 @@ def _put_step(known: Database | None, wanted: Database, *, is_lost: bool, restar
         clients=wanted.clients,
         extensions=wanted.extensions,
         init=wanted.init,
+        container_logins=wanted.container_logins,
     )
     if restarts and options.differences(same_server, wanted):
         action = "change its options, and restart its servers if they need it"

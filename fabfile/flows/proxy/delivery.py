@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from ...core.errors import ClusterError, NodeError, Problem, UsageError
-from ...core.proxy import bundle, state
+from ...core.proxy import bundle, logins, state
 from ...core.report import listed
 from ...core.spec import streams
 from ...core.spec.cluster import ClusterSpec
@@ -13,9 +13,10 @@ from ...core.spec.node import Node
 from ...core.spec.routes import Route, names_of, routes_of
 from ...core.spec.service import Service
 from ...effects.providers import own_hosts
+from ..facts import postgresql
 from ..facts import redis as redis_facts
 from ..puppet import programs
-from ..releases import depot
+from ..releases import depot, secrets
 from ..session import Session
 from . import acme, certificates
 
@@ -36,8 +37,20 @@ def render(session: Session, routes: Sequence[Route], coming: Sequence[Service] 
     nodes = [node for node in session.members() if node.address]
     used = [redis for redis in spec.redis if redis.id in streams.of(spec.services).redis_users]
     passwords = {redis.id: redis_facts.passwords(session, redis)["services"] for redis in used}
-    credentials = replace(certificates.credentials(session, names_of(routes)), redis=passwords)
+    credentials = certificates.credentials(session, names_of(routes))
+    credentials = replace(credentials, redis=passwords, logins=_container_logins(session, spec))
     return bundle.render(spec, routes, nodes, credentials)
+
+
+def _container_logins(session: Session, spec: ClusterSpec) -> dict[str, str]:
+    if not streams.of(spec.services).has_containers:
+        return {}
+    by_database = {}
+    for database in spec.databases:
+        values = {name: secrets.value(session, name) or "" for name in database.login_secrets}
+        if arguments := logins.arguments(database, values, postgresql.passwords(session, database)):
+            by_database[database.id] = arguments
+    return by_database
 
 
 def checksum(content: bytes) -> str:

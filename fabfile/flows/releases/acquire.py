@@ -72,6 +72,7 @@ def _request(service: Service, origin: str, scratch: Path) -> tuple[dict[str, An
         "kind": "build",
         "service": service.id,
         "dockerfile": images.dockerfile(service),
+        "target": service.build_target,
         "arguments": dict(service.build_env),
         "bytes": packed.stat().st_size,
     }

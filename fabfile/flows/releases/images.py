@@ -95,11 +95,10 @@ def _origin(service: Service, answer: dict[str, Any]) -> tuple[str, str]:
         return _checksum_of_build(service, path), ""
     if not path.is_file():
         return "", "there is no such folder or archive"
-    if service.dockerfile or service.build_env:
-        name = "dockerfile" if service.dockerfile else "build_env"
-        raise UsageError(
-            Problem(service.id, name, f"{named(name)} is for a folder, not an archive: leave it out")
-        )
+    for name in ("dockerfile", "build_env", "build_target"):
+        if getattr(service, name):
+            text = f"{named(name)} is for a folder, not an archive: leave it out"
+            raise UsageError(Problem(service.id, name, text))
     return archive.checksum(service.image), ""
 
 
@@ -110,7 +109,7 @@ def dockerfile(service: Service) -> str:
 def _checksum_of_build(service: Service, folder: Path) -> str:
     entries = context.scan(folder, dockerfile(service))
     names, _ = objects.describe(folder, entries)
-    settings = json.dumps([dockerfile(service), sorted(service.build_env)])
+    settings = json.dumps([dockerfile(service), sorted(service.build_env)]) + service.build_target
     return hashlib.sha256(index.index_of(entries, names) + settings.encode()).hexdigest()
 
 

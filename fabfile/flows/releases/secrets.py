@@ -52,14 +52,15 @@ def variables(session: Session, service: Service, unsaved: Unsaved | None = None
             return None
         values[name] = text
 
-    referenced = {f"{other}.address": address for other, address in service.peers}
+    referenced = {f"secret.{name}": values[name] for name in service.secrets}
+    referenced |= {f"{other}.address": address for other, address in service.peers}
     for redis_id, variable in redis_variables(service).items():
         redis = session.spec.redis_server(redis_id)
         if redis is None:
             continue
         redis_password = redis_facts.passwords(session, redis)["services"]
         referenced |= secrets.redis_parts(redis, redis_password, redis_id, by_id=bool(service.image))
-        values[variable] = referenced[f"{redis_id}.url"]
+        values.setdefault(variable, referenced[f"{redis_id}.url"])
         if variable == REDIS_URL:
             referenced |= secrets.redis_parts(redis, redis_password, by_id=bool(service.image))
 
@@ -78,7 +79,6 @@ def variables(session: Session, service: Service, unsaved: Unsaved | None = None
             return None
         values[name] = references.fill(text, referenced)
 
-    referenced |= {f"secret.{name}": values[name] for name in service.secrets}
     for path, version in service.config_versions:
         config = configs.text(session, version)
         if config is None:

@@ -16,6 +16,7 @@ if TYPE_CHECKING:
     from . import remove as remove
     from . import run as run
     from . import secrets as secrets
+    from . import stop as stop
     from . import views as views
 
 

@@ -1,7 +1,7 @@
 """The logs of a service, collected from all nodes."""
 
-from collections.abc import Collection, Iterable, Iterator
-from dataclasses import dataclass
+from collections.abc import Collection, Iterable, Iterator, Sequence
+from dataclasses import dataclass, replace
 
 from ...core.errors import ClusterError, NodeFailures, Problem, UsageError, named
 from ...core.look import Question
@@ -11,9 +11,11 @@ from ...core.services.logs import (
     Place,
     access_script,
     database_units,
+    joined,
     last_run_script,
     log_script,
     merged,
+    outputs,
     parse_log,
     unit,
 )
@@ -23,6 +25,7 @@ from ...core.spec.node import Node
 from ...core.spec.placeholders import fill, values
 from ...core.spec.redis import Redis
 from ...core.spec.service import Service
+from ...effects import keys
 from ..nodes import commands
 from ..session import Session
 
@@ -42,14 +45,25 @@ class Requests:
 Source = Service | Database | Redis | Requests
 
 
-def source(owner: Service | Database | Redis, *, access: bool) -> Source:
-    """The log of a service or a database, or its access log.  Raises UsageError if it has none."""
+@dataclass(frozen=True)
+class _Extent:
+    """The most lines to read, and their earliest time in seconds since 1970."""
+
+    lines: int
+    since: int = 0
+
+
+def sources(owners: Sequence[Service | Database | Redis], *, access: bool) -> list[Source]:
+    """Their logs, or their access logs.  Raises UsageError if none has an access log."""
     if not access:
-        return owner
-    if not (isinstance(owner, Service) and owner.domains):
-        text = f"{named('access')} shows requests through the proxy, but it has no domain"
-        raise UsageError(Problem(owner.id, "access", text))
-    return Requests(owner.id)
+        return list(owners)
+    served = [owner for owner in owners if isinstance(owner, Service) and owner.domains]
+    if not served:
+        subject = owners[0].id if len(owners) == 1 else ""
+        lack = "it has no domain" if subject else "no service has a domain"
+        text = f"{named('access')} shows requests through the proxy, but {lack}"
+        raise UsageError(Problem(subject, "access", text))
+    return [Requests(service.id) for service in served]
 
 
 def read(session: Session, service: Source, lines: int) -> list[LogLine]:
@@ -58,7 +72,7 @@ def read(session: Session, service: Source, lines: int) -> list[LogLine]:
     Warns of nodes that do not respond.  Raises ClusterError if no node runs.
     """
     session.running()
-    entries, silent = _fetch(session, service, lines, {})
+    entries, silent = _fetch(session, [service], _Extent(lines), {})
     _warn(session, silent.values())
     return merged(entries, lines)
 
@@ -89,14 +103,14 @@ def of_last_run(
     return merged(written, lines)
 
 
-def complete(session: Session, service: Source, lines: int) -> list[LogLine]:
-    """The last lines of a service's log, from all nodes, by time.
+def complete(session: Session, sources: Sequence[Source], lines: int, since: int = 0) -> list[LogLine]:
+    """The last lines of those logs, from all nodes, by time.
 
     Raises NodeFailures with each node that should run and does not respond, and the lines of the others as
     its results; ClusterError if no node runs.
     """
     chosen = commands.choose(session)
-    entries, silent = _fetch(session, service, lines, {})
+    entries, silent = _fetch(session, sources, _Extent(lines, since), {})
     last_lines = merged(entries, lines)
     if failures := {**chosen.absent, **silent}:
         by_node = {}
@@ -107,17 +121,19 @@ def complete(session: Session, service: Source, lines: int) -> list[LogLine]:
     return last_lines
 
 
-def follow(session: Session, service: Source, lines: int) -> Iterator[list[LogLine]]:
+def follow(
+    session: Session, sources: Sequence[Source], lines: int, since: int = 0
+) -> Iterator[list[LogLine]]:
     """The last lines, then, at every step, the new lines from all nodes; never ends.
 
     A silent node is skipped, with one warning, until it responds again; then all its lines follow.
     """
-    places: dict[str, Place] = {}
+    places: dict[tuple[str, str], Place] = {}
     _warn(session, commands.choose(session).absent.values())
     warned: set[str] = set()
     last: int | None = lines
     for _ in session.rounds():
-        entries, silent = _fetch(session, service, lines, places)
+        entries, silent = _fetch(session, sources, _Extent(lines, since), places)
         _warn(session, [error for name, error in silent.items() if name not in warned])
         warned = set(silent)
         yield merged(entries, last)
@@ -134,23 +150,32 @@ def _warn(session: Session, errors: Iterable[ClusterError]) -> None:
         session.report.warn(f"{error}. Its lines are skipped")
 
 
-def _fetch(
-    session: Session, service: Source, lines: int, places: dict[str, Place]
-) -> tuple[list[LogLine], dict[str, ClusterError]]:
-    """The new lines from every running node, behind its place in `places`; and why nodes do not respond."""
+def _script(session: Session, source: Source, node: Node, extent: _Extent, place: Place | None) -> str:
+    if isinstance(source, Requests):
+        return access_script(source.id, extent.lines, place, extent.since)
+    if isinstance(source, Database):
+        return log_script(database_units(source.id), "", extent.lines, place, extent.since)
+    if isinstance(source, Redis):
+        return log_script(journal_units(source), "", extent.lines, place, extent.since)
+    return log_script(unit(source.id), _log_file(session, source, node), extent.lines, place, extent.since)
 
-    def read(node: Node) -> tuple[list[LogLine], Place]:
-        if isinstance(service, Requests):
-            script = access_script(service.id, lines, places.get(node.name))
-        elif isinstance(service, Database):
-            script = log_script(database_units(service.id), "", lines, places.get(node.name))
-        elif isinstance(service, Redis):
-            script = log_script(journal_units(service), "", lines, places.get(node.name))
-        else:
-            log = _log_file(session, service, node)
-            script = log_script(unit(service.id), log, lines, places.get(node.name))
-        out = session.remote.sudo(node, script, check=False, timeout=TIMEOUT).out
-        return parse_log(node.name, out, places.get(node.name))
+
+def _fetch(
+    session: Session, sources: Sequence[Source], extent: _Extent, places: dict[tuple[str, str], Place]
+) -> tuple[list[LogLine], dict[str, ClusterError]]:
+    """The new lines from every running node, and why nodes do not respond.
+
+    `places` has how far each log was read, by the node and the id.
+    """
+    mark = f"{keys.mark()}:"
+
+    def read(node: Node) -> dict[str, str]:
+        scripts = {}
+        for source in sources:
+            scripts[source.id] = _script(session, source, node, extent, places.get((node.name, source.id)))
+        return outputs(
+            session.remote.sudo(node, joined(scripts, mark), check=False, timeout=TIMEOUT).out, mark
+        )
 
     answers = session.remote.ask([node for node in session.members() if node.running], read)
 
@@ -160,7 +185,8 @@ def _fetch(
         if isinstance(answer, ClusterError):
             silent[name] = answer
             continue
-        new_lines, place = answer
-        entries += new_lines
-        places[name] = place
-    return entries, silent
+        for owner, output in answer.items():
+            new_lines, places[name, owner] = parse_log(name, output, places.get((name, owner)))
+            entries += [replace(line, owner=owner if len(sources) > 1 else "") for line in new_lines]
+    # The lines of a file have the time of its last change.
+    return [line for line in entries if line.when >= extent.since], silent

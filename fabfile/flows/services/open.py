@@ -3,14 +3,16 @@
 from collections.abc import Iterator
 from contextlib import contextmanager
 
-from ...core.errors import ClusterError
+from ...core.errors import ClusterError, Problem, UsageError, named
 from ...core.pacemaker.addresses import bracketed, endpoint
 from ...core.services.logs import unit
 from ...core.spec.node import Node
-from ...core.spec.service import ip_of
+from ...core.spec.redis import USUAL_PORT, Redis
+from ...core.spec.service import Service, ip_of
 from ...core.templates import script
 from ...effects.host import free_port, reaches
 from ...effects.waiting import wait_until
+from ..facts import pacemaker
 from ..session import Session
 from . import views
 
@@ -35,11 +37,46 @@ def connect(session: Session, service_id: str) -> Iterator[tuple[str, bool]]:
     if reaches(host, port):
         yield _url(host, port), False
         return
-    local = free_port(port)
+    with _tunnel(session, node, host, port, free_port(port)) as local:
+        yield _url("localhost", local), True
+
+
+@contextmanager
+def forward(session: Session, service_id: str, port: int) -> Iterator[int]:
+    """A port on this computer's loopback that leads to any port of a service, or to a database or a Redis.
+
+    Raises NotFound, UsageError, and ClusterError if nothing accepts connections there.
+    """
+    owner = views.service_or_database(session, service_id)
+    if not 0 < port < 65536:
+        raise UsageError(Problem("", "port", f"{named('port')} must be from 1 to 65535, got {port}"))
+    if isinstance(owner, Service):
+        node = _node_of(session, service_id)
+        host = ""
+        target = port
+    else:
+        usual = USUAL_PORT if isinstance(owner, Redis) else owner.port
+        if port != usual:
+            raise UsageError(Problem(service_id, "port", f"{named('port')} must be {usual}"))
+        node = pacemaker.member(session, session.running())
+        host, target = owner.endpoint
+
+    finding = script("services/host.sh", unit=unit(service_id), host=host, port=target)
+    host = session.remote.sudo(node, finding).out.strip()
+    if not host:
+        raise ClusterError(
+            f"{service_id} accepts no connections on port {port}. In a container, it must listen on 0.0.0.0"
+        )
+    with _tunnel(session, node, host, target, free_port(port)) as local:
+        yield local
+
+
+@contextmanager
+def _tunnel(session: Session, node: Node, host: str, port: int, local: int) -> Iterator[int]:
     with session.remote.connection(node).forward_local(local, port, host):
         # It is opened in the background.
         wait_until(lambda: reaches("localhost", local), timeout=_TUNNEL_TIMEOUT, poll=0.05)
-        yield _url("localhost", local), True
+        yield local
 
 
 def _by_name(session: Session, service_id: str) -> str:
@@ -56,13 +93,21 @@ def _url(host: str, port: int) -> str:
     return f"http://{bracketed(host)}:{port}"
 
 
-def _locate(session: Session, service_id: str) -> tuple[str, int, Node]:
+def _node_of(session: Session, service_id: str) -> Node:
     view = views.find(session, service_id)
-    service = views.definition(session, service_id)
     node = next((node for node in session.members() if node.name in view.node.split()), None)
     if node is None or not view.running:
         status = f"fab service.status {session.spec.name} {service_id}"
         raise ClusterError(f"{service_id} does not run. To see why: {status}")
+    return node
+
+
+def _locate(session: Session, service_id: str) -> tuple[str, int, Node]:
+    node = _node_of(session, service_id)
+    service = views.definition(session, service_id)
+    if service.image:
+        command = f"fab service.open {session.spec.name} {service_id} --port=PORT"
+        raise ClusterError(f"{service_id} has no domain. To reach a port of its container: {command}")
     port = endpoint(service)[1]
     if not port:  # no probe names it
         port = session.remote.sudo(node, script("services/port.sh", unit=unit(service_id))).out.strip()

@@ -27,10 +27,13 @@ _LAUNCH = "/usr/lib/sirikata-cluster/launch service.run"
 _SSH_FAILED = 255
 
 
-def run(session: Session, service_id: str, command: str, on: int | None = None) -> int:
+def run(
+    session: Session, service_id: str, command: str, on: int | None = None, *, enters: bool = False
+) -> int:
     """Run a shell command; without one a shell, a job's own command, or redis-cli.  Returns the exit code.
 
     `on`: the index of the node; None: one on which the service runs, if there is one.
+    `enters`: in the service's running container instead of a new one.
     It takes no lock, so that deployments go on meanwhile.  Raises NotFound, UsageError, and ClusterError if
     no node has what the service needs.
     """
@@ -48,6 +51,9 @@ def run(session: Session, service_id: str, command: str, on: int | None = None) 
     if on is not None and service.schedule and not command:
         text = f"a job runs on the node of its timer, so that no runs overlap: leave {named('on')} out"
         raise UsageError(Problem(service_id, "on", text))
+    if enters and (not service.image or service.schedule or service.run_once):
+        text = f"{named('exec')} needs a container that keeps running: leave it out"
+        raise UsageError(Problem(service_id, "exec", text))
     node = _choose_node(session, service, on)
     client = openssh.client(node, session.remote.access)
 
@@ -56,6 +62,7 @@ def run(session: Session, service_id: str, command: str, on: int | None = None) 
         "service": service.id,
         "parameters": {**agent_parameters(service), "CRM_meta_on_node": node.name},
         "command": command,
+        "enters": enters,
     }
     action = "run a command" if command else "run it now" if service.schedule else "open a shell"
     with history.recording(session, "service.run"):

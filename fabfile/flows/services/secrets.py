@@ -47,7 +47,7 @@ def overview(session: Session) -> list[SecretView]:
                 name,
                 users,
                 _receivers(session, name),
-                proxy=name in of_proxy,
+                proxy=name in of_proxy or bool(_databases(session, name)),
                 dns=_is_dns_token(session, name),
             )
         )
@@ -73,7 +73,7 @@ def set_secret(session: Session, name: str, value: str = "", file: str = "") -> 
     restarted = _save(session, name, value)
     if steps:
         receivers.update(session)
-    if proxy_field and any(node.running for node in session.members()):
+    if (proxy_field or _databases(session, name)) and any(node.running for node in session.members()):
         loop.take(session, routing.PHASE)
     if _is_dns_token(session, name) and any(node.running for node in session.members()):
         loop.take(session, dns_setup.PHASE)
@@ -125,6 +125,8 @@ def remove(session: Session, name: str) -> None:
         raise UsageError(
             f"{name} is used by the proxy: first remove it from {word(field)} in the cluster file"
         )
+    if ids := _databases(session, name):
+        raise UsageError(f"{name} is a password of {listed(ids)}: first remove it from container-logins")
     if _is_dns_token(session, name):
         raise UsageError(f"{name} is the token for DNS: first remove dns from the cluster file")
     secrets.forget(session, name)
@@ -133,6 +135,10 @@ def remove(session: Session, name: str) -> None:
 
 def _users(session: Session, name: str) -> list[Service]:
     return [service for service in session.spec.services if name in needed_secrets(service)]
+
+
+def _databases(session: Session, name: str) -> list[str]:
+    return [database.id for database in session.spec.databases if name in database.login_secrets]
 
 
 def _receivers(session: Session, name: str) -> tuple[str, ...]:

@@ -99,6 +99,14 @@ def service_or_database(session: Session, resource_id: str) -> Service | Databas
     return definition(session, resource_id)
 
 
+def log_sources(session: Session, resource_id: str, *, access: bool) -> list[logs.Source]:
+    """The logs of that id; of all services and servers, if it is empty.  Raises NotFound, UsageError."""
+    spec = session.spec
+    if resource_id:
+        return logs.sources([service_or_database(session, resource_id)], access=access)
+    return logs.sources([*spec.services, *spec.databases, *spec.redis], access=access)
+
+
 def explained(session: Session, ids: Sequence[str]) -> list[str]:
     """A line with the state of each service, followed by the reasons, as in an error."""
     lines = []

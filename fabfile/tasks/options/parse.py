@@ -6,6 +6,7 @@ from contextlib import suppress
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, TypeVar
 
+from ...core.alerts.periods import seconds_of
 from ...core.errors import ClusterError, Problem, UsageError, as_problems, named, shown
 from ...core.pacemaker.rolling import KINDS as KINDS
 from ...core.pacemaker.rolling import Work as Work
@@ -176,3 +177,16 @@ def moment(typed: Typed, time: str) -> datetime | None:
             return parsed
     typed.problem("time", f"must be a moment in the past such as '{now:%Y-%m-%d %H:%M}', got {shown(time)}")
     return None
+
+
+def earliest(typed: Typed, since: str) -> float:
+    """The value of --since, a period or a time as for --time, in seconds since 1970; 0 if it is empty."""
+    if not since:
+        return 0
+    with suppress(UsageError):
+        return max(datetime.now().timestamp() - seconds_of(since, "since"), 1)
+    with suppress(ValueError, OverflowError):
+        return max(datetime.fromisoformat(since).astimezone().timestamp(), 1)
+    example = f"{datetime.now():%Y-%m-%d %H:%M}"
+    typed.problem("since", f"must be a period such as 30m, or a time such as '{example}', got {shown(since)}")
+    return 0

@@ -48,7 +48,9 @@ def service(found: "ServiceView", *, as_json: bool = False, verdict: bool = Fals
         document(found)
     else:
         where = f" on {found.node}" if found.node else ""
-        state = "scheduled" if found.schedule and found.running else found.state
+        state = found.state
+        if found.running and (found.schedule or found.run_once):
+            state = "scheduled" if found.schedule else "completed"
         line(f"{found.id} is {state}{where}{found.address and f': {found.addresses}'}")
         if found.runs:
             line(f"  {found.runs}")
@@ -97,4 +99,5 @@ def log(lines: "Sequence[LogLine]") -> None:
     for each in lines:
         when = time.strftime("%Y-%m-%d %H:%M:%S ", time.localtime(each.when)) if each.dated else ""
         by = f"{each.source}: " if each.source == "systemd" else ""
-        streams.out(f"{each.node}: {when}{by}{each.text}\n", flush=True)
+        place = f"{each.owner} on {each.node}" if each.owner else each.node
+        streams.out(f"{place}: {when}{by}{each.text}\n", flush=True)

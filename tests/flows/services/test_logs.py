@@ -1,6 +1,7 @@
 """What a service wrote: of the nodes that answer, with those named that should and do not."""
 
 import json
+import re
 from typing import Any
 
 import pytest
@@ -27,7 +28,9 @@ class Writing(FakeRemote):
             raise NodeError(node.name, "cannot be reached")
         when = 3 - node.index
         entry = {"__REALTIME_TIMESTAMP": str(when * 1_000_000), "__CURSOR": "c", "MESSAGE": f"word {when}"}
-        return Result(0, json.dumps({**entry, "SYSLOG_IDENTIFIER": "sh"}) + "\n", "")
+        line = json.dumps({**entry, "SYSLOG_IDENTIFIER": "sh"})
+        headings = re.findall(r"(?m)^printf '\\n(\w+:\w+)\\n'$", script)
+        return Result(0, "".join(f"\n{heading}\n{line}\n" for heading in headings), "")
 
 
 def written(machines: list[Node], *silent: str) -> Session:
@@ -36,7 +39,7 @@ def written(machines: list[Node], *silent: str) -> Session:
 
 
 def test_the_lines_of_all_nodes_are_in_order_of_time() -> None:
-    found = logs.complete(written(nodes()), service(), 2)
+    found = logs.complete(written(nodes()), [service()], 2)
     assert [(line.node, line.text) for line in found] == [("node1", "word 2"), ("node0", "word 3")]
 
 
@@ -47,7 +50,7 @@ def test_nodes_that_are_gone_or_silent_are_named_after_the_lines_of_the_others(
     session = written(machines, "node1")
     session = Session(spec(size=4), session.store, session.provider, session.remote, session.report)
     with pytest.raises(NodeFailures) as caught:
-        show.logged(lambda: logs.complete(session, service(), 50))
+        show.logged(lambda: logs.complete(session, [service()], 50))
     assert caught.value.exit_code == 3
     assert list(caught.value.failures) == ["node3", "node1"]
     assert "To launch it again: fab up demo" in str(caught.value)
@@ -56,7 +59,7 @@ def test_nodes_that_are_gone_or_silent_are_named_after_the_lines_of_the_others(
 
 def test_a_log_that_is_followed_names_a_silent_node_once() -> None:
     session: Any = written([node(0), node(1)], "node1")
-    looks = logs.follow(session, service(), 5)
+    looks = logs.follow(session, [service()], 5)
     for _ in range(3):
         assert [line.node for line in next(looks)] == ["node0"]
     gone, silent = session.report.warnings

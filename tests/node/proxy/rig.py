@@ -11,12 +11,13 @@ import socket
 import ssl
 import subprocess
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Mapping
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass, field
 from http.client import HTTPConnection
 from json import loads
 from pathlib import Path
+from typing import Any
 from unittest.mock import patch
 
 import pytest
@@ -53,7 +54,8 @@ class Proxy:
     @contextmanager
     def here(self) -> Iterator[None]:
         """Let the nodes' programs in this process work on this node."""
-        paths = {"MASTER_SOCKET": f"{self.folder}/master.sock", "COPIES": f"{self.folder}/copies.map"}
+        names = {"MASTER_SOCKET": "master.sock", "COPIES": "copies.map", "CLOSED": "closed"}
+        paths = {constant: f"{self.folder}/{name}" for constant, name in names.items()}
         with patch.multiple(layout, RUNTIME=str(self.folder), **paths):  # type: ignore[call-overload]
             yield
 
@@ -117,8 +119,10 @@ class Proxy:
 
 
 @contextmanager
-def proxies(folder: Path, spec: ClusterSpec) -> Iterator[list[Proxy]]:
-    """The running proxies of two nodes."""
+def proxies(
+    folder: Path, spec: ClusterSpec, paths: Mapping[str, str] | None = None, **credentials: Any
+) -> Iterator[list[Proxy]]:
+    """The running proxies of two nodes.  `paths` has this host's for those of further sockets."""
     if not shutil.which(HAPROXY):
         pytest.skip("needs the package haproxy")
     members = nodes()[:2]
@@ -128,6 +132,7 @@ def proxies(folder: Path, spec: ClusterSpec) -> Iterator[list[Proxy]]:
         authority=certificates.public(AUTHORITY),
         peer=certificates.issue(AUTHORITY, [bundle.PEER_NAME], client=True),
         served=issued,
+        **credentials,
     )
     document = loads(bundle.render(spec, wanted, members, keys))
     listing = served.listing({name: files[0] for name, files in document["certificates"].items()})
@@ -139,6 +144,8 @@ def proxies(folder: Path, spec: ClusterSpec) -> Iterator[list[Proxy]]:
                 proxy.ports[port] = stack.enter_context(_reserved_port())
         for proxy in started:
             configuration = _moved(document["configurations"][proxy.name], proxy, members, started)
+            for path, own_path in (paths or {}).items():
+                configuration = configuration.replace(path, own_path)
             own = {"haproxy.cfg": configuration, "certificates.list": listing, "copies.map": ""}
             proxy.folder.mkdir()
             for name, text in (document["files"] | own).items():

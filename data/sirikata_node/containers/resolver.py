@@ -1,0 +1,46 @@
+"""The name server of a container: dnsmasq(8) has the names of its /etc/hosts, and forwards all others."""
+
+import os
+import re
+import subprocess
+
+from .. import files
+from . import layout, network
+
+_PROGRAM = "/usr/sbin/dnsmasq"
+_HOSTS = f"{layout.RESOLVER}/hosts"
+
+
+def is_installed() -> bool:
+    """A node that has its images from an earlier version gets the package with its next image."""
+    return os.path.exists(_PROGRAM)
+
+
+def start() -> "subprocess.Popen[bytes]":
+    """Returns when it listens, or has ended."""
+    update_names()
+    command = [_PROGRAM, "--keep-in-foreground", "--conf-file=/dev/null", "--pid-file=", "--log-facility=-"]
+    command += ["--bind-interfaces", f"--listen-address={network.NAME_SERVER}"]
+    command += [f"--port={network.NAME_SERVER_PORT}", "--no-hosts", f"--addn-hosts={_HOSTS}"]
+    # Otherwise it would ask the internet for the IPv6 address of a service.
+    command += ["--domain-needed", "--no-resolv", "--cache-size=0", "--dns-forward-max=1000"]
+    command += [f"--server={server}" for server in servers(files.read_text("/etc/resolv.conf"))]
+    return network.start_server(command, f"{network.NAME_SERVER}:{network.NAME_SERVER_PORT}")
+
+
+def servers(settings: str) -> list[str]:
+    """The name servers in a node's resolv.conf(5), as a container reaches them."""
+    _, *further = re.findall(r"(?m)^nameserver\s+([0-9.]+)\s*$", settings) or [""]
+    return [network.OUTER_NAME_SERVER, *(server for server in further if not server.startswith("127."))]
+
+
+def update_names() -> bool:
+    """Copy the names to where dnsmasq can read them.  Returns whether it has to read them again."""
+    own = files.read_text(f"{layout.RUNTIME}/{layout.HOSTS}")
+    taken = set(own.split())
+    lines = []
+    # The node's resolver may know these, but is not asked for names without a dot.
+    for line in files.read_text("/etc/hosts").splitlines():
+        if re.match(r"(?!127\.)[0-9]+\.", line) and taken.isdisjoint(line.split()[1:]):
+            lines.append(f"{line}\n")
+    return files.replace(_HOSTS, (own + "".join(lines)).encode())
