@@ -31,7 +31,10 @@ def init(path: str, name: str) -> list[str]:
 
 
 def convert(path: str, name: str, compose: str = "") -> "Written":
-    """Like init(), but from those Compose files, or from the one beside the file if there is one."""
+    """Like init(), but from those Compose files, or from the one beside the file if there is one.
+
+    Without a name, the cluster is named after the Compose project.
+    """
     return flows.clusterfile.init.init(path, name, compose)
 
 

@@ -25,13 +25,13 @@ DIFFERS = 4
 @task(
     changes=True,
     help={
-        "name": "the cluster's name (default: demo)",
+        "name": "the cluster's name (default: that of the Compose project, or else demo)",
         "file": f"the file (default: {FILE})",
         "compose": "the Compose files to convert, with commas between them, or 'none' (default: the"
         " Compose file beside the cluster file)",
     },
 )
-def init(c: Any, name: str = "demo", file: str = FILE, compose: str = "") -> None:
+def init(c: Any, name: str = "", file: str = FILE, compose: str = "") -> None:
     """Write a first cluster file, or convert a Compose file."""
     written = library.clusterfile.convert(file, name, compose)
     for heading, sentences in written.notes.items():

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from fabfile.core.compose import project, syntax
+from fabfile.core.compose import reading, syntax
 from fabfile.effects.files import surroundings
 from tests.core.compose.shop import lay_out
 from tests.ec2lab.stock import image_bash
@@ -38,7 +38,7 @@ def test_both_read_the_same_services(program: str, tmp_path: Path, variables: di
 
     files = [(name, (tmp_path / name).read_text()) for name in ("compose.yaml", "compose.override.yaml")]
     around = replace(surroundings.of_file(f"{tmp_path}/compose.yaml"), environment=variables)
-    services = project.read(files, around).services
+    services = reading.read(files, around).services
     assert services.keys() == expected.keys()
     for name, ours in services.items():
         theirs = expected[name]

@@ -1,7 +1,6 @@
 """A cluster file for the files of a Compose project."""
 
 import posixpath
-import re
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import Any, get_args
@@ -13,9 +12,10 @@ from ..clusterfile.variables import escape
 from ..errors import Problem, UsageError, shown
 from ..files.yaml import dump
 from ..services.file import with_plain_on
-from . import mounts, names, servers, service, syntax
+from ..spec.database import NO_PASSWORD
+from . import commands, names, ports, proxies, reading, roles, secrets, servers, service
 from .draft import Draft
-from .project import Heading, Project, read
+from .project import Heading, Project
 
 _TOP = ("services", "volumes", "networks", "secrets", "configs", "name", "version")
 _NODES = """\
@@ -29,12 +29,14 @@ class Conversion:
     """The new files, and what the user has to know.
 
     text       that of the cluster file
+    name       the cluster's
     secrets    the values for its `secrets-file`
-    files      the texts of templates and of init scripts, by their absolute paths
+    files      the texts of further files, by their absolute paths
     notes      sentences, by their heading
     """
 
     text: str
+    name: str
     secrets: Mapping[str, str] = field(default_factory=dict, repr=False)
     files: Mapping[str, str] = field(default_factory=dict, repr=False)
     notes: Mapping[str, Sequence[str]] = field(default_factory=dict)
@@ -50,17 +52,26 @@ def convert(
 ) -> Conversion:
     """The cluster of that name for the paths and texts of Compose files, as a file in `folder`.
 
+    Without a name, it is named after the project.
     Raises UsageError with everything that cannot work, each with its line.
     """
-    project = read(files, surroundings)
+    project = reading.read(files, surroundings)
     _review_top(project, files[0][0])
+    for caretaker in [other for other in project.services if roles.is_caretaker(project, other)]:
+        project.note("left out", f"{caretaker}. The cluster looks after containers and certificates itself")
+        proxies.remove(project, caretaker)
+    routes = proxies.take_routes(project)
+
+    name = name or names.cluster(project)
     draft = Draft(project, name, folder, names.ids(project), servers.replace_all(project))
+    main = ports.main_service(draft, routes)
     for container in project.services:
-        server = draft.servers.get(container)
-        draft.entries[container] = (
-            _server_entry(draft, server) if server else service.convert(draft, container)
-        )
-    _keep_passwords_out_of_commands(draft)
+        if container in draft.servers:
+            draft.entries[container] = _server_entry(draft, container)
+        else:
+            own_ports = ports.convert(draft, container, routes, main)
+            draft.entries[container] = service.convert(draft, container, own_ports)
+            commands.remove_passwords(draft, container)
     _advise(draft)
 
     text = _text(draft)
@@ -70,22 +81,37 @@ def convert(
     notes = {
         heading: [note for kind, note in project.notes if kind == heading] for heading in get_args(Heading)
     }
-    return Conversion(text, draft.secrets, draft.files, notes)
+    return Conversion(text, name, draft.secrets, draft.files, notes)
 
 
-def _server_entry(draft: Draft, server: servers.Server) -> dict[str, Any]:
-    if not server.script:
-        return {server.kind: server.options}
-    path = f"{draft.folder}/{server.id}-init.sql"
-    draft.files[path] = server.script
-    draft.project.note("replaced", f"{server.id}: its init scripts by {draft.path(path)}")
-    return {server.kind: server.options | {"init": draft.path(path)}}
+def _server_entry(draft: Draft, name: str) -> dict[str, Any]:
+    server = draft.servers[name]
+    options = dict(server.options)
+    if server.logins:
+        options["container-logins"] = {user: _login_secret(draft, name, user) for user in server.logins}
+    if server.script:
+        is_secret = secrets.has_any(server.script, secrets.private_values(draft))
+        options["init"] = draft.add_file(f"{server.id}-init.sql", server.script, is_secret=is_secret)
+        draft.project.note("replaced", f"{name}: its init scripts by {options['init']}")
+    return {server.kind: options}
+
+
+def _login_secret(draft: Draft, name: str, user: str) -> str:
+    logins = draft.servers[name].logins
+    password = logins[user]
+    if password is None:
+        return NO_PASSWORD
+    variable = "POSTGRES_PASSWORD" if user == next(iter(logins)) else f"{user}.password"
+    if not password:
+        draft.project.note("to-do", f"{name} has no password for {user}. Export it as {variable} for fab up")
+        return variable
+    return draft.add_secret(name, variable, password)
 
 
 def _review_top(project: Project, path: str) -> None:
     for key in project.top:
         if key not in _TOP and not key.startswith("x-"):
-            text = f"{shown(key)} is not supported. Convert the output of 'docker compose config' instead"
+            text = f"{shown(key)} is not supported. Check its spelling, or remove it"
             project.problems.append(Problem(project.places[key,], "", text))
     if not project.services:
         project.problems.append(Problem(f"{path}:1", "", "it has no active service: check its profiles"))
@@ -93,47 +119,26 @@ def _review_top(project: Project, path: str) -> None:
         project.note("left out", "the separation of networks. Every container reaches every service")
 
 
-def _keep_passwords_out_of_commands(draft: Draft) -> None:
-    """A password that is also the name of a program or of a user cannot be told from that."""
-    project = draft.project
-    passwords = set(draft.secrets.values())
-    public = {"", *draft.ids, *map(names.program, project.services.values())}
-    for server in draft.servers.values():
-        passwords |= server.passwords
-        public |= {*server.users, server.database}
-    patterns = [rf"(^|[^\w-]|-p){re.escape(password)}(?![\w-])" for password in passwords - public]
-    patterns.append(r"://[^\s/:]*:[^\s/$]+@")
-
-    for name, entry in draft.entries.items():
-        for key in ("command", "entrypoint", "ready"):
-            if not re.search("|".join(patterns), " ".join(syntax.texts(entry.get(key)))):
-                continue
-            if key == "ready":
-                del entry[key]
-                project.note("left out", f"{name}: healthcheck, which has a password. Set 'ready' instead")
-            else:
-                text = f"its {key} has a password. Put that into a variable, and write sh -c '… $$VARIABLE'"
-                project.refuse(name, key, text)
-
-
 def _advise(draft: Draft) -> None:
     project = draft.project
-    containers = {name: entry for name, entry in project.services.items() if name not in draft.servers}
-    has_database = any(server.kind == "postgresql" for server in draft.servers.values())
-    if draft.volumes and not (has_database or any(map(mounts.is_other_database, containers.values()))):
+    has_database = any("postgresql" in entry or "data" in entry for entry in draft.entries.values())
+    if draft.volumes and not has_database:
         text = "SQLite in a volume, if the application has that, on hosts without fencing. Prefer PostgreSQL"
         project.note("does not survive a machine", text)
 
-    restarted = [name for name, entry in containers.items() if entry.get("restart", "no") != "no"]
-    for name, entry in containers.items():
-        if name not in restarted and (restarted or "restart" in entry):
-            project.note(
-                "to-do", f"{name} is started again whenever it ends. If it is to run once, remove it"
-            )
-    if any("domain" in entry for entry in draft.entries.values()):
+    lasting = [name for name in draft.containers if "run-once" not in draft.entries[name]]
+    restarted = [name for name in lasting if roles.is_restarted(project, name)]
+    for name in lasting:
+        is_exception = restarted or "restart" in project.services[name]
+        if name not in restarted and is_exception and not project.services[name].get("ports"):
+            text = f"{name} is started again whenever it ends. If it is to run once, add 'run-once: true'"
+            project.note("to-do", text)
+
+    domains = str([entry["domain"] for entry in draft.entries.values() if "domain" in entry])
+    if f"{draft.name}.example.org" in domains:
         project.note("to-do", f"replace {draft.name}.example.org by your domain")
-    else:
-        project.note("to-do", "no service has an HTTP port. Give the application 'domain' and 'port'")
+    elif not any("domain" in entry for entry in draft.entries.values()):
+        project.note("to-do", "no service is public. Give the application 'domain' and 'port'")
     if draft.secrets:
         project.note(
             "to-do", f"replace any example values in {secrets_file(draft.name)}: {', '.join(draft.secrets)}"

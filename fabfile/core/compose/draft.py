@@ -1,9 +1,12 @@
 """The cluster file while it is being written."""
 
 import posixpath
+import re
 from dataclasses import dataclass, field
 from typing import Any
 
+from ..clusterfile.keys import SECRETS_FOLDER
+from . import names
 from .project import Project
 from .servers import Server
 
@@ -29,7 +32,32 @@ class Draft:
     secrets: dict[str, str] = field(default_factory=dict, repr=False)
     files: dict[str, str] = field(default_factory=dict, repr=False)
 
+    @property
+    def containers(self) -> list[str]:
+        """The names of the services that remain containers."""
+        return [name for name in self.project.services if name not in self.servers]
+
     def path(self, in_compose: str) -> str:
         """A path of the project as the cluster file has it."""
         relative = posixpath.relpath(self.project.surroundings.absolute(in_compose), self.folder)
         return relative if relative.split("/")[0] in (".", "..") else f"./{relative}"
+
+    def add_secret(self, service: str, variable: str, value: str) -> str:
+        """Returns the name of the secret, which is that of the variable unless that has another value."""
+        prefixed = re.sub(r"\W", "_", f"{self.ids[service]}_{variable}", flags=re.ASCII).upper()
+        name = variable if variable.isascii() and variable.isidentifier() else prefixed
+        # `up` prefers the variables of this computer to the secrets file.
+        taken = {**self.project.surroundings.environment, **self.secrets}
+        while taken.get(name, value) != value:
+            name = f"{name}_" if name.startswith(prefixed) else prefixed
+        self.secrets[name] = value
+        return name
+
+    def add_file(self, name: str, text: str, *, is_secret: bool = False) -> str:
+        """Returns the path of the new file, as the cluster file has it."""
+        folder = f"{self.folder}/{SECRETS_FOLDER}" if is_secret else self.folder
+        stem, dot, extension = name.rpartition(".")
+        path = f"{folder}/{names.identifier(stem)}{dot}{extension}"
+        while self.files.setdefault(path, text) != text:
+            path += "2"
+        return self.path(path)

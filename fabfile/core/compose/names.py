@@ -1,8 +1,8 @@
-"""The names of a project: ids in the cluster, host names, and the programs in well-known images."""
+"""The names of a project: that of its cluster, its ids, and its host names."""
 
+import posixpath
 import re
 from collections.abc import Collection
-from typing import Any
 
 from .project import Project
 
@@ -40,6 +40,11 @@ def host_names(project: Project, name: str) -> list[str]:
     return list(dict.fromkeys(filter(None, names)))
 
 
+def owner(project: Project, host: str) -> str:
+    """The first service that has that host name; empty if none has."""
+    return next((name for name in project.services if host in host_names(project, name)), "")
+
+
 def mentions(text: str, host: str) -> bool:
     """Whether a text has that name where a host stands: in a URL, before a port, or after a key for hosts."""
     name = re.escape(host)
@@ -47,8 +52,8 @@ def mentions(text: str, host: str) -> bool:
     return bool(re.search(rf"{before}{name}(?![\w.-])(?!:[^\s/@]*@)|(?<![\w.-]){name}:[0-9]+\b", text))
 
 
-def program(service: dict[str, Any]) -> str:
-    """The last part of the name of its image, without the tag; empty for an image that is built."""
-    if "build" in service:
-        return ""
-    return str(service.get("image", "")).partition("@")[0].rpartition("/")[2].partition(":")[0]
+def cluster(project: Project) -> str:
+    """A valid name for the cluster, from the one that Compose gives the project."""
+    folder = posixpath.basename(project.surroundings.absolute("."))
+    stated = project.environment.get("COMPOSE_PROJECT_NAME") or project.top.get("name") or folder
+    return identifier(str(stated).replace("_", "-")).rstrip("-")

@@ -1,65 +1,116 @@
-"""The first HTTP port of a container gets a domain, and its other ports are published."""
+"""Only the main application and the routes of a front proxy become public."""
 
+from collections.abc import Sequence
 from typing import Any
 
-from . import mounts, names
+from . import images, proxies, roles
 from .draft import Draft
+from .routes import Route
 from .syntax import Port
 
-# SSH, mail, DNS, LDAP, TLS, brokers and databases.
-_NOT_HTTP = {22, 2222, 25, 465, 587, 1025, 2525, 110, 995, 143, 993, 53, 389, 636, 443, 8443, 9443}
+_HTTPS = (443, 8443, 9443)
+# SSH, mail, DNS, LDAP, brokers and databases.
+_NOT_HTTP = {22, 2222, 25, 465, 587, 1025, 2525, 110, 995, 143, 993, 53, 389, 636}
 _NOT_HTTP |= {1883, 5672, 3306, 5432, 6379, 11211, 27017}
 _SSH = 22
 _OTHER_SSH = 2222
-_PROXIES = ("caddy", "traefik", "nginx", "nginx-proxy")
 
 
-def convert(draft: Draft, name: str) -> dict[str, Any]:
+def main_service(draft: Draft, routes: Sequence[Route]) -> str:
+    """The name of the application that visitors see; empty if that is unclear."""
     project = draft.project
-    service = project.services[name]
+    applications = [name for name in draft.containers if roles.is_application(project, name)]
+    if routes:
+        routed = [route.service for route in sorted(routes, key=lambda route: len(route.domain))]
+        return next((name for name in routed if name in applications), "")
+
+    sites = {name: ports for name in applications if (ports := _web_ports(draft, name))}
+    public = [name for name, ports in sites.items() if any(not port.ip for port in ports)]
+    if not public and sites:
+        # A port on the loopback is for a proxy on its host, or for the administrator.
+        return next(iter(sites)) if len(sites) == 1 else ""
+
+    def precedence(name: str) -> tuple[bool, bool, bool]:
+        has_usual_port = any(port.public in (80, 443) for port in sites[name])
+        is_behind = any(name in project.services[other].get("depends_on", ()) for other in public)
+        return not has_usual_port, not proxies.is_proxy(project, name), is_behind
+
+    with_ports = [name for name in applications if project.services[name].get("ports")]
+    return min(public, key=precedence) if public else next(iter(with_ports), "")
+
+
+def _web_ports(draft: Draft, name: str) -> list[Port]:
+    """Those for visitors first."""
+    ports = [port for port in draft.project.services[name].get("ports", ()) if port.protocol == "tcp"]
+    ports = [port for port in ports if port.target not in _NOT_HTTP]
+    return sorted(ports, key=lambda port: (bool(port.ip), port.public not in (80, 443)))
+
+
+def _is_https(port: Port) -> bool:
+    return port.target in _HTTPS or port.public == 443
+
+
+def convert(draft: Draft, name: str, routes: Sequence[Route], main: str) -> dict[str, Any]:
+    """The keys of a service."""
+    project = draft.project
+    own_routes = [route for route in routes if route.service == name]
     keys: dict[str, Any] = {}
-    for port in service.get("ports", ()):
+    if own_routes and own_routes[0].port:
+        keys = _routed(draft, name, own_routes)
+    elif (own_routes or name == main) and _web_ports(draft, name):
+        domains = [_domain(draft, route.domain) for route in own_routes] or [f"{draft.name}.example.org"]
+        keys = {"domain": domains, **_site_port(draft, name)}
+    if keys:
+        urls = ", ".join(f"https://{domain}" for domain in keys["domain"])
+        project.note("replaced", f"{name}: port {keys['port']} by {urls}, for everybody")
+        keys["domain"] = keys["domain"][0] if len(keys["domain"]) == 1 else keys["domain"]
+
+    for port in project.services[name].get("ports", ()):
         subject = f"{name}: port {port.public or port.target}"
         if port.protocol != "tcp":
             project.note("left out", f"{subject}/{port.protocol}. The proxy carries only TCP")
-        elif "port" not in keys and _is_site(draft, service, port):
-            label = f"{draft.ids[name].replace('_', '-')}." if _has_site(draft) else ""
-            keys |= {"domain": f"{label}{draft.name}.example.org", "port": port.target}
-            project.note("replaced", f"{subject} by https://{keys['domain']}, for everybody")
-        elif port.public in (80, 443):
-            project.note("left out", f"{subject}. The cluster's proxy has it")
-        elif port.ip or not port.public:
-            project.note(
-                "left out", f"{subject}, which had no fixed public address. To open it, use 'publish'"
-            )
+        elif port.target == keys.get("port") or ("port" in keys and port.public in (80, 443)):
+            continue
+        elif name != main or port.ip or port.public in (0, 80, 443):
+            tunnel = f"fab service.open {draft.name} {draft.ids[name]} --port={port.target}"
+            project.note("left out", f"{subject}. Open it by 'domain' or 'publish', or reach it by: {tunnel}")
         else:
             public = _OTHER_SSH if port.public == _SSH else port.public
             keys.setdefault("publish", []).append(f"{public}:{port.target}")
             project.note("replaced", f"{subject} by port {public} of every node, for everybody")
-
-    if "port" in keys and names.program(service) in _PROXIES:
-        text = "must serve plain HTTP without a redirection, since the cluster ends TLS"
-        project.note("to-do", f"{name} {text}. Or remove it, and move 'domain' and 'port' to the application")
     return keys
 
 
-def _has_site(draft: Draft) -> bool:
-    return any("domain" in entry for entry in draft.entries.values())
+def _routed(draft: Draft, name: str, routes: Sequence[Route]) -> dict[str, Any]:
+    port = routes[0].port
+    for route in routes:
+        if route.port != port:
+            text = f"{name}: {route.domain} to port {route.port}. The domains of a service have one port"
+            draft.project.note("left out", text)
+    domains = [_domain(draft, route.domain) for route in routes if route.port == port]
+    return {"domain": list(dict.fromkeys(domains)), "port": port}
 
 
-def _is_site(draft: Draft, service: dict[str, Any], port: Port) -> bool:
-    """A port on the loopback is the application's, for a proxy on its host, only if no other can be that."""
-    if not _is_http(service, port):
-        return False
-    if not port.ip:
-        return True
-    services = draft.project.services.values()
-    has_public = any(
-        _is_http(other, one) and not one.ip for other in services for one in other.get("ports", ())
-    )
-    return not (has_public or _has_site(draft))
+def _domain(draft: Draft, stated: str) -> str:
+    """An example in the place of a name that works only on the developer's computer."""
+    host, slash, path = stated.partition("/")
+    labels = [label for label in host.lower().split(".") if label]
+    if len(labels) < 2 or labels[-1] == "localhost":
+        labels = [label for label in labels if label != "localhost"] + [draft.name, "example", "org"]
+    return ".".join(labels) + slash + path
 
 
-def _is_http(service: dict[str, Any], port: Port) -> bool:
-    is_plain = port.protocol == "tcp" and port.target not in _NOT_HTTP and port.public != 443
-    return is_plain and not mounts.is_other_database(service)
+def _site_port(draft: Draft, name: str) -> dict[str, Any]:
+    """A proxy with HTTPS gets HTTPS, since it would redirect plain requests for ever."""
+    project = draft.project
+    plain = [port for port in _web_ports(draft, name) if not _is_https(port)]
+    secure = [port for port in _web_ports(draft, name) if _is_https(port)]
+    if secure and (not plain or proxies.ends_tls(project, name)):
+        if images.program(project, name) == "caddy":
+            text = f"{name} cannot order certificates. Add the global option local_certs to its Caddyfile"
+            project.note("to-do", text)
+        return {"port": secure[0].target, "tls": True}
+    if secure:
+        remedy = f"set 'port: {secure[0].target}' and 'tls: true'"
+        project.note("to-do", f"{name} gets plain HTTP. If it answers with a redirection to HTTPS, {remedy}")
+    return {"port": plain[0].target}

@@ -4,28 +4,27 @@ import re
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..spec.database import PORT, VERSIONS, Database
+from ..spec.database import PORT, STAND_IN, SUPERUSER, VERSIONS, is_name
 from ..spec.redis import Redis
-from . import init_scripts, names
+from . import images, init_scripts, names, roles, syntax
 from .project import Project
 
-_POSTGRESQL = ("postgres", "postgresql", "pgvector", "postgis")
-_REDIS = ("redis", "valkey")
 _VERSION = max(VERSIONS.values())
 # For a word in the name of an image, the extension and its package.
 _EXTENSIONS = {"vector": f"postgresql-{_VERSION}-pgvector", "postgis": f"postgresql-{_VERSION}-postgis-3"}
 _REDIS_KEYS = {"maxmemory": "memory", "maxmemory-policy": "eviction"}
 # The cluster decides on these itself.
-_REDIS_IDLE = ("appendonly", "save", "loglevel")
+_REDIS_IDLE = ("appendonly", "save", "loglevel", "bind", "protected-mode")
 
 
 @dataclass
 class Server:
-    """What replaces a container, and how the application has logged in to that.
+    """What replaces a container.
 
-    options   those in the cluster file
-    database  the name of its database in Compose
-    script    the SQL for its option `init`
+    options    those in the cluster file
+    logins     the password of each user of PostgreSQL; None if it needs none, empty if it is unknown
+    passwords  all that the container had
+    script     the SQL for its option `init`
     """
 
     id: str
@@ -33,28 +32,21 @@ class Server:
     hosts: list[str]
     options: dict[str, Any] = field(default_factory=dict)
     packages: list[str] = field(default_factory=list)
-    users: set[str] = field(default_factory=set)
+    logins: dict[str, str | None] = field(default_factory=dict, repr=False)
     passwords: set[str] = field(default_factory=set, repr=False)
-    database: str = ""
     script: str = ""
-
-    @property
-    def owner(self) -> str:
-        """The name of its database in the cluster, and of the role that owns it."""
-        return str(self.options["databases"][0])
 
 
 def replace_all(project: Project) -> dict[str, Server]:
     """The servers, by the names of their services in Compose."""
     servers: dict[str, Server] = {}
     for name, server_id in names.ids(project).items():
-        program = names.program(project.services[name])
-        if program in _POSTGRESQL:
+        if roles.is_postgresql(project, name):
             earlier = sum(server.kind == "postgresql" for server in servers.values())
             servers[name] = _postgresql(project, name, server_id)
             if earlier:
                 servers[name].options["port"] = PORT + earlier
-        elif program in _REDIS:
+        elif roles.is_redis(project, name):
             servers[name] = _redis(project, name, server_id)
         if name in servers and project.services[name].get("ports"):
             project.note("left out", f"{name}: its ports. Only the cluster's services reach it")
@@ -62,44 +54,71 @@ def replace_all(project: Project) -> dict[str, Server]:
 
 
 def _postgresql(project: Project, name: str, server_id: str) -> Server:
-    service = project.services[name]
     own = _settings(project, name)
-    user = own.get("POSTGRES_USER") or own.get("POSTGRESQL_USERNAME") or "postgres"
-    server = Server(server_id, "postgresql", names.host_names(project, name))
-    server.database = own.get("POSTGRES_DB") or own.get("POSTGRESQL_DATABASE") or user
-    scripts = init_scripts.read(project, name)
-    server.script = scripts.rest
-    server.users = {user, *scripts.users}
-    server.passwords = {own.get("POSTGRES_PASSWORD", own.get("POSTGRESQL_PASSWORD", "")), *scripts.passwords}
+    user = own.get("POSTGRES_USER") or own.get("POSTGRESQL_USERNAME") or SUPERUSER
+    password = own.get("POSTGRES_PASSWORD") or own.get("POSTGRESQL_PASSWORD", "")
+    scripts = init_scripts.read(project, name, user)
 
-    owner = Database(id=server.database, address="").default_database
-    server.options["databases"] = list(dict.fromkeys([owner, *scripts.databases]))
-    extensions = [word for word in _EXTENSIONS if word in service["image"]] + scripts.extensions
+    server = Server(server_id, "postgresql", names.host_names(project, name))
+    server.logins = {user: password, **scripts.logins}
+    server.passwords = set(filter(None, server.logins.values()))
+    if own.get("POSTGRES_HOST_AUTH_METHOD") == "trust" or syntax.is_true(own.get("ALLOW_EMPTY_PASSWORD")):
+        server.logins = dict.fromkeys(server.logins)
+        project.note("to-do", f"{name} admits every container without a password, as it did in Compose")
+
+    first = own.get("POSTGRES_DB") or own.get("POSTGRESQL_DATABASE") or user
+    _add_databases(server, [first, *scripts.databases, *_databases_in_urls(project, server)], scripts.rest)
+    if scripts.roles:
+        server.options["roles"] = [role for role in scripts.roles if is_name(role)]
+    image = images.origin(project, name)
+    extensions = [word for word in _EXTENSIONS if word in image] + scripts.extensions
     if extensions:
         server.options["extensions"] = list(dict.fromkeys(extensions))
     server.packages = [package for word, package in _EXTENSIONS.items() if word in extensions]
 
-    text = f"{name}: {service['image']} by PostgreSQL {_VERSION} with standbys."
-    project.note(
-        "replaced", f"{text} Its role and its database are {owner}: no superuser, with a new password"
-    )
-    for mount in service.get("volumes", {}).values():
-        if mount.kind == "bind" and not mount.target.startswith(("/var/lib/postgresql", init_scripts.FOLDER)):
-            project.note("left out", f"{name}: {mount.source}")
-    if service.get("command") or own.get("POSTGRES_INITDB_ARGS"):
-        project.note("left out", f"{name}: its command and arguments. Its entry has 'settings' and 'locale'")
+    text = f"{name}: {image or 'its image'} by PostgreSQL {_VERSION} with standbys."
+    project.note("replaced", f"{text} The login {user} works only from containers, and is no superuser")
+    _note_losses(project, name)
     return server
+
+
+def _add_databases(server: Server, wanted: list[str], script: str) -> None:
+    """Those whose names cannot be declared are created by the script."""
+    wanted = list(dict.fromkeys(STAND_IN if name == SUPERUSER else name for name in wanted))
+    server.options["databases"] = list(filter(is_name, wanted)) or ["app"]
+    lines = [f'create database "{name}";\n' for name in wanted if not is_name(name)]
+    if script and not is_name(wanted[0]):
+        lines.append(init_scripts.connection(wanted[0], next(iter(server.logins))))
+    server.script = "".join(lines) + script
+
+
+def _databases_in_urls(project: Project, server: Server) -> list[str]:
+    hosts = "|".join(map(re.escape, server.hosts))
+    url = rf"(?:postgres|pg|psql|postgis)[\w+]*://(?:[^\s/]*@)?(?:{hosts})(?::[0-9]+)?/([\w-]+)"
+    values = [value for service in project.services.values() for value in service["environment"].values()]
+    return re.findall(url, "\n".join(values))
+
+
+def _note_losses(project: Project, name: str) -> None:
+    service = project.services[name]
+    for mount in service.get("volumes", {}).values():
+        if not mount.target.startswith(("/var/lib/postgresql", "/bitnami", init_scripts.FOLDER)):
+            project.note("left out", f"{name}: its mount at {mount.target}")
+    if service.get("command") or service["environment"].get("POSTGRES_INITDB_ARGS"):
+        project.note("left out", f"{name}: its command and arguments. Its entry has 'settings' and 'locale'")
+    if images.build_of(project, name) or images.program(project, name) not in roles.POSTGRESQL:
+        project.note(
+            "to-do", f"{name}: if its image adds extensions to PostgreSQL, list them in 'extensions'"
+        )
 
 
 def _settings(project: Project, name: str) -> dict[str, str]:
     """The variables of the image of PostgreSQL.  Each may also come from a secret's file."""
-    variables = project.services[name]["environment"]
-    own = {key: value for key, value in variables.items() if key.startswith("POSTGRES")}
-    files = project.granted_files(name)
+    own: dict[str, str] = dict(project.services[name]["environment"])
+    grants = project.grants(name)
     for key, path in list(own.items()):
-        if key.endswith("_FILE") and path in files and project.has_file(files[path]):
-            text = project.surroundings.read(project.surroundings.absolute(files[path]))
-            own[key.removesuffix("_FILE")] = text.strip()
+        if key.endswith("_FILE") and path in grants:
+            own[key.removesuffix("_FILE")] = project.granted_text(grants[path]).strip()
     return own
 
 
@@ -113,7 +132,9 @@ def _redis(project: Project, name: str, server_id: str) -> Server:
             server.passwords.add(environment.get(value.strip("${}"), "") if value.startswith("$") else value)
         elif option in _REDIS_KEYS:
             server.options[_REDIS_KEYS[option]] = value
-        elif option not in _REDIS_IDLE:
+        elif option == "port" and value != "6379":
+            project.note("to-do", f"{name} has the port 6379, not {value}. Change that in its clients")
+        elif option not in (*_REDIS_IDLE, "port"):
             project.note("left out", f"{name}: --{option}. Its entry has 'settings'")
     server.passwords.discard("")
 
@@ -121,5 +142,6 @@ def _redis(project: Project, name: str, server_id: str) -> Server:
         if mount.kind == "bind" and mount.target != "/data":
             project.note("left out", f"{name}: {mount.source}. Its entry has 'settings'")
     memory = server.options.get("memory", Redis.memory)
-    project.note("replaced", f"{name}: {service['image']} by a Redis with replicas, for {memory} of data")
+    image = images.origin(project, name)
+    project.note("replaced", f"{name}: {image} by a Redis with replicas, for {memory} of data")
     return server

@@ -1,17 +1,18 @@
 """One container of Compose as a service.  Each of its keys is converted, noted or refused."""
 
+from collections.abc import Mapping
 from typing import Any
 
 from .. import words
 from ..errors import shown
-from . import mounts, ports, settings, syntax
+from ..spec import placeholders
+from . import images, mounts, relations, roles, secrets, settings, syntax
 from .draft import Draft
 from .project import Project
 
 # Seconds.  Many images migrate their database or copy their files at their first start.
 _START_TIMEOUT = 300
 _RENAMED = {
-    "user": "user",
     "working_dir": "cwd",
     "stop_signal": "stop-signal",
     "stop_grace_period": "stop-timeout",
@@ -23,30 +24,36 @@ _KNOWN = ("restart", "expose", "pull_policy", "scale", "shm_size")
 _LEFT_OUT = (
     *("annotations", "attach", "blkio_config", "cap_drop", "cpu_count", "cpu_percent", "cpu_period"),
     *("cpu_quota", "cpu_shares", "cpuset", "develop", "dns", "dns_opt", "dns_search", "domainname"),
-    *("extra_hosts", "group_add", "init", "labels", "logging", "mac_address", "mem_reservation"),
+    *("extra_hosts", "group_add", "init", "logging", "mac_address", "mem_reservation"),
     *("mem_swappiness", "memswap_limit", "oom_kill_disable", "oom_score_adj", "pids_limit", "platform"),
     *("read_only", "security_opt", "stdin_open", "sysctls", "tty", "ulimits"),
 )
-_OF_THE_HOST = ("privileged", "cap_add", "devices", "gpus", "ipc", "network_mode", "pid", "runtime", "uts")
-_REFUSED = {
-    **dict.fromkeys(_OF_THE_HOST, "containers get no access to their node. Remove this key, or the service"),
-    "extends": "convert the output of 'docker compose config' instead",
-    "volumes_from": "name the volumes in both services",
+_OF_THE_HOST = ("privileged", "devices", "gpus", "ipc", "network_mode", "pid", "runtime", "uts")
+# Every container has these.
+_CAPABILITIES = {
+    *("AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "NET_BIND_SERVICE", "SETFCAP"),
+    *("SETGID", "SETPCAP", "SETUID", "SYS_CHROOT"),
 }
+# Programs ask for these to run faster, and do without them.
+_TUNING_CAPABILITIES = {"IPC_LOCK", "SYS_NICE", "SYS_RESOURCE", "MKNOD"}
+_LEFT_OUT_OF_BUILDS = ("cache_from", "cache_to", "labels", "network", "no_cache", "platforms", "pull", "tags")
 
 
-def convert(draft: Draft, name: str) -> dict[str, Any]:
-    """The entry of a service, without empty keys."""
+def convert(draft: Draft, name: str, ports: Mapping[str, Any]) -> dict[str, Any]:
+    """The entry of a service that has those keys for its ports, without empty keys."""
     project = draft.project
     service = project.services[name]
     _review_keys(project, name)
 
     entry = _image(draft, name) | _commands(service)
+    entry["user"] = service.get("user", "").strip(":")
     entry |= {ours: service[theirs] for theirs, ours in _RENAMED.items() if theirs in service}
-    entry |= ports.convert(draft, name)
+    entry |= ports
     entry |= mounts.convert(draft, name)
-    entry |= settings.convert(draft, name, entry["configs"])
-    entry["depends-on"] = _earlier_services(draft, name)
+    mounted = {path: draft.path(file) for path, file in entry["configs"].items()}
+    entry |= settings.convert(draft, name)
+    entry["configs"] |= mounted
+    entry |= relations.convert(draft, name)
     for key, convert_key in (("healthcheck", _probe), ("deploy", _resources)):
         try:
             entry |= convert_key(project, name)
@@ -54,22 +61,53 @@ def convert(draft: Draft, name: str) -> dict[str, Any]:
             project.refuse(name, key, f"a part of {key} {error}")
     if "shm_size" in service:
         entry["scratch"].append("/dev/shm")
-    entry["start-timeout"] = _START_TIMEOUT
+    if relations.runs_once(draft, name):
+        entry |= _run_once(project, name)
+    entry |= _docker_defaults(draft, name, entry)
     return {key: value for key, value in entry.items() if value not in ("", [], {})}
 
 
+def _run_once(project: Project, name: str) -> dict[str, Any]:
+    if not roles.is_awaited_to_complete(project, name):
+        project.note("to-do", f"{name} seems to run once. If it has to keep running, remove its 'run-once'")
+    return {"run-once": True, **dict.fromkeys(("ready", "copies", "domain", "port", "tls", "publish"), "")}
+
+
+def _docker_defaults(draft: Draft, name: str, entry: Mapping[str, Any]) -> dict[str, Any]:
+    """The keys without which a container would find something else than under Docker."""
+    service = draft.project.services[name]
+    texts = list(settings.variables(draft.project, name).values())
+    texts += [text for key in ("command", "entrypoint", "ready") for text in syntax.texts(entry.get(key))]
+    return {
+        "literal": True if placeholders.used("\n".join(texts)) else "",
+        "hostname": service.get("hostname") or ("" if entry.get("copies") else draft.ids[name]),
+        "local-volumes": True,
+        "start-timeout": _START_TIMEOUT,
+    }
+
+
 def _review_keys(project: Project, name: str) -> None:
+    service = project.services[name]
+    remedy = "containers get no access to their node. Remove this key, or the service"
     left_out = []
-    for key, value in project.services[name].items():
-        is_default = value in ("", "false", "bridge", [])
-        if key in _REFUSED:
+    for key, value in service.items():
+        is_default = value in ("", "false", "bridge", "private", "shareable", [])
+        if key in _OF_THE_HOST:
             if not is_default:
-                project.refuse(name, key, f"{key} cannot work here: {_REFUSED[key]}")
+                project.refuse(name, key, f"{key} cannot work here: {remedy}")
         elif key in _LEFT_OUT:
             if not is_default:
                 left_out.append(key)
         elif key not in (*syntax.FORMS, *_RENAMED, *_KNOWN) and not key.startswith("x-"):
             project.refuse(name, key, f"{shown(key)} is not supported. Check its spelling, or remove it")
+
+    added = {word.upper().removeprefix("CAP_") for word in service.get("cap_add", ())} - _CAPABILITIES
+    if added - _TUNING_CAPABILITIES:
+        project.refuse(name, "cap_add", f"cap_add cannot work here: {remedy}")
+    elif added:
+        left_out.append("cap_add")
+    if any(not label.startswith("traefik.") for label in service.get("labels", ())):
+        left_out.append("labels")
     if left_out:
         project.note("left out", f"{name}: {', '.join(left_out)}")
 
@@ -77,25 +115,34 @@ def _review_keys(project: Project, name: str) -> None:
 def _image(draft: Draft, name: str) -> dict[str, Any]:
     project = draft.project
     service = project.services[name]
-    if "build" not in service:
+    build = images.build_of(project, name)
+    if build is None:
         if not service.get("image"):
             project.refuse(name, "image", "has no image: add 'image' or 'build'")
+        elif "build" in service:
+            folder = draft.path(service["build"].get("context", "."))
+            text = (
+                f"{name}: build, since it pulls {service['image']}. To build it: 'image: {{build: {folder}}}'"
+            )
+            project.note("left out", text)
         return {"image": service.get("image", "")}
 
-    build = service["build"]
-    context = build.get("context", ".")
-    others = sorted(build.keys() - {"context", "dockerfile", "args"})
-    if others or "://" in context:
-        text = f"a build on the nodes cannot have {', '.join(others) or 'a URL'}"
+    others = build.keys() - {"context", "dockerfile", "args", "target"}
+    if idle := sorted(others.intersection(_LEFT_OUT_OF_BUILDS)):
+        project.note("left out", f"{name}: {', '.join(idle)} in build")
+    refused = sorted(others.difference(_LEFT_OUT_OF_BUILDS))
+    if refused or "://" in build["context"]:
+        text = f"a build on the nodes cannot have {', '.join(refused) or 'a URL'}"
         project.refuse(name, "build", f"{text}. Remove that, or build the image elsewhere and name it")
     arguments = project.resolved(build.get("args", {}))
     for argument, value in arguments.items():
-        if settings.is_secret(argument, value):
+        if secrets.is_secret(argument, value) or secrets.has_any(value, secrets.passwords(draft)):
             text = f"{argument} would be readable in the cluster file. Build the image elsewhere and name it"
             project.refuse(name, "build", text)
     return {
-        "image": {"build": draft.path(context)},
-        "dockerfile": build.get("dockerfile", ""),
+        "image": {"build": draft.path(build["context"])},
+        "dockerfile": "" if build["dockerfile"] == "Dockerfile" else build["dockerfile"],
+        "build-target": build.get("target", ""),
         "build-env": arguments,
     }
 
@@ -110,23 +157,6 @@ def _commands(service: dict[str, Any]) -> dict[str, Any]:
 def _line(command: list[str]) -> str | list[str]:
     """One text, unless that would need quotes within quotes."""
     return command if any("'" in word for word in command) else words.join(command)
-
-
-def _earlier_services(draft: Draft, name: str) -> list[str]:
-    project = draft.project
-    ids = []
-    for other, options in project.services[name].get("depends_on", {}).items():
-        if other not in project.services:
-            if syntax.is_true(options.get("required", "true")):
-                project.refuse(
-                    name, "depends_on", f"{other} is not an active service: check its name and profile"
-                )
-        elif options.get("condition") == "service_completed_successfully":
-            text = f"{other} runs once, but a cluster keeps its services running"
-            project.refuse(name, "depends_on", f"{text}. Remove it, and later put its command in 'migrate'")
-        elif other not in draft.servers:
-            ids.append(draft.ids[other])
-    return ids
 
 
 def _probe(project: Project, name: str) -> dict[str, Any]:

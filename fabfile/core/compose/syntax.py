@@ -35,6 +35,12 @@ class Mount:
     is_read_only: bool
 
 
+@dataclass(frozen=True)
+class EnvFile:
+    is_required: bool
+    is_raw: bool
+
+
 def is_true(value: Any) -> bool:
     return TRUTH.get(str(value).lower(), False)
 
@@ -84,14 +90,26 @@ def command(value: Any) -> list[str]:
 
 def build(value: Any) -> dict[str, Any]:
     options = {"context": value} if isinstance(value, str) else mapping(value)
-    forms: dict[str, Callable[[Any], Any]] = {"context": text, "dockerfile": text, "args": variables}
+    forms: dict[str, Callable[[Any], Any]] = dict.fromkeys(("context", "dockerfile", "target"), text)
+    forms["args"] = variables
     return options | {key: form(options[key]) for key, form in forms.items() if key in options}
 
 
-def env_files(value: Any) -> dict[str, bool]:
-    """Whether each file is required, by its path."""
-    entries = [item if isinstance(item, dict) else {"path": item} for item in items(value)]
-    return {text(entry.get("path")): is_true(entry.get("required", "true")) for entry in entries}
+def env_files(value: Any) -> dict[str, EnvFile]:
+    """By their paths."""
+    files = {}
+    for item in items(value):
+        entry = item if isinstance(item, dict) else {"path": item}
+        if entry.get("format", "raw") != "raw":
+            raise ValueError("must have the format raw, or none")
+        files[text(entry.get("path"))] = EnvFile(is_true(entry.get("required", "true")), "format" in entry)
+    return files
+
+
+def base(value: Any) -> dict[str, str]:
+    """The `service` that another one extends, and perhaps its `file`."""
+    options = {"service": value} if isinstance(value, str) else mapping(value)
+    return {"service": text(options.get("service")), "file": text(options.get("file", ""))}
 
 
 def grants(value: Any) -> dict[str, str]:
@@ -109,12 +127,11 @@ def ports(value: Any) -> list[Port]:
         targets = _port_range(match["target"])
         publics = _port_range(match["public"]) if match["public"] else [0] * len(targets)
         ip = (match["ip"] or "").strip("[]")
+        protocol = (match["protocol"] or "tcp").lower()
         if len(publics) < len(targets):
             raise ValueError("must have ranges of one length")
         for target, public in zip(targets, publics, strict=False):
-            parsed.append(
-                Port(target, public, "" if ip in ("0.0.0.0", "::") else ip, match["protocol"] or "tcp")
-            )
+            parsed.append(Port(target, public, "" if ip in ("0.0.0.0", "::") else ip, protocol))
     return parsed
 
 
@@ -139,6 +156,11 @@ def mounts(value: Any) -> dict[str, Mount]:
     return {mount.target: mount for mount in parsed}
 
 
+def anonymous_name(service: str, target: str) -> str:
+    """A name for a volume that has none."""
+    return f"{service}{target.replace('/', '-')}"
+
+
 def _short_mount(item: str) -> Mount:
     source, target, *modes = item.split(":") if ":" in item else ("", item)
     kind = "bind" if source.startswith((".", "/", "~")) else "volume"
@@ -156,12 +178,14 @@ def _long_mount(item: dict[str, Any]) -> Mount:
 FORMS: Mapping[str, Callable[[Any], Any]] = {
     **dict.fromkeys(("image", "container_name", "hostname", "user", "working_dir"), text),
     **dict.fromkeys(("command", "entrypoint"), command),
-    **dict.fromkeys(("profiles", "tmpfs", "links"), texts),
+    **dict.fromkeys(("profiles", "tmpfs", "links", "cap_add", "expose", "volumes_from"), texts),
     **dict.fromkeys(("depends_on", "networks"), named),
     **dict.fromkeys(("healthcheck", "deploy"), mapping),
     **dict.fromkeys(("secrets", "configs"), grants),
     "build": build,
     "env_file": env_files,
+    "extends": base,
+    "labels": variables,
     "environment": variables,
     "ports": ports,
     "volumes": mounts,

@@ -8,7 +8,7 @@ from pathlib import Path
 
 from ...core.clusterfile import dotenv
 from ...core.compose.convert import Conversion, convert, secrets_file
-from ...core.compose.project import NAMES, OVERRIDES
+from ...core.compose.reading import NAMES, OVERRIDES
 from ...core.errors import Problem, UsageError, named
 from ...core.preview import Step
 from ...core.spec.cluster import name_problems
@@ -20,6 +20,7 @@ from .text import schema_text
 
 SCHEMA = "cluster.schema.json"
 NONE = "none"
+_EXAMPLE_NAME = "demo"
 
 
 @dataclass(frozen=True)
@@ -33,10 +34,11 @@ class Written:
 def init(path: str, name: str, compose: str) -> Written:
     """Write a cluster file with its schema.  Raises UsageError if it exists, or cannot be made.
 
+    `name`: empty for the name of the Compose project.
     `compose`: paths of Compose files with commas between them; empty for the one beside the file; or NONE.
     """
     file = files.path_of(path, "file", "the file")
-    problems = name_problems(name)
+    problems = name_problems(name) if name else []
     if file.exists():
         problems.append(Problem("", "file", f"{path} exists: delete it, or choose another {named('file')}"))
     if problems:
@@ -49,11 +51,12 @@ def init(path: str, name: str, compose: str) -> Written:
         content = f"# yaml-language-server: $schema={SCHEMA}\n{conversion.text}"
         step = Step(path, f"write the cluster of {' and '.join(sources)}")
     else:
+        name = name or _EXAMPLE_NAME
         content = render("clusterfile/cluster.yaml.j2", name=name, path=shlex.quote(path), schema=SCHEMA)
-        conversion = Conversion(content)
+        conversion = Conversion(content, name)
         step = Step(path, "write an example of a cluster")
 
-    private = _private_files(conversion, file.parent, name)
+    private = _private_files(conversion, file.parent)
     schema = file.with_name(SCHEMA)
     changes.begin(
         step, Step(str(schema), "write its schema"), *(Step(str(other), "write it") for other in private)
@@ -83,13 +86,16 @@ def _first(folder: Path, names: Sequence[str]) -> list[str]:
     return [str(folder / name) for name in names if os.path.isfile(folder / name)][:1]
 
 
-def _private_files(conversion: Conversion, folder: Path, name: str) -> dict[Path, str]:
+def _private_files(conversion: Conversion, folder: Path) -> dict[Path, str]:
     """The files that may have secrets.  Raises UsageError for those that exist with another content."""
-    contents = {folder / Path(path).name: text for path, text in conversion.files.items()}
+    whole = files.whole(str(folder))
+    contents = {folder / os.path.relpath(path, whole): text for path, text in conversion.files.items()}
+    secrets = folder / secrets_file(conversion.name)
     if conversion.secrets:
-        secrets = folder / secrets_file(name)
-        contents[secrets.with_name(".gitignore")] = "*\n"
         contents[secrets] = dotenv.write(conversion.secrets)
+    if any(path.parent == secrets.parent for path in contents):
+        # First, so that git never sees the others.
+        contents = {secrets.with_name(".gitignore"): "*\n", **contents}
     taken = [path for path, text in contents.items() if path.exists() and files.read_text(str(path)) != text]
     if taken:
         raise UsageError([f"{path} exists: move it away, and run this again" for path in taken])

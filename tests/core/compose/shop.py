@@ -69,5 +69,5 @@ services:
 
 def lay_out(folder: Path, files: Mapping[str, str] = FILES) -> None:
     for name, text in files.items():
-        (folder / name).parent.mkdir(exist_ok=True)
+        (folder / name).parent.mkdir(parents=True, exist_ok=True)
         (folder / name).write_text(text)

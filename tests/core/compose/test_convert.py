@@ -1,83 +1,65 @@
 """What `fab init` makes of a Compose project."""
 
 from pathlib import Path
-from typing import Any
 
 import pytest
-import yaml
 
 from fabfile.core.compose import syntax
 from fabfile.core.errors import UsageError
 from fabfile.effects.files import context
-from fabfile.library.clusterfile import convert, read_cluster_file
 
-from .shop import FILES, lay_out
-
-
-@pytest.fixture(autouse=True)
-def folder(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
-    (tmp_path / "project").mkdir()
-    monkeypatch.chdir(tmp_path / "project")
-
-
-def converted(files: dict[str, str] = FILES) -> tuple[Any, dict[str, str]]:
-    lay_out(Path(), files)
-    notes = convert("cluster.yaml", "shop").notes
-    return read_cluster_file("cluster.yaml"), {heading: "\n".join(lines) for heading, lines in notes.items()}
-
-
-def compose(**services: Any) -> dict[str, str]:
-    return {"compose.yaml": yaml.safe_dump({"services": services}, sort_keys=False)}
+from .conversion import compose, converted, variables
+from .shop import FILES
 
 
 def test_the_servers_become_the_clusters_own() -> None:
     spec = converted()[0].spec
     [database] = spec.databases
     assert (database.databases, database.extensions) == (("shop", "reports"), ("vector", "pg_trgm"))
-    assert database.init == "CREATE TABLE items (name text);"
+    assert database.container_logins == (
+        ("postgres", "POSTGRES_PASSWORD"),
+        ("reports", "DB_REPORTS_PASSWORD"),
+    )
+    assert database.init == "GRANT ALL ON DATABASE shop TO reports;\nCREATE TABLE items (name text);"
     assert [need.name for need in spec.software.needs] == ["postgresql-17-pgvector"]
     assert [(redis.id, redis.memory) for redis in spec.redis] == [("cache", "64M")]
     legacy = spec.service("legacy")
     assert (legacy.on, legacy.failover, legacy.data) == (0, False, "/var/lib/mysql")
 
 
-def test_the_application_keeps_its_names_and_gets_the_new_logins() -> None:
-    spec = converted()[0].spec
-    web = spec.service("web")
-    assert (web.image, web.database, web.redis, web.links) == (
+def test_the_application_keeps_its_names_and_its_logins() -> None:
+    file = converted()[0]
+    web = file.spec.service("web")
+    assert (web.image, web.depends_on, web.redis, web.links) == (
         "example/shop:2",
-        "db/shop",
+        ("db",),
         "cache",
         ("db:shop-db",),
     )
-    assert dict(web.env_from) == {
-        "DB_USER": "database.user",
-        "DB_PASSWORD": "database.password",
-        "CACHE": "redis://cache:{cache.port}/1",
-    }
-    assert dict(web.env) == {
+    assert variables(file, "web") == {
         "LEVEL": "override",
+        "SECRET_KEY": 'own "$password\\n',
         "USE_KEY": "true",
+        "DB_USER": "postgres",
+        "DB_PASSWORD": "db-password",
         "PRICE": "5$ ",
         "FROM_DOTENV": "v2",
         "EMPTY": "",
+        "CACHE": "redis://:cache-password@cache:6379/1",
     }
     assert (web.port, web.publish, web.volumes) == (8000, ("2222:22", "7001:7000"), ("media:/data",))
-    assert "password = {database.password}\ntitle = db-password" in Path("web-shop.ini.template").read_text()
+    assert dict(web.configs) == {"/etc/shop.ini": str(Path("shop.ini").absolute())}
+    assert (web.hostname, web.local_volumes, web.database) == ("web", True, "")
 
-    worker = spec.service("worker-1")
-    assert (worker.command, worker.copies, worker.memory, worker.depends_on) == (
-        "work --all",
-        "all",
-        "1024M",
-        ("web",),
-    )
-    assert (worker.database, worker.redis) == ("db/reports", "")
+    worker = file.spec.service("worker-1")
+    assert (worker.command, worker.copies, worker.memory) == ("work --all", "all", "1024M")
+    assert (worker.depends_on, worker.redis, worker.hostname) == (("db", "web"), "cache", "")
+    assert "worker-1:Worker.1" in worker.links
 
 
 def test_no_password_reaches_the_cluster_file_the_output_or_a_build() -> None:
     file, notes = converted({**FILES, "Dockerfile": ""})
-    assert file.secrets == {"SECRET_KEY": 'own "$password\\n'}
+    assert file.secrets["POSTGRES_PASSWORD"] == "db-password"
     assert Path(".cluster-secrets/shop.env").stat().st_mode & 0o777 == 0o600
     assert Path(".cluster-secrets/.gitignore").read_text() == "*\n"
     public = Path("cluster.yaml").read_text() + Path("db-init.sql").read_text() + str(notes)
@@ -98,18 +80,11 @@ def test_the_rows_of_an_init_script_are_not_taken_for_statements() -> None:
         "COPY people FROM stdin;\nGrant Smith;\n\\.\ninsert into a values (';\ngrant x;', $b$; grant y;$b$);"
     )
     db = {"image": "postgres", "volumes": ["./a.sql:/docker-entrypoint-initdb.d/a.sql"]}
-    file, _ = converted({**compose(db=db), "a.sql": f"{rows}\nGRANT ALL ON a TO b;"})
+    file, _ = converted({**compose(db=db), "a.sql": f"{rows}\nGRANT a TO b;"})
     assert file.spec.databases[0].init == rows
 
 
-def test_a_login_that_only_the_image_knows_is_left_to_the_user() -> None:
-    _, notes = converted(
-        compose(web={"image": "a", "environment": {"DBHOST": "db"}}, db={"image": "postgres"})
-    )
-    assert "web has no setting with its login to db" in notes["to-do"]
-
-
-def test_a_password_in_the_file_of_a_secret_is_replaced() -> None:
+def test_a_password_in_the_file_of_a_secret_becomes_that_of_the_login() -> None:
     db = {
         "image": "postgres",
         "secrets": ["key"],
@@ -117,8 +92,9 @@ def test_a_password_in_the_file_of_a_secret_is_replaced() -> None:
     }
     files = compose(web={"image": "a", "secrets": ["key"], "depends_on": ["db"]}, db=db)
     files["compose.yaml"] += "secrets: {key: {file: ./key}}"
-    converted({**files, "key": "hunter2\n"})
-    assert Path("web-key.template").read_text() == "{database.password}"
+    file, _ = converted({**files, "key": "hunter2\n"})
+    assert file.secrets == {"POSTGRES_PASSWORD": "hunter2"}
+    assert dict(file.spec.service("web").configs) == {"/run/secrets/key": str(Path("key").absolute())}
 
 
 def test_a_tool_on_the_loopback_does_not_become_public() -> None:

@@ -1,0 +1,60 @@
+"""Keeps passwords out of the command lines of the cluster file."""
+
+import re
+from typing import Any
+
+from .. import words
+from . import secrets, syntax
+from .draft import Draft
+
+_SHELLS = ("sh", "bash", "ash", "dash")
+_URL_WITH_PASSWORD = re.compile(r"://[^\s/:]*:[^\s/$]+@")
+# A shell reads these as they stand, with or without quotes.
+_PLAIN = re.compile(r"[\w.,:@%+=/-]+")
+
+
+def remove_passwords(draft: Draft, name: str) -> None:
+    """Let a service's scripts read their passwords from variables, and refuse other commands with one."""
+    entry = draft.entries[name]
+    passwords = secrets.passwords(draft)
+    for key in ("command", "entrypoint", "ready"):
+        command = words.split(entry[key]) if isinstance(entry.get(key), str) else syntax.texts(entry.get(key))
+        if _is_script(command, entry if key == "command" else {}):
+            script = _with_variables(draft, name, command[-1], passwords)
+            if script != command[-1]:
+                command[-1] = script
+                entry[key] = command
+
+        line = " ".join(command)
+        if not (secrets.has_any(line, passwords) or _URL_WITH_PASSWORD.search(line)):
+            continue
+        if key == "ready":
+            del entry[key]
+            draft.project.note("left out", f"{name}: healthcheck, which has a password. Set 'ready' instead")
+        else:
+            text = f"its {key} has a password. Put that into a variable, and write sh -c '… $$VARIABLE'"
+            draft.project.refuse(name, key, text)
+
+
+def _is_script(command: list[str], entry: dict[str, Any]) -> bool:
+    """Whether the last word of a command, after the entrypoint of that entry, is a script for a shell."""
+    entrypoint = entry.get("entrypoint", [])
+    whole = [*(words.split(entrypoint) if isinstance(entrypoint, str) else entrypoint), *command]
+    if not command or len(whole) != 3:
+        return False
+    return whole[0].rpartition("/")[2] in _SHELLS and whole[1].endswith("c")
+
+
+def _with_variables(draft: Draft, name: str, script: str, passwords: set[str]) -> str:
+    """A shell replaces no variable within single quotes, so such a password stays."""
+    entry = draft.entries[name]
+    for password in sorted(filter(_PLAIN.fullmatch, passwords), key=lambda text: (-len(text), text)):
+        parts = re.split(secrets.pattern(password), script)
+        if len(parts) == 1 or any(part.count("'") % 2 for part in parts) or "<<" in script:
+            continue
+        known = [secret for secret, value in draft.secrets.items() if value == password]
+        own = [secret for secret in known if secret in entry.get("secret", ())]
+        secret = own[0] if own else draft.add_secret(name, "script.password", password)
+        entry["secret"] = list(dict.fromkeys([*entry.get("secret", ()), secret]))
+        script = f"${{{secret}}}".join(parts)
+    return script

@@ -1,0 +1,136 @@
+"""What a container is for, as its image, its mounts, its variables and its command tell."""
+
+import re
+
+from ..spec.mounts import contains
+from . import images
+from .project import Project
+
+POSTGRESQL = ("postgres", "postgresql", "pgvector", "postgis")
+_POSTGRESQL_FOLDERS = ("/var/lib/postgresql", "/bitnami/postgresql")
+# Words in the names of images whose extensions Debian lacks.
+_OTHER_POSTGRESQL = re.compile("timescale|supabase|citus|paradedb|vectorchord|pgvecto[-.]rs")
+_REDIS = ("redis", "valkey")
+# The folder of each database whose files are unsafe in a volume, and too slow there.
+_DATA_FOLDERS = {
+    **dict.fromkeys(("mysql", "mysql-server", "mariadb", "percona", "percona-server"), "/var/lib/mysql"),
+    **dict.fromkeys(("mongo", "mongodb", "mongodb-community-server"), "/data/db"),
+    **dict.fromkeys(("clickhouse", "clickhouse-server"), "/var/lib/clickhouse"),
+    "elasticsearch": "/usr/share/elasticsearch/data",
+    "opensearch": "/usr/share/opensearch/data",
+    "influxdb": "/var/lib/influxdb2",
+    "couchdb": "/opt/couchdb/data",
+    "cassandra": "/var/lib/cassandra",
+}
+_FURTHER_DATA_FOLDERS = (
+    *("/var/lib/influxdb", "/home/postgres/pgdata", *_POSTGRESQL_FOLDERS),
+    *("/bitnami/mysql", "/bitnami/mariadb", "/bitnami/mongodb", "/bitnami/elasticsearch"),
+)
+# Servers that can use a volume, as long as they never run twice.
+_STORES = ("rabbitmq", "minio", "meilisearch", "typesense", "solr", "qdrant", "nats", "kafka", "redpanda")
+_STORE_FOLDERS = ("/var/lib/rabbitmq", "/meili_data", "/var/solr", "/qdrant/storage")
+_STORE_VARIABLES = ("MINIO_ROOT_USER", "TYPESENSE_DATA_DIR")
+# For developers and administrators, often without a login.
+_TOOLS = re.compile(
+    "mailpit|mailhog|maildev|mailcatcher|smtp4dev|inbucket|adminer|pgadmin|pgweb|phpmyadmin|mongo-express"
+    "|redis-?(commander|insight)|flower|kibana|opensearch-dashboards|prometheus|jaeger"
+)
+# They look after Docker, or after certificates.
+_CARETAKERS = (
+    "watchtower",
+    "autoheal",
+    "portainer",
+    "portainer-ce",
+    "dozzle",
+    "docker-socket-proxy",
+    "certbot",
+)
+_PREPARATION = re.compile(r"migrat|\binit\b|set-?up|seed|prepare|prestart|upgrade|create-?bucket")
+
+
+def is_postgresql(project: Project, name: str) -> bool:
+    """Whether the cluster's PostgreSQL can replace a container."""
+    if _OTHER_POSTGRESQL.search(images.origin(project, name)):
+        return False
+    if images.program(project, name) in POSTGRESQL:
+        return _runs(project, name, "postgres")
+    has_variables = any(key.startswith("POSTGRES") for key in project.services[name]["environment"])
+    return has_variables and bool(_written_folder(project, name, _POSTGRESQL_FOLDERS))
+
+
+def is_redis(project: Project, name: str) -> bool:
+    return images.program(project, name) in _REDIS and _runs(project, name, "(redis|valkey)-server")
+
+
+def _runs(project: Project, name: str, server: str) -> bool:
+    """Whether a container runs the server of its image, and not one of the clients in it."""
+    service = project.services[name]
+    words = [*service.get("entrypoint", ()), *service.get("command", ())]
+    if not words or words[0].startswith("-"):
+        return True
+    start_of_command = r"(^|[\n;&]|\bexec|-\w*c|entrypoint\.sh)\s*(\S*/)?"
+    return bool(re.search(rf"{start_of_command}({server}|run\.sh)(\s|$)", " ".join(words)))
+
+
+def data_folder(project: Project, name: str) -> str:
+    """Where a database that the cluster does not replace has its files; empty for any other container."""
+    service = project.services[name]
+    program = images.program(project, name)
+    usual = _DATA_FOLDERS.get(program, "")
+    if program in POSTGRESQL or _OTHER_POSTGRESQL.search(program):
+        usual = "/var/lib/postgresql/data"
+    stated = re.findall(r"--(?:datadir|dbpath)[= ](\S+)", " ".join(service.get("command", ())))
+    folders = (*stated, *_DATA_FOLDERS.values(), *_FURTHER_DATA_FOLDERS)
+    if mounted := _written_folder(project, name, folders):
+        return mounted
+    is_server = _runs(project, name, "mysqld|mariadbd|mongod|postgres|influxd")
+    return (stated or [usual])[0] if usual and is_server else ""
+
+
+def _written_folder(project: Project, name: str, folders: tuple[str, ...]) -> str:
+    """The first path in one of those folders at which a container has a writable mount."""
+    for mount in project.services[name].get("volumes", {}).values():
+        is_writable = mount.kind != "tmpfs" and not mount.is_read_only and not project.has_file(mount.source)
+        if is_writable and any(contains(folder, mount.target) for folder in folders):
+            return str(mount.target)
+    return ""
+
+
+def is_store(project: Project, name: str) -> bool:
+    service = project.services[name]
+    has_variable = not set(_STORE_VARIABLES).isdisjoint(service["environment"])
+    return (
+        images.program(project, name) in _STORES
+        or bool(_written_folder(project, name, _STORE_FOLDERS))
+        or (has_variable and service.get("command", [])[:1] == ["server"])
+    )
+
+
+def is_application(project: Project, name: str) -> bool:
+    """Whether a container is neither a tool nor a well-known server of data."""
+    is_tool = _TOOLS.search(f"{images.program(project, name)} {name}")
+    return not (is_tool or is_store(project, name) or data_folder(project, name))
+
+
+def is_caretaker(project: Project, name: str) -> bool:
+    return images.program(project, name) in _CARETAKERS
+
+
+def is_awaited_to_complete(project: Project, name: str) -> bool:
+    conditions = [
+        other.get("depends_on", {}).get(name, {}).get("condition") for other in project.services.values()
+    ]
+    return "service_completed_successfully" in conditions
+
+
+def seems_to_run_once(project: Project, name: str) -> bool:
+    """Whether a container that Compose does not restart has the name of a preparation, and serves nothing."""
+    service = project.services[name]
+    if is_restarted(project, name) or service.get("ports") or service.get("healthcheck"):
+        return False
+    return bool(_PREPARATION.search(name.lower().replace("_", "-")))
+
+
+def is_restarted(project: Project, name: str) -> bool:
+    """Whether Compose starts a container again after it has succeeded."""
+    return project.services[name].get("restart") in ("always", "unless-stopped")

@@ -1,0 +1,68 @@
+"""Which values must stay out of the cluster file."""
+
+import re
+from collections.abc import Collection
+
+from ..services.typed import TRUTH
+from . import images
+from .draft import Draft
+
+_SECRET_NAME = re.compile(
+    r"pass(w|phrase|$|_)|pwd|_pw$|secret|token|key(s?$|_)|salt|pepper|credential|dsn|auth$|webhook", re.I
+)
+_ABOUT_A_SECRET = re.compile(r"_(file|path|length|lifetime|timeout|ttl)$", re.IGNORECASE)
+# Frameworks hand these to every browser.
+_PUBLIC_NAME = re.compile(r"(^|_)(public|publishable)_|^(vite|react_app)_", re.IGNORECASE)
+_PLAIN_NAME = re.compile(
+    r"(^|_)(host|hostname|domain|port|url|uri|origins?|tz|time_?zone|lang|locale|version|tag|image|name|user"
+    r"|username|db|database|env|environment|mode|level|p?[ug]id|path|dir|location|email|from|scheme|protocol)s?$",
+    re.IGNORECASE,
+)
+_WITH_PASSWORD = re.compile(r"://[^\s/:]*:[^\s/]+@|password=\S", re.IGNORECASE)
+_SHORTEST = 4  # a shorter value would be found in any text
+
+
+def is_secret(name: str, value: str) -> bool:
+    """Whether a variable is a secret by its own name or form."""
+    has_secret_name = _SECRET_NAME.search(name) and not _ABOUT_A_SECRET.search(name)
+    if _PUBLIC_NAME.search(name) and "secret" not in name.lower():
+        has_secret_name = False
+    is_switch = value.lower() in TRUTH
+    return bool(value and not is_switch and (has_secret_name or _WITH_PASSWORD.search(value)))
+
+
+def may_be_private(name: str, value: str) -> bool:
+    """Whether a value from a file that git may ignore is anything but an ordinary setting."""
+    is_trivial = len(value) < _SHORTEST or value.lower() in TRUTH or (value.isdecimal() and len(value) < 6)
+    return is_secret(name, value) or not (is_trivial or _PLAIN_NAME.search(name))
+
+
+def passwords(draft: Draft) -> set[str]:
+    """The secret values of a project.  One that is also a name in it cannot be told from that name."""
+    project = draft.project
+    variables = set(project.substituted)
+    for service in project.services.values():
+        variables.update(service["environment"].items())
+    values = {value for name, value in variables if is_secret(name, value)}
+
+    public = {*draft.ids, *(images.program(project, name) for name in project.services)}
+    public.update(value for name, value in variables if not may_be_private(name, value))
+    for server in draft.servers.values():
+        values |= server.passwords
+        public.update(server.logins, server.options.get("databases", ()))
+    return {value for value in values - public if len(value) >= _SHORTEST}
+
+
+def private_values(draft: Draft) -> set[str]:
+    """The passwords, and what else the project has taken from `.env` and the environment."""
+    substituted = {value for name, value in draft.project.substituted if may_be_private(name, value)}
+    return passwords(draft) | {value for value in substituted if len(value) >= _SHORTEST}
+
+
+def pattern(value: str) -> str:
+    """For a value as a word of its own or after -p, but not as a folder in a path."""
+    return rf"(?:(?<![\w/.-])|(?<=-p)){re.escape(value)}(?![\w/-])"
+
+
+def has_any(text: str, values: Collection[str]) -> bool:
+    return any(value in text and (len(value) >= 12 or re.search(pattern(value), text)) for value in values)
