@@ -128,11 +128,8 @@ def test_a_file_has_every_option() -> None:
         image="./wiki",
         dockerfile="Containerfile",
         build_target="live",
-        run_once=True,
         literal=True,
         hostname="wiki",
-        tls=True,
-        data_mount="/data",
         local_volumes=True,
         entrypoint="start",
         registry_login={"example.org": "LOGIN"},
@@ -142,9 +139,15 @@ def test_a_file_has_every_option() -> None:
         links=["pg:wiki-db"],
         configs={"/etc/a": "./a"},
     )
-    text = file.write([whole, job, Service("db", "/bin/b"), worker])
-    assert services_of(text, databases=(Database(id="pg", address="auto"),))[1::2] == [job, whole]
-    assert {*file.plain(whole), *file.plain(job), *file.plain(worker)} == {
+    door = Service("door", "", image="door", domains="door.example.org", port=443, tls=True)
+    setup = Service(
+        "setup", "", image="setup", run_once=True, on=0, failover=False, data="/srv/a", data_mount="/a"
+    )
+    containers = [worker, door, setup]
+    text = file.write([whole, job, Service("db", "/bin/b"), *containers])
+    read = services_of(text, databases=(Database(id="pg", address="auto"),))
+    assert [service for service in read if service.id not in ("db", "oh")] == [door, job, setup, whole]
+    assert {key for service in (whole, job, *containers) for key in file.plain(service)} == {
         each.word for each in OPTIONS.values()
     } - {
         "id",

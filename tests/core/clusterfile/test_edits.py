@@ -246,12 +246,20 @@ SERVICE: dict[str, Any] = {
     "registry-login": {"example.org": "LOGIN"},
     "require-current-image": True,
     "entrypoint": "start",
+    **dict.fromkeys(("run-once", "literal", "tls", "local-volumes"), True),
+    "hostname": "wiki",
+    "data-mount": "/data",
+    "build-target": "live",
 }
+_IMAGE = {"source": "", "image": "./app"}
 _NEEDED: dict[str, dict[str, Any]] = {
     **{
-        key: {"source": "", "image": "./app"}
+        key: _IMAGE
         for key in ("image", "dockerfile", "registry-login", "require-current-image", "entrypoint", "links")
     },
+    **dict.fromkeys(("run-once", "literal", "local-volumes", "hostname", "build-target"), _IMAGE),
+    "tls": {**_IMAGE, "domain": "old.example.org", "port": 443},
+    "data-mount": {**_IMAGE, "on": 0, "failover": False, "data": "/srv/web"},
     **{key: {"schedule": "@hourly"} for key in ("timezone", "time-limit")},
     "scratch-size": {"scratch": "./tmp"},
     "env-from": {"database": "db"},
@@ -300,6 +308,7 @@ DATABASE: dict[str, tuple[Any, str, str]] = {
     "locale": ("en_US.UTF-8", "refused", "refused"),
     "backup": ("/srv/backups", "applied", "refused"),
     "init": ("create table a ();", "applied", "applied"),
+    "container-logins": ({"shop": "PASSWORD"}, "applied", "applied"),
     "conf": ({"a.conf": "work_mem = 8MB"}, "applied", "applied"),
 }
 

@@ -86,7 +86,7 @@ pairs = st.lists(st.tuples(text, text), max_size=2).map(tuple)
 databases = mostly(
     st.just(Database(id="db", address="198.18.0.50", version=17)),
     {
-        each.name: pairs if each.name in ("settings", "files") else values(each.type)
+        each.name: pairs if each.name in ("settings", "files", "container_logins") else values(each.type)
         for each in fields(Database)
         if each.name not in ("address", "version")  # which the tool chooses
     },
