@@ -253,10 +253,9 @@ SERVICE: dict[str, Any] = {
 }
 _IMAGE = {"source": "", "image": "./app"}
 _NEEDED: dict[str, dict[str, Any]] = {
-    **{
-        key: _IMAGE
-        for key in ("image", "dockerfile", "registry-login", "require-current-image", "entrypoint", "links")
-    },
+    **dict.fromkeys(
+        ("image", "dockerfile", "registry-login", "require-current-image", "entrypoint", "links"), _IMAGE
+    ),
     **dict.fromkeys(("run-once", "literal", "local-volumes", "hostname", "build-target"), _IMAGE),
     "tls": {**_IMAGE, "domain": "old.example.org", "port": 443},
     "data-mount": {**_IMAGE, "on": 0, "failover": False, "data": "/srv/web"},

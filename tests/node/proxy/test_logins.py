@@ -164,7 +164,7 @@ def test_a_container_logs_in_and_is_no_superuser(
 
 @pytest.mark.parametrize(
     ("user", "password"),
-    [("Heron", "example"), ("postgres", "exampl"), ("ledger", "example"), ("nobody", "x")],
+    [("Heron", "example"), ("postgres", "example2"), ("ledger", "example"), ("nobody", "x")],
 )
 def test_a_wrong_password_is_refused(network: Network, user: str, password: str) -> None:
     assert f'password authentication failed for user "{user}"' in network.psql(user, password, "select 1")
