@@ -141,6 +141,8 @@ def follow(
 
 
 def _log_file(session: Session, service: Service, node: Node) -> str:
+    if service.literal:
+        return service.log
     folder = workdir(session.spec, node.index)
     return fill(service.log, values(service, node, session.spec.name, folder))
 
