@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from fabfile.core import cloud_init
+from fabfile.core import cloud_init, depot
 from fabfile.core.adhoc import connectivity, membership, survey
 from fabfile.core.corosync import status as corosync_status
 from fabfile.core.files import transfer
@@ -92,9 +92,14 @@ SCRIPTS = {
     "read an access log": service_logs.access_script("web", 5),
     "set up the proxy": proxy.sync_script(),
     "look for the proxy's ports": proxy.taken_ports([80, 443]).script,
-    "set up the ACME client": acme.install_script(SPEC, {}),
-    "look at the ACME client": acme.client(SPEC).script,
-    "read the ordered certificates": acme.certificates(SPEC, of_master=True).script,
+    "run the ACME client": acme.run_script(),
+    "look at the ACME client": acme.CLIENT.script,
+    "look at the master's ACME client": acme.former_client(SPEC).script,
+    "remove the master's ACME client": acme.remove_former_script(SPEC),
+    "read the ordered certificates": acme.CERTIFICATES.script,
+    "fill a depot": depot.put_script("proxy.json", 7),
+    "publish a document": depot.master_script(SPEC, "proxy.json", 700, 7),
+    "receive an archive in a depot": depot.receive_script({"0" * 64: 7}),
     "list archives": archives.list_script(SPEC),
     "receive an archive": archives.receive_script(SPEC, {"0" * 64: 7}),
     "prune archives": archives.prune_script(SPEC, ["0" * 64, "1" * 64]),

@@ -126,7 +126,7 @@ PRINTED = {
     "service.remove-all": "job: stop it, remove it from the cluster",
     "service.restart": "web: stop and start again",
     "service.rollback": "release: b -> a",
-    "service.start": "job is running on node0",
+    "service.start": "dry run of start: nothing to do",
     "service.stop": "web: stop it until it is started again",
     "service.status": "job is running on node0",
     "sirikata.cdn": "cdn: add",

@@ -5,7 +5,6 @@ last change, so that the latest node comes last.  Man pages: journalctl(1), syst
 """
 
 import json
-from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
 from ..templates import script
@@ -83,17 +82,6 @@ def access_script(service_id: str, lines: int, place: Place | None = None, since
         inode="",
         past=0,
     )
-
-
-def joined(scripts: Mapping[str, str], mark: str) -> str:
-    """One script for those of several owners.  `mark` is a word that no log contains."""
-    return "".join(f"printf '\\n{mark}{owner}\\n'\n(\n{text}\n)\n" for owner, text in scripts.items())
-
-
-def outputs(text: str, mark: str) -> dict[str, str]:
-    """The output of each script in that of joined(), by its owner."""
-    _, *parts = text.split(f"\n{mark}")
-    return {owner: output for owner, _, output in (part.partition("\n") for part in parts)}
 
 
 def last_run_script(service_id: str, log: str, lines: int, *, has_failed: bool) -> str:

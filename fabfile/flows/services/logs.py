@@ -6,16 +6,15 @@ from dataclasses import dataclass, replace
 from ...core.errors import ClusterError, NodeFailures, Problem, UsageError, named
 from ...core.look import Question
 from ...core.redis.files import journal_units
+from ...core.result import Result
 from ...core.services.logs import (
     LogLine,
     Place,
     access_script,
     database_units,
-    joined,
     last_run_script,
     log_script,
     merged,
-    outputs,
     parse_log,
     unit,
 )
@@ -25,7 +24,6 @@ from ...core.spec.node import Node
 from ...core.spec.placeholders import fill, values
 from ...core.spec.redis import Redis
 from ...core.spec.service import Service
-from ...effects import keys
 from ..nodes import commands
 from ..session import Session
 
@@ -169,15 +167,12 @@ def _fetch(
 
     `places` has how far each log was read, by the node and the id.
     """
-    mark = f"{keys.mark()}:"
 
-    def read(node: Node) -> dict[str, str]:
-        scripts = {}
-        for source in sources:
-            scripts[source.id] = _script(session, source, node, extent, places.get((node.name, source.id)))
-        return outputs(
-            session.remote.sudo(node, joined(scripts, mark), check=False, timeout=TIMEOUT).out, mark
-        )
+    def read(node: Node) -> list[Result]:
+        scripts = [
+            _script(session, source, node, extent, places.get((node.name, source.id))) for source in sources
+        ]
+        return session.remote.look(node, scripts, timeout=TIMEOUT)
 
     answers = session.remote.ask([node for node in session.members() if node.running], read)
 
@@ -187,8 +182,8 @@ def _fetch(
         if isinstance(answer, ClusterError):
             silent[name] = answer
             continue
-        for owner, output in answer.items():
-            new_lines, places[name, owner] = parse_log(name, output, places.get((name, owner)))
-            entries += [replace(line, owner=owner if len(sources) > 1 else "") for line in new_lines]
+        for source, result in zip(sources, answer, strict=True):
+            new_lines, places[name, source.id] = parse_log(name, result.out, places.get((name, source.id)))
+            entries += [replace(line, owner=source.id if len(sources) > 1 else "") for line in new_lines]
     # The lines of a file have the time of its last change.
     return [line for line in entries if line.when >= extent.since], silent

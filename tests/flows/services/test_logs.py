@@ -1,7 +1,6 @@
 """What a service wrote: of the nodes that answer, with those named that should and do not."""
 
 import json
-import re
 from typing import Any
 
 import pytest
@@ -28,9 +27,7 @@ class Writing(FakeRemote):
             raise NodeError(node.name, "cannot be reached")
         when = 3 - node.index
         entry = {"__REALTIME_TIMESTAMP": str(when * 1_000_000), "__CURSOR": "c", "MESSAGE": f"word {when}"}
-        line = json.dumps({**entry, "SYSLOG_IDENTIFIER": "sh"})
-        headings = re.findall(r"(?m)^printf '\\n(\w+:\w+)\\n'$", script)
-        return Result(0, "".join(f"\n{heading}\n{line}\n" for heading in headings), "")
+        return Result(0, json.dumps({**entry, "SYSLOG_IDENTIFIER": "sh"}) + "\n", "")
 
 
 def written(machines: list[Node], *silent: str) -> Session:
