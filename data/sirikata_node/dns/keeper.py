@@ -26,6 +26,8 @@ _LONGEST_PAUSE = 600
 # After this time, a look at the nodes is too old to act on: this node may have been frozen.
 _FRESH = 20
 
+_MOST_SHOWN = 3  # obstacles in one alert
+
 
 class Keeper:
     def __init__(self) -> None:
@@ -72,7 +74,7 @@ class Keeper:
             self._retry = min(2 * self._retry, _LAST_RETRY)
             return
 
-        self.problem = next(filter(None, obstacles), "")
+        self.problem = _summary(obstacles)
         self._applied = (parameters, verdict)
         self._next_audit = time.monotonic() + max(_AUDIT, _AUDIT_PER_NAME * len(parameters.names))
         self._retry = _FIRST_RETRY
@@ -95,6 +97,14 @@ class Keeper:
         if addresses != domain.addresses:
             logging.info("%s now has %s", name, ", ".join(sorted(addresses)))
         return ""
+
+
+def _summary(obstacles: list[str]) -> str:
+    distinct = list(dict.fromkeys(filter(None, obstacles)))
+    shown = distinct[:_MOST_SHOWN]
+    if len(distinct) > _MOST_SHOWN:
+        shown.append(f"and {len(distinct) - _MOST_SHOWN} more")
+    return "; ".join(shown)
 
 
 def main(_arguments: list[str]) -> int:

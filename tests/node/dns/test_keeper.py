@@ -28,6 +28,7 @@ class Scene:
         self.addresses = dict(ADDRESSES)
         self.online = self.proxies = "abc"
         self.withdrawn = ""
+        self.names: tuple[str, ...] = (NAME,)
         self.now = 1000.0
         for module in ("node", "health", "time"):
             monkeypatch.setattr(keeper, module, self)
@@ -48,7 +49,7 @@ class Scene:
 
     def cluster(self) -> Cluster:
         return Cluster(
-            parameters=Parameters(names=(NAME,)),
+            parameters=Parameters(names=self.names),
             size=3,
             addresses=self.addresses,
             online=frozenset(self.online),
@@ -123,6 +124,16 @@ def test_a_record_of_the_user_stops_it(scene: Scene) -> None:
     scene.proxies = "ab"
     assert scene.after(100) == "?abc"
     assert "A 192.0.2.80, which points elsewhere" in scene.keeper.problem
+
+
+def test_a_name_that_is_taken_over_is_reported_beside_the_others(scene: Scene) -> None:
+    scene.names = (f"*.apps.{NAME}", NAME, "a.example.org", "b.example.org")
+    successor = Zones(replace(scene.zones.account, cluster="shop-2222"))
+    for name in scene.names:
+        successor.point(successor.domain(name), ["192.0.2.80"], ["192.0.2.80"])
+    scene.after(2)
+    assert f"; the cluster shop-2222 has taken over {NAME};" in scene.keeper.problem
+    assert scene.keeper.problem.endswith("; and 1 more")
 
 
 def test_a_successor_stops_it(scene: Scene) -> None:
