@@ -348,7 +348,7 @@ class Hypervisor:
             ip("route", "replace", block, "via", self.gateway, namespace=space)
         if instance.public_ip:
             ip("addr", "replace", f"{instance.public_ip}/32", "dev", "eth0", namespace=space)
-            # As through an internet gateway: the other instance sees a public sender, which is in no security group.
+            # As through an internet gateway: the sender is public, and so in no security group.
             publics = f"{self.publics}.0/24"
             ip("route", "replace", publics, "dev", "eth0", "src", instance.public_ip, namespace=space)
         if self._guarded:

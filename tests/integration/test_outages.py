@@ -249,8 +249,7 @@ def test_a_host_that_returns_from_a_snapshot_serves_and_spreads_nothing_old(rent
         eventually(
             lambda: "older state" in str(site.cluster.status()["problems"]), within=30, what="a notice"
         )
-        print(site.cluster.fab("cluster.status").out)
-        print(site.up("--yes").err)
+        site.up("--yes")
         rental.await_well()
     assert seen - {"unknown"} == {("second", "new")}
 
