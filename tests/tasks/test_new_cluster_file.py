@@ -23,7 +23,8 @@ def with_service(*left_out: str) -> dict[str, Any]:
     """Services with every key, except those that exclude others."""
     of_job = ("schedule", "timezone", "time-limit")
     of_image = ("image", "dockerfile", "registry-login", "require-current-image", "entrypoint", "links")
-    left_out = (*left_out, *of_job, *of_image, "extends", "with", "address")
+    of_image += ("literal", "local-volumes", "hostname", "build-target")
+    left_out = (*left_out, *of_job, *of_image, "extends", "with", "address", "run-once", "tls", "data-mount")
     keys = {key: value for key, value in samples.SERVICE.items() if key not in left_out}
     job = {"extends": "web", "command": "./run", **{key: samples.SERVICE[key] for key in of_job}}
     web = keys | {"database": "db/shop", "ready": "http://localhost:8000/"}
@@ -31,6 +32,10 @@ def with_service(*left_out: str) -> dict[str, Any]:
     others = {"other": "/bin/true", "beside": beside, "db": {"postgresql": DATABASE}}
     services = {**others, "queue": {"redis": {}}, "web": web, "job": job}
     services["container"] = {key: samples.SERVICE[key] for key in of_image} | {"image": "./make"}
+    services["setup"] = {"image": "./make", "run-once": True}
+    services["front"] = {"image": "./make", "domain": "front.example.org", "port": 443, "tls": True}
+    bound = {"on": 1, "failover": False, "data": "/srv/store"}
+    services["store"] = {"image": "./make", **bound, "data-mount": "/data"}
     return {"volumes": samples.SECTIONS["volumes"], "services": services}
 
 
@@ -48,10 +53,12 @@ def test_a_file_is_planned_from_nothing(
     monkeypatch.setattr(boot, "check", lambda session, roles: None)  # this host need not be able to boot it
     monkeypatch.setenv("TOKEN", "a secret")
     monkeypatch.setenv("LOGIN", "user:password")
+    monkeypatch.setenv("PASSWORD", "a password")
     monkeypatch.setenv("URL", "http://localhost:1/hook")
     (tmp_path / "make").mkdir()
     (tmp_path / "make/run").write_text("true")
     (tmp_path / "make/Containerfile").write_text("FROM scratch")
+    (tmp_path / "make/Dockerfile").write_text("FROM scratch")
     (tmp_path / "app.ini").write_text("a = b")
     (tmp_path / "motd").write_text("hello")
     file = tmp_path / "cluster.yaml"
