@@ -49,7 +49,8 @@ class Status:
     price    the price of its machines; None if they are free of charge
     ends     when they expire, `2026-01-31T18:00Z`; empty: never
     survival  whether it would survive the loss of any one machine now
-    dns      the names whose DNS records it keeps
+    dns      the names whose DNS records it is to keep
+    dns_kept  whether it is known to keep them now
     """
 
     name: str
@@ -75,6 +76,7 @@ class Status:
     redis: list[RedisView] = field(default_factory=list)
     survival: Survival = field(default_factory=Survival)
     dns: list[str] = field(default_factory=list)
+    dns_kept: bool = False
 
     @property
     def missing(self) -> list[str]:
@@ -216,6 +218,7 @@ def status(session: Session) -> Status:
     return replace(
         basics,
         survival=present.survival(spec, facts),
+        dns_kept=bool(basics.dns) and not dns_problems,
         coordinator=cluster.coordinator,
         failures=sentences(failures.whole(session, cluster.failures, cluster.online)),
         problems=[*problems, *fencing_problems(spec, cluster), *readiness.problems(spec, cluster)],

@@ -49,3 +49,13 @@ def test_the_summary_of_up_fits_80_columns_in_a_log(capsys: pytest.CaptureFixtur
     printed = capsys.readouterr().out
     assert f"curl -k {WEB.address}" in printed
     assert max(map(len, printed.splitlines())) <= 80
+
+
+@pytest.mark.parametrize("is_kept", [True, False])
+def test_the_summary_of_up_promises_dns_records_only_while_they_are_kept(
+    capsys: pytest.CaptureFixture[str], is_kept: bool
+) -> None:
+    clusters.brought_up(replace(WHOLE, services=[WEB], dns=["guestbook.example.org"], dns_kept=is_kept))
+    printed = capsys.readouterr().out
+    assert ("the cluster keeps its DNS records" in printed) == is_kept
+    assert "point guestbook.example.org" not in printed

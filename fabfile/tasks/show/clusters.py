@@ -137,7 +137,7 @@ def brought_up(found: "Status") -> None:
         if service.preview:
             line(f"  on this host, without DNS: {service.preview}")
         elif name in found.dns:
-            line("  the cluster keeps its DNS records")
+            line("  the cluster keeps its DNS records" if found.dns_kept else "  check its DNS records")
         elif entrances := [node.public_address or node.address for node in found.nodes]:
             line(f"  point {name} in DNS to {', '.join(entrances)}")
             line(f"  until then: curl -k {service.address} \\")
