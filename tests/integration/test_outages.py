@@ -227,6 +227,7 @@ def snapshot(rental: Rental, index: int) -> Iterator[None]:
 
 
 @pytest.mark.last
+@pytest.mark.timeout(4800)
 def test_a_host_that_returns_from_a_snapshot_serves_and_spreads_nothing_old(rental: Rental) -> None:
     if not os.environ.get("SIRIKATA_LOCAL_DISK"):
         pytest.skip("a snapshot needs a disk of its own, and so a loop device")
