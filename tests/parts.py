@@ -82,6 +82,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     "upgrade": ("test_upgrade.py",),
     "conversion": ("test_conversion.py",),
     "data": ("test_data.py",),
+    "data-backups": ("test_data_backups.py",),
     "volumes": ("test_volumes.py",),
     "volume-replicas": ("test_volume_replicas.py",),
     "volume-losses": ("test_volume_losses.py",),

@@ -61,6 +61,12 @@ def own_name() -> str:
     return keys.get(f"nodelist.node.{position}.name", "")
 
 
+def has_quorum() -> bool:
+    """Corosync knows of a lost quorum before the CIB does."""
+    status = run("corosync-quorumtool", "-s", timeout=_TIMEOUT).out
+    return bool(re.search(r"^Quorate:\s+Yes", status, re.MULTILINE))
+
+
 def _configured(key_pattern: str) -> list[str]:
     return re.findall(rf"^\s*{key_pattern}:\s*(\S+)", read_text(CONFIGURATION), re.MULTILINE)
 

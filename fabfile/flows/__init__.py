@@ -18,6 +18,7 @@ if TYPE_CHECKING:
     from . import clusterfile as clusterfile
     from . import corosync as corosync
     from . import dashboard as dashboard
+    from . import data as data
     from . import ec2 as ec2
     from . import fencing as fencing
     from . import inventory as inventory

@@ -17,7 +17,7 @@ from ..effects.ssh.options import Pem
 from ..effects.ssh.private_keys import check_pem
 from ..effects.store.store import Store
 from . import account
-from .machines import data_save
+from .data import save as data_save
 from .membership import device
 from .puppet import cleanup
 from .session import Session

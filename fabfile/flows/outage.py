@@ -16,7 +16,9 @@ from ..core.spec.node import Node
 from ..effects import changes
 from . import settings, up
 from .alerts import phase as alerts
+from .backups import phase as backups
 from .backups import secrets
+from .data.backups import FIRST_BACKUPS
 from .dns import claims as dns_claims
 from .dns import keeper as dns_keeper
 from .dns import setup as dns_setup
@@ -124,6 +126,8 @@ def prepare(session: Session, wanted: Wanted, consent: Consent, lost: Sequence[N
         services.phase(now.services),
         dns_claims.phase(now),
         dns_keeper.PHASE,
+        backups.PHASE,
+        FIRST_BACKUPS,
         software.removals(now.software),
         secrets.PHASE,
     ]

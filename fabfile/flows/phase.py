@@ -4,6 +4,7 @@ from collections.abc import Callable, Iterable, Sequence
 from dataclasses import KW_ONLY, dataclass
 from typing import Any, Generic, TypeVar
 
+from ..core.backups import folders
 from ..core.look import Question
 from ..core.preview import Step
 from ..core.releases import manifest
@@ -84,6 +85,5 @@ def needs_no_puppet(session: Session) -> bool:
     """Whether the image of local nodes has all that the saved services need."""
     spec = session.spec
     has_proxy = any(service.domains or service.publish for service in spec.services)
-    return not (
-        spec.types or spec.databases or spec.holders or spec.software or has_proxy or manifest.is_needed(spec)
-    )
+    has_state = spec.databases or spec.holders or folders.backed_up(spec)
+    return not (spec.types or has_state or spec.software or has_proxy or manifest.is_needed(spec))

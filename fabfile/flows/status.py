@@ -4,6 +4,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 
+from ..core.backups import folders
+from ..core.backups.folders import DataView
 from ..core.corosync.device import DeviceView, view_problems
 from ..core.corosync.status import LinkView, link_problems
 from ..core.dns import files as dns_files
@@ -21,7 +23,7 @@ from ..core.survival import present
 from ..core.verdict import Survival
 from ..core.volumes.state import VolumeView
 from . import inventory
-from .facts import dns, failures, pacemaker, requirements, sirikata, storage
+from .facts import data, dns, failures, pacemaker, requirements, sirikata, storage
 from .facts.corosync import links, quorum_device
 from .nodes import elsewhere, updates
 from .proxy import status as proxy
@@ -51,6 +53,7 @@ class Status:
     survival  whether it would survive the loss of any one machine now
     dns      the names whose DNS records it is to keep
     dns_kept  whether it is known to keep them now
+    data     the backups of the data folders on the nodes that answer
     """
 
     name: str
@@ -77,6 +80,7 @@ class Status:
     survival: Survival = field(default_factory=Survival)
     dns: list[str] = field(default_factory=list)
     dns_kept: bool = False
+    data: list[DataView] = field(default_factory=list)
 
     @property
     def missing(self) -> list[str]:
@@ -153,6 +157,8 @@ def status(session: Session) -> Status:
     problems += world.problems
     stores = storage.look(session)
     problems += stores.problems
+    records = data.records(session)
+    problems += filter(None, (folders.problem(spec.name, folder, record) for folder, record in records))
 
     online = []
     device = None
@@ -195,6 +201,7 @@ def status(session: Session) -> Status:
         dns=dns_files.names(session.spec),
         volumes=stores.volumes,
         redis=stores.redis,
+        data=[folders.view(folder, record) for folder, record in records],
     )
     if cluster is None:
         return replace(basics, survival=present.survival(spec, None))
@@ -215,6 +222,8 @@ def status(session: Session) -> Status:
         foreign=of_other_tools,
         has_dns_problems=bool(dns_problems),
     )
+    warnings = readiness.doubts(cluster, [service.id for service in spec.services]) + stores.warnings
+    warnings += filter(None, (folders.doubt(folder, record) for folder, record in records))
     return replace(
         basics,
         survival=present.survival(spec, facts),
@@ -226,7 +235,7 @@ def status(session: Session) -> Status:
         holds=holds(spec.name, cluster),
         foreign=of_other_tools,
         updates=updates.waiting(session, online),
-        warnings=[*readiness.doubts(cluster, [service.id for service in spec.services]), *stores.warnings],
+        warnings=warnings,
     )
 
 

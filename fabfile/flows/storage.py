@@ -10,6 +10,7 @@ from ..core.preview import Step
 from ..core.spec.cluster import ClusterSpec
 from ..core.spec.node import Node
 from ..effects import changes
+from .data.kind import DataFolders
 from .facts import pacemaker
 from .pacemaker import configuration, standby
 from .postgresql.kind import Databases
@@ -19,11 +20,11 @@ from .session import Session
 from .volumes.kind import Volumes
 
 # In the order in which they start.
-KINDS: Final[Sequence[Kind]] = (Databases(), Volumes(), RedisServers())
+KINDS: Final[Sequence[Kind]] = (Databases(), Volumes(), RedisServers(), DataFolders())
 
 
 def entries(spec: ClusterSpec) -> list[Entry]:
-    """All databases, volumes and Redis of a specification."""
+    """All databases, volumes, Redis and data folders of a specification."""
     return [entry for kind in KINDS for entry in kind.entries(spec)]
 
 

@@ -13,12 +13,13 @@ from .alerts import phase as alerts
 from .backups import edits as wanted_backups
 from .backups import phase as backups
 from .backups import restore, secrets
+from .data import restore as data_restore
 from .dns import claims as dns_claims
 from .dns import keeper as dns_keeper
 from .dns import setup as dns_setup
 from .fencing import phase as fencing
 from .loop import Loop
-from .machines import access, data_restore, exposure, firewall, names
+from .machines import access, exposure, firewall, names
 from .machines import phase as machines
 from .membership import phase as membership
 from .membership import release, shrink, votes

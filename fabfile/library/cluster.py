@@ -299,7 +299,7 @@ class Cluster:
             flows.machines.boot.require_host(wanted)
             preview(lambda: flows.clusterfile.apply.require_new(file, Silent(), restore))
             unsaved = flows.session.unsaved(wanted, self.report, self.options)
-            flows.machines.data_restore.supersede_namesakes(unsaved, delete_data=delete_data)
+            flows.data.restore.supersede_namesakes(unsaved, delete_data=delete_data)
             self._define(wanted)
 
     def export(self) -> str:

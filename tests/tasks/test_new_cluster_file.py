@@ -42,7 +42,7 @@ def with_service(*left_out: str) -> dict[str, Any]:
 FILES: dict[str, dict[str, Any]] = {
     "sections": samples.SECTIONS,
     "a bound service": with_service("copies", "kill-mode"),
-    "copies": with_service("data", "failover", "apart-from", "on", "pidfile"),
+    "copies": with_service("data", "backup-pause", "failover", "apart-from", "on", "pidfile"),
 }
 
 

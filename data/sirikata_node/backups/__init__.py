@@ -1,1 +1,1 @@
-"""The repositories of backups, and the backups of Redis, secrets and certificates."""
+"""The repositories of backups, and the backups of Redis, data folders, secrets and certificates."""

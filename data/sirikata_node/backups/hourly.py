@@ -1,4 +1,4 @@
-"""backups.hourly: each node's timer runs it.  It backs up new certificates, and its Redis primaries."""
+"""backups.hourly: each node's timer runs it.  It backs up new certificates, Redis and data folders."""
 
 import glob
 import hashlib
@@ -8,13 +8,14 @@ import signal
 import sys
 from collections.abc import Iterator
 from contextlib import contextmanager
+from datetime import datetime
 from typing import NoReturn
 
 from .. import files
 from ..actions import Failure
 from ..proxy import layout as proxy
 from ..redis import backups as redis
-from . import documents, places, restic, settings
+from . import documents, folders, nights, places, restic, settings
 from .settings import Repository
 
 
@@ -25,6 +26,12 @@ def back_up_certificates(repository: Repository) -> None:
     checksum = hashlib.sha256(json.dumps(certificates).encode()).hexdigest()[:16]
     if certificates and not any(checksum in snapshot["tags"] for snapshot in restic.snapshots(repository)):
         documents.put(repository, certificates, f"certificates,{checksum}")
+
+
+def _is_due(repository: Repository) -> bool:
+    """For a Redis, whose last backup may have been made by another node."""
+    hours = repository.get("hours", 1)
+    return hours == 1 or nights.is_due(restic.last_time(repository), datetime.now().astimezone(), hours)
 
 
 def _require_place(repository: Repository) -> None:
@@ -54,9 +61,12 @@ def main(_arguments: list[str]) -> int:
         _require_place(known["secrets"])
         for redis_id, repository in known["redis"].items():
             with _noting(problems, redis_id):
-                if redis.is_primary(redis_id):
+                if redis.is_primary(redis_id) and _is_due(repository):
                     redis.back_up(redis_id, repository, is_hourly=True)
         if known["certificates"]:
             back_up_certificates(known["secrets"])
+        for folder in known["folders"]:
+            with _noting(problems, folder["service"]):
+                folders.back_up_if_due(folder)
     files.replace(settings.PROBLEMS, json.dumps(problems).encode())
     return 1 if problems else 0

@@ -1,13 +1,17 @@
-"""When the nightly backup of a database or a volume is due.  Their timers ask each hour."""
+"""When a backup is due.  The timers ask each hour."""
 
 from datetime import datetime, timedelta
 
 _HOUR = 2
+NIGHTLY = 24  # hours
 
 
-def is_due(last: float, now: datetime) -> bool:
-    """Whether a night has begun since the last backup, whose time is in seconds since 1970."""
+def is_due(last: float, now: datetime, hours: int = NIGHTLY) -> bool:
+    """Whether a period of so many hours has begun since the last backup.  One begins each night.
+
+    `last` is in seconds since 1970.
+    """
     night = now.replace(hour=_HOUR, minute=0, second=0, microsecond=0)
-    if night > now:
-        night -= timedelta(days=1)
-    return last < night.timestamp()
+    period = timedelta(hours=hours)
+    beginning = night + (now - night) // period * period
+    return last < beginning.timestamp()

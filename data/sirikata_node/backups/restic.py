@@ -1,4 +1,4 @@
-"""A repository of restic.  Each snapshot has one folder, `files`.  restic's manual, "Scripting"."""
+"""A repository of restic.  Each snapshot has one folder, usually `files`.  restic's manual, "Scripting"."""
 
 import json
 import os
@@ -88,14 +88,14 @@ def _seconds(text: str) -> int:
     return int(datetime.fromisoformat(re.sub(r"\.\d+", "", text).replace("Z", "+00:00")).timestamp())
 
 
-def back_up(repository: Repository, folder: str, tag: str = "") -> None:
-    """Make a snapshot of FOLDER/files, unless another cluster has taken the repository over."""
+def back_up(repository: Repository, folder: str, tag: str = "", *, name: str = "files") -> None:
+    """Make a snapshot of FOLDER/NAME, unless another cluster has taken the repository over."""
     places.require_own(repository)
     # Only locks without a sign of life for 30 minutes: a node that is cut off may still be pruning.
     _must(repository, "unlock")
     host = f"--host={repository['cluster']}"
     tags = [f"--tag={tag}"] if tag else []
-    result = _run(repository, "backup", "--quiet", "--json", host, *tags, "files", folder=folder)
+    result = _run(repository, "backup", "--quiet", "--json", host, *tags, "--", name, folder=folder)
     if result.code == _INCOMPLETE:
         _require_whole(repository, result)
     else:
@@ -105,6 +105,7 @@ def back_up(repository: Repository, folder: str, tag: str = "") -> None:
 def maintain(repository: Repository, *retention: str, only_if_due: bool = False) -> None:
     """Expire old snapshots, also of a cluster that this one has replaced, and verify the repository.
 
+    `retention` applies unless the user has chosen how long backups are kept.
     This downloads a seventh of the repository.  So with `only_if_due` it does nothing once it has succeeded
     today, and after a few failures it only raises the last one again.  Raises Failure, OSError.
     """
@@ -145,7 +146,10 @@ def _write_checks(repository: Repository, checks: _Checks) -> None:
 
 
 def _expire(repository: Repository, retention: Sequence[str]) -> None:
-    result = _run(repository, "forget", "--quiet", "--prune", "--group-by=paths", *retention)
+    if "days" in repository:
+        retention = [f"--keep-within={repository['days']}d"]
+    # One group, since the host and the path of the snapshots may change.
+    result = _run(repository, "forget", "--quiet", "--prune", "--group-by=", *retention)
     # The lock of a node that was lost during a backup only postpones that.
     if "already locked" not in result.err:
         _output(repository, result)
@@ -161,6 +165,11 @@ def _require_whole(repository: Repository, result: Result) -> None:
     summary = json.loads(result.out.splitlines()[-1])
     _must(repository, "forget", "--quiet", summary["snapshot_id"])
     raise Failure(f"restic cannot read {json.loads(lasting[0]).get('item', 'all files')}")
+
+
+def last_time(repository: Repository) -> int:
+    """The time of the last snapshot; 0 if there is none."""
+    return max((snapshot["time"] for snapshot in snapshots(repository)), default=0)
 
 
 def restore(repository: Repository, snapshot: str, folder: str, path: str = "") -> None:

@@ -2,10 +2,9 @@
 
 import hashlib
 import json
-import re
 import xml.etree.ElementTree as ET
 
-from .. import files
+from .. import corosync, files
 from ..actions import Failure
 from ..commands import run
 from . import cib, layout
@@ -31,7 +30,6 @@ def account(parameters: cib.Parameters) -> Account:
 
 
 def require_quorum() -> None:
-    """Raises Failure.  Corosync knows of a lost quorum before the CIB does."""
-    status = run("corosync-quorumtool", "-s", timeout=_TIMEOUT).out
-    if not re.search(r"^Quorate:\s+Yes", status, re.MULTILINE):
+    """Raises Failure."""
+    if not corosync.has_quorum():
         raise Failure("this node has no quorum, so it changes no DNS record")

@@ -14,7 +14,7 @@ import threading
 import time
 from dataclasses import replace
 
-from .. import files, ocf
+from .. import corosync, files, ocf
 from ..commands import run
 from ..events import status
 from ..service import once
@@ -111,10 +111,10 @@ def _claim(service: Service, begun: Record) -> None:
 
     Corosync delivers a message to its sender before all others have it, but not the next one as well.
     """
-    if timer.has_quorum():
+    if corosync.has_quorum():
         record.write(service.name, replace(begun, reason="claimed"))
         record.write(service.name, begun)
-    if not timer.has_quorum():
+    if not corosync.has_quorum():
         raise ocf.Failed("this node has no quorum")
 
 

@@ -3,12 +3,12 @@
 import hashlib
 import json
 import os
-import re
 import time
 from dataclasses import replace
 
 from .. import files, ocf
 from ..commands import run
+from ..corosync import has_quorum
 from ..service.parameters import Service, parameter
 from ..service.systemd import Deadline, Unit
 from ..service.validation import validate
@@ -87,10 +87,6 @@ def _is_still_wanted(service: Service) -> bool:
     """Without quorum it is not: the other nodes may be about to run it."""
     role = run("crm_resource", "--resource", service.name, "--meta", "--get-parameter=target-role", timeout=5)
     return role.out.strip() != "Stopped" and has_quorum()
-
-
-def has_quorum() -> bool:
-    return bool(re.search(r"^Quorate:\s+Yes", run("corosync-quorumtool", "-s", timeout=5).out, re.MULTILINE))
 
 
 OPERATIONS = {"start": start, "monitor": monitor, "stop": stop, "validate-all": validate}

@@ -13,6 +13,7 @@ from . import (
     folders,
     interpreters,
     logs,
+    pause,
     processes,
     readiness,
     routing,
@@ -141,7 +142,9 @@ def _check_health(service: Service, deadline: Deadline) -> Probe:
     probe = Probe(service, "health")
     if not probe.words or _has_just_started(service):
         return probe
-    if failure := probe.lasting_failure(deadline.remaining()):
+    began = time.monotonic()
+    failure = probe.lasting_failure(deadline.remaining())
+    if failure and not pause.was_paused(service, began):
         raise ocf.Failed(service.masked(f"the service is not healthy: {failure}"))
     return probe
 

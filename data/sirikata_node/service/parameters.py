@@ -72,6 +72,7 @@ class Service:
         self.unready_file = f"{prefix}.unready"
         self.doubt_file = f"{prefix}.doubt"
         self.shortcut_file = f"{prefix}.shortcut"
+        self.pause_file = f"{prefix}.pause"
         self.host_file = f"{prefix}.host"
         self.starts_file = f"{self.state_folder}/sirikata-starts/{escaped_name}"
 

@@ -13,7 +13,7 @@ from contextlib import suppress
 
 from .. import files, ocf
 from ..commands import run
-from . import routing
+from . import pause, routing
 from .parameters import Service, parameter
 from .probes import Probe, has_ready_probe
 from .state import State
@@ -55,6 +55,7 @@ def check(service: Service, state: State, deadline: Deadline) -> Probe | None:
     if seconds < 1:
         return None
 
+    began = time.monotonic()
     objection = ""
     try:
         probe = Probe(service, "ready")
@@ -63,6 +64,8 @@ def check(service: Service, state: State, deadline: Deadline) -> Probe | None:
             objection = probe.false_success(state)
     except (ocf.Failed, OSError) as error:
         failure = str(error)
+    if failure and pause.was_paused(service, began):
+        return None
 
     with suppress(OSError):
         if objection:  # another program would get the requests

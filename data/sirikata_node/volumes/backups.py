@@ -9,7 +9,7 @@ from typing import TypedDict
 from .. import files, locks
 from ..actions import Failure
 from ..backups import restic
-from ..backups.nights import is_due
+from ..backups.nights import NIGHTLY, is_due
 from ..backups.settings import Repository
 from . import brick, compare, layout, mount, settings, sizes
 
@@ -37,7 +37,8 @@ def back_up(volume: str, repository: Repository, *, tag: str = "", only_if_due: 
     """Make and check a backup, after any that another node is making.  Raises Failure, OSError."""
     with locks.held(f"{layout.home(volume)}/backup.lock"):
         known = record(volume, repository)
-        if only_if_due and not is_due(known["time"], datetime.now().astimezone()):
+        hours = repository.get("hours", NIGHTLY)
+        if only_if_due and not is_due(known["time"], datetime.now().astimezone(), hours):
             return
         try:
             compare.call("--volume", volume)

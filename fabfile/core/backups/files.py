@@ -6,8 +6,8 @@ from collections.abc import Mapping
 from ..files.contents import Files
 from ..spec.cluster import ClusterSpec
 from ..templates import text
-from . import places
-from .places import Access
+from . import folders, places
+from .places import Access, Repository
 
 _UNIT = "/etc/systemd/system/sirikata-backups"
 
@@ -26,12 +26,17 @@ def files(spec: ClusterSpec, by_place: Mapping[str, Access]) -> Files:
         return wanted
 
     access = by_place[place]
-    settings = {
+
+    def repository(name: str) -> Repository:
+        return places.scheduled(places.repository(place, name, spec.id, access), spec.backup)
+
+    settings: dict[str, object] = {
         "secrets": places.repository(place, places.SECRETS, spec.id, access),
         "certificates": bool(access.passphrase),
-        "redis": {
-            redis.id: places.repository(place, redis.repository, spec.id, access) for redis in spec.redis
-        },
+        "redis": {redis.id: repository(redis.repository) for redis in spec.redis},
+        "folders": [
+            folders.settings(held, repository(held.repository)) for held in folders.of(spec.services)
+        ],
     }
     return wanted | {
         f"{places.ETC}/settings.json": (json.dumps(settings, sort_keys=True), 0o600),

@@ -2,8 +2,9 @@
 
 import hashlib
 from dataclasses import dataclass, field
-from typing import Final, TypedDict
+from typing import Final, NotRequired, TypedDict
 
+from ..spec.backup import Backup
 from ..spec.cluster import ClusterSpec
 
 ETC: Final = "/etc/sirikata-cluster/backups"
@@ -34,11 +35,12 @@ class Access:
 
 @dataclass(frozen=True, kw_only=True)
 class Entry:
-    """A database, a volume or a Redis, as far as backups concern it.
+    """A database, a volume, a Redis or a data folder, as far as backups concern it.
 
     repository  the name of its folder at the `place`; that is empty if it has no backups
     created     whether the cluster has had its data
     command     the command that restores it alone, with `{name}` for the cluster; empty if there is none
+    optional    whether a restore only warns if it has no backup: earlier versions have made none of its kind
     """
 
     subject: str
@@ -46,6 +48,7 @@ class Entry:
     place: str
     created: bool
     command: str = ""
+    optional: bool = False
 
 
 class Repository(TypedDict):
@@ -54,6 +57,8 @@ class Repository(TypedDict):
     place: str
     cluster: str
     variables: dict[str, str]
+    hours: NotRequired[int]
+    days: NotRequired[int]
 
 
 def is_bucket(place: str) -> bool:
@@ -89,3 +94,13 @@ def repository(place: str, name: str, cluster_id: str, access: Access) -> Reposi
     if access.ca:
         variables["SSL_CERT_FILE"] = access.ca_file
     return Repository(place=place, cluster=cluster_id, variables=variables)
+
+
+def scheduled(plain: Repository, backup: Backup) -> Repository:
+    """A repository with the user's choice of `every` and `keep`."""
+    chosen = plain.copy()
+    if backup.hours:
+        chosen["hours"] = backup.hours
+    if backup.days:
+        chosen["days"] = backup.days
+    return chosen

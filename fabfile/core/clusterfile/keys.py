@@ -50,7 +50,7 @@ SECTIONS: Final[Mapping[str, str]] = {
     "secrets-file": (
         "a private file of NAME=VALUE lines; it supplies the secrets that are not in your environment"
     ),
-    "backup": "where all databases, volumes, Redis, secrets and certificates are backed up",
+    "backup": "where all databases, volumes, Redis, data folders, secrets and certificates are backed up",
     "dns": "the DNS provider at which the cluster keeps the records of its domains",
     "alerts": "the receivers of alerts, by id",
     "heartbeat": "the name of the secret with a URL that the cluster requests each minute",

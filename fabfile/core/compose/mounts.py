@@ -14,6 +14,7 @@ from .syntax import Mount
 _TIME_ZONE = ("/etc/localtime", "/etc/timezone")
 _OF_THE_HOST = ("/dev", "/proc", "/run", "/sys", "/var/run", "/var/lib/docker")
 _MOST_CONFIGS = 50  # in one folder
+_BACKUP_PAUSE = 20  # seconds
 _FILE_NAME = re.compile(r"(\.(conf|cnf|cfg|ini|toml|ya?ml|json|xml|env|py|js|php|sh|pem|crt|key)|Caddyfile)$")
 _DATABASE_FILE = re.compile(r"\.(db|sqlite3?)$")
 
@@ -71,9 +72,9 @@ def _mounts(project: Project, name: str) -> list[Mount]:
 
 
 def _bound(draft: Draft, name: str, data: str) -> dict[str, Any]:
-    text = f"{name} is bound to node0, with its data. The cluster neither replicates nor backs them up"
+    text = f"{name} is bound to node0, with its data. They are not replicated, so add the key backup"
     draft.project.note("does not survive a machine", text)
-    keys = {"on": 0, "failover": False, "data": data}
+    keys = {"on": 0, "failover": False, "data": data, "backup-pause": _BACKUP_PAUSE}
     taken = [entry["data"] for entry in draft.entries.values() if "data" in entry]
     if data.count("/") < 2 or any(contains(other, data) or contains(data, other) for other in taken):
         keys |= {"data": f"/srv/{draft.name}/{draft.ids[name]}", "data-mount": data}

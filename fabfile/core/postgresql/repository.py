@@ -77,22 +77,24 @@ class BackupCheck:
     size: int
 
 
-def files(database: Database, access: Access, owner: str, wal: int = MOST_WAL) -> dict[str, tuple[str, int]]:
+def files(
+    database: Database, access: Access, owner: str, wal: int = MOST_WAL, days: int = 0
+) -> dict[str, tuple[str, int]]:
     """The text and mode of each file that a node needs for backups, by its path."""
     if not database.backup:
         return {}
     folder = f"/etc/postgresql/{database.version}/{database.id}"
     unit = "/etc/systemd/system/sirikata-postgresql-backup@"
     return {
-        f"{folder}/pgbackrest.conf": (configuration(database, access, owner, wal), 0o600),
+        f"{folder}/pgbackrest.conf": (configuration(database, access, owner, wal, days), 0o600),
         ARCHIVER: (program("postgresql/archive"), 0o755),
         f"{unit}.service": (text("postgresql/backup.service"), 0o644),
         f"{unit}.timer": (text("postgresql/backup.timer"), 0o644),
     }
 
 
-def configuration(database: Database, access: Access, owner: str, wal: int = MOST_WAL) -> str:
-    """pgBackRest's configuration.  `owner`: the cluster's id."""
+def configuration(database: Database, access: Access, owner: str, wal: int = MOST_WAL, days: int = 0) -> str:
+    """pgBackRest's configuration.  `owner`: the cluster's id.  `days`: the key `keep`, or 0."""
     place, _, query = database.backup.partition("?")
     options = dict(each.split("=", 1) for each in query.split("&") if each)
     bucket, slash, folder = place.removeprefix("s3://").partition("/")
@@ -111,6 +113,7 @@ def configuration(database: Database, access: Access, owner: str, wal: int = MOS
         owner=owner,
         locale=database.locale,
         wal=wal,
+        days=days,
     )
 
 

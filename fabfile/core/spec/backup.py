@@ -46,6 +46,30 @@ class Backup:
         pattern=SECRET_NAME,
         expected="the name of a variable, such as BACKUP_SECRET_KEY",
     )
+    every: str = option(
+        "",
+        "the time between two backups of a volume, a data folder or a Redis",
+        unset="24h, and 1h for Redis",
+        pattern=r"(1|2|3|4|6|8|12|24)h",
+        expected="one of 1h, 2h, 3h, 4h, 6h, 8h, 12h and 24h",
+    )
+    keep: str = option(
+        "",
+        "the time for which every backup is kept",
+        unset="a week or less, and some backups for five weeks",
+        pattern=r"[1-9][0-9]{0,3}d",
+        expected="a number of days, such as 30d",
+    )
+
+    @property
+    def hours(self) -> int:
+        """The hours between two backups; 0: each kind of state has its own default."""
+        return int(self.every.removesuffix("h") or 0)
+
+    @property
+    def days(self) -> int:
+        """The days for which backups are kept; 0: each kind of state has its own default."""
+        return int(self.keep.removesuffix("d") or 0)
 
     @property
     def key_variables(self) -> dict[str, str]:
@@ -96,9 +120,9 @@ def problems(backup: Backup) -> list[Problem]:
     found = []
     for problem in value_problems(backup, BACKUP_OPTIONS):
         # The user may have written the key itself.
-        is_secret = problem.field != "to"
+        is_secret = problem.field not in ("to", "every", "keep")
         found.append(replace(problem, text=problem.text.partition(", got ")[0]) if is_secret else problem)
-    if (backup.key or backup.ca) and not backup.to:
+    if (backup.key or backup.ca or backup.every or backup.keep) and not backup.to:
         found.append(
             Problem("", "to", f"it needs a repository: add {named('to')}, such as s3://BUCKET/FOLDER")
         )

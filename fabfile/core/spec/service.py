@@ -232,7 +232,7 @@ class Service:
     )
     data: str = _option(
         "",
-        "the folder of its data, which `down` saves and `up` restores; for a service bound to a node",
+        "the folder of its data, which backups and `down` save; for a service bound to a node",
         metavar="PATH",
         check=checks.folder,
     )
@@ -242,6 +242,13 @@ class Service:
         metavar="PATH",
         unset="the same path",
         check=mounts.container_path_problems,
+    )
+    backup_pause: int = _option(
+        0,
+        "the most seconds for which a backup of its data may pause it, to be consistent",
+        unset="it is never paused",
+        **_SECONDS,
+        **_META,
     )
     local_volumes: bool = _option(
         False, "keep each VOLUME of its image that has no mount on the disk of the node, across restarts"
@@ -610,6 +617,8 @@ def _binding_problems(service: Service) -> Iterator[tuple[str, str]]:
     if service.data and service.failover:
         text = f"are on one node, so it must stay there: add {named('on')} and {named('failover')}"
         yield "data", f"{named('data')}: its data {text}"
+    if service.backup_pause and not service.data:
+        yield "backup_pause", f"{named('backup_pause')} needs {named('data')}"
 
 
 def _deployment_problems(service: Service) -> Iterator[tuple[str, str]]:

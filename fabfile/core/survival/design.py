@@ -1,5 +1,6 @@
 """What a specification survives while all of its cluster works."""
 
+from ..backups import folders
 from ..fencing.configuration import can_fence
 from ..report import listed
 from ..spec.cluster import ClusterSpec
@@ -89,6 +90,7 @@ def _backup_gaps(spec: ClusterSpec) -> list[Gap]:
     repositories = {database.id: database.backup for database in spec.databases}
     repositories |= {volume.subject: volume.backup for volume in spec.volumes}
     repositories |= dict.fromkeys(spec.redis_ids, spec.backup.to)
+    repositories |= {data.subject: spec.backup.to for data in folders.of(spec.services)}
     subjects = tuple(subject for subject, place in repositories.items() if not spec.writable(place))
     if not subjects:
         return []

@@ -2,8 +2,10 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass
-from datetime import UTC, datetime
+from datetime import datetime
 from typing import Any, Final
+
+from ..backups.times import iso_time
 
 # The tag of the backup that a restore makes of the files that it replaces.
 BEFORE_RESTORE: Final = "before-restore"
@@ -35,10 +37,6 @@ def parse(snapshots: Sequence[Any]) -> list[VolumeBackup]:
         )
         for snapshot in sorted(snapshots, key=lambda snapshot: snapshot["time"])
     ]
-
-
-def iso_time(seconds: float) -> str:
-    return datetime.fromtimestamp(int(seconds), UTC).isoformat(sep=" ")
 
 
 def choose(backups: Sequence[VolumeBackup], moment: datetime | None) -> VolumeBackup | None:

@@ -3,10 +3,10 @@
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
+from ..backups.times import iso_time
 from ..look import Question, json_reader
 from ..spec.cluster import ClusterSpec
 from ..templates import script
-from .backups import iso_time
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -16,6 +16,7 @@ from ...core.report import listed
 from ...core.spec.backup import Backup, located
 from ...core.spec.cluster import ClusterSpec
 from ...effects import changes
+from ..data.backups import forget_others
 from ..facts import pacemaker
 from ..facts import places as facts
 from ..phase import UNSTATED, Operation, Phase
@@ -29,6 +30,8 @@ _OTHER_PURPOSE = (
     "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY differ from the access key in use. If they serve another"
     f" purpose, name other variables as {named('access_key')} and {named('secret_key')}"
 )
+
+_LONGEST_DEFAULT = 35  # days for which a backup is kept without `keep`
 
 
 def phase(wanted: Wanted) -> Phase[Any]:
@@ -87,14 +90,30 @@ def _save_names(session: Session, backup: Backup) -> None:
 def _step(spec: ClusterSpec, final: ClusterSpec) -> Step:
     backup = final.backup
     if not backup.to:
-        return Step(spec.name, f"no longer back up its secrets and Redis to {spec.backup.to}", consent="yes")
+        return Step(
+            spec.name,
+            f"no longer back up its secrets, Redis and data folders to {spec.backup.to}",
+            consent="yes",
+        )
     details = [f"encrypted with {backup.key}, with its secrets and certificates"]
     if not backup.key:
         details = ["without a key: not encrypted, and secrets and certificates are left out"]
     for entry in entries(final):
         if entry.place != backup.to:
             details.append(f"{entry.subject} keeps its own repository, to which the key does not apply")
-    return Step(spec.name, f"keep its backups in {backup.to}", tuple(details))
+    if backup.every:
+        details.append(f"volumes, data folders and Redis are backed up every {backup.every}")
+    if backup.keep:
+        details.append(f"backups are deleted after {backup.keep}")
+    expires = backup.to == spec.backup.to and _may_expire_sooner(spec.backup, backup)
+    return Step(spec.name, f"keep its backups in {backup.to}", tuple(details), "delete" if expires else "")
+
+
+def _may_expire_sooner(before: Backup, after: Backup) -> bool:
+    """Whether a change of `keep` deletes backups.  Without it, some last a day and some five weeks."""
+    if after.days == before.days:
+        return False
+    return after.days < (before.days or _LONGEST_DEFAULT)
 
 
 def _connect(session: Session, wanted: Wanted, place: str) -> None:
@@ -160,6 +179,7 @@ def _save(session: Session, backup: Backup) -> None:
             _create_repository(session, backup.to)
     else:
         BACKUPS.call_on(session, _nodes(session), "uninstall")
+    forget_others(session)
     session.save_spec(replace(session.spec, backup=backup))
     if secrets.is_due(session):
         secrets.back_up(session)

@@ -4,16 +4,20 @@ from collections.abc import Sequence
 from functools import partial
 from typing import Any
 
-from ...core.backups import files
+from ...core.backups import files, folders
 from ...core.backups.places import in_use
+from ...core.errors import ClusterError
 from ...core.files import answers
 from ...core.files.contents import Files
 from ...core.look import Question
 from ...core.preview import Step
+from ...core.services.data import Folder
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ...core.templates import script
+from ..data.backups import FIRST_BACKUPS
 from ..facts import places as facts
+from ..loop import Loop
 from ..phase import Operation, Phase
 from ..replicas import places
 from ..replicas.actions import BACKUPS
@@ -55,3 +59,22 @@ def _configure(session: Session, nodes: Sequence[str]) -> None:
 
 
 PHASE = Phase(questions=questions, gather=gather, plan=plan)
+
+
+def _pauses(spec: ClusterSpec) -> dict[tuple[Folder, str], int]:
+    """The longest pause of each service whose folder has backups."""
+    return {
+        (data.folder, service.id): service.backup_pause
+        for data in folders.backed_up(spec)
+        for service in data.services
+    }
+
+
+def follow(session: Session, before: ClusterSpec) -> None:
+    """After a command other than `up` that may have changed the data folders, or their pauses."""
+    if _pauses(session.spec) == _pauses(before):
+        return
+    try:
+        Loop(session, [PHASE, FIRST_BACKUPS]).take_once()
+    except ClusterError as error:
+        session.report.warn(f"the backups are not up to date ({error}). To repair it: fab up {before.name}")

@@ -105,6 +105,11 @@ def begin(session: Session, wanted: Wanted) -> None:
         raise UsageError(Problem("", "backup", text))
     if refusals := _lacking_data(final, writers, wanted.restore) + _lacking_secrets(session, final, content):
         raise UsageError(refusals)
+    for entry in _without_backups(final, writers):
+        if entry.optional:
+            session.report.warn(
+                f"{entry.subject} starts without its data: {entry.place} has no backup of them"
+            )
 
     read_only = {entry.place for entry, writer in writers.items() if writer.rpartition("-")[0] != final.name}
     if restore.drill:
@@ -129,8 +134,12 @@ def _lacking_data(final: ClusterSpec, writers: Mapping[Entry, str], request: Res
     if request.may_lack:
         return []
     remedy = f"Check its name. To create it empty, add {named('delete_data')}"
-    lacking = [entry for entry in entries(final) if entry.place and entry not in writers]
+    lacking = [entry for entry in _without_backups(final, writers) if not entry.optional]
     return [Problem(entry.subject, "", f"{entry.place} has no backup of it. {remedy}") for entry in lacking]
+
+
+def _without_backups(final: ClusterSpec, writers: Mapping[Entry, str]) -> list[Entry]:
+    return [entry for entry in entries(final) if entry.place and entry not in writers]
 
 
 def _lacking_secrets(session: Session, final: ClusterSpec, content: secrets.Content) -> list[Problem]:

@@ -32,8 +32,9 @@ from ..alerts import phase as alerts
 from ..backups import access as backup_access
 from ..backups import restore as restores
 from ..backups import secrets as backed_up_secrets
+from ..data import restore as data_restore
 from ..dns import access as dns_access
-from ..machines import boot, data_restore, memory
+from ..machines import boot, memory
 from ..postgresql import container_logins
 from ..proxy import certificates
 from ..releases import secrets

@@ -55,7 +55,7 @@ def forget_pending(session: Session, database: Database) -> None:
 def configuration(session: Session, database: Database) -> str:
     """pgBackRest's configuration, with the stored access to its place."""
     access = places.access(session, database.backup, database.id)
-    return repository.configuration(database, access, session.spec.id)
+    return repository.configuration(database, access, session.spec.id, days=session.spec.backup.days)
 
 
 def administer(session: Session, database: Database, node: Node, action: str, **options: object) -> Any:

@@ -69,13 +69,19 @@ def save_access(session: Session, place: str, new: Access) -> None:
 
 
 def repository(session: Session, place: str, name: str) -> Repository:
-    """The repository of that name, with the stored access."""
-    return places.repository(place, name, session.spec.id, access(session, place, name))
+    """The repository of that name, with the stored access and the cluster's schedule."""
+    plain = places.repository(place, name, session.spec.id, access(session, place, name))
+    return places.scheduled(plain, session.spec.backup)
 
 
 def last_made(session: Session, name: str) -> str:
     """The mark of the last backup that a command has made in the repository of that name, if any."""
     return _read(session).made.get(name, "")
+
+
+def all_made(session: Session) -> list[str]:
+    """The names of the repositories that have a mark."""
+    return [name for name, mark in _read(session).made.items() if mark]
 
 
 def note_made(session: Session, name: str, mark: str) -> None:

@@ -37,7 +37,7 @@ def files_on(session: Session, database: Database, wal: int) -> Files:
     access = places.access(session, database.backup, database.id)
     return {
         **files.files(database, session.members(), subnets.known(session), password),
-        **repository.files(database, access, session.spec.id, wal),
+        **repository.files(database, access, session.spec.id, wal, session.spec.backup.days),
     }
 
 

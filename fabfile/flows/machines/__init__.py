@@ -7,7 +7,6 @@ from ...core.lazy import loader
 if TYPE_CHECKING:
     from . import adopt as adopt
     from . import boot as boot
-    from . import data_restore as data_restore
     from . import firewall as firewall
     from . import imports as imports
     from . import power as power

@@ -17,12 +17,13 @@ from ...effects import changes
 from ...effects.providers import is_local, provider_for, room_problems
 from ...effects.providers.base import ROLES, UserData
 from ...effects.store.store import Store
+from ..data import restore as data_restore
 from ..fencing import stopped
 from ..nodes import credentials, elsewhere
 from ..puppet import master as puppet_master
 from ..session import Session
 from ..team import operators
-from . import contact, data_restore, hosts
+from . import contact, hosts
 
 _EC2_USER_DATA_LIMIT = 16384  # bytes, before encoding (EC2 User Guide, "Instance user data")
 

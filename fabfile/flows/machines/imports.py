@@ -19,12 +19,14 @@ from ...effects.providers import on_ec2
 from ...effects.providers.adhoc.survey import Surveyed, survey
 from ...effects.ssh.runner import Remote
 from .. import storage
+from ..data import restore as data_restore
+from ..data import save as data_save
 from ..nodes import credentials
 from ..pacemaker import quorum
 from ..puppet import host
 from ..puppet import master as puppet_master
 from ..session import Session
-from . import contact, data_restore, data_save, hosts
+from . import contact, hosts
 
 RELEASE_TIMEOUT = 1800.0  # seconds without output while packages are removed
 

@@ -9,6 +9,9 @@ from ...core.spec.absence import absent, described
 from ...core.spec.node import Node
 from ...effects import changes
 from .. import storage
+from ..data import backups as data_backups
+from ..data import removals as data_removals
+from ..data import save as data_save
 from ..dns import withdrawal
 from ..fencing import setup as fencing
 from ..nodes import charges
@@ -17,7 +20,6 @@ from ..proxy import acme
 from ..puppet import cleanup
 from ..replicas.kind import Kind
 from ..session import Session
-from . import data_removals, data_save
 
 
 def terminate(
@@ -34,15 +36,12 @@ def terminate(
         keep = bool(machines) and not delete_data
         saving = storage.saving_steps(session, kinds) if keep else []
         given_up = data_save.unsaved(session, session.spec.indexes) if delete_data else []
-        data_steps = (
-            data_save.check(session, machines) if keep else data_save.deletion_steps(session, given_up)
-        )
+        deletions = data_save.deletion_steps(session, given_up)
 
         changes.leave(session.spec.name, ())
-        changes.begin(*saving, *data_steps, lambda: _steps(session, machines))
+        changes.begin(*saving, *deletions, lambda: _steps(session, machines))
         if keep:
             storage.save(session, kinds)
-            data_save.save(session, machines)
         if machines:
             acme.save_before_removal(session)
         data_save.give_up(session, given_up)
@@ -100,7 +99,10 @@ def terminate_node(session: Session, index: int, *, force: bool = False, delete_
     if given_up and (is_gone or (is_own_host and data_save.is_missed(session, index))):
         changes.begin(*data_save.deletion_steps(session, given_up))
         data_save.give_up(session, given_up)
-        session.report.note(f"the services of node{index} will start without their data. Next: fab up {name}")
+        if not data_backups.restorable(session).issuperset(given_up):
+            session.report.note(
+                f"the services of node{index} will start without their data. Next: fab up {name}"
+            )
         return idle or session.node(index)
     if is_own_host:
         raise UsageError(

@@ -49,6 +49,8 @@ def _prepare(session: Session) -> list[str]:
     changed = provision.provision(session) + releases.stage_before_joining(session)
     delivery.deliver_before_joining(session)
     _prepare_storage(session)
+    required = [phase for kind in storage.KINDS for phase in kind.required_for_joining()]
+    loop.Loop(session, required).take_once()
     return changed
 
 

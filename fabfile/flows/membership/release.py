@@ -13,8 +13,9 @@ from ...core.spec.node import Node
 from ...effects import changes
 from ...effects.providers import is_local, provider_for
 from .. import storage
+from ..data import restore as data_restore
 from ..facts import pacemaker
-from ..machines import data_restore, terminate
+from ..machines import terminate
 from ..pacemaker import configuration, quorum, settling
 from ..phase import Operation, Phase, needs_no_puppet
 from ..session import Session

@@ -5,7 +5,9 @@ from dataclasses import replace
 from ...core.errors import Problem, UsageError, named
 from ...core.spec.ec2 import LARGEST_DISK, SMALLEST_DISK
 from .. import adhoc, storage
-from ..machines import data_restore, data_save, terminate
+from ..data import restore as data_restore
+from ..data import save as data_save
+from ..machines import terminate
 from ..pacemaker import quorum, settling
 from ..session import Session
 from . import add

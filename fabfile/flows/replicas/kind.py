@@ -1,4 +1,4 @@
-"""The questions that each kind of state answers: PostgreSQL, volumes and Redis."""
+"""The questions that each kind of state answers: PostgreSQL, volumes, Redis and data folders."""
 
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Mapping
@@ -21,7 +21,7 @@ Added = Callable[[DatabaseView, Mapping[str, str]], None]
 
 
 class Kind(ABC):
-    """A kind of replicated state.  Each method covers all entries of that kind; there may be none."""
+    """A kind of state.  Each method covers all entries of that kind; there may be none."""
 
     # The phases of `up`
 
@@ -64,6 +64,10 @@ class Kind(ABC):
 
     def before_joining(self, session: Session) -> list[Phase[Any]]:
         """The phases that a new node needs before services start on it."""
+        return []
+
+    def required_for_joining(self) -> list[Phase[Any]]:
+        """The phases without which a node must not join, since its services would lack their data."""
         return []
 
     @abstractmethod

@@ -11,7 +11,7 @@ from ...core.spec.cluster import storage_problems
 from ...core.spec.service import Service, shell_problems, validate
 from ...core.spec.volume import owner_problems
 from ...effects.store import log
-from ..machines import data_restore
+from ..data import restore as data_restore
 from ..session import Session
 
 

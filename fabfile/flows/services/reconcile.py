@@ -37,8 +37,11 @@ from ...core.spec import streams
 from ...core.spec.routes import routes_of
 from ...core.spec.service import Service
 from ...effects import changes, keys
+from ..backups import phase as backups
+from ..data import backups as data_backups
+from ..data import restore as data_restore
 from ..dns import keeper
-from ..machines import access, data_restore
+from ..machines import access
 from ..pacemaker import addresses, configuration, quorum, settling
 from ..proxy import routing
 from ..puppet import programs
@@ -57,10 +60,12 @@ class Result:
 
 def run(session: Session, goal: Goal) -> Result:
     """Plan, check and take the steps to a goal.  A dry run ends here.  Raises like execute()."""
+    before = session.spec
     steps = planning.steps(session, goal)
     begin(session, steps)
     result = execute(session, with_images(session, goal, steps))
     keeper.follow(session)
+    backups.follow(session, before)
     return result
 
 
@@ -100,6 +105,7 @@ def execute(session: Session, steps: Sequence[Step]) -> Result:
     changed stay, whether they run or not: see require_running().
     """
     direct.require_support(session, [step.service for step in of_kind(steps, Save)])
+    data_backups.forget_others(session)
     before = copy(session)
     first = [step.service for step in of_kind(steps, Stage) if not session.spec.service(step.subject)]
     for line in advice.of_files(first):

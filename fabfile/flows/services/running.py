@@ -17,8 +17,8 @@ from ...core.report import listed
 from ...core.services import change
 from ...core.services.attempts import Attempts, nodes_running, unstoppable_starts
 from ...core.spec.service import Service
+from ..data import restore as data_restore
 from ..facts import failures, pacemaker
-from ..machines import data_restore
 from ..pacemaker import addresses, configuration, member, settling
 from ..session import Session
 from . import agents, reach, views

@@ -166,6 +166,8 @@ def status_parts(found: "Status", *, is_brief: bool = False) -> "list[Renderable
         parts += ["", storage.volumes(found.volumes)]
     if found.redis:
         parts += ["", storage.redis(found.redis)]
+    if found.data:
+        parts += ["", storage.data(found.data)]
     if found.objects:
         counts = [f"{'unknown' if n is None else n} in {space}" for space, n in found.objects.items()]
         parts += ["", f"objects: {', '.join(counts)}"]

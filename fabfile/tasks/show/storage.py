@@ -1,4 +1,4 @@
-"""The output about volumes and Redis."""
+"""The output about volumes, Redis and data folders."""
 
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
@@ -9,6 +9,7 @@ from .output import document, present, table
 if TYPE_CHECKING:
     from rich.console import RenderableType
 
+    from ...core.backups.folders import DataView
     from ...core.redis.state import RedisView
     from ...core.volumes.backups import VolumeBackup
     from ...core.volumes.state import VolumeView
@@ -35,6 +36,12 @@ def redis(views: "Sequence[RedisView]") -> "RenderableType":
         memory = "" if view.memory is None else f"{view.memory >> 20} of {(view.limit or 0) >> 20} MiB"
         rows.append((view.id, view.state, view.primary, " ".join(replicas), lag, memory))
     return table(("redis", "state", "primary", "replicas", "lag", "memory"), rows)
+
+
+def data(views: "Sequence[DataView]") -> "RenderableType":
+    rows = [(view.service, view.node, view.path, view.backed_up[:16] or "none yet") for view in views]
+    pauses = [f"{view.pause:.2f} s" if view.pause else "" for view in views]
+    return table(("data of", "node", "folder", "backup (UTC)"), rows, {"pause": pauses})
 
 
 def backups(listed: "Sequence[VolumeBackup]", *, as_json: bool = False) -> None:

@@ -249,6 +249,7 @@ SERVICE: dict[str, Any] = {
     **dict.fromkeys(("run-once", "literal", "tls", "local-volumes"), True),
     "hostname": "wiki",
     "data-mount": "/data",
+    "backup-pause": 20,
     "build-target": "live",
 }
 _IMAGE = {"source": "", "image": "./app"}
@@ -266,6 +267,7 @@ _NEEDED: dict[str, dict[str, Any]] = {
     **{key: {"domain": "old.example.org", "port": 3000} for key in ("domain", "port", "drain-timeout")},
     **{key: {"domain": "old.example.org", "port": 3000} for key in ("redirect-from", "sticky")},
     "data": {"on": 0, "failover": False},
+    "backup-pause": {"on": 0, "failover": False, "data": "/srv/web"},
     "failover": {"on": 0},
     "probe-host": {"ready": "http://localhost/"},
 }

@@ -50,7 +50,7 @@ def brief(survival: Survival) -> str:
         # Placement
         ({}, {"a": {"on": 1}}, "yes"),
         ({}, {"a": BOUND}, "partly; service a"),
-        ({}, {"a": BOUND | {"data": "/srv/a"}}, "partly; data a"),
+        ({}, {"a": BOUND | {"data": "/srv/a"}}, "partly; data a; backup a"),
         ({"node-types": {"0": "big"}}, {"a": BIG | {"copies": "all"}}, "partly; service a"),
         (TWO_BIG, {"a": BIG}, "yes"),
         ({}, {"a": BOUND, "b": {"with": "a"}}, "partly; service a; service b"),

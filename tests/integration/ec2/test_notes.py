@@ -10,7 +10,7 @@ from fabfile import flows
 from fabfile.core.errors import UsageError
 from fabfile.core.services.data import Folder, Removal
 from fabfile.effects.store.store import Store
-from fabfile.flows.machines import data_removals
+from fabfile.flows.data import removals as data_removals
 from fabfile.library import Cluster as Library
 from fabfile.library import read_cluster_file
 from tests.builders import service

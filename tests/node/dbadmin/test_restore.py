@@ -33,9 +33,9 @@ class History:
         return restore.Target(**asdict(target))
 
 
-def configure(server: Server, owner: str) -> Repository:
+def configure(server: Server, owner: str, days: int = 0) -> Repository:
     database = Database(id="db", address="", version=server.version, backup=str(server.etc / "backups"))
-    text = configuration(database, Access(), owner)
+    text = configuration(database, Access(), owner, days=days)
     text = text.replace(f"/var/lib/postgresql/{server.version}/db", str(server.data))
     text = text.replace("[global]", f"[global]\nlock-path={server.etc}")
     write_file(server.etc / owner, f"{text}pg1-socket-path={server.sockets}\n")
@@ -134,6 +134,12 @@ def test_an_unreadable_repository_is_not_an_empty_one(history: History, server: 
 def test_another_cluster_cannot_add_a_backup(history: History, server: Server) -> None:
     with pytest.raises(Failure, match="the cluster ours writes"):
         repository.back_up(configure(server, "theirs"))
+
+
+def test_a_retention_in_days_is_accepted_and_keeps_the_new_backups(history: History, server: Server) -> None:
+    before = history.backups.info()["backup"]
+    configure(server, "for-a-day", days=1).call("expire")
+    assert history.backups.info()["backup"] == before
 
 
 def test_a_full_backup_is_due_after_a_week(history: History) -> None:

@@ -17,13 +17,15 @@ from ...effects.store import files
 from ..facts import pacemaker
 from ..pacemaker import configuration
 from ..session import Session
-from . import data_removals, data_restore
+from . import backups
+from . import removals as data_removals
+from . import restore as data_restore
 
 _PIECE = 1 << 20  # bytes
 
 
-def check(session: Session, machines: Sequence[Node]) -> list[Step]:
-    """The steps of save().  Raises UsageError with the data that cannot be saved; warns of omitted parts."""
+def problems(session: Session, machines: Sequence[Node]) -> list[Problem]:
+    """The data on those machines that save() cannot keep."""
     holders = _holders(session, machines)
     if not holders:
         return []
@@ -32,23 +34,38 @@ def check(session: Session, machines: Sequence[Node]) -> list[Step]:
     running = [node for node in machines if node.running and node in holders.values()]
     session.ask(running, *map(_omissions, holders))
 
-    steps = []
-    problems = []
+    refusals = []
     for folder, node in holders.items():
         service_id = services[folder].id
         if not node.running:
             obstacle = f"{node.name} does not run. Switch it on first"
-            problems.append(_refusal(session, service_id, folder, obstacle))
+            refusals.append(_refusal(session, service_id, folder, obstacle))
             continue
         try:
             if not _awaits_archive(session, node, removals.get(folder)):
-                _warn_of_omissions(session, node, service_id, folder)
-                steps.append(Step(service_id, f"stop it, and save {folder} on this computer"))
+                _omitted(session, node, folder)
         except ClusterError as error:
             obstacle = f"they cannot be read ({error}). Correct that first"
-            problems.append(_refusal(session, service_id, folder, obstacle))
-    if problems:
-        raise UsageError(problems)
+            refusals.append(_refusal(session, service_id, folder, obstacle))
+    return refusals
+
+
+def check(session: Session, machines: Sequence[Node]) -> list[Step]:
+    """The steps of save().  Raises UsageError with the data that cannot be saved; warns of omitted parts."""
+    if refusals := problems(session, machines):
+        raise UsageError(refusals)
+    holders = _holders(session, machines)
+    services = data.folders(session.spec.services)
+    removals = data_removals.load(session, session.spec.services) if holders else {}
+
+    steps = []
+    for folder, node in holders.items():
+        if _awaits_archive(session, node, removals.get(folder)):
+            continue
+        service_id = services[folder].id
+        for line in _omitted(session, node, folder):
+            session.report.warn(f"{service_id}: on {node.name}, {line}")
+        steps.append(Step(service_id, f"stop it, and save {folder} on this computer"))
     return steps
 
 
@@ -72,18 +89,19 @@ def _omissions(folder: Folder) -> Question[list[str]]:
     return Question(text, lambda result: result.out.splitlines())
 
 
-def _warn_of_omissions(session: Session, node: Node, service_id: str, folder: Folder) -> None:
+def _omitted(session: Session, node: Node, folder: Folder) -> list[str]:
     """Raises ClusterError if nothing can be saved."""
     answer = session.ask([node], _omissions(folder))[node.name]
     if isinstance(answer, ClusterError):
         raise answer
-    for line in answer:
-        session.report.warn(f"{service_id}: on {node.name}, {line}")
+    return answer
 
 
 def _refusal(session: Session, service_id: str, folder: Folder, obstacle: str) -> Problem:
     name = session.spec.name
     way_out = f"to delete them: {data_restore.deletion_command(name, folder)}"
+    if folder in backups.restorable(session):
+        way_out = f"to return to their last backup: {data_restore.deletion_command(name, folder)}"
     if session.spec.provider == "adhoc":
         way_out = f"to leave them on that host: fab service.remove {name} {service_id}"
     text = f"its data ({folder}) would be lost, since {obstacle}; or, {way_out}"
@@ -164,9 +182,11 @@ def is_missed(session: Session, index: int) -> bool:
 def deletion_steps(session: Session, folders: Sequence[Folder]) -> list[Step]:
     """The steps of give_up()."""
     services = data.folders(session.spec.services)
+    restorable = backups.restorable(session) if folders else set()
     steps = []
     for folder in folders:
-        steps.append(Step(services[folder].id, f"give up its data ({folder})", effect="delete"))
+        details = ("`up` restores their last backup",) if folder in restorable else ()
+        steps.append(Step(services[folder].id, f"give up its data ({folder})", details, effect="delete"))
     return steps
 
 

@@ -10,11 +10,16 @@ import pytest
 
 from fabfile.core.errors import ClusterError, UsageError
 from fabfile.core.services.data import Folder, Removal
+from fabfile.core.spec.backup import Backup
 from fabfile.effects import changes
 from fabfile.effects.store import data as stored
 from fabfile.effects.store.store import Store
 from fabfile.flows import cluster
-from fabfile.flows.machines import data_removals, data_restore, terminate
+from fabfile.flows.data import backups
+from fabfile.flows.data import removals as data_removals
+from fabfile.flows.data import restore as data_restore
+from fabfile.flows.facts import places
+from fabfile.flows.machines import terminate
 from fabfile.flows.phase import steps_of
 from fabfile.flows.session import Session
 from tests.builders import node, service, spec
@@ -168,3 +173,28 @@ def test_the_archive_in_a_recorded_home_is_restored(tmp_path: Path) -> None:
     assert refusal(recorded) == ""
     [removal] = data_restore.gather(recorded).removals.values()
     assert stored.archive_path(recorded.store, removal).read_bytes() == content
+
+
+def give_backups(session: Session) -> None:
+    session.save_spec(replace(session.spec, backup=Backup(to="/srv/backups")))
+    places.note_made(session, "data.files", f"/srv/backups {FOLDER}")
+
+
+def test_lost_data_with_backups_are_not_missed(session: Session) -> None:
+    give_backups(session)
+    assert refusal(session) == ""
+
+
+def test_a_backup_does_not_take_the_place_of_a_colleagues_newer_archive(session: Session) -> None:
+    give_backups(session)
+    data_removals.save(session, {FOLDER: ELSEWHERE})
+    assert "If they are lost, return to their last backup" in refusal(session)
+
+
+def test_the_backups_of_a_removed_service_are_not_those_of_a_later_namesake(session: Session) -> None:
+    give_backups(session)
+    with_service = session.spec
+    session.save_spec(replace(with_service, services=()))
+    backups.forget_others(session)
+    session.save_spec(with_service)
+    assert backups.restorable(session) == set()

@@ -20,7 +20,8 @@ from ...effects.files.saved import damage
 from ...effects.store import data as stored
 from ..phase import Operation, Phase, needs_no_puppet
 from ..session import Session
-from . import data_removals
+from . import backups
+from . import removals as data_removals
 
 
 def deletion_command(cluster: str, folder: Folder) -> str:
@@ -47,7 +48,7 @@ def obstacle(session: Session, folder: Folder, removal: Removal | None) -> str:
 
 
 def missing(session: Session, services: Sequence[Service]) -> list[Problem]:
-    """A problem for each of those services whose data are neither on its node nor in this home."""
+    """A problem for each of those services whose data are not on its node, in this home or in a backup."""
     # An earlier command of a dry run has removed the machines, and would have saved the data.
     if changes.has_left_machines(session.spec.name):
         return []
@@ -56,11 +57,12 @@ def missing(session: Session, services: Sequence[Service]) -> list[Problem]:
         return []
     removals = data_removals.load(session, services)
     had_data = data.folders(session.spec.services)
+    restorable = backups.restorable(session)
 
     problems = []
     for folder, service in folders.items():
         removal = removals.get(folder)
-        if removal is None and folder not in had_data:
+        if removal is None and (folder not in had_data or folder in restorable):
             continue
         if _may_have_data(session, folder, removal):
             continue
@@ -93,7 +95,10 @@ def _may_have_data(session: Session, folder: Folder, removal: Removal | None) ->
 
 def _refusal(session: Session, service: Service, folder: Folder, reason: str) -> Problem:
     command = deletion_command(session.spec.name, folder)
-    text = f"it needs its data ({folder}), but {reason}. If they are lost, start it without them: {command}"
+    way_out = (
+        "return to their last backup" if folder in backups.restorable(session) else "start it without them"
+    )
+    text = f"it needs its data ({folder}), but {reason}. If they are lost, {way_out}: {command}"
     return Problem(service.id, "data", text)
 
 
@@ -152,6 +157,8 @@ def restore(session: Session, services: Sequence[Service]) -> None:
             if reason := obstacle(session, folder, removal):
                 raise UsageError([_refusal(session, service, folder, reason)])
             _upload(session, node, removal)
+        if removal.archive:
+            backups.supersede(session, folder)
         del removals[folder]
         data_removals.save(session, removals)
         data_removals.delete_if_marked(session, node, removal)
@@ -162,7 +169,8 @@ def _upload(session: Session, node: Node, removal: Removal) -> None:
     path = stored.archive_path(session.store, removal)
     send = partial(archive.send, [path], progress=lambda percent: None)
     with session.report.step(f"restore the data of {removal.service} on {node.name}"):
-        result = session.remote.sudo(node, script("services/data-restore.sh", path=folder.path), stdin=send)
+        unpack = script("services/data-restore.sh", "services/data-place.sh", path=folder.path)
+        result = session.remote.sudo(node, unpack, stdin=send)
         data_removals.mark(session, node, removal)
     if moved_to := result.out.strip():
         session.report.warn(f"{removal.service}: {folder} had other files, which are now in {moved_to}")
@@ -175,11 +183,13 @@ class Facts:
     removals  those that still count, by the id of the service
     live      the folders among them that their machines have anyway
     unused    the archives in this home that no service will get
+    restorable  the folders that have backups
     """
 
     removals: Mapping[str, Removal]
     live: Collection[Folder] = ()
     unused: Sequence[Path] = ()
+    restorable: Collection[Folder] = ()
 
 
 def gather(session: Session) -> Facts:
@@ -191,13 +201,15 @@ def gather(session: Session) -> Facts:
     ]
     needed = {removal.file_name for removal in removals.values()}
     unused = [path for path in stored.archives(session.store) if path.name not in needed]
-    return Facts(removals, live, unused)
+    return Facts(removals, live, unused, backups.restorable(session))
 
 
 def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
     steps = []
     for service_id, removal in facts.removals.items():
-        if not removal.archive:
+        if not removal.archive and removal.folder in facts.restorable:
+            action = "go on from the last backup of its data"
+        elif not removal.archive:
             action = "go on without its earlier data"
         elif removal.folder in facts.live:
             action = "keep the data that its node has"

@@ -1,0 +1,165 @@
+"""backups.folders ACTION: the backups of the data folders of services, and their restore: see actions.py."""
+
+import json
+import os
+import time
+from collections.abc import Iterator
+from contextlib import contextmanager
+from dataclasses import asdict, dataclass
+from datetime import datetime
+
+from .. import actions, corosync, files, locks
+from ..actions import Failure, must, remove_folder
+from ..service import pause
+from . import copies, nights, owners, restic
+from .settings import Folder
+
+HOME = "/var/lib/sirikata-cluster/backups"
+_RETENTION = ("--keep-within=7d", "--keep-weekly=5")
+
+
+@dataclass
+class Record:
+    """As in fabfile/core/backups/folders.py.  `gave_up`: when a pause has last reached its limit."""
+
+    folder: str
+    place: str
+    time: float = 0
+    error: str = ""
+    limit: int = 0
+    paused: float = 0
+    consistent: bool = False
+    gave_up: float = 0
+
+
+def adopt(folder: Folder) -> None:
+    """Record that this machine has the data, so that its timer backs them up.  Raises Failure."""
+    restic.create(folder["repository"])
+    with _locked():
+        if _record(folder) is None:
+            _save(folder, Record(folder["folder"], folder["repository"]["place"]))
+
+
+def back_up(folder: Folder) -> None:
+    """Make and check a backup.  Raises Failure, OSError."""
+    with _locked():
+        record = _record(folder)
+        assert record
+        _attempt(folder, record, is_hourly=False)
+
+
+def back_up_if_due(folder: Folder) -> None:
+    """For the timer.  Raises Failure, OSError."""
+    with _locked():
+        record = _record(folder)
+        # A machine that was replaced may still run, and its outdated files must not become the last backup.
+        if record is None or not corosync.has_quorum():
+            return
+        now = datetime.now().astimezone()
+        hours = folder["repository"].get("hours", nights.NIGHTLY)
+        # Another attempt would pause the service each hour, to no avail.
+        if not nights.is_due(record.gave_up, now, hours):
+            raise Failure(record.error)
+        if record.error or nights.is_due(record.time, now, hours):
+            _attempt(folder, record, is_hourly=True)
+
+
+def fetch(folder: Folder, snapshot: str, tags: list[str]) -> str:
+    """Unpack a backup in this node's scratch folder.  Returns the path of its files."""
+    with _locked():
+        scratch = _new_scratch()
+        restic.restore(folder["repository"], snapshot, scratch)
+        [name] = os.listdir(scratch)
+        owners.renumber(f"{scratch}/{name}", tags)
+        return f"{scratch}/{name}"
+
+
+def discard() -> None:
+    """Delete what a restore has left of the fetched files."""
+    with _locked():
+        remove_folder(f"{HOME}/scratch")
+
+
+def _attempt(folder: Folder, record: Record, *, is_hourly: bool) -> None:
+    began = time.time()
+    record.limit = folder["limit"]
+    record.gave_up = 0
+    try:
+        outcome = _make_snapshot(folder)
+        record.time = began
+        record.paused = outcome.paused
+        record.consistent = outcome.consistent
+        restic.maintain(folder["repository"], *_RETENTION, only_if_due=is_hourly)
+        record.error = ""
+    except pause.TooLong as error:
+        record.gave_up = began
+        record.error = (
+            f"a pause of {folder['limit']} s was too short to copy its changes. Raise 'backup-pause'"
+        )
+        raise Failure(record.error) from error
+    except (Failure, OSError) as error:
+        record.error = str(error)
+        raise
+    finally:
+        _save(folder, record)
+        remove_folder(f"{HOME}/scratch")
+
+
+def _make_snapshot(folder: Folder) -> copies.Outcome:
+    path = os.path.realpath(folder["path"])
+    if not os.path.isdir(path):
+        raise Failure(f"{folder['path']} is not a folder. Create it, or correct 'data'")
+    tags = owners.tags(path) if folder["has_node_users"] else []
+
+    if not folder["paused"]:
+        began = copies.watch(path)
+        restic.back_up(
+            folder["repository"], os.path.dirname(path), ",".join(tags), name=os.path.basename(path)
+        )
+        return copies.Outcome(0, consistent=not copies.changed(path, began))
+
+    if not os.path.exists(copies.RSYNC):
+        must("/usr/local/lib/sirikata-cluster/install-packages", "rsync")
+    scratch = _new_scratch()
+    outcome = copies.make(path, f"{scratch}/files", folder["paused"], folder["limit"])
+    restic.back_up(folder["repository"], scratch, ",".join(tags))
+    return outcome
+
+
+def _new_scratch() -> str:
+    scratch = f"{HOME}/scratch"
+    remove_folder(scratch)
+    os.mkdir(scratch, 0o700)
+    return scratch
+
+
+@contextmanager
+def _locked() -> Iterator[None]:
+    """All folders share the file of records and the scratch folder."""
+    os.makedirs(HOME, exist_ok=True)
+    with locks.held(f"{HOME}/lock"):
+        yield
+
+
+def _records() -> dict[str, Record]:
+    by_name = json.loads(files.read_bytes(f"{HOME}/folders.json") or b"{}")
+    return {name: Record(**values) for name, values in by_name.items()}
+
+
+def _record(folder: Folder) -> Record | None:
+    """A record of another folder or of another repository does not count."""
+    record = _records().get(folder["name"])
+    if record and (record.folder, record.place) == (folder["folder"], folder["repository"]["place"]):
+        return record
+    return None
+
+
+def _save(folder: Folder, record: Record) -> None:
+    records = _records() | {folder["name"]: record}
+    content = json.dumps({name: asdict(known) for name, known in records.items()})
+    files.replace(f"{HOME}/folders.json", content.encode())
+
+
+def main(arguments: list[str]) -> int:
+    os.umask(0o022)
+    return actions.dispatch((adopt, back_up, fetch, discard), arguments)

@@ -1,0 +1,199 @@
+"""The backups of data folders: the first one, and the restore to a machine that lacks the data.
+
+The machine that has the data keeps a record of their backups, and its timer makes the later ones.
+"""
+
+from collections.abc import Mapping, Sequence
+from dataclasses import replace
+from datetime import UTC, datetime
+from functools import partial
+from typing import Any
+
+from ...core.backups import files, folders
+from ...core.backups.folders import DataFolder
+from ...core.backups.times import age_text
+from ...core.clusterfile.wanted import Wanted
+from ...core.errors import ClusterError
+from ...core.preview import Step
+from ...core.services.data import Folder
+from ...core.spec.cluster import ClusterSpec
+from ...core.templates import script
+from ...core.volumes import backups
+from ..facts import pacemaker
+from ..facts import places as facts
+from ..facts.data import questions, records
+from ..pacemaker import configuration
+from ..phase import Operation, Phase
+from ..replicas import places, snapshots
+from ..replicas.actions import BACKUPS, Program, running_node
+from ..session import Session
+from . import removals
+
+_FOLDERS = Program("backups.folders")
+
+
+def _mark(place: str, data: DataFolder) -> str:
+    """What the state directory notes once the backups at a place are those of a folder."""
+    return f"{place} {data.folder}"
+
+
+def _has_backups(session: Session, data: DataFolder) -> bool:
+    return facts.last_made(session, data.repository) == _mark(session.spec.backup.to, data)
+
+
+def restorable(session: Session) -> set[Folder]:
+    """The folders that a new machine gets from their backups."""
+    return {data.folder for data in folders.backed_up(session.spec) if _has_backups(session, data)}
+
+
+def supersede(session: Session, folder: Folder) -> None:
+    """Note that the machine of a folder has newer data than its backups, although it has no record."""
+    for data in folders.of(session.spec.services):
+        if data.folder == folder:
+            facts.note_made(session, data.repository, "")
+
+
+def forget_others(session: Session) -> None:
+    """Call it before backups or services are added: their folders are newer than any earlier backup."""
+    current = {data.repository for data in folders.backed_up(session.spec)}
+    for name in facts.all_made(session):
+        if name.startswith(folders.PREFIX) and name not in current:
+            facts.note_made(session, name, "")
+
+
+def _settings(session: Session, data: DataFolder, place: str) -> dict[str, object]:
+    return folders.settings(data, facts.repository(session, place, data.repository))
+
+
+# A machine lacks the data
+
+
+def _lacking(session: Session, wanted: Wanted) -> list[tuple[DataFolder, str]]:
+    """The folders to restore, each with the place of its backups."""
+    spec = session.spec
+    present = {data.folder for data in folders.of(spec.services)}
+    sources = []
+    for data in folders.of(wanted.final.services if wanted.final else ()):
+        if spec.source(data.repository) and data.folder not in present:
+            sources.append((data, spec.source(data.repository)))
+
+    lost = [data for data, record in records(session) if record is None and _has_backups(session, data)]
+    # The archive of a removal is newer than any backup.
+    known = removals.load(session, spec.services) if lost else {}
+    archived = {folder for folder, removal in known.items() if removal.archive}
+    return sources + [(data, spec.backup.to) for data in lost if data.folder not in archived]
+
+
+def _plan_restores(spec: ClusterSpec, lacking: Sequence[tuple[DataFolder, str]]) -> list[Operation]:
+    return [
+        Operation(
+            [Step(data.subject, f"restore its data from their backup: {place}")],
+            partial(_restore, data=data, place=place),
+        )
+        for data, place in lacking
+    ]
+
+
+def _restore(session: Session, data: DataFolder, place: str) -> None:
+    _prepare_node(session, data.node, place)
+    repository = facts.repository(session, place, data.repository)
+    if not BACKUPS.call(session, data.node, "identity", repository=repository):
+        raise ClusterError(
+            f"{data.node} finds no backup of the data of {data.subject} in {place}. If that is a file server,"
+            f" mount it. To go on without the data: fab service.remove {session.spec.name} {data.subject}"
+        )
+
+    listed = BACKUPS.call(session, data.node, "snapshots", repository=repository)
+    if listed:
+        _put_back(session, data, place, listed)
+    else:
+        session.report.warn(f"{data.subject} starts without its data, since no backup of them has succeeded")
+
+    if _has_backups(session, data):
+        _FOLDERS.call(session, data.node, "adopt", folder=_settings(session, data, place))
+    if restore := session.spec.restore:
+        rest = tuple(source for source in restore.sources if source[0] != data.repository)
+        session.save_spec(replace(session.spec, restore=replace(restore, sources=rest)))
+
+
+def _prepare_node(session: Session, node: str, place: str) -> None:
+    """A node that has yet to join has nothing for backups."""
+    places.share(session, place)
+    BACKUPS.call(session, node, "install_restic")
+    if authority := files.authority(facts.access(session, place)):
+        BACKUPS.call(session, node, "configure", wanted=authority)
+
+
+def _put_back(session: Session, data: DataFolder, place: str, listed: Sequence[Mapping[str, Any]]) -> None:
+    restore = session.spec.restore
+    moment = restore.moment if restore and session.spec.source(data.repository) else None
+    backup = snapshots.choose(backups.parse(listed), moment, data.subject, place)
+    [tags] = [snapshot["tags"] for snapshot in listed if snapshot["id"] == backup.id]
+    folder = _settings(session, data, place)
+
+    with session.report.step(f"restore the data of {data.subject} on {data.node}"):
+        saved = _FOLDERS.call(session, data.node, "fetch", folder=folder, snapshot=backup.id, tags=tags)
+        _stop_services(session, data)
+        placing = script("services/data-place.sh", saved=saved, path=data.folder.path)
+        moved_to = session.remote.sudo(running_node(session, data.node), placing).out.strip()
+        _FOLDERS.call(session, data.node, "discard")
+
+    age = age_text(datetime.now(UTC) - datetime.fromisoformat(backup.time))
+    session.report.warn(
+        f"the data of {data.subject} are from the backup of {backup.time}, which is {age} old. They lack all"
+        " later changes"
+    )
+    if moved_to:
+        session.report.warn(f"{data.subject}: {data.folder} had other files, which are now in {moved_to}")
+
+
+def _stop_services(session: Session, data: DataFolder) -> None:
+    """They run if the machine has joined without this command.  The phase of services starts them again."""
+    if data.node not in pacemaker.online(session, session.members()):
+        return
+    configured = pacemaker.services(session, session.running())
+    if ids := [service.id for service in data.services if service.id in configured]:
+        configuration.remove(session, ids)
+
+
+def restores(wanted: Wanted) -> Phase[list[tuple[DataFolder, str]]]:
+    return Phase(questions=questions, gather=partial(_lacking, wanted=wanted), plan=_plan_restores)
+
+
+# The first backup
+
+
+def _without_backup(session: Session) -> list[DataFolder]:
+    """Also those with another pause, whose length the user wants to see now."""
+    due = []
+    for data, record in records(session):
+        is_untried = record and not (record.time or record.error)
+        has_other_pause = record and record.limit != data.pause
+        if is_untried or has_other_pause or not _has_backups(session, data):
+            due.append(data)
+    return due
+
+
+def _plan_backups(spec: ClusterSpec, due: Sequence[DataFolder]) -> list[Operation]:
+    operations = []
+    for data in due:
+        details = (f"this pauses it, for {data.pause} s at most",) if data.pause else ()
+        step = Step(data.subject, "make a backup of its data", details)
+        operations.append(Operation([step], partial(_back_up, data=data)))
+    return operations
+
+
+def _back_up(session: Session, data: DataFolder) -> None:
+    """A failure is only a warning, since the service works.  The status reports it, too."""
+    place = session.spec.backup.to
+    folder = _settings(session, data, place)
+    try:
+        with session.report.step(f"back up the data of {data.subject} to {place}, and verify the backup"):
+            _FOLDERS.call(session, data.node, "adopt", folder=folder)
+            facts.note_made(session, data.repository, _mark(place, data))
+            _FOLDERS.call(session, data.node, "back_up", folder=folder)
+    except ClusterError as error:
+        session.report.warn(f"the data of {data.subject} were not backed up: {error}")
+
+
+FIRST_BACKUPS = Phase(questions=questions, gather=_without_backup, plan=_plan_backups, runs_once=True)

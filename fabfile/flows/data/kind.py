@@ -1,0 +1,46 @@
+"""The data folders of services as a kind of state."""
+
+from typing import Any
+
+from ...core.backups import folders
+from ...core.backups.places import Entry
+from ...core.clusterfile.wanted import Wanted
+from ...core.errors import Problem
+from ...core.preview import Step
+from ...core.spec.cluster import ClusterSpec
+from ...core.spec.node import Node
+from ..phase import Phase
+from ..replicas.kind import Added, Kind
+from ..session import Session
+from . import backups, save
+
+
+class DataFolders(Kind):
+    """A folder has no replica, so the commands that remove one machine save it first: see save.py."""
+
+    def before_services(self, wanted: Wanted, added: Added) -> list[Phase[Any]]:
+        return [backups.restores(wanted)]
+
+    def after_services(self, wanted: Wanted) -> list[Phase[Any]]:
+        return [backups.FIRST_BACKUPS]
+
+    def loss(self, session: Session, node: Node, *, for_good: bool) -> str:
+        return ""
+
+    def required_for_joining(self) -> list[Phase[Any]]:
+        return [backups.restores(Wanted())]
+
+    def replace_replicas(self, session: Session) -> None:
+        """A node cannot be removed while a service is bound to it."""
+
+    def saving_problems(self, session: Session) -> list[Problem]:
+        return save.problems(session, session.machines())
+
+    def saving_steps(self, session: Session) -> list[Step]:
+        return save.check(session, session.machines())
+
+    def save(self, session: Session) -> None:
+        save.save(session, session.machines())
+
+    def entries(self, spec: ClusterSpec) -> list[Entry]:
+        return [data.entry(spec.backup.to) for data in folders.of(spec.services)]
