@@ -158,7 +158,10 @@ def status(session: Session) -> Status:
     stores = storage.look(session)
     problems += stores.problems
     records = data.records(session)
-    problems += filter(None, (folders.problem(spec.name, folder, record) for folder, record in records))
+    now = datetime.now(UTC)
+    for folder, record in records:
+        if problem := folders.problem(spec.name, folder, record, now.timestamp()):
+            problems.append(problem)
 
     online = []
     device = None
@@ -174,7 +177,7 @@ def status(session: Session) -> Status:
     problems += link_problems(spec, link_views)
 
     ends = min((node.ends for node in machines if node.ends and not node.gone), default="")
-    if is_over(ends, datetime.now(UTC)):
+    if is_over(ends, now):
         problems.append(
             f"its machines expired at {ends}, and are terminating. To extend their lifetime: fab up"
             f" {spec.name} --provider=ec2 --ttl=8h"

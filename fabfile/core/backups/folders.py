@@ -2,6 +2,7 @@
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from datetime import timedelta
 from typing import Final
 
 from ..look import Question, json_reader
@@ -10,8 +11,9 @@ from ..services.data import Folder, folder_of, folders
 from ..spec.cluster import ClusterSpec
 from ..spec.node import node_name
 from ..spec.service import Service
+from ..thresholds import BACKUP_OVERDUE
 from .places import Entry, Repository
-from .times import iso_time
+from .times import age_text, iso_time
 
 # The start of the names of their repositories.
 PREFIX: Final = "data."
@@ -137,11 +139,17 @@ def view(data: DataFolder, record: Record | None) -> DataView:
     )
 
 
-def problem(cluster: str, data: DataFolder, record: Record | None) -> str:
+def problem(cluster: str, data: DataFolder, record: Record | None, now: float) -> str:
     """What is wrong with the backups of a folder whose node has answered; empty if nothing is."""
     if record is None:
         return f"the data of {data.subject} are not backed up. To repair it: fab up {cluster}"
-    return f"the last backup of the data of {data.subject} has failed: {record.error}" if record.error else ""
+    backup = f"the last backup of the data of {data.subject}"
+    if record.error:
+        return f"{backup} has failed: {record.error}"
+    if record.time and now - record.time > BACKUP_OVERDUE:
+        age = age_text(timedelta(seconds=now - record.time))
+        return f"{backup} is {age} old. See on {data.node}: journalctl -u sirikata-backups"
+    return ""
 
 
 def doubt(data: DataFolder, record: Record | None) -> str:
