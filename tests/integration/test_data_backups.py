@@ -181,6 +181,18 @@ def test_a_colleague_replaces_a_lost_machine_and_the_service_never_starts_empty(
     assert "no changes" in ledger.up().err
 
 
+def test_a_running_service_returns_to_its_backup_only_with_consent(ledger: Ledger) -> None:
+    team = ledger.team
+    acknowledged = ledger.back_up_with(pause=26)
+    pid = ledger.pid()
+    ledger.node.said("rm /var/lib/sirikata-cluster/backups/folders.json")
+    assert "has no record of these backups" in team.refused("alice", "up", team.name)
+    assert ledger.pid() == pid
+
+    assert f"which are now in {FOLDER}.replaced-" in ledger.up("--yes").err
+    assert ledger.rows() >= acknowledged
+
+
 def test_the_archive_of_a_removal_is_preferred_to_the_older_backup(ledger: Ledger) -> None:
     ledger.back_up_with(pause=24)
     ledger.ask("create table latest (n int)")

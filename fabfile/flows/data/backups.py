@@ -4,7 +4,7 @@ The machine that has the data keeps a record of their backups, and its timer mak
 """
 
 from collections.abc import Mapping, Sequence
-from dataclasses import replace
+from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from functools import partial
 from typing import Any
@@ -68,30 +68,54 @@ def _settings(session: Session, data: DataFolder, place: str) -> dict[str, objec
 # A machine lacks the data
 
 
-def _lacking(session: Session, wanted: Wanted) -> list[tuple[DataFolder, str]]:
-    """The folders to restore, each with the place of its backups."""
+@dataclass(frozen=True)
+class _Lack:
+    """A folder to restore from the backups at a `place`.  `users`: the services that run without it."""
+
+    data: DataFolder
+    place: str
+    users: Sequence[str] = ()
+
+
+def _lacks(session: Session, wanted: Wanted) -> list[_Lack]:
     spec = session.spec
     present = {data.folder for data in folders.of(spec.services)}
-    sources = []
+    lacks = []
     for data in folders.of(wanted.final.services if wanted.final else ()):
         if spec.source(data.repository) and data.folder not in present:
-            sources.append((data, spec.source(data.repository)))
+            lacks.append(_Lack(data, spec.source(data.repository)))
 
-    lost = [data for data, record in records(session) if record is None and _has_backups(session, data)]
-    # The archive of a removal is newer than any backup.
-    known = removals.load(session, spec.services) if lost else {}
-    archived = {folder for folder, removal in known.items() if removal.archive}
-    return sources + [(data, spec.backup.to) for data in lost if data.folder not in archived]
+    for data, record in records(session):
+        if record or not _has_backups(session, data):
+            continue
+        # The archive of a removal is newer than any backup.
+        removal = removals.load(session, spec.services).get(data.folder)
+        if not (removal and removal.archive):
+            lacks.append(_Lack(data, spec.backup.to, _users(session, data)))
+    return lacks
 
 
-def _plan_restores(spec: ClusterSpec, lacking: Sequence[tuple[DataFolder, str]]) -> list[Operation]:
-    return [
-        Operation(
-            [Step(data.subject, f"restore its data from their backup: {place}")],
-            partial(_restore, data=data, place=place),
-        )
-        for data, place in lacking
-    ]
+def _users(session: Session, data: DataFolder) -> list[str]:
+    """There are none on a new machine, unless it has joined without this tool."""
+    if data.node not in pacemaker.online(session, session.members()):
+        return []
+    configured = pacemaker.services(session, session.running())
+    return [service.id for service in data.services if service.id in configured]
+
+
+def _plan_restores(spec: ClusterSpec, lacks: Sequence[_Lack]) -> list[Operation]:
+    operations = []
+    for lack in lacks:
+        step = Step(lack.data.subject, f"restore its data from their backup: {lack.place}")
+        # Its machine may have lost nothing but the record.
+        if lack.users:
+            details = (
+                f"{lack.data.node} has no record of these backups, so its files are moved aside",
+                "to keep those files instead, remove the service and add it again",
+            )
+            step = replace(step, details=details, effect="delete")
+        operations.append(Operation([step], partial(_restore, data=lack.data, place=lack.place)))
+    return operations
 
 
 def _restore(session: Session, data: DataFolder, place: str) -> None:
@@ -133,7 +157,9 @@ def _put_back(session: Session, data: DataFolder, place: str, listed: Sequence[M
 
     with session.report.step(f"restore the data of {data.subject} on {data.node}"):
         saved = _FOLDERS.call(session, data.node, "fetch", folder=folder, snapshot=backup.id, tags=tags)
-        _stop_services(session, data)
+        # The phase of services starts them again.
+        if users := _users(session, data):
+            configuration.remove(session, users)
         placing = script("services/data-place.sh", saved=saved, path=data.folder.path)
         moved_to = session.remote.sudo(running_node(session, data.node), placing).out.strip()
         _FOLDERS.call(session, data.node, "discard")
@@ -147,17 +173,15 @@ def _put_back(session: Session, data: DataFolder, place: str, listed: Sequence[M
         session.report.warn(f"{data.subject}: {data.folder} had other files, which are now in {moved_to}")
 
 
-def _stop_services(session: Session, data: DataFolder) -> None:
-    """They run if the machine has joined without this command.  The phase of services starts them again."""
-    if data.node not in pacemaker.online(session, session.members()):
-        return
-    configured = pacemaker.services(session, session.running())
-    if ids := [service.id for service in data.services if service.id in configured]:
-        configuration.remove(session, ids)
+def restores(wanted: Wanted) -> Phase[list[_Lack]]:
+    return Phase(questions=questions, gather=partial(_lacks, wanted=wanted), plan=_plan_restores)
 
 
-def restores(wanted: Wanted) -> Phase[list[tuple[DataFolder, str]]]:
-    return Phase(questions=questions, gather=partial(_lacking, wanted=wanted), plan=_plan_restores)
+def _lacks_of_newcomers(session: Session) -> list[_Lack]:
+    return [lack for lack in _lacks(session, Wanted()) if not lack.users]
+
+
+BEFORE_JOINING = Phase(gather=_lacks_of_newcomers, plan=_plan_restores)
 
 
 # The first backup

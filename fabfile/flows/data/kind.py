@@ -28,7 +28,7 @@ class DataFolders(Kind):
         return ""
 
     def required_for_joining(self) -> list[Phase[Any]]:
-        return [backups.restores(Wanted())]
+        return [backups.BEFORE_JOINING]
 
     def replace_replicas(self, session: Session) -> None:
         """A node cannot be removed while a service is bound to it."""

@@ -95,9 +95,8 @@ def _may_have_data(session: Session, folder: Folder, removal: Removal | None) ->
 
 def _refusal(session: Session, service: Service, folder: Folder, reason: str) -> Problem:
     command = deletion_command(session.spec.name, folder)
-    way_out = (
-        "return to their last backup" if folder in backups.restorable(session) else "start it without them"
-    )
+    has_backups = folder in backups.restorable(session)
+    way_out = "return to their last backup" if has_backups else "start it without them"
     text = f"it needs its data ({folder}), but {reason}. If they are lost, {way_out}: {command}"
     return Problem(service.id, "data", text)
 
@@ -180,9 +179,9 @@ def _upload(session: Session, node: Node, removal: Removal) -> None:
 class Facts:
     """The data that are not settled on their nodes.
 
-    removals  those that still count, by the id of the service
-    live      the folders among them that their machines have anyway
-    unused    the archives in this home that no service will get
+    removals    those that still count, by the id of the service
+    live        the folders among them that their machines have anyway
+    unused      the archives in this home that no service will get
     restorable  the folders that have backups
     """
 
