@@ -93,6 +93,7 @@ def test_a_file_has_every_option() -> None:
         port=8000,
         drain_timeout=1,
         data="/a/b",
+        backup_pause=5,
         pidfile="/a",
         ready="tcp:1",
         health="http://localhost:1/",

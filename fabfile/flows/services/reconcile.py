@@ -105,7 +105,8 @@ def execute(session: Session, steps: Sequence[Step]) -> Result:
     changed stay, whether they run or not: see require_running().
     """
     direct.require_support(session, [step.service for step in of_kind(steps, Save)])
-    data_backups.forget_others(session)
+    if any(step.service.data for step in of_kind(steps, Save)):
+        data_backups.forget_others(session)
     before = copy(session)
     first = [step.service for step in of_kind(steps, Stage) if not session.spec.service(step.subject)]
     for line in advice.of_files(first):
