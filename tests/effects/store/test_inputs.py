@@ -13,6 +13,7 @@ from fabfile.core.spec.alerts import Alert
 from fabfile.core.spec.backup import Backup
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.database import Database
+from fabfile.core.spec.dns import Dns
 from fabfile.core.spec.ec2 import Ec2Options
 from fabfile.core.spec.host import AdhocOptions, Host
 from fabfile.core.spec.redis import Redis
@@ -80,7 +81,7 @@ own = {
     each.name: values(each.type)
     for each in fields(ClusterSpec)
     if each.name not in ("services", "databases", "volumes", "redis", "ec2", "adhoc", "software")
-    and each.name not in ("releases", "operators", "alerts", "backup", "restore")
+    and each.name not in ("releases", "operators", "alerts", "backup", "restore", "dns")
 }
 pairs = st.lists(st.tuples(text, text), max_size=2).map(tuple)
 databases = mostly(
@@ -99,6 +100,10 @@ redis = mostly(
     st.just(Redis(id="queue")),
     {each.name: pairs if each.name == "settings" else values(each.type) for each in fields(Redis)},
 )
+dns = mostly(
+    st.just(Dns(provider="cloudflare", token="TOKEN")), {each.name: values(each.type) for each in fields(Dns)}
+)
+backups = mostly(st.just(Backup(to="/srv/backups")), {each.name: text for each in fields(Backup)})
 whole_specs = st.sampled_from(
     [
         spec(),
@@ -111,6 +116,8 @@ specs = st.one_of(
     st.lists(services, max_size=2).map(lambda some: spec(services=tuple(some))),
     st.lists(databases, max_size=2).map(lambda some: spec(databases=tuple(some))),
     st.builds(Backup, to=text, key=text, ca=text).map(lambda backup: spec(backup=backup)),
+    backups.map(lambda backup: spec(backup=backup)),
+    dns.map(lambda account: spec(dns=account)),
     volumes.map(lambda volume: spec(volumes=(volume,))),
     redis.map(lambda server: spec(redis=(server,))),
     st.lists(alerts, max_size=2).map(lambda some: spec(alerts=tuple(some))),
