@@ -16,6 +16,9 @@ from .settings import Folder
 
 HOME = "/var/lib/sirikata-cluster/backups"
 _RETENTION = ("--keep-within=7d", "--keep-weekly=5")
+# Two scratch folders, since the timer may back up one service while fetched files of another wait.
+_COPY = "copy"
+_FETCHED = "fetched"
 
 
 @dataclass
@@ -67,7 +70,7 @@ def back_up_if_due(folder: Folder) -> None:
 def fetch(folder: Folder, snapshot: str, tags: list[str]) -> str:
     """Unpack a backup in this node's scratch folder.  Returns the path of its files."""
     with _locked():
-        scratch = _new_scratch()
+        scratch = _new_scratch(_FETCHED)
         restic.restore(folder["repository"], snapshot, scratch)
         [name] = os.listdir(scratch)
         owners.renumber(f"{scratch}/{name}", tags)
@@ -77,7 +80,7 @@ def fetch(folder: Folder, snapshot: str, tags: list[str]) -> str:
 def discard() -> None:
     """Delete what a restore has left of the fetched files."""
     with _locked():
-        remove_folder(f"{HOME}/scratch")
+        remove_folder(f"{HOME}/{_FETCHED}")
 
 
 def _attempt(folder: Folder, record: Record, *, is_hourly: bool) -> None:
@@ -102,7 +105,7 @@ def _attempt(folder: Folder, record: Record, *, is_hourly: bool) -> None:
         raise
     finally:
         _save(folder, record)
-        remove_folder(f"{HOME}/scratch")
+        remove_folder(f"{HOME}/{_COPY}")
 
 
 def _make_snapshot(folder: Folder) -> copies.Outcome:
@@ -120,14 +123,14 @@ def _make_snapshot(folder: Folder) -> copies.Outcome:
 
     if not os.path.exists(copies.RSYNC):
         must("/usr/local/lib/sirikata-cluster/install-packages", "rsync")
-    scratch = _new_scratch()
+    scratch = _new_scratch(_COPY)
     outcome = copies.make(path, f"{scratch}/files", folder["paused"], folder["limit"])
     restic.back_up(folder["repository"], scratch, ",".join(tags))
     return outcome
 
 
-def _new_scratch() -> str:
-    scratch = f"{HOME}/scratch"
+def _new_scratch(name: str) -> str:
+    scratch = f"{HOME}/{name}"
     remove_folder(scratch)
     os.mkdir(scratch, 0o700)
     return scratch
@@ -135,7 +138,7 @@ def _new_scratch() -> str:
 
 @contextmanager
 def _locked() -> Iterator[None]:
-    """All folders share the file of records and the scratch folder."""
+    """All folders share the file of records and the scratch folders."""
     os.makedirs(HOME, exist_ok=True)
     with locks.held(f"{HOME}/lock"):
         yield

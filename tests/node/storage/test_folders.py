@@ -128,3 +128,17 @@ def test_neither_a_new_machine_nor_a_replaced_one_makes_backups(
     monkeypatch.setattr(corosync, "has_quorum", lambda: False)
     folders.back_up_if_due(folder)
     assert (tmp_path / "attempts").read_text() == ""
+
+
+def test_a_backup_leaves_the_fetched_files_of_a_restore_alone(
+    folder: Folder, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(restic, "restore", lambda repository, snapshot, target: os.mkdir(f"{target}/files"))
+    fetched = folders.fetch(folder, "1234abcd", [])
+    folders.adopt(folder)
+    with pytest.raises(Failure):
+        folders.back_up_if_due(folder)
+    assert os.path.isdir(fetched)
+
+    folders.discard()
+    assert not os.path.exists(fetched)
