@@ -92,6 +92,6 @@ def _synchronise(source: str, target: str, timeout: float | None = None) -> None
     if result.code == TIMED_OUT:
         raise pause.TooLong
     if result.code not in (0, _VANISHED):
-        raise Failure(
-            f"{source} cannot be copied: {result.err.splitlines()[0] if result.err else result.reason}"
-        )
+        # rsync's last line only repeats its exit code.
+        reason = result.err.splitlines()[0] if result.err else result.reason
+        raise Failure(f"{source} cannot be copied: {reason}")

@@ -13,5 +13,6 @@ def is_due(last: float, now: datetime, hours: int = NIGHTLY) -> bool:
     """
     night = now.replace(hour=_HOUR, minute=0, second=0, microsecond=0)
     period = timedelta(hours=hours)
-    beginning = night + (now - night) // period * period
+    whole_periods = (now - night) // period  # negative before that hour
+    beginning = night + whole_periods * period
     return last < beginning.timestamp()
