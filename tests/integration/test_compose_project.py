@@ -94,6 +94,7 @@ def test_a_container_gets_its_settings_unchanged(ledger: Ledger) -> None:
     assert not [line for line in variables if line.startswith("DATABASE_URL")]
     found = ledger.said("app", "readlink /proc/1/cwd; cat /proc/sys/kernel/hostname /run/secrets/stamp")
     assert found.split() == ["/not/in/the/image", "app", "a-stamp"]
+    assert ledger.said("app", "ls -A /etc/skel; cat /etc/skel/*").split() == ["app.ini", "[ledger]"]
 
 
 def test_a_name_server_knows_the_services(ledger: Ledger) -> None:

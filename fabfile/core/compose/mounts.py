@@ -41,6 +41,9 @@ def convert(draft: Draft, name: str) -> dict[str, Any]:
             project.note("left out", f"{name}: its mount of the files of {servers[0]} at {mount.target}")
         elif configs := _configs(draft, name, mount):
             keys["configs"] |= configs
+            if mount.target not in configs:
+                # A mounted folder hides the image's own files there, such as the default site of nginx.
+                keys["scratch"].append(mount.target)
         else:
             mode = ":ro" if mount.is_read_only else ""
             keys["volumes"].append(f"{_volume(draft, name, mount)}:{mount.target}{mode}")

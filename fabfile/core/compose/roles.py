@@ -22,6 +22,8 @@ _DATA_FOLDERS = {
     "couchdb": "/opt/couchdb/data",
     "cassandra": "/var/lib/cassandra",
 }
+# The cluster's Redis lacks their modules.  Their folder says nothing, since many applications have it.
+_OTHER_REDIS = ("redis-stack", "redis-stack-server", "redismod", "redisearch", "keydb", "dragonfly")
 _FURTHER_DATA_FOLDERS = (
     *("/var/lib/influxdb", "/home/postgres/pgdata", *_POSTGRESQL_FOLDERS),
     *("/bitnami/mysql", "/bitnami/mariadb", "/bitnami/mongodb", "/bitnami/elasticsearch"),
@@ -76,6 +78,8 @@ def data_folder(project: Project, name: str) -> str:
     """Where a database that the cluster does not replace has its files; empty for any other container."""
     service = project.services[name]
     program = images.program(project, name)
+    if program in _OTHER_REDIS and _runs(project, name, r"[\w-]+-server|dragonfly"):
+        return "/data"
     usual = _DATA_FOLDERS.get(program, "")
     if program in POSTGRESQL or _OTHER_POSTGRESQL.search(program):
         usual = "/var/lib/postgresql/data"

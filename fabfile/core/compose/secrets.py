@@ -19,11 +19,18 @@ _PLAIN_NAME = re.compile(
     re.IGNORECASE,
 )
 _WITH_PASSWORD = re.compile(r"://[^\s/:]*:[^\s/]+@|password=\S", re.IGNORECASE)
+# A name with its value in YAML, JSON, INI or Ruby, or among the options of a command.
+_INNER_SETTING = re.compile(r"""(?<![\w./@-])([\w.-]+)['"]?\]?(?: ?=>? ?|: |(?<="):)['"]?([^\s'",;&{}]+)""")
 _SHORTEST = 4  # a shorter value would be found in any text
 
 
 def is_secret(name: str, value: str) -> bool:
-    """Whether a variable is a secret by its own name or form."""
+    """Whether a variable is a secret by its own name or form, or has one among the settings in its value."""
+    settings = [(name, value), *_INNER_SETTING.findall(value)]
+    return any(_is_secret_setting(*setting) for setting in settings)
+
+
+def _is_secret_setting(name: str, value: str) -> bool:
     has_secret_name = _SECRET_NAME.search(name) and not _ABOUT_A_SECRET.search(name)
     if _PUBLIC_NAME.search(name) and "secret" not in name.lower():
         has_secret_name = False

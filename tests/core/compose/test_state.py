@@ -212,3 +212,35 @@ def test_a_word_that_only_looks_secret_is_accepted() -> None:
         "/opt/walnut/start",
         {"NEXT_PUBLIC_MAP_KEY": "pk_123"},
     )
+
+
+@pytest.mark.parametrize(
+    ("value", "is_secret"),
+    [
+        ('port: 80\nhmac_key: "walnut99"\n', True),
+        ('{"mail":{"token":"walnut99"}}', True),
+        ("mail['smtp_password'] = 'walnut99'", True),
+        ("-Xmx1g -Dapi.secret=walnut99", True),
+        ("https://example.org/feed?page=1&token=walnut99", True),
+        ("key_file: /run/walnut99\nuse_token: true", False),
+        ("http://auth:8080/walnut99", False),
+        ("valkey:6379,walnut99:6379", False),
+    ],
+)
+def test_a_secret_among_the_settings_in_a_variable_stays_out_of_the_file(value: str, is_secret: bool) -> None:
+    file, _ = converted(compose(web={"image": "a", "environment": {"SETTINGS": value}}))
+    assert variables(file, "web") == {"SETTINGS": value}
+    assert ("walnut99" not in Path("cluster.yaml").read_text()) == is_secret
+
+
+def test_a_redis_with_modules_keeps_its_data_on_one_node_and_stays_private() -> None:
+    file, notes = converted(compose(index={"image": "redis/redis-stack", "ports": ["8001:8001"]}))
+    [service] = file.spec.services
+    assert (service.data_mount, service.domains, service.publish) == ("/data", (), ())
+    assert "index is bound to node0" in notes["does not survive a machine"]
+
+
+def test_a_folder_of_configs_hides_the_files_of_the_image_and_a_single_config_does_not() -> None:
+    volumes = ["./sites:/etc/nginx/conf.d", "./sites/a.conf:/etc/a.conf", "www:/www", "./sites:/www/sites:ro"]
+    file, _ = converted({**compose(door={"image": "nginx", "volumes": volumes}), "sites/a.conf": "server {}"})
+    assert file.spec.service("door").scratch == ("/etc/nginx/conf.d", "/www/sites")

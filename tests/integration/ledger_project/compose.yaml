@@ -12,6 +12,7 @@ services:
     working_dir: /not/in/the/image
     environment: [discovery.type=NODE, SECRET_KEY=of-the-app]
     secrets: [stamp]
+    volumes: [./settings:/etc/skel:ro]
     depends_on:
       prepare: {condition: service_completed_successfully}
     labels:
