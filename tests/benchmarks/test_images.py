@@ -1,5 +1,6 @@
 """The same application from an image and from a source, by turns on one cluster."""
 
+import os
 import re
 import statistics
 import time
@@ -25,6 +26,14 @@ def app(environment, start):
 make_server("", 8000, app).serve_forever()
 """
 KINDS = {"image": "app.tar", "source": "app"}
+
+
+def add(bench: Cluster, kind: str, folder: Path) -> Site:
+    options = (f"--{kind}={folder / KINDS[kind]}", f"--domain={kind}.example.org", "--port=8000", "--on=2")
+    bench.ok("service.add", kind, "/usr/bin/python3 app.py", "--user=nobody", "--stop-signal=INT", *options)
+    site = Site(f"{kind}.example.org", node_addresses(bench)[0], own_authority(bench))
+    eventually(lambda: answer(site) is not None, within=10, what=f"{kind} responds")
+    return site
 
 
 def rate(site: Site) -> float:
@@ -60,14 +69,7 @@ def test_requests_and_failover(bench: Cluster, table: list[Row], tmp_path: Path)
     (tmp_path / "app").mkdir()
     (tmp_path / "app/app.py").write_bytes(APP)
     save(tmp_path / "app.tar", [base_layer(), layer({"app.py": APP})])
-    sites = {}
-    for kind, path in KINDS.items():
-        options = (f"--{kind}={tmp_path / path}", f"--domain={kind}.example.org", "--port=8000", "--on=2")
-        bench.ok(
-            "service.add", kind, "/usr/bin/python3 app.py", "--user=nobody", "--stop-signal=INT", *options
-        )
-        sites[kind] = Site(f"{kind}.example.org", node_addresses(bench)[0], own_authority(bench))
-        eventually(lambda kind=kind: answer(sites[kind]), within=10, what=f"{kind} responds")
+    sites = {kind: add(bench, kind, tmp_path) for kind in KINDS}
 
     rates = [{kind: rate(site) for kind, site in sites.items()} for _ in range(5)]
     times = [failovers(bench, sites) for _ in range(3)]
@@ -75,3 +77,30 @@ def test_requests_and_failover(bench: Cluster, table: list[Row], tmp_path: Path)
     for title, rounds in (("requests a second", rates), ("seconds of a failover", times)):
         image, source = (statistics.median(results[kind] for results in rounds) for kind in KINDS)
         table.append((f"from an image: {title}", image, f"from a source {source:.1f}"))
+
+
+def test_a_changed_line_in_a_large_image(bench: Cluster, table: list[Row], tmp_path: Path) -> None:
+    libraries = layer({f"opt/{number}": os.urandom(50_000).hex().encode() for number in range(10_000)})
+    (tmp_path / "app").mkdir()
+
+    def write(version: int) -> None:
+        code = APP.replace(b'"hello"', b"%d" % version)
+        (tmp_path / "app/app.py").write_bytes(code)
+        save(tmp_path / "app.tar", [base_layer(), libraries, layer({"app.py": code})])
+
+    write(0)
+    sites = {kind: add(bench, kind, tmp_path) for kind in KINDS}
+    seconds: dict[tuple[str, str], list[float]] = {}
+    for version in (1, 2, 3):
+        write(version)
+        for kind, path in KINDS.items():
+            for task, arguments, served in (("deploy", [str(tmp_path / path)], version), ("rollback", [], 0)):
+                done = bench.ok(f"service.{task}", kind, *arguments)
+                assert sites[kind].json() == served
+                seconds.setdefault((task, kind), []).append(done.seconds)
+
+    bench.ok("service.remove-all")
+    gigabytes = (tmp_path / "app.tar").stat().st_size / 1e9
+    for task in ("deploy", "rollback"):
+        image, source = (statistics.median(seconds[task, kind]) for kind in KINDS)
+        table.append((f"service.{task}, archive of {gigabytes:.1f} GB", image, f"from a source {source:.1f}"))

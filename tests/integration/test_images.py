@@ -188,7 +188,7 @@ def test_a_service_that_requires_the_current_image_fails_without_its_registry(si
 
 
 def test_a_broken_image_is_undone_and_deleted(site: Wiki) -> None:
-    stored = "cd /opt/sirikata-cluster; ls images/blobs releases/web"
+    stored = f"cd /opt/sirikata-cluster; ls images/blobs releases/web {LAYERS}/../images"
     before = site.machine("node1").said(stored)
     site.push("broken", "wiki:3")
     done = site.cluster.fab("service.deploy", "web", f"{site.registry.host}/wiki:3")
@@ -212,7 +212,7 @@ def test_an_image_that_cannot_be_used_is_named_before_the_service_is_touched(sit
     site.registry.push("wiki:foreign", [layer({"start": b""})], architecture="s390x")
     assert "the image is for s390x" in refusal("wiki:foreign")
 
-    site.push("large", "wiki:large")
+    site.push("large", "wiki:large", layer({"zeros": bytes(200 << 20)}))
     node = site.machine("node2")
     node.said("fallocate -l $(($(df --output=avail -m /opt | tail -1) - 850))M /opt/ballast")
     try:

@@ -2,9 +2,12 @@
 
 import json
 import os
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import Any
 
 from .. import files
+from . import layers
 
 _MOST_LINKS = 40  # path_resolution(7)
 
@@ -30,10 +33,11 @@ def resolve(root: str, path: str) -> str:
 
 
 class Image:
-    """The image in the folder of a release."""
+    """The image in the folder of a release.  To read its files, get it from opened()."""
 
     def __init__(self, folder: str) -> None:
         self.root = f"{folder}/rootfs"
+        self.lowerdir = self.root
         settings: dict[str, Any] = json.loads(files.read_text(f"{folder}/image.json") or "{}")
         self.entrypoint: list[str] = settings.get("Entrypoint") or []
         self.command: list[str] = settings.get("Cmd") or []
@@ -77,3 +81,16 @@ class Image:
         if name == "root" or name.isdecimal():
             return [name, "", name.replace("root", "0"), "0"]
         raise KeyError(name)
+
+
+@contextmanager
+def opened(folder: str) -> Iterator[Image]:
+    """The image of a release, with its layers mounted at its `root`.  Raises OSError."""
+    image = Image(folder)
+    if os.path.isdir(image.root):
+        yield image
+        return
+    image.lowerdir = layers.lowerdir(layers.of_release(folder))
+    with layers.mounted(f"lowerdir={image.lowerdir}") as root:
+        image.root = root
+        yield image

@@ -14,6 +14,7 @@ RESOLVER = "/run/sirikata-resolver"
 
 # The upper layer of an overlay cannot be on another overlay, so local machines mount this folder's parent.
 STORAGE = "/var/lib/containers/sirikata-cluster"
+IMAGE_LAYERS = f"{STORAGE}/images"
 WRITABLE_LAYERS = f"{STORAGE}/layers"
 BUILD_CACHES = f"{STORAGE}/builds"
 LOCAL_VOLUMES = f"{STORAGE}/volumes"

@@ -47,7 +47,7 @@ network_config_dir = "{runtime}/networks"
 class Container(TypedDict):
     """What service/container.py asks for.
 
-    image_root        the folder of the image's files
+    image_root        the folders of the image's files, as the `lowerdir` of an overlay
     names             the names that lead to the container itself, its host name first
     mounts            values of --volume
     scratch           the options of each tmpfs, by its path

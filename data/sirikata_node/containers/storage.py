@@ -8,7 +8,7 @@ import tempfile
 from .. import files, locks
 from ..actions import must
 from ..commands import run
-from . import layout
+from . import layers, layout
 
 _LOCK = f"{layout.STORAGE}/lock"
 
@@ -20,6 +20,9 @@ def prepare() -> None:
         if must("stat", "--file-system", "--format=%T", layout.STORAGE).strip() == "overlayfs":
             must("mount", "--types=tmpfs", "--options=mode=0700", "tmpfs", layout.STORAGE)
     os.makedirs(layout.WRITABLE_LAYERS, exist_ok=True)
+    # Images have programs with the setuid bit, and files of users whose ids mean others here.
+    os.makedirs(layout.IMAGE_LAYERS, mode=0o700, exist_ok=True)
+    os.makedirs(layers.path(layers.EMPTY), exist_ok=True)
 
 
 def mount(image_root: str, target: str) -> None:
@@ -33,8 +36,8 @@ def mount(image_root: str, target: str) -> None:
 
     for folder in (f"{layer}/upper", f"{layer}/work", target):
         os.mkdir(folder)
-    options = f"nodev,volatile,lowerdir={image_root},upperdir={layer}/upper,workdir={layer}/work"
-    must("mount", "--types=overlay", f"--options={options}", "overlay", target)
+    options = f"volatile,lowerdir={image_root},upperdir={layer}/upper,workdir={layer}/work"
+    must(*layers.mount_command(options, target))
 
 
 def create_volume(folder: str, original: str) -> None:
@@ -58,6 +61,6 @@ def sweep() -> None:
     if not os.path.isdir(layout.WRITABLE_LAYERS):
         return
     with locks.held(_LOCK):
-        layers = glob.glob(f"{layout.WRITABLE_LAYERS}/*")
-    for layer in layers:
+        left = glob.glob(f"{layout.WRITABLE_LAYERS}/*")
+    for layer in left:
         run("flock", "--nonblock", layer, "rm", "-rf", layer)

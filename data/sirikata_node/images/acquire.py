@@ -17,7 +17,7 @@ from ..actions import Failure, must
 from ..commands import run
 from ..releases import archives, layout
 from ..releases.archives import Rejected
-from . import blobs, build, packages
+from . import blobs, build, packages, reuse
 from .skopeo import Skopeo
 
 _UPLOAD = f"{blobs.WORK}/upload"
@@ -43,22 +43,30 @@ def main(_arguments: list[str]) -> int:
 def _acquire(request: dict[str, Any]) -> dict[str, Any]:
     skopeo = Skopeo(request["logins"])
     packages.install(packages.BUILDING if request["kind"] == "build" else packages.RUNNING)
+    blobs.make_layout()
+    reuse.offer_in_layout()
+    if request["kind"] == "build":
+        configuration = _build(request, skopeo)
+        _require_architecture(configuration)
+        return _keep(configuration, "")
+
     digest = ""
     if request["kind"] == "registry":
         # The tag is read once, since it may move meanwhile.
         digest = request["digest"] or skopeo.digest(request["name"])
         source, sizes = skopeo.select(request["repository"], digest)
         blobs.require_space(sum(sizes[name] for name in sizes if not os.path.exists(blobs.path(name))))
-    elif request["kind"] == "build":
-        source = _build(request, skopeo)
     else:
         source = _import(request)
 
     configuration = skopeo.configuration(source)
-    blobs.require_architecture(configuration.get("architecture", "an unknown architecture"))
-    blobs.make_layout()
+    _require_architecture(configuration)
     skopeo.copy_to_layout(source)
     return _keep(configuration, digest)
+
+
+def _require_architecture(configuration: dict[str, Any]) -> None:
+    blobs.require_architecture(configuration.get("architecture", "an unknown architecture"))
 
 
 def _receive(size: int) -> None:
@@ -69,7 +77,7 @@ def _receive(size: int) -> None:
         raise Rejected("the upload is incomplete. Run this again")
 
 
-def _build(request: dict[str, Any], skopeo: Skopeo) -> str:
+def _build(request: dict[str, Any], skopeo: Skopeo) -> dict[str, Any]:
     _receive(request["bytes"])
     context = f"{blobs.WORK}/context"
     os.mkdir(context)
@@ -112,10 +120,11 @@ def _import(request: dict[str, Any]) -> str:
 
 def _keep(configuration: dict[str, Any], digest: str) -> dict[str, Any]:
     """Move the blobs of the layout's image into the node's store, with their description."""
-    folder = f"{blobs.LAYOUT}/blobs/sha256"
+    folder = blobs.LAYOUT_BLOBS
     [entry] = json.loads(files.read_bytes(f"{blobs.LAYOUT}/index.json"))["manifests"]
-    manifest = json.loads(files.read_bytes(f"{folder}/{_checksum(entry)}"))
-    layers = [_checksum(layer) for layer in manifest["layers"]]
+    manifest = reuse.corrected(blobs.document(entry, folder))
+    entry = blobs.tag_in_layout(manifest)
+    layers = manifest["layers"]
 
     settings = configuration.get("config") or {}
     description = blobs.Description(
@@ -125,24 +134,13 @@ def _keep(configuration: dict[str, Any], digest: str) -> dict[str, Any]:
     index = hashlib.sha256(text).hexdigest()
     files.replace(f"{folder}/{index}", text)
 
-    names = sorted({index, _checksum(entry), _checksum(manifest["config"]), *layers})
+    names = sorted({index, *map(blobs.checksum, [entry, manifest["config"], *layers])})
     blobs.adopt(folder, names)
     return {
         "digest": digest or entry["digest"],
         "index": index,
         "blobs": {name: os.path.getsize(blobs.path(name)) for name in names},
         "layers": len(layers),
-        "bytes": sum(_unpacked_size(blobs.path(name)) for name in layers),
+        "bytes": sum(map(blobs.unpacked_size, layers)),
         "volumes": sorted(settings.get("Volumes") or ()),
     }
-
-
-def _checksum(descriptor: dict[str, str]) -> str:
-    return descriptor["digest"].removeprefix("sha256:")
-
-
-def _unpacked_size(path: str) -> int:
-    """A file of gzip ends with the size of its content, modulo 4 GiB: RFC 1952, section 2.3.1."""
-    with open(path, "rb") as file:
-        packed = file.seek(-4, os.SEEK_END)
-        return max(int.from_bytes(file.read(), "little"), packed)

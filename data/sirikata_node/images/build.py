@@ -1,9 +1,11 @@
 """Building an image with buildah-build(1).  Each service has a store of its own, which is only a cache."""
 
+import json
 import os
 import shlex
 import shutil
 from collections.abc import Sequence
+from typing import Any
 
 from .. import files
 from ..containers import layout, podman, storage
@@ -22,8 +24,8 @@ class Failed(Rejected):
     """A build has ended with an error."""
 
 
-def build(service: str, context: str, own_options: Sequence[str]) -> str:
-    """Build a folder with those options.  Returns its image as a source for skopeo.  Raises Failed."""
+def build(service: str, context: str, own_options: Sequence[str]) -> dict[str, Any]:
+    """Build a folder into the layout.  Returns its configuration in Docker's format.  Raises Failed."""
     storage.prepare()
     cache = f"{layout.BUILD_CACHES}/{service}"
     # A store that was interrupted or has lost its power may have incomplete layers.
@@ -48,7 +50,8 @@ def build(service: str, context: str, own_options: Sequence[str]) -> str:
         files.replace(intact, b"")
     if not result.ok:
         raise Failed(f"the build exited with {result.code}:\n{result.out}")
-    return f"dir:{blobs.WORK}/built"
+    report = json.loads(files.read_bytes(f"{blobs.WORK}/built"))
+    return dict(json.loads(report["Config"]))
 
 
 def _script(cache: str, own_options: Sequence[str]) -> str:
@@ -63,6 +66,7 @@ def _script(cache: str, own_options: Sequence[str]) -> str:
     return f"""
         trap '[ $? -gt 128 ] || touch {blobs.WORK}/ended' EXIT
         {buildah} build {shlex.join(options)} .
-        {buildah} push --quiet --disable-compression=false {_NAME} dir:{blobs.WORK}/built
+        {buildah} push --quiet --disable-compression=false {_NAME} oci:{blobs.LAYOUT}:{blobs.TAG}
+        {buildah} inspect --type=image {_NAME} >{blobs.WORK}/built
         {pruning}
     """

@@ -1,29 +1,80 @@
-"""Staging an image: its missing blobs are fetched, and umoci(1) applies its layers."""
+"""Staging an image: its missing blobs are fetched, and umoci(1) unpacks the layers that this node lacks."""
 
+import hashlib
 import json
 import os
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 
 from .. import files
 from ..commands import run
+from ..containers import layers, layout, storage
+from ..containers.layers import Layer
+from ..releases import archives
 from ..releases.archives import Rejected
 from . import blobs, packages
 
+# With this length, the 127 layers that Docker allows fit into the options of a mount.
+_NAME_LENGTH = 24
 
-def unpack(description_sha256: str, sizes: Mapping[str, int], unpacked_bytes: int, folder: str) -> None:
+
+def unpack(description_sha256: str, sizes: Mapping[str, int], folder: str) -> None:
     """Make the folder that containers/image.py reads.  `sizes`: of its blobs.  Raises Rejected, OSError."""
     packages.install(packages.RUNNING)
     blobs.begin_work()
     missing = blobs.missing(sizes)
-    blobs.require_space(sum(sizes[sha256] for sha256 in missing) + unpacked_bytes)
+    blobs.require_space(sum(sizes[sha256] for sha256 in missing))
     blobs.fetch(missing)
 
     description: blobs.Description = json.loads(files.read_bytes(blobs.path(description_sha256)))
     blobs.require_architecture(description["architecture"])
-    blobs.make_layout(description["manifest"])
-    # Images have programs with the setuid bit, and files of users whose ids mean others here.
+    stack = _layers(description)
+    storage.prepare()
+    packed = layers.missing(stack)
+    blobs.require_space(sum(blobs.unpacked_size(layer["blob"]) for layer in packed), layout.STORAGE)
+
+    blobs.make_layout()
+    for layer in packed:
+        _unpack_layer(layer, below=stack[: stack.index(layer)])
+
     os.makedirs(folder, mode=0o700)
-    result = run("umoci", "raw", "unpack", f"--image={blobs.LAYOUT}:{blobs.TAG}", f"{folder}/rootfs")
-    if not result.ok:
-        raise Rejected(f"the image cannot be unpacked: {result.reason}")
+    files.replace(f"{folder}/{layers.LIST}", json.dumps(stack).encode())
     files.replace(f"{folder}/image.json", json.dumps(description["settings"]).encode())
+
+
+def _layers(description: blobs.Description) -> list[Layer]:
+    """A name also covers the layers below, whose links and folders decide where a layer's files go."""
+    manifest = blobs.document(description["manifest"])
+    diff_ids = blobs.document(manifest["config"])["rootfs"]["diff_ids"]
+    if len(diff_ids) != len(manifest["layers"]):
+        raise Rejected("the image is damaged: its manifest and its configuration list different layers")
+
+    stack = []
+    chain = hashlib.sha256()
+    for diff_id, blob in zip(diff_ids, manifest["layers"], strict=True):
+        chain.update(diff_id.encode())
+        stack.append(Layer(name=chain.hexdigest()[:_NAME_LENGTH], diff_id=diff_id, blob=blob))
+    return stack
+
+
+def _unpack_layer(layer: Layer, below: Sequence[Layer]) -> None:
+    """umoci writes through an overlay, so the kernel records which files the layer deletes."""
+    configuration = {"rootfs": {"type": "layers", "diff_ids": [layer["diff_id"]]}}
+    manifest = {"config": blobs.add_to_layout("config", configuration), "layers": [layer["blob"]]}
+    blobs.tag_in_layout({"schemaVersion": 2, **manifest})
+
+    with archives.creating(layers.path(layer["name"])) as upper:
+        os.mkdir(f"{upper}.work")
+        options = f"volatile,lowerdir={layers.lowerdir(below)},upperdir={upper},workdir={upper}.work"
+        with layers.mounted(f"{options},index=off,metacopy=off") as root:
+            result = run("umoci", "raw", "unpack", f"--image={blobs.LAYOUT}:{blobs.TAG}", root)
+        if not result.ok:
+            raise Rejected(f"the image cannot be unpacked: {result.reason}")
+    files.sync_parent(layers.path(layer["name"]))
+
+
+def prune() -> None:
+    """Delete the layers that no release has, and the remains of interruptions."""
+    kept = {layers.EMPTY, *(layer["name"] for layer in layers.in_use())}
+    for name in archives.names_in(layout.IMAGE_LAYERS):
+        if name not in kept and os.path.exists(layers.path(name)):
+            archives.discard(layers.path(name))

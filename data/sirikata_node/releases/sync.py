@@ -16,7 +16,7 @@ from ..commands import run
 from ..containers import storage
 from ..containers.layout import BUILD_CACHES as IMAGE_CACHES
 from ..depot import refresh, store
-from ..images import blobs
+from ..images import blobs, unpack
 from . import archives, freshness, layout, sirikata, tree
 from .archives import Rejected
 
@@ -128,6 +128,7 @@ def prune(manifest: dict[str, Any], cib: str) -> None:
                 _remove_unless_held(service, release)
         if not archives.names_in(folder):
             os.rmdir(folder)
+    unpack.prune()
 
     for caches in (layout.BUILD_CACHES, IMAGE_CACHES):
         for service in set(archives.names_in(caches)).difference(_built(manifest)):

@@ -7,6 +7,7 @@ from typing import TypedDict
 
 from .. import files
 from ..commands import run
+from ..containers import layers
 from ..guard import disk
 from ..images import blobs, unpack
 from . import archives, jobs, layout
@@ -39,14 +40,14 @@ def stage(release: Release) -> bool:
     """Make a release ready, unless it is.  Returns whether it was missing.  Raises Rejected, OSError."""
     ready = layout.ready_file(release["service"], release["id"])
     folder = layout.release_folder(release["service"], release["id"])
-    if os.path.exists(ready) and os.path.isdir(folder):
+    if os.path.exists(ready) and os.path.isdir(folder) and not _lacks_layers(release, folder):
         return False
 
     files.remove(ready)
     archives.remove(folder)
     try:
         if release.get("is_image"):
-            unpack.unpack(release["index"], release["archives"], release["bytes"], folder)
+            unpack.unpack(release["index"], release["archives"], folder)
         else:
             _make_from_source(release, folder)
     except (Rejected, OSError):
@@ -55,6 +56,11 @@ def stage(release: Release) -> bool:
     archives.flush(folder)
     files.replace(ready, b"")
     return True
+
+
+def _lacks_layers(release: Release, folder: str) -> bool:
+    """The folder of layers may have been in memory: containers/storage.py."""
+    return bool(release.get("is_image") and layers.missing(layers.of_release(folder)))
 
 
 def _make_from_source(release: Release, folder: str) -> None:

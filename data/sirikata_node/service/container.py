@@ -9,7 +9,7 @@ import stat
 from .. import files, ocf
 from ..actions import Failure
 from ..containers import layout, podman, storage
-from ..containers.image import Image
+from ..containers.image import Image, opened
 from ..volumes import contents
 from ..volumes import layout as volume_layout
 from . import configs, environment, folders, words
@@ -26,7 +26,11 @@ _LONGEST_HOST_NAME = 63
 
 def prepare(service: Service, unit: str, script: str | None, patience: float) -> Program:
     """As in runtime.py."""
-    image = Image(service.release_folder)
+    with opened(service.release_folder) as image:
+        return _prepare(service, image, unit, script, patience)
+
+
+def _prepare(service: Service, image: Image, unit: str, script: str | None, patience: float) -> Program:
     user = ocf.parameter("user") or image.user
     command = _own_command(service, image) if script is None else _script_command(image, script)
     stop_signal = _stop_signal(image) if script is None else signal.SIGTERM
@@ -49,7 +53,7 @@ def prepare(service: Service, unit: str, script: str | None, patience: float) ->
     names = [parameter("hostname") or own_name, service.name] if script is None else [own_name]
     container = podman.Container(
         service=service.name,
-        image_root=image.root,
+        image_root=image.lowerdir,
         names=names,
         command=command,
         user=user,
@@ -170,7 +174,8 @@ def entering_command(service: Service, script: str) -> list[str]:
     options = ["--interactive", "--detach-keys="]
     if os.isatty(0) and os.isatty(1):
         options.append("--tty")
-    command = _script_command(Image(service.release_folder), script)
+    with opened(service.release_folder) as image:
+        command = _script_command(image, script)
     return podman.exec_command(service.container_value(layout.RUNNER_PID), command, *options)
 
 

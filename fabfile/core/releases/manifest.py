@@ -65,7 +65,7 @@ def render(
         wanted.append(release)
 
     stored = history.stored(spec)
-    # An unpacked image shares no files with others, so a rollback unpacks it again.
+    # Unpacked layers take much space, so a rollback unpacks those that only its image has.
     unpacked = [
         release for release in stored if not (release.content.image and release.status in history.GOOD)
     ]
@@ -106,6 +106,11 @@ def sync_script() -> Script:
 def installing_script(*command: str) -> Script:
     """Run a program of the nodes that may install packages."""
     return script("sh/heartbeat.sh", "puppet/applied.sh", "releases/install.sh", command=command, catalog="")
+
+
+def known_layers_script() -> Script:
+    """Print the digests of the uncompressed layers that a node can reuse."""
+    return script("sh/heartbeat.sh", "releases/run.sh", program="images.reuse")
 
 
 def migrate_script() -> Script:

@@ -14,7 +14,7 @@ from ...core.spec.images import is_path, parse
 from ...core.spec.node import Node
 from ...core.spec.release import Content, Image
 from ...core.spec.service import Service
-from ...effects.files import archive, context, objects
+from ...effects.files import archive, context, image_archive, objects
 from ..puppet import host, programs
 from ..session import Session
 from . import archives, images, secrets
@@ -35,7 +35,10 @@ def acquire(session: Session, service: Service, origin: str, unsaved: secrets.Un
         request["logins"] = images.logins(session, service, unsaved)
         for node in images.builders(session):
             try:
-                answer = _run(session, node, service, request, uploads)
+                sent = uploads
+                if request["kind"] == "archive":
+                    sent = [_without_known_layers(session, node, uploads[0], scratch)]
+                answer = _run(session, node, service, request, sent)
                 _collect(session, node, service, answer["blobs"], scratch)
             except NodeError as error:
                 session.remote.forget(node)
@@ -64,7 +67,7 @@ def _request(service: Service, origin: str, scratch: Path) -> tuple[dict[str, An
         return {"kind": "registry", "name": str(name), "repository": name.repository, "digest": origin}, []
     path = Path(service.image)
     if path.is_file():
-        return {"kind": "archive", "bytes": path.stat().st_size}, [path]
+        return {"kind": "archive"}, [path]
 
     packed = scratch / "context"
     objects.write_entries(packed, path, context.scan(path, images.dockerfile(service)))
@@ -74,16 +77,21 @@ def _request(service: Service, origin: str, scratch: Path) -> tuple[dict[str, An
         "dockerfile": images.dockerfile(service),
         "target": service.build_target,
         "arguments": dict(service.build_env),
-        "bytes": packed.stat().st_size,
     }
     return request, [packed]
+
+
+def _without_known_layers(session: Session, node: Node, path: Path, scratch: Path) -> Path:
+    known = session.remote.sudo(node, manifest.known_layers_script(), timeout=_SILENCE).out.split()
+    return image_archive.without_layers(path, known, scratch / "image")
 
 
 def _run(
     session: Session, node: Node, service: Service, request: dict[str, Any], uploads: list[Path]
 ) -> dict[str, Any]:
     def send(write: Callable[[bytes], object]) -> None:
-        write(json.dumps(request).encode() + b"\n")
+        size = sum(path.stat().st_size for path in uploads)
+        write(json.dumps({**request, "bytes": size}).encode() + b"\n")
         archive.send(uploads, write, lambda percent: None)
 
     def show(lines: str, is_error: bool) -> None:

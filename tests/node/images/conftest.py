@@ -5,6 +5,7 @@ import json
 import os
 import ssl
 import subprocess
+import sys
 import threading
 import time
 from collections.abc import Iterator
@@ -25,10 +26,25 @@ from tests.integration.minio import make_certificates
 from tests.integration.programs import require
 from tests.integration.registry import layer, save
 
-from ..launch import command
+from ..launch import FOLDER
 
 LOGIN = "shipper:right"
 _ADDRESS = "127.0.0.1"
+_PRELUDE = """
+import json, sys
+_, package, folder = sys.argv
+sys.path.append(package)
+from sirikata_node.containers import layout as containers
+from sirikata_node.releases import layout as releases
+releases.ROOT = folder
+releases.LOCK = f"{folder}/lock"
+for name in ("IMAGE_LAYERS", "WRITABLE_LAYERS", "STORAGE"):
+    setattr(containers, name, getattr(containers, name).replace(containers.STORAGE, f"{folder}/storage"))
+from sirikata_node.containers import image
+from sirikata_node.images import acquire, digests, packages, reuse, unpack
+from sirikata_node.releases import tree
+packages.RUNNING = ("skopeo",)
+"""
 
 
 class Node:
@@ -39,17 +55,13 @@ class Node:
         self.settings = folder / ".config/containers"
 
     def run(self, program: str, request: dict[str, Any], upload: bytes = b"") -> dict[str, Any]:
-        paths = {"ROOT": "", "HOME": "/images", "FOLDER": "/blobs", "WORK": "/work", "LAYOUT": "/work/layout"}
-        constants: dict[str, object] = {
-            f"images.blobs.{name}": f"{self.folder}{path}" for name, path in paths.items()
-        }
-        constants["releases.layout.LOCK"] = f"{self.folder}/lock"
-        if program == "acquire":
-            constants["images.acquire._UPLOAD"] = f"{self.folder}/work/upload"
-            constants["images.packages.RUNNING"] = ("skopeo",)
+        return self.evaluate(f"sys.exit({program}.main([]))", json.dumps(request).encode() + b"\n" + upload)
+
+    def evaluate(self, code: str, stdin: bytes = b"") -> Any:
+        """The JSON that some lines of Python print."""
         done = call(
-            command(f"images.{program}", constants),
-            stdin=json.dumps(request).encode() + b"\n" + upload,
+            [sys.executable, "-IS", "-c", _PRELUDE + code, str(FOLDER), str(self.folder)],
+            stdin=stdin,
             env={"PATH": os.environ["PATH"], "HOME": str(self.folder)},
         )
         assert done.exit == 0, done

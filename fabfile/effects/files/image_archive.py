@@ -1,0 +1,42 @@
+"""Archives of `docker save`, as the Docker Image Specification describes them."""
+
+import json
+import tarfile
+from collections.abc import Collection
+from pathlib import Path
+from typing import Any
+
+
+def without_layers(path: Path, diff_ids: Collection[str], target: Path) -> Path:
+    """Copy an archive to `target`, with empty files for the layers that have those digests.
+
+    Returns the archive itself if it has none of them, is compressed, or has another format.
+    """
+    try:
+        with tarfile.open(path, "r:") as archive:
+            omitted = {name for name, diff_id in _layers(archive).items() if diff_id in diff_ids}
+            if not omitted:
+                return path
+            with tarfile.open(target, "w") as copy:
+                for member in archive:
+                    if member.name in omitted and member.isfile():
+                        copy.addfile(tarfile.TarInfo(member.name))
+                    else:
+                        copy.addfile(member, archive.extractfile(member) if member.isfile() else None)
+    except (tarfile.TarError, KeyError, TypeError, ValueError):
+        return path  # the node reads more formats, and says what is wrong
+    return target
+
+
+def _layers(archive: tarfile.TarFile) -> dict[str, str]:
+    """The digest of each uncompressed layer, by the name of its file."""
+    [manifest] = _document(archive, "manifest.json")
+    diff_ids = _document(archive, manifest["Config"])["rootfs"]["diff_ids"]
+    return dict(zip(manifest["Layers"], diff_ids, strict=True))
+
+
+def _document(archive: tarfile.TarFile, name: str) -> Any:
+    file = archive.extractfile(name)
+    if file is None:
+        raise KeyError(name)
+    return json.load(file)
