@@ -16,7 +16,7 @@ from .rig import rig
 from .stores import Stores, described
 from .test_rented import HOSTS, documented_ports
 
-pytestmark = pytest.mark.usefixtures("real_machines")
+pytestmark = [pytest.mark.usefixtures("real_machines"), pytest.mark.timeout(2400)]  # with new hosts
 
 UNITS = "corosync pacemaker sirikata-etcd sirikata-patroni@db sirikata-proxy sirikata-redis-server@queue"
 UNITS += " sirikata-volumes sirikata-volumes-brick puppetserver"
