@@ -1,7 +1,7 @@
 # shellcheck shell=sh
 # Prints what this node has of the database $id, as lines of key=value.  core/postgresql/patroni.py describes them.
 #   programs locales   what it should have
-#   launcher           the checksum of the program that should have started its Patroni
+#   launcher           the revision of the program that should have started its Patroni
 installed=yes
 for program in $programs; do [ -x "$program" ] || installed=''; done
 for name in $locales; do locale -a | grep -qxF "${name%.*}.utf8" || installed=''; done

@@ -2,7 +2,8 @@
 """Starts Debian's Patroni without its ways to lose acknowledged writes.
 
 No setting closes them, so methods are replaced.  They keep one rule: only a server that etcd's key /sync
-names becomes the leader.  "PostgreSQL" in docs/decisions.md lists every write to these keys, and its guard.
+names becomes the leader.  "PostgreSQL" in docs/design/decisions.md lists every write to these keys, and its
+guard.
 """
 
 import json

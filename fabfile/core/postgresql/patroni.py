@@ -3,7 +3,6 @@
 "Dynamic Configuration Settings" and "Replication modes" in Patroni's manual.
 """
 
-import hashlib
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
@@ -36,7 +35,9 @@ _SHARED = (
 )  # fmt: skip
 # As many as a cluster can have nodes, and base backups that run meanwhile.
 _SENDERS = "72"
-_LAUNCHER = "patroni/launcher.py"
+# Any text.  With another one, `up` restarts every Patroni and switches every database over, so it changes
+# only with the behaviour of data/programs/patroni/launcher.py.
+LAUNCHER_REVISION = "a1f80072c0d62878ecc97b7dd4073b34bf46f49ae20f1c70d1bd848c8928319c"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -153,7 +154,7 @@ def files(
         held=held,
     )
     assignments = "".join(f"{name}={value}\n" for name, value in known.items())
-    unit = render("patroni/patroni.service.j2", **values, launcher=_launcher_checksum())
+    unit = render("patroni/patroni.service.j2", **values, launcher=LAUNCHER_REVISION)
     return {
         f"/etc/sirikata-cluster/postgresql/{database.id}": (assignments, 0o644),
         f"{folder}/patroni/patroni.yml": (configuration, 0o600),
@@ -167,13 +168,9 @@ def files(
         f"{units}/sirikata-patroni-monitor@.service": (text("patroni/monitor.service"), 0o644),
         "/usr/lib/ocf/resource.d/sirikata/patroni": (program("patroni/agent"), 0o755),
         "/usr/local/lib/sirikata-cluster/patroni/pg_rewind": (program("patroni/pg_rewind"), 0o755),
-        "/usr/local/lib/sirikata-cluster/patroni/patroni": (program(_LAUNCHER), 0o755),
+        "/usr/local/lib/sirikata-cluster/patroni/patroni": (program("patroni/launcher.py"), 0o755),
         ALERT: (program("patroni/alert"), 0o755),
     }
-
-
-def _launcher_checksum() -> str:
-    return hashlib.sha256(program(_LAUNCHER).encode()).hexdigest()
 
 
 def version_warnings(servers: Mapping[str, Server]) -> list[str]:
@@ -243,7 +240,7 @@ def question(database: Database) -> Question[Server]:
         version=database.version,
         programs=programs,
         locales=locales(database),
-        launcher=_launcher_checksum(),
+        launcher=LAUNCHER_REVISION,
     )
     return Question(look, _server)
 
