@@ -41,6 +41,8 @@ nav:
   - Operations:
       - operations/troubleshooting.md
       - operations/lost-machines.md
+      - operations/postgresql-failures.md
+      - operations/volume-failures.md
       - operations/backups.md
       - operations/alerts.md
       - operations/monitoring.md

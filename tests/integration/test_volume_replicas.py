@@ -294,7 +294,8 @@ def test_without_a_majority_an_alert_names_the_file_and_the_operator_decides(sit
         what="an alert",
     )
 
-    [remedy] = re.findall("`sudo (.*volumes.compare --keep .*)`", (DOCS / "guides/volumes.md").read_text())
+    page = (DOCS / "operations/volume-failures.md").read_text()
+    [remedy] = re.findall("`sudo (.*volumes.compare --keep .*)`", page)
     for name in ("name", "text"):
         node.said(remedy.replace("NODE", "node1").replace("VOLUME:/PATH", f"media:/dispute/{name}"))
     site.await_whole()

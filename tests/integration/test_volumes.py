@@ -246,7 +246,8 @@ def test_a_split_brain_is_named_and_the_pages_remedy_ends_it(site: Stores) -> No
     assert "the replicas disagree about media:/split (split brain)" in problems(site)
     assert site.cluster.fab("cluster.status", "--check").exit == 1
 
-    [remedy] = re.findall("`sudo (setfattr .*)`", (DOCS / "guides/volumes.md").read_text())
+    page = (DOCS / "operations/volume-failures.md").read_text()
+    [remedy] = re.findall("`sudo (setfattr .*)`", page)
     for node in site.nodes:
         site.machine(node).said(remedy.replace("VOLUME", "media").replace("PATH", "split"))
     site.await_whole()

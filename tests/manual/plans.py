@@ -148,7 +148,7 @@ SERVICES_PAGES = (
         skipped={"env-from:": "it is a part of a service; tests/integration/test_jobs.py has a whole one"},
     ),
 )
-DATABASES_PAGES = (Plan("postgresql"),)
+DATABASES_PAGES = (Plan("postgresql", undo=_EMPTY_CLUSTER), Plan("postgresql-failures"))
 BACKUPS_PAGES = (
     Plan(
         "backups",

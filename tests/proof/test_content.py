@@ -12,7 +12,7 @@ from . import content
     [
         ("volumes", "fabfile/__init__.py"),
         ("volumes", "docs/examples/cluster.yaml"),
-        ("volumes", "docs/guides/volumes.md"),
+        ("volumes", "docs/operations/volume-failures.md"),
         ("volumes", "tests/conftest.py"),
         ("volumes", "tests/integration/conftest.py"),
         ("volumes", "tests/integration/stores.py"),

@@ -1,4 +1,4 @@
-"""The page about PostgreSQL."""
+"""The pages about PostgreSQL."""
 
 import pytest
 
