@@ -46,7 +46,7 @@ def reasons(spec: ClusterSpec, service: Service, found: ClusterStatus) -> tuple[
             f" service.cleanup {name} {service.id}"
         )
     if resource.target == "Stopped":
-        said.append(f"a command has stopped it. To start it: fab service.restart {name} {service.id}")
+        said.append(f"a command has stopped it. To start it: fab service.start {name} {service.id}")
     if not found.quorate:
         said.append("the cluster has no quorum, so it runs no services")
     elif found.fencing and found.unclean:
@@ -283,4 +283,4 @@ def node_hold(name: str, member: MemberState) -> str:
 
 
 def stopped(name: str, resource: ResourceState) -> str:
-    return f"a command has stopped {resource.id}. To start it: fab service.restart {name} {resource.id}"
+    return f"a command has stopped {resource.id}. To start it: fab service.start {name} {resource.id}"

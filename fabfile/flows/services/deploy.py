@@ -215,7 +215,7 @@ def _require_switchable(session: Session, service_id: str) -> None:
         raise ClusterError(f"the cluster does not know {service_id}. To add it again: fab up {name}")
     if service_id in change.halted(pacemaker.cib(session, session.running())):
         raise ClusterError(
-            f"a command has stopped {service_id}. To start it: fab service.restart {name} {service_id}"
+            f"a command has stopped {service_id}. To start it: fab service.start {name} {service_id}"
         )
 
 

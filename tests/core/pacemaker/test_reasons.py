@@ -61,7 +61,7 @@ DB = Service(id="db", command="/bin/true")
         (
             WEB,
             cluster(resource("web", target="Stopped")),
-            ["a command has stopped it. To start it: fab service.restart demo web"],
+            ["a command has stopped it. To start it: fab service.start demo web"],
         ),
         (WEB, cluster(resource("web"), quorate=False), ["no quorum"]),
         (WEB, cluster(resource("web"), maintenance=True), ["maintenance"]),

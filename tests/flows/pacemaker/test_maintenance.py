@@ -79,7 +79,7 @@ def test_a_service_moves_neither_to_a_node_in_standby_nor_while_it_is_stopped() 
         move.move(cluster.session, "web", 1)
     cluster.stopped = {"web"}
     with pytest.raises(
-        ClusterError, match=r"a command has stopped web. To start it: fab service.restart demo web"
+        ClusterError, match=r"a command has stopped web. To start it: fab service.start demo web"
     ):
         move.move(cluster.session, "web", 2)
 
