@@ -303,7 +303,9 @@ def add_notes(site: Wiki, step: str) -> None:
     """A service that a node builds, with that step after one which is different in each build."""
     folder = site.folder / "notes"
     folder.mkdir(exist_ok=True)
-    lines = [f"FROM {site.registry.host}/wiki:2", "RUN date +%N >/built", "ARG WORD", "COPY . /notes", step]
+    (folder / "lock").write_text("as for the dependencies of an application")
+    stamp = "RUN --mount=type=bind,source=lock,target=/lock date +%N >/built"
+    lines = [f"FROM {site.registry.host}/wiki:2", stamp, "ARG WORD", "COPY . /notes", step]
     lines += ["USER nobody", "STOPSIGNAL KILL", 'ENTRYPOINT ["sleep", "infinity"]']
     (folder / "Dockerfile").write_text("\n".join(lines))
     (folder / ".dockerignore").write_text("*.log\n")

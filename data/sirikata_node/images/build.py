@@ -13,7 +13,7 @@ from ..guard import disk
 from ..releases import archives, jobs
 from ..releases.archives import Rejected
 from ..service import environment
-from . import blobs
+from . import blobs, times
 
 # As Docker does, take a name without a registry for one of Docker Hub: containers-registries.conf(5).
 _REGISTRIES = b'unqualified-search-registries = ["docker.io"]\n'
@@ -34,6 +34,7 @@ def build(service: str, context: str, own_options: Sequence[str]) -> dict[str, A
         archives.remove(cache)
     os.makedirs(cache, exist_ok=True)
     files.remove(intact)
+    times.keep(context, f"{cache}/times.json")
 
     settings = f"{blobs.WORK}/.config/containers/registries.conf.d"
     os.makedirs(settings)
