@@ -82,8 +82,9 @@ def _request(service: Service, origin: str, scratch: Path) -> tuple[dict[str, An
 
 
 def _without_known_layers(session: Session, node: Node, path: Path, scratch: Path) -> Path:
-    known = session.remote.sudo(node, manifest.known_layers_script(), timeout=_SILENCE).out.split()
-    return image_archive.without_layers(path, known, scratch / "image")
+    """A node of an earlier version names none, and so gets the whole archive."""
+    known = session.remote.sudo(node, manifest.known_layers_script(), check=False, timeout=_SILENCE)
+    return image_archive.without_layers(path, known.out.split(), scratch / "image")
 
 
 def _run(
