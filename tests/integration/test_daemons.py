@@ -352,7 +352,7 @@ def test_a_restart_starts_anew_in_place_also_what_was_told_to_stop(trixie: Clust
     node.said("crm_resource --resource again --meta --set-parameter target-role --parameter-value Stopped")
     eventually(lambda: not trixie.runs_on("again"), within=20, what="it is stopped")
     eventually(
-        lambda: "fab service.restart" in trixie.fab("service.status", "again").out,
+        lambda: "fab service.start" in trixie.fab("service.status", "again").out,
         within=10,
         what="the next step is named",
     )
