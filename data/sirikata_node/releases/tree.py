@@ -40,7 +40,9 @@ def stage(release: Release) -> bool:
     """Make a release ready, unless it is.  Returns whether it was missing.  Raises Rejected, OSError."""
     ready = layout.ready_file(release["service"], release["id"])
     folder = layout.release_folder(release["service"], release["id"])
-    if os.path.exists(ready) and os.path.isdir(folder) and not _lacks_layers(release, folder):
+    # The layers of an image may have been in memory: containers/storage.py.
+    lost_layers = layers.missing(layers.of_release(folder))
+    if os.path.exists(ready) and os.path.isdir(folder) and not lost_layers:
         return False
 
     files.remove(ready)
@@ -56,11 +58,6 @@ def stage(release: Release) -> bool:
     archives.flush(folder)
     files.replace(ready, b"")
     return True
-
-
-def _lacks_layers(release: Release, folder: str) -> bool:
-    """The folder of layers may have been in memory: containers/storage.py."""
-    return bool(release.get("is_image") and layers.missing(layers.of_release(folder)))
 
 
 def _make_from_source(release: Release, folder: str) -> None:

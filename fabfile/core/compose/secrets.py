@@ -20,7 +20,14 @@ _PLAIN_NAME = re.compile(
 )
 _WITH_PASSWORD = re.compile(r"://[^\s/:]*:[^\s/]+@|password=\S", re.IGNORECASE)
 # A name with its value in YAML, JSON, INI or Ruby, or among the options of a command.
-_INNER_SETTING = re.compile(r"""(?<![\w./@-])([\w.-]+)['"]?\]?(?: ?=>? ?|: |(?<="):)['"]?([^\s'",;&{}]+)""")
+_INNER_SETTING = re.compile(
+    r"""
+    (?<![\w./@-]) (?P<name>[\w.-]+) ['"]? \]?
+    (?: [ ]?=>?[ ]? | :[ ] | (?<="): )  # but not the colon of HOST:PORT
+    ['"]? (?P<value>[^\s'",;&{}]+)
+    """,
+    re.VERBOSE,
+)
 _SHORTEST = 4  # a shorter value would be found in any text
 
 
