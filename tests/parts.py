@@ -123,7 +123,7 @@ PARTS: dict[str, tuple[str, ...]] = {
         "flows/services/test_transitions.py",
         "flows/test_file.py",
         "library/test_package.py",
-        "node/dbadmin",
+        "node/postgresql",
         "node/dns",
         "node/images",
         "node/proxy",

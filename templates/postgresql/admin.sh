@@ -1,3 +1,3 @@
 # shellcheck shell=sh
-# Runs an $action on the database $id, with the options on standard input: dbadmin/program.py in the nodes' package.
+# Runs an $action on the database $id, with the options on standard input: postgresql/program.py in the nodes' package.
 /usr/lib/sirikata-cluster/launch dbadmin.program "$action" "$id" "$version" "$port"

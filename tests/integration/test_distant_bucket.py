@@ -17,9 +17,9 @@ from fabfile.core.spec.database import Database
 from sirikata_node import actions
 from sirikata_node.backups import restic, settings
 from sirikata_node.backups.s3 import Bucket
-from sirikata_node.dbadmin import program, repository, restore, scratch
-from sirikata_node.dbadmin.repository import Repository
-from sirikata_node.dbadmin.server import Server, output, write_file
+from sirikata_node.postgresql import program, repository, restore, scratch
+from sirikata_node.postgresql.repository import Repository
+from sirikata_node.postgresql.server import Server, output, write_file
 
 from . import programs
 from .clock import zone_where_the_night_begins

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node.events.probes import kill_dangers, stall_danger
+from sirikata_node.events.probing.probes import kill_dangers, stall_danger
 from sirikata_node.guard import disk, kills, memory, open_files
 from sirikata_node.guard.kills import Kill
 

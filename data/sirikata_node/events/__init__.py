@@ -1,1 +1,1 @@
-"""The timeline and the alerts of a cluster: monitor.py runs on every node, and rules.py decides."""
+"""The timeline and the alerts of a cluster.  monitor.py runs on every node, and joins the four folders."""

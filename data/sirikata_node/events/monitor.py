@@ -19,17 +19,18 @@ from .. import corosync
 from ..fencing.wake import wake_daemons
 from ..service import background, processes
 from ..sirikata import objects
-from . import rules, settings, status
+from . import settings, status
 from .attributes import Attributes
-from .courier import Courier
 from .departed import Disconnector
-from .disk import Disk
-from .group import Disconnected, Group, Membership
-from .probes import Probes
-from .replica import Replica
+from .incidents import rules
+from .probing.probes import Probes
 from .review import Danger, Event, Report
+from .sending.courier import Courier
+from .sharing.disk import Disk
+from .sharing.group import Disconnected, Group, Membership
+from .sharing.replica import Replica
+from .sharing.timeline import as_line
 from .spool import Spool
-from .timeline import as_line
 
 # All in seconds.
 _IDLE = 5  # between two turns of the loop, if nothing wakes it

@@ -28,7 +28,7 @@ class Event:
 class Danger:
     """A problem that Pacemaker does not see.
 
-    kind  one of those in dangers.py
+    kind  one of those in incidents/dangers.py
     node  the node that it concerns
     """
 

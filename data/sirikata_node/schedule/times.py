@@ -2,7 +2,7 @@
 
 An interval goes by the clock: it runs in both passes of a repeated hour, and not in a skipped one.  A fixed
 time comes once: in the first pass of a repeated hour, or right after a skipped one.  The timer of systemd
-passes over some of these times; events/jobs.py then wakes the job.
+passes over some of these times; events/probing/jobs.py then wakes the job.
 """
 
 import re

@@ -96,7 +96,7 @@ class Target:
 
 
 def inventory(answer: Mapping[str, Any]) -> Inventory:
-    """The content of a repository, from inventory() in the nodes' dbadmin/repository.py."""
+    """The content of a repository, from inventory() in the nodes' postgresql/repository.py."""
     content = repository.parse(answer["info"])
     content = replace(content, owner=answer.get("successor") or content.owner)
     runs = [Run(**run) for run in answer["runs"]]

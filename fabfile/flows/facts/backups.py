@@ -59,7 +59,7 @@ def configuration(session: Session, database: Database) -> str:
 
 
 def administer(session: Session, database: Database, node: Node, action: str, **options: object) -> Any:
-    """The result of an action of dbadmin/program.py on a node.  Raises NodeError."""
+    """The result of an action of postgresql/program.py on a node.  Raises NodeError."""
     script = status.script_about(database, "postgresql/admin.sh", action=action)
     stdin = json.dumps(options).encode()
     return _result(

@@ -74,7 +74,7 @@ def running(session: Session) -> list[Database]:
 
 
 def request(session: Session, node: str, action: str, **arguments: object) -> Any:
-    """Call a function of sirikata_node.patroni.admin on the node of that name.  Raises NodeError."""
+    """Call a function of sirikata_node.postgresql.patroni.admin on that node.  Raises NodeError."""
     [target] = [member for member in session.running() if member.name == node]
     command = f"{patroni.LAUNCH} patroni.admin {action}"
     done = session.remote.sudo(target, command, stdin=json.dumps(arguments).encode(), timeout=_TIMEOUT)

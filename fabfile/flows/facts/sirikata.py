@@ -32,7 +32,7 @@ class World:
     """A cluster's world.
 
     objects   their number in each space, by its id; None for one that does not run or does not answer
-    problems  the loss of objects that the monitors have reported: sirikata_node.events.world
+    problems  the loss of objects that the monitors have reported: sirikata_node.events.incidents.world
     """
 
     objects: dict[str, int | None] = field(default_factory=dict)

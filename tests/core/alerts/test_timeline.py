@@ -6,7 +6,7 @@ from fabfile.core.alerts import commands, timeline
 from fabfile.core.result import Result
 from fabfile.core.spec.release import Content, Release
 from sirikata_node.events.review import Event
-from sirikata_node.events.timeline import as_line
+from sirikata_node.events.sharing.timeline import as_line
 from tests.builders import service, spec
 
 

@@ -3,7 +3,7 @@
 from dataclasses import replace
 from typing import Any
 
-from sirikata_node.events import rules
+from sirikata_node.events.incidents import rules
 from sirikata_node.events.review import Event, Report
 from sirikata_node.events.state import State
 from sirikata_node.events.status import Failure, Fencing, Node, Resource, Status

@@ -3,9 +3,9 @@
 import time
 from dataclasses import asdict
 
-from sirikata_node.events import rules
-from sirikata_node.events.courier import Courier
+from sirikata_node.events.incidents import rules
 from sirikata_node.events.review import Event, Review
+from sirikata_node.events.sending.courier import Courier
 from sirikata_node.events.settings import Receiver, Settings
 from sirikata_node.events.state import State, from_json
 from sirikata_node.events.status import Status

@@ -5,9 +5,9 @@ from dataclasses import replace
 
 import pytest
 
-from sirikata_node.events import courier
-from sirikata_node.events.refusals import Cause, Refusal
-from sirikata_node.events.retries import Schedule
+from sirikata_node.events.sending import courier
+from sirikata_node.events.sending.refusals import Cause, Refusal
+from sirikata_node.events.sending.retries import Schedule
 from sirikata_node.events.settings import Receiver, Settings
 from sirikata_node.events.state import Message, State
 from tests.node.launch import command
@@ -52,7 +52,9 @@ def inbox(mailbox: Mailbox, address: str) -> list[str]:
 def test_an_answer_may_take_longer_than_the_connection(
     hook: Webhook, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr(courier, "_COMMAND", command("events.send", {"events.webhook.CONNECT_TIMEOUT": 0.5}))
+    monkeypatch.setattr(
+        courier, "_COMMAND", command("events.sending.send", {"events.sending.webhook.CONNECT_TIMEOUT": 0.5})
+    )
     hook.delay = 1
     sender = to_hook(hook)
     sender.announce("node1")
@@ -65,7 +67,9 @@ def test_a_message_without_an_answer_holds_up_only_its_own_resolution(
 ) -> None:
     sender = to_hook(hook)
     with monkeypatch.context() as impatient:
-        impatient.setattr(courier, "_COMMAND", command("events.send", {"events.send.LONGEST": 2}))
+        impatient.setattr(
+            courier, "_COMMAND", command("events.sending.send", {"events.sending.send.LONGEST": 2})
+        )
         hook.delay = 30
         sender.announce("node1")
     hook.delay = 0

@@ -4,7 +4,8 @@ import json
 
 import pytest
 
-from sirikata_node.events import probes, spool, status
+from sirikata_node.events import spool, status
+from sirikata_node.events.probing import probes
 from sirikata_node.events.status import Node, Resource, Status
 from tests.paths import ROOT
 

@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node.events.jobs import Jobs
+from sirikata_node.events.probing.jobs import Jobs
 from sirikata_node.schedule import timer
 
 

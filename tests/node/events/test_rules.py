@@ -5,7 +5,8 @@ from dataclasses import asdict, replace
 
 import pytest
 
-from sirikata_node.events import rules, state
+from sirikata_node.events import state
+from sirikata_node.events.incidents import rules
 from sirikata_node.events.review import Danger
 from sirikata_node.events.status import Failure, Node, Resource
 

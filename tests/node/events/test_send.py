@@ -13,8 +13,8 @@ from typing import Any
 import pytest
 from aiosmtpd.smtp import AuthResult
 
-from sirikata_node.events import send
-from sirikata_node.events.retries import Attempt
+from sirikata_node.events.sending import send
+from sirikata_node.events.sending.retries import Attempt
 from sirikata_node.events.settings import Receiver
 from sirikata_node.events.state import Message
 from tests.node.launch import command
@@ -204,7 +204,7 @@ def test_a_command_gets_the_message_and_its_secrets_which_its_error_hides(tmp_pa
 def test_a_command_that_hangs_is_ended(tmp_path: Path) -> None:
     receiver = Receiver("command", "command", command=f"echo $$ >{tmp_path}/pid; exec sleep 1000")
     job = json.dumps({"cluster": "demo", "receiver": asdict(receiver), "message": asdict(FIRING)})
-    words = command("events.send", {"events.send.LONGEST": 2})
+    words = command("events.sending.send", {"events.sending.send.LONGEST": 2})
     done = subprocess.run(words, input=job, capture_output=True, text=True, check=False)
     [refusal] = json.loads(done.stdout)
     assert (done.returncode, refusal["cause"], refusal["reason"]) == (1, "unanswered", "no result within 2 s")

@@ -1,0 +1,1 @@
+"""What each node observes on itself, since Pacemaker does not: probes.py."""
