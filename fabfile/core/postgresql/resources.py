@@ -31,12 +31,6 @@ def has_address(cib: str, database: Database) -> bool:
     return not database.ip or bool(list(edit.primitives(ET.fromstring(cib), [resource_id(database.ip)])))
 
 
-def unconverted(cib: str, database_id: str) -> bool:
-    """Whether the resource agent of an earlier version runs the database, and not Patroni."""
-    primitives = edit.primitives(ET.fromstring(cib), [database_id])
-    return any(primitive.get("type") == "postgresql" for primitive in primitives)
-
-
 def held_nodes(cib: str) -> set[str]:
     """The nodes in maintenance."""
     nodes = edit.section(ET.fromstring(cib), "nodes")

@@ -7,7 +7,7 @@ from typing import Any, TypeVar
 from ...core.errors import ClusterError
 from ...core.files.contents import Files
 from ...core.look import Question
-from ...core.postgresql import etcd, handover, patroni, resources
+from ...core.postgresql import conversion, etcd, patroni, resources
 from ...core.postgresql.files import REPLICATOR
 from ...core.spec.database import Database
 from ...core.spec.node import Node
@@ -50,27 +50,13 @@ def election(session: Session, database: Database) -> patroni.Election:
     return patroni.election(etcd.agreed(etcd_states(session)).keys or {}, database.id)
 
 
-def is_unconverted(session: Session, database: Database) -> bool:
-    """Whether a database is set up for the resource agent of an earlier version, running or not."""
-    if is_handing_over(session, database):
-        return True
-    flagged = any(server.unconverted for server in servers(session, database).values())
-    cib = pacemaker.cib(session, session.running())
-    return resources.unconverted(cib, database.id) if resources.configured(cib, database.id) else flagged
-
-
-def is_handing_over(session: Session, database: Database) -> bool:
-    """Whether the conversion of a database was interrupted while nothing would replace a lost primary."""
-    return handover.recorded(pacemaker.cib(session, session.running()), database.id) is not None
-
-
 def running(session: Session) -> list[Database]:
     """The databases whose Patroni is supposed to run."""
     if not session.spec.databases:
         return []
     cib = pacemaker.cib(session, session.running())
     present = [database for database in session.spec.databases if resources.present(cib, database.id)]
-    return [database for database in present if not resources.unconverted(cib, database.id)]
+    return [database for database in present if not conversion.has_former_agent(cib, database.id)]
 
 
 def request(session: Session, node: str, action: str, **arguments: object) -> Any:

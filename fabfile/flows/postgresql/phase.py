@@ -17,7 +17,7 @@ from ...core.spec.node import Node
 from ..facts import pacemaker, patroni, postgresql
 from ..phase import Operation, Phase
 from ..session import Session
-from . import copies, declared_extensions, dumps, placement, recovery, relaunch, servers
+from . import conversion, copies, declared_extensions, dumps, placement, recovery, relaunch, servers
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -95,7 +95,7 @@ def gather(session: Session) -> Facts:
     unconverted = []
     lost = []
     for database in session.spec.databases:
-        if _is_left_unconverted(session, database):
+        if conversion.is_left_alone(session, database):
             unconverted.append(database.id)
         elif recovery.is_possible(session, database) or copies.exists(session, database):
             databases[database.id] = _gather_database(session, database)
@@ -113,22 +113,12 @@ def gather(session: Session) -> Facts:
     )
 
 
-def _is_left_unconverted(session: Session, database: Database) -> bool:
-    """Whether a database is unconverted, and needs no repair for which it would have to be converted."""
-    if not patroni.is_unconverted(session, database) or patroni.is_handing_over(session, database):
-        return False
-    cib = pacemaker.cib(session, session.running())
-    on_all_nodes = all(server.unconverted for server in patroni.servers(session, database).values())
-    return on_all_nodes and resources.present(cib, database.id) and resources.has_address(cib, database)
-
-
 def _gather_database(session: Session, database: Database) -> DatabaseFacts:
     cib = pacemaker.cib(session, session.running())
     election = patroni.election(session, database)
     config = patroni.config(session, database)
-    left_behind = any(server.unconverted for server in patroni.servers(session, database).values())
     return DatabaseFacts(
-        converted=not (left_behind or patroni.is_unconverted(session, database)),
+        converted=conversion.is_complete(session, database),
         started=resources.present(cib, database.id),
         configured=election.config == config,
         led=bool(election.leader or config["pause"]),

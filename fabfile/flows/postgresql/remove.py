@@ -14,7 +14,7 @@ from ..metrics.switch import follow_databases
 from ..pacemaker import addresses, configuration, quorum, settling
 from ..proxy import routing
 from ..session import Session
-from . import dumps, etcd, views
+from . import conversion, dumps, etcd, views
 
 
 def remove(session: Session, database_id: str, *, delete_data: bool = False) -> None:
@@ -51,7 +51,7 @@ def remove(session: Session, database_id: str, *, delete_data: bool = False) -> 
         )
 
     rest = tuple(each for each in session.spec.databases if each != database)
-    if nodes and all(patroni.is_unconverted(session, other) for other in rest):
+    if nodes and all(conversion.is_unconverted(session, other) for other in rest):
         etcd.remove_etcd(session)
     elif nodes and patroni.election(session, database).config:
         patroni.request(session, patroni.etcd_member(session), "forget", database=database_id)

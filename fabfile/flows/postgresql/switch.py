@@ -70,7 +70,7 @@ def force(session: Session, database_id: str, index: int) -> DatabaseView:
     changes.begin(
         Step(database_id, f"make {node} its primary, and give up the writes that only the lost replicas have")
     )
-    if patroni.is_unconverted(session, database):
+    if conversion.is_unconverted(session, database):
         conversion.convert(session, database, primary=node)
         copies.start(session, database)
         return copies.wait(session, database)
@@ -81,6 +81,6 @@ def force(session: Session, database_id: str, index: int) -> DatabaseView:
 
 def _look(session: Session, database_id: str) -> tuple[Database, DatabaseView]:
     database = views.find(session, database_id)
-    if not patroni.is_handing_over(session, database):
+    if not conversion.is_handing_over(session, database):
         settling.require_free(session, quorum.require(session), [database_id])
     return database, facts.view(session, database)

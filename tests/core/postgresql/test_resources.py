@@ -8,7 +8,7 @@ from fabfile.core.pacemaker import edit
 from fabfile.core.pacemaker.addresses import IPADDR2
 from fabfile.core.pacemaker.constraints import follow_promotions
 from fabfile.core.pacemaker.foreign import foreign
-from fabfile.core.postgresql import resources
+from fabfile.core.postgresql import conversion, resources
 from fabfile.core.services import change
 from fabfile.core.spec.database import Database
 from tests.builders import nodes, service
@@ -45,8 +45,8 @@ def test_configured_twice_it_is_the_same() -> None:
 
 def test_the_agent_of_an_earlier_version_marks_it_as_unconverted() -> None:
     cib = text(configured())
-    assert not resources.unconverted(cib, "db")
-    assert resources.unconverted(cib.replace('type="patroni"', 'type="postgresql"'), "db")
+    assert not conversion.has_former_agent(cib, "db")
+    assert conversion.has_former_agent(cib.replace('type="patroni"', 'type="postgresql"'), "db")
 
 
 @pytest.mark.parametrize(

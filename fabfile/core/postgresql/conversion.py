@@ -1,6 +1,6 @@
-"""The handover of a database to Patroni, as Pacemaker's configuration records it.
+"""The conversion of a database to Patroni, as Pacemaker's configuration records it.
 
-Meanwhile the database is in maintenance, so that Pacemaker neither elects a primary nor moves the address.
+During the handover, it is in maintenance, so that Pacemaker neither elects a primary nor moves the address.
 """
 
 import xml.etree.ElementTree as ET
@@ -22,6 +22,12 @@ class Handover:
 
     primary: str
     standby: str = ""
+
+
+def has_former_agent(cib: str, database_id: str) -> bool:
+    """Whether the resource agent of an earlier version runs the database, and not Patroni."""
+    primitives = edit.primitives(ET.fromstring(cib), [database_id])
+    return any(primitive.get("type") == "postgresql" for primitive in primitives)
 
 
 def recorded(cib: str, database_id: str) -> Handover | None:
