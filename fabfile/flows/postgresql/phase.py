@@ -1,6 +1,6 @@
 """The phase of databases: etcd has its members, and each database runs with a server on every node."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field
 from functools import partial
 from typing import Any
@@ -15,9 +15,11 @@ from ...core.spec.cluster import ClusterSpec
 from ...core.spec.database import Database
 from ...core.spec.node import Node
 from ..facts import pacemaker, patroni, postgresql
-from ..phase import Operation, Phase
+from ..phase import Operation, Phase, steps_of
 from ..session import Session
 from . import conversion, copies, declared_extensions, dumps, placement, recovery, relaunch, servers
+
+_Action = Callable[[Session], object]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -140,11 +142,7 @@ def _gather_database(session: Session, database: Database) -> DatabaseFacts:
 def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
     databases = [database for database in spec.databases if database.id in facts.databases]
     of_etcd = _plan_etcd(spec, facts) if databases else []
-    repairs = {database.id: _repairs(database.id, facts.databases[database.id]) for database in databases}
-    # Together, so that a database without a primary delays the start of no other one.
-    steps = [*of_etcd, *(step for own in repairs.values() for step in own)]
-    affected = [database for database in databases if of_etcd or repairs[database.id]]
-    operations = [Operation(steps, partial(_repair, databases=affected))]
+    operations = [_plan_repairs(databases, facts, of_etcd)]
 
     for database in databases:
         state = facts.databases[database.id]
@@ -163,8 +161,28 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
     return operations
 
 
-def _repairs(database_id: str, database: DatabaseFacts) -> list[Step]:
-    """The steps until a database takes writes, with a server on every node."""
+def _plan_repairs(databases: Sequence[Database], facts: Facts, of_etcd: Sequence[Step]) -> Operation:
+    """One operation for all, so that a database without a primary delays the start of no other one."""
+    steps = list(of_etcd)
+    actions: list[_Action] = []
+    waits: list[_Action] = []
+    for database in databases:
+        state = facts.databases[database.id]
+        of_servers = _server_steps(database.id, state)
+        corrections = placement.plan(database, state.scored, is_sticky=state.sticky)
+        own_steps = [*of_servers, *steps_of(corrections), *_election_steps(database.id, state)]
+        steps += own_steps
+
+        if of_etcd or of_servers or not (state.started and state.configured):
+            actions.append(partial(copies.start, database=database))
+        actions += [correction.run for correction in corrections]
+        if of_etcd or own_steps:
+            waits.append(partial(_await_writes, database=database))
+    return Operation(steps, partial(_run_all, actions=[*actions, *waits]))
+
+
+def _server_steps(database_id: str, database: DatabaseFacts) -> list[Step]:
+    """The steps until every node has the packages and the files of a server."""
     steps = []
     if not database.converted:
         steps.append(Step(database_id, "convert it to Patroni", effect="restart"))
@@ -172,19 +190,20 @@ def _repairs(database_id: str, database: DatabaseFacts) -> list[Step]:
         steps.append(Step(node, f"install the packages of {database_id}"))
     for node, paths in database.outdated.items():
         steps.append(Step(node, f"configure its server of {database_id}", tuple(paths)))
-    for node in database.scored:
-        steps.append(Step(node, f"drop its permanent promotion score of {database_id}"))
-    if database.sticky:
-        steps.append(Step(database_id, "let its address leave a standby"))
-    if not database.started:
-        steps.append(Step(database_id, "start it"))
-    elif not database.configured:
-        steps.append(Step(database_id, "configure its Patroni"))
-    elif not database.led:
-        steps.append(Step(database_id, "wait for a primary"))
-    elif database.read_only:
-        steps.append(Step(database_id, "wait for a standby that confirms its writes"))
     return steps
+
+
+def _election_steps(database_id: str, database: DatabaseFacts) -> list[Step]:
+    """The next step towards a primary that takes writes, if there is none yet."""
+    if not database.started:
+        return [Step(database_id, "start it")]
+    if not database.configured:
+        return [Step(database_id, "configure its Patroni")]
+    if not database.led:
+        return [Step(database_id, "wait for a primary")]
+    if database.read_only:
+        return [Step(database_id, "wait for a standby that confirms its writes")]
+    return []
 
 
 def _plan_etcd(spec: ClusterSpec, facts: Facts) -> list[Step]:
@@ -225,15 +244,15 @@ def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
     return lines
 
 
-def _repair(session: Session, databases: Sequence[Database]) -> None:
-    for database in databases:
-        copies.start(session, database)
-        placement.drop_permanent_scores(session, database)
-        placement.unstick_address(session, database)
-    for database in databases:
-        copies.wait(session, database)
-        # Only a primary can tell which are absent, and migrations need them.
-        declared_extensions.create(session, database)
+def _run_all(session: Session, actions: Sequence[_Action]) -> None:
+    for action in actions:
+        action(session)
+
+
+def _await_writes(session: Session, database: Database) -> None:
+    copies.wait(session, database)
+    # Only a primary can tell which are absent, and migrations need them.
+    declared_extensions.create(session, database)
 
 
 PHASE = Phase(questions=questions, gather=gather, plan=plan, warnings=warnings)
