@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from . import dashboard as dashboard
     from . import data as data
     from . import ec2 as ec2
+    from . import fence_drill as fence_drill
     from . import fencing as fencing
     from . import inventory as inventory
     from . import local as local

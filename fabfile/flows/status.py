@@ -4,7 +4,6 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 
-from ..core.backups import folders
 from ..core.backups.folders import DataView
 from ..core.corosync.device import DeviceView, view_problems
 from ..core.corosync.status import LinkView, link_problems
@@ -22,8 +21,8 @@ from ..core.spec.node import Node, master, members
 from ..core.survival import present
 from ..core.verdict import Survival
 from ..core.volumes.state import VolumeView
-from . import inventory
-from .facts import data, dns, failures, pacemaker, requirements, sirikata, storage
+from . import inventory, storage
+from .facts import dns, failures, pacemaker, requirements, sirikata
 from .facts.corosync import links, quorum_device
 from .nodes import elsewhere, updates
 from .proxy import status as proxy
@@ -155,13 +154,8 @@ def status(session: Session) -> Status:
     problems += _deployment_problems(session)
     problems += [] if session.key_problem() else proxy.problems(session, running)
     problems += world.problems
-    stores = storage.look(session)
+    stores = storage.condition(session)
     problems += stores.problems
-    records = data.records(session)
-    now = datetime.now(UTC)
-    for folder, record in records:
-        if problem := folders.problem(spec.name, folder, record, now.timestamp()):
-            problems.append(problem)
 
     online = []
     device = None
@@ -177,7 +171,7 @@ def status(session: Session) -> Status:
     problems += link_problems(spec, link_views)
 
     ends = min((node.ends for node in machines if node.ends and not node.gone), default="")
-    if is_over(ends, now):
+    if is_over(ends, datetime.now(UTC)):
         problems.append(
             f"its machines expired at {ends}, and are terminating. To extend their lifetime: fab up"
             f" {spec.name} --provider=ec2 --ttl=8h"
@@ -202,9 +196,9 @@ def status(session: Session) -> Status:
         links=link_views,
         objects=world.objects,
         dns=dns_files.names(session.spec),
-        volumes=stores.volumes,
-        redis=stores.redis,
-        data=[folders.view(folder, record) for folder, record in records],
+        volumes=stores.views_of(VolumeView),
+        redis=stores.views_of(RedisView),
+        data=stores.views_of(DataView),
     )
     if cluster is None:
         return replace(basics, survival=present.survival(spec, None))
@@ -219,14 +213,14 @@ def status(session: Session) -> Status:
         cluster=cluster,
         nodes=node_views,
         services=basics.services,
-        volumes=stores.volumes,
-        redis=stores.redis,
+        volumes=basics.volumes,
+        redis=basics.redis,
         device=device,
         foreign=of_other_tools,
         has_dns_problems=bool(dns_problems),
     )
-    warnings = readiness.doubts(cluster, [service.id for service in spec.services]) + stores.warnings
-    warnings += filter(None, (folders.doubt(folder, record) for folder, record in records))
+    warnings = readiness.doubts(cluster, [service.id for service in spec.services])
+    warnings += stores.warnings
     return replace(
         basics,
         survival=present.survival(spec, facts),

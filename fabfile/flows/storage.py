@@ -1,4 +1,4 @@
-"""All kinds of state together, for the commands that take nodes away or bring them back."""
+"""All kinds of state together, for the status and the commands that take nodes away or bring them back."""
 
 from collections.abc import Sequence
 from typing import Final
@@ -15,7 +15,7 @@ from .facts import pacemaker
 from .pacemaker import configuration, standby
 from .postgresql.kind import Databases
 from .redis.kind import RedisServers
-from .replicas.kind import Kind
+from .replicas.kind import Condition, Kind
 from .session import Session
 from .volumes.kind import Volumes
 
@@ -26,6 +26,24 @@ KINDS: Final[Sequence[Kind]] = (Databases(), Volumes(), RedisServers(), DataFold
 def entries(spec: ClusterSpec) -> list[Entry]:
     """All databases, volumes, Redis and data folders of a specification."""
     return [entry for kind in KINDS for entry in kind.entries(spec)]
+
+
+def condition(session: Session) -> Condition:
+    """That of all kinds; empty for a cluster without running nodes."""
+    if session.key_problem() or not any(node.running for node in session.members()):
+        return Condition()
+    questions = [question for kind in KINDS for question in kind.status_questions(session.spec)]
+    if questions:
+        session.patient().ask(pacemaker.responsive(session), *questions)
+
+    parts = [kind.condition(session) for kind in KINDS]
+    problems = [text for part in parts for text in part.problems]
+    return Condition(
+        views=[view for part in parts for view in part.views],
+        # Several nodes may report the same one.
+        problems=list(dict.fromkeys(problems)),
+        warnings=[text for part in parts for text in part.warnings],
+    )
 
 
 def loss(session: Session, node: Node, *, for_good: bool = False, keeps_disk: bool = False) -> str:

@@ -61,7 +61,7 @@ if TYPE_CHECKING:
     from ..flows.alerts.views import ReceiverView, Trial
     from ..flows.checkup import Checked
     from ..flows.corosync.distribute import Distribution, MemberView
-    from ..flows.fencing.drill import Drill
+    from ..flows.fence_drill import Drill
     from ..flows.fencing.views import FencingStatus
     from ..flows.inventory import Inventory
     from ..flows.loop import Loop
@@ -611,7 +611,7 @@ class Cluster:
 
         Raises UsageError if quorum or, unless `force`, a service would be lost.
         """
-        return self._do("fencing.test", flows.fencing.drill.drill, index, force=force)
+        return self._do("fencing.test", flows.fence_drill.drill, index, force=force)
 
     def confirm_fencing(self, index: int) -> str:
         """Confirm that a node is off if no device can prove it.  Returns its name.

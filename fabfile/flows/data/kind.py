@@ -1,5 +1,6 @@
 """The data folders of services as a kind of state."""
 
+import time
 from typing import Any
 
 from ...core.backups import folders
@@ -9,8 +10,9 @@ from ...core.errors import Problem
 from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
+from ..facts.data import records
 from ..phase import Phase
-from ..replicas.kind import Added, Kind
+from ..replicas.kind import Added, Condition, Kind
 from ..session import Session
 from . import backups, save
 
@@ -23,6 +25,18 @@ class DataFolders(Kind):
 
     def after_services(self, wanted: Wanted) -> list[Phase[Any]]:
         return [backups.FIRST_BACKUPS]
+
+    def condition(self, session: Session) -> Condition:
+        views = []
+        problems = []
+        warnings = []
+        for data, record in records(session):
+            views.append(folders.view(data, record))
+            if problem := folders.problem(session.spec.name, data, record, time.time()):
+                problems.append(problem)
+            if doubt := folders.doubt(data, record):
+                warnings.append(doubt)
+        return Condition(views, problems, warnings)
 
     def loss(self, session: Session, node: Node, *, for_good: bool) -> str:
         return ""

@@ -5,7 +5,6 @@ from typing import TYPE_CHECKING
 from ...core.lazy import loader
 
 if TYPE_CHECKING:
-    from . import drill as drill
     from . import setup as setup
     from . import stopped as stopped
     from . import views as views

@@ -6,13 +6,16 @@ from typing import Any
 from ...core.backups.places import Entry
 from ...core.clusterfile.wanted import Wanted
 from ...core.errors import Problem
+from ...core.look import Question
 from ...core.preview import Step
+from ...core.redis import state
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
+from ..facts import redis as facts
 from ..loop import Loop
 from ..phase import Phase
 from ..replicas.archives import Archive
-from ..replicas.kind import Added, Kind
+from ..replicas.kind import Added, Condition, Kind, unprotected
 from ..session import Session
 from . import backups, edits, keeping, phase, servers
 
@@ -23,6 +26,19 @@ class RedisServers(Kind):
 
     def after_services(self, wanted: Wanted) -> list[Phase[Any]]:
         return [edits.removals(wanted.redis), backups.FIRST_BACKUPS]
+
+    def status_questions(self, spec: ClusterSpec) -> list[Question[Any]]:
+        return [state.question(redis) for redis in spec.redis]
+
+    def condition(self, session: Session) -> Condition:
+        spec = session.spec
+        views = []
+        problems = []
+        for redis in spec.redis:
+            states = facts.states(session, redis)
+            views.append(state.view(spec, redis, states))
+            problems += [text for of_node in states.values() for text in of_node.problems]
+        return Condition(views, problems, unprotected(spec, spec.redis_ids))
 
     def loss(self, session: Session, node: Node, *, for_good: bool) -> str:
         return servers.loss(session, node) if len(session.spec.holders) > 1 else ""

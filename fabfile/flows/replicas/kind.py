@@ -1,12 +1,14 @@
 """The questions that each kind of state answers: PostgreSQL, volumes, Redis and data folders."""
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable, Mapping
-from typing import Any
+from collections.abc import Callable, Iterable, Mapping, Sequence
+from dataclasses import dataclass
+from typing import Any, TypeVar
 
 from ...core.backups.places import Entry
 from ...core.clusterfile.wanted import Wanted
 from ...core.errors import Problem
+from ...core.look import Question
 from ...core.postgresql.status import DatabaseView
 from ...core.preview import Step
 from ...core.spec.backup import Restore
@@ -16,8 +18,28 @@ from ..phase import Phase
 from ..session import Session
 from . import snapshots
 
+View = TypeVar("View")
 # Receives a new database, and its passwords by role.
 Added = Callable[[DatabaseView, Mapping[str, str]], None]
+
+
+@dataclass(frozen=True)
+class Condition:
+    """A part of the status.  `views` has one for each entry."""
+
+    views: Sequence[object] = ()
+    problems: Sequence[str] = ()
+    warnings: Sequence[str] = ()
+
+    def views_of(self, view_type: type[View]) -> list[View]:
+        return [view for view in self.views if isinstance(view, view_type)]
+
+
+def unprotected(spec: ClusterSpec, names: Iterable[str]) -> list[str]:
+    """A warning for each of those entries, if the cluster is too small for replicas."""
+    if len(spec.holders) != 1:
+        return []
+    return [f"{name} is not protected: one node has its only replica" for name in names]
 
 
 class Kind(ABC):
@@ -36,6 +58,16 @@ class Kind(ABC):
     @abstractmethod
     def after_services(self, wanted: Wanted) -> list[Phase[Any]]:
         """The phases that remove the other entries, and those for which no service must wait."""
+
+    # The status
+
+    def status_questions(self, spec: ClusterSpec) -> list[Question[Any]]:
+        """The questions of condition() for every node, so that all kinds share one command."""
+        return []
+
+    def condition(self, session: Session) -> Condition:
+        """What Pacemaker's status does not show.  At least one node runs."""
+        return Condition()
 
     # A node leaves, or returns
 

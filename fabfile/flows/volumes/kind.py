@@ -6,14 +6,17 @@ from typing import Any
 from ...core.backups.places import Entry
 from ...core.clusterfile.wanted import Wanted
 from ...core.errors import Problem
+from ...core.look import Question
 from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ...core.spec.volume import users
+from ...core.volumes import state
+from ..facts import volumes as facts
 from ..loop import Loop
 from ..phase import Phase
 from ..replicas.archives import Archive
-from ..replicas.kind import Added, Kind
+from ..replicas.kind import Added, Condition, Kind, unprotected
 from ..session import Session
 from . import backups, edits, keeping, phase, remount, replicas
 
@@ -24,6 +27,20 @@ class Volumes(Kind):
 
     def after_services(self, wanted: Wanted) -> list[Phase[Any]]:
         return [edits.removals(wanted.volumes)]
+
+    def status_questions(self, spec: ClusterSpec) -> list[Question[Any]]:
+        return [state.question()] if spec.volumes else []
+
+    def condition(self, session: Session) -> Condition:
+        spec = session.spec
+        if not spec.volumes:
+            return Condition()
+        states = facts.states(session)
+        problems = [text for of_node in states.values() for text in of_node.problems]
+        problems += state.misnumbered(spec.name, states)
+        warnings = unprotected(spec, [f"the {volume.subject}" for volume in spec.volumes])
+        warnings += state.warnings(spec, states)
+        return Condition(state.views(spec, states), problems, warnings)
 
     def loss(self, session: Session, node: Node, *, for_good: bool) -> str:
         return replicas.loss(session, node) if len(session.spec.holders) > 1 else ""

@@ -10,7 +10,7 @@ from fabfile.core.pacemaker.status import STATUS_COMMAND
 from fabfile.core.result import Result
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.node import Node
-from fabfile.flows.fencing.drill import AGE_COMMAND, Drill, drill
+from fabfile.flows.fence_drill import AGE_COMMAND, Drill, drill
 from fabfile.flows.session import Session
 from tests.builders import adhoc, nodes, service, spec
 from tests.paths import ROOT

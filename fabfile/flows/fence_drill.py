@@ -4,18 +4,18 @@ import time
 from dataclasses import dataclass
 from datetime import UTC, datetime
 
-from ...core.errors import ClusterError, NodeError, UsageError
-from ...core.pacemaker.status import latest
-from ...core.preview import Step
-from ...core.spec.capabilities import may_run
-from ...core.spec.node import Node
-from ...core.templates import script
-from ...effects import changes
-from .. import status
-from ..facts import pacemaker
-from ..pacemaker import member, quorum
-from ..session import Session
-from . import setup
+from ..core.errors import ClusterError, NodeError, UsageError
+from ..core.pacemaker.status import latest
+from ..core.preview import Step
+from ..core.spec.capabilities import may_run
+from ..core.spec.node import Node
+from ..core.templates import script
+from ..effects import changes
+from . import status
+from .facts import pacemaker
+from .fencing import setup
+from .pacemaker import member, quorum
+from .session import Session
 
 _FENCE_TIMEOUT = 300  # seconds for a device, including its second attempt, unless its agent takes longer
 _GONE_TIMEOUT = 60.0  # seconds for the members to notice that the node left
