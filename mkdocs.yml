@@ -34,6 +34,7 @@ nav:
       - guides/dns.md
       - guides/postgresql.md
       - guides/volumes.md
+      - guides/disks.md
       - guides/redis.md
       - guides/jobs.md
       - guides/secrets.md

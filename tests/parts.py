@@ -80,6 +80,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     "disaster": ("test_distant_bucket.py", "test_disaster.py"),
     "postgresql-release": ("test_postgresql_release.py",),
     "upgrade": ("test_upgrade.py",),
+    "upgrade-state": ("test_upgrade_state.py",),
     "conversion": ("test_conversion.py",),
     "data": ("test_data.py",),
     "data-backups": ("test_data_backups.py",),
@@ -88,6 +89,8 @@ PARTS: dict[str, tuple[str, ...]] = {
     "volume-losses": ("test_volume_losses.py",),
     "volume-direct": ("test_volume_direct.py",),
     "volume-upgrade": ("test_volume_upgrade.py",),
+    "replicated-disks": ("test_replicated_disks.py",),
+    "disk-hosts": ("test_disk_hosts.py",),
     "redis": ("test_redis.py",),
     "storage-nodes": ("test_storage_nodes.py",),
     "storage-hosts": ("test_storage_hosts.py",),
@@ -164,6 +167,7 @@ ON_EACH_RELEASE = (
     "volume-losses",
     "volume-direct",
     "volume-upgrade",
+    "replicated-disks",
     "redis",
 )
 # These follow `--debian` too, and run on Debian 12 only on request.
@@ -181,6 +185,7 @@ ON_ANY_RELEASE = (
     "power-cuts",
     "rotation",
     "disaster",
+    "upgrade-state",
 )
 WITHOUT_MACHINES = ("ec2-api", "compose", SLOW)
 TYPING_PAGES = ("tour", *(part for part in PARTS if part.startswith("pages-")))

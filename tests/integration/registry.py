@@ -23,22 +23,27 @@ from .minio import make_certificates
 from .programs import require
 
 _PORT = 5000
-_BASE = Path("/var/cache/sirikata-cluster/container-base.tar")
-_PACKAGES = "busybox-static,python3,python3-psycopg2"
+_CACHE = Path("/var/cache/sirikata-cluster")
 
 
 def base_layer() -> bytes:
     """Debian 13 with Python, its driver for PostgreSQL, and BusyBox."""
-    if not _BASE.exists():
-        partial = _BASE.with_name(f"container-{os.getpid()}.tar")
-        command = ["mmdebstrap", "--mode=root", "--variant=essential", f"--include={_PACKAGES}"]
+    return debian_layer("base", "busybox-static,python3,python3-psycopg2")
+
+
+def debian_layer(title: str, packages: str) -> bytes:
+    """Debian 13 with those packages, which is kept under that title."""
+    cached = _CACHE / f"container-{title}.tar"
+    if not cached.exists():
+        partial = cached.with_name(f"container-{os.getpid()}.tar")
+        command = ["mmdebstrap", "--mode=root", "--variant=essential", f"--include={packages}"]
         command += [f"--aptopt={option}" for option in image_bash("image_apt_options")]
         command += [f"--dpkgopt=path-exclude=/usr/share/{name}/*" for name in ("doc", "man", "locale")]
         command += ["--dpkgopt=force-unsafe-io", "trixie", str(partial), *image_bash("image_mirrors trixie")]
         done = call([*SUDO, "unshare", "--mount", *command], timeout=900)
         assert done.exit == 0, done
-        assert call([*SUDO, "mv", str(partial), str(_BASE)]).exit == 0
-    return _BASE.read_bytes()
+        assert call([*SUDO, "mv", str(partial), str(cached)]).exit == 0
+    return cached.read_bytes()
 
 
 def busybox() -> bytes:

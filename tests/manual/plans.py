@@ -166,6 +166,7 @@ STORAGE_PAGES = (
         skipped={"Wagtail": "tests/campaign/test_wagtail.py runs it"},
         undo=_EMPTY_CLUSTER,
     ),
+    Plan("disks", undo=_EMPTY_CLUSTER),
     Plan("redis"),
 )
 IMAGES_PAGES = (

@@ -57,6 +57,8 @@ def changed(folder: str, since: float) -> list[str]:
 
 def make(source: str, target: str, services: Sequence[str], limit: int) -> Outcome:
     """Copy a folder, with a pause of its services.  Raises pause.TooLong, Failure, OSError."""
+    if not os.path.exists(RSYNC):
+        must("/usr/local/lib/sirikata-cluster/install-packages", "rsync")
     _require_room(source, os.path.dirname(target))
     first_copy = watch(source)
     _synchronise(source, target)

@@ -9,7 +9,7 @@ from dataclasses import asdict, dataclass
 from datetime import datetime
 
 from .. import actions, corosync, files, locks
-from ..actions import Failure, must, remove_folder
+from ..actions import Failure, remove_folder
 from ..service import pause
 from . import copies, nights, owners, restic
 from .settings import Folder
@@ -121,8 +121,6 @@ def _make_snapshot(folder: Folder) -> copies.Outcome:
         )
         return copies.Outcome(0, consistent=not copies.changed(path, began))
 
-    if not os.path.exists(copies.RSYNC):
-        must("/usr/local/lib/sirikata-cluster/install-packages", "rsync")
     scratch = _new_scratch(_COPY)
     outcome = copies.make(path, f"{scratch}/files", folder["paused"], folder["limit"])
     restic.back_up(folder["repository"], scratch, ",".join(tags))

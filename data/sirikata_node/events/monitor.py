@@ -8,15 +8,14 @@ import logging
 import os
 import select
 import signal
-import socket
 import sys
 import threading
 import time
-from contextlib import suppress
 from dataclasses import asdict, replace
 
 from .. import corosync
 from ..fencing.wake import wake_daemons
+from ..notify import notify
 from ..service import background, processes
 from ..sirikata import objects
 from . import settings, status
@@ -64,7 +63,7 @@ class Monitor:
         # A thread, since a repository of backups or a file server may hang.
         threading.Thread(target=self._probe, daemon=True).start()
         while True:
-            _feed_watchdog()
+            notify("WATCHDOG=1")
             try:
                 self._turn()
             except Disconnected as error:
@@ -228,13 +227,6 @@ class Monitor:
             except Exception:
                 logging.exception("the checks of this node have failed")
             time.sleep(_PROBE_INTERVAL)
-
-
-def _feed_watchdog() -> None:
-    """sd_notify(3)"""
-    address = os.environ.get("NOTIFY_SOCKET", "")
-    with suppress(OSError), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as channel:
-        channel.sendto(b"WATCHDOG=1", socket.MSG_DONTWAIT, address.replace("@", "\0", 1))
 
 
 def main(arguments: list[str]) -> int:

@@ -11,7 +11,6 @@ from ..actions import Failure
 from ..containers import layout, podman, storage
 from ..containers.image import Image, opened
 from ..volumes import contents
-from ..volumes import layout as volume_layout
 from . import configs, environment, folders, words
 from .parameters import Invalid, Missing, Service, megabytes, parameter, unit_folder
 from .program import STRICT, Program
@@ -45,7 +44,7 @@ def _prepare(service: Service, image: Image, unit: str, script: str | None, pati
     except Failure as error:
         raise Missing(str(error)) from error
 
-    properties = configs.make_unit_folder(unit)
+    properties = configs.make_unit_folder(unit) | folders.disk_properties(service)
     mounts += [f"{source}:{path}:ro" for source, path in configs.write(service, unit).items()]
     variables = _DEFAULT_VARIABLES | image.variables | service.variables()
     own_name = f"{service.name}-{parameter('CRM_meta_on_node')}"[-_LONGEST_HOST_NAME:]
@@ -121,21 +120,27 @@ def _scratch_options(owner: tuple[int, int]) -> str:
 
 def _volume_mounts(service: Service, image: Image, owner: tuple[int, int], patience: float) -> list[str]:
     mounts = []
+    data = parameter("data")
+    data_mount = parameter("data_mount") or data
     folders.await_volumes(service, patience)
     for volume, path, is_read_only, root in folders.mounts(service):
-        folder = volume_layout.files_of(volume, root)
-        if os.path.isdir(image.locate(path)):
+        folder = folders.source(volume, root)
+        if data and path == os.path.normpath(data_mount):
+            # The volume takes the place of that folder.
+            folders.make_mount_point(data)
+            contents.fill_once(volume, data)
+            data = ""
+        elif os.path.isdir(image.locate(path)):
             contents.fill_once(volume, image.locate(path))
         if not is_read_only:
             _hand_over(folder, image.locate(path), owner)
         mounts.append(f"{folder}:{path}:nodev,{'ro' if is_read_only else 'rw'}")
 
-    data = parameter("data")
     if data:
         folders.make_mount_point(data)
         if contents.is_empty(data):
             os.chown(data, *owner)
-        mounts.append(f"{data}:{parameter('data_mount') or data}")
+        mounts.append(f"{data}:{data_mount}")
     return mounts
 
 

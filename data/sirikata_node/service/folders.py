@@ -88,6 +88,17 @@ def make_mount_point(path: str) -> None:
         os.umask(umask)
 
 
+def await_disks(service: Service) -> None:
+    """Mount the replicated disks of a service, however long that takes.  Raises Missing."""
+    if not mounts(service):
+        return
+    from ..volumes import settings
+
+    known = settings.read()
+    if known and any(mount.volume in known.get("disks", ()) for mount in mounts(service)):
+        await_volumes(service, PATIENCE)
+
+
 def await_volumes(service: Service, seconds: float) -> None:
     """Raise Missing unless this node reaches the volumes of a service in time."""
     deadline = time.monotonic() + seconds
@@ -97,8 +108,37 @@ def await_volumes(service: Service, seconds: float) -> None:
         _start_direct_mount()
         _await_mount(layout.DIRECT, deadline - time.monotonic())
     for volume, _, _, root in mounts(service):
-        if not os.path.isdir(layout.files_of(volume, root)):
+        _claim_disk(volume)
+        if not os.path.isdir(source(volume, root)):
             raise Missing(f"volumes: this node reaches no current replica of {volume}")
+
+
+def source(volume: str, root: str) -> str:
+    """The folder of this node that a service gets as a volume."""
+    from ..volumes.disks import use
+
+    return use.files_of(volume, root)
+
+
+def _claim_disk(volume: str) -> None:
+    """If a volume is a replicated disk, have it mounted until this process ends."""
+    from ..actions import Failure
+    from ..volumes.disks import use
+
+    try:
+        if use.size(volume):
+            use.claim(volume)
+    except Failure as error:
+        raise Missing(f"volumes: {error}") from error
+
+
+def disk_properties(service: Service) -> dict[str, str]:
+    """The settings by which a unit keeps its replicated disks mounted."""
+    if not mounts(service):
+        return {}
+    from ..volumes.disks import use
+
+    return use.properties([mount.volume for mount in mounts(service) if use.size(mount.volume)])
 
 
 def _start_direct_mount() -> None:
@@ -133,7 +173,7 @@ def properties(service: Service) -> dict[str, str]:
     words: dict[str, list[str]] = {}
     for volume, path, is_read_only, root in mounts(service):
         setting = "BindReadOnlyPaths" if is_read_only else "BindPaths"
-        words.setdefault(setting, []).append(f"{layout.files_of(volume, root)}:{path}")
+        words.setdefault(setting, []).append(f"{source(volume, root)}:{path}")
     account = service.account
     owner = f",uid={account.pw_uid},gid={account.pw_gid}" if account else ""
     size = f",size={megabytes(parameter('scratch_size')):.0f}M" if parameter("scratch_size") else ""

@@ -23,7 +23,7 @@ def prepare(
 
     folders.prepare(service, patience)
     variables = service.variables()
-    properties = {"User": service.user, **folders.properties(service)}
+    properties = {"User": service.user, **folders.properties(service), **folders.disk_properties(service)}
     properties |= environment.restrictions(service.user, variables)
     if parameter("low_ports") == "true":
         properties["AmbientCapabilities"] = "CAP_NET_BIND_SERVICE"

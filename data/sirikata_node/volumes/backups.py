@@ -11,26 +11,35 @@ from ..actions import Failure
 from ..backups import restic
 from ..backups.nights import NIGHTLY, is_due
 from ..backups.settings import Repository
+from ..service.pause import TooLong
 from . import brick, compare, layout, mount, settings, sizes
+from .disks import backups as disk_backups
+from .disks import lock, use
 
 _RETENTION = ("--keep-within=7d", "--keep-weekly=5")
 
 
 class Record(TypedDict):
-    """The `place` of a volume's backups, the `time` of the last good one, and the `error` of a later one."""
+    """The `place` of a volume's backups, the `time` of the last good one, and the `error` of a later one.
+
+    For a disk, the seconds for which it has `paused` the services, and when a pause last `gave_up`.
+    """
 
     place: str
     time: float
     error: str
+    paused: float
+    gave_up: float
 
 
 def record(volume: str, repository: Repository) -> Record:
     """Backups in an earlier place do not count."""
     content = files.read_bytes(_record_file(volume))
-    known: Record | None = json.loads(content) if content else None
-    if known and known["place"] == repository["place"]:
-        return known
-    return Record(place=repository["place"], time=0, error="")
+    known = Record(place=repository["place"], time=0, error="", paused=0, gave_up=0)
+    saved = json.loads(content or b"{}")
+    if saved.get("place") == known["place"]:
+        known.update(saved)
+    return known
 
 
 def back_up(volume: str, repository: Repository, *, tag: str = "", only_if_due: bool = False) -> None:
@@ -38,11 +47,14 @@ def back_up(volume: str, repository: Repository, *, tag: str = "", only_if_due: 
     with locks.held(f"{layout.home(volume)}/backup.lock"):
         known = record(volume, repository)
         hours = repository.get("hours", NIGHTLY)
-        if only_if_due and not is_due(known["time"], datetime.now().astimezone(), hours):
+        # After a pause that was too short, another attempt would pause the services each hour, to no avail.
+        last = max(known["time"], known["gave_up"])
+        if only_if_due and not is_due(last, datetime.now().astimezone(), hours):
+            return
+        if only_if_due and use.size(volume) and not (use.is_mounted(volume) or lock.is_free(volume)):
             return
         try:
-            compare.call("--volume", volume)
-            restic.back_up(repository, layout.home(volume), tag)
+            _make_snapshot(volume, repository, tag, known)
             restic.maintain(repository, *_RETENTION, only_if_due=only_if_due)
         except (Failure, OSError) as error:
             known["error"] = str(error)
@@ -52,6 +64,22 @@ def back_up(volume: str, repository: Repository, *, tag: str = "", only_if_due: 
             known["error"] = ""
         finally:
             files.replace(_record_file(volume), json.dumps(known).encode())
+
+
+def _make_snapshot(volume: str, repository: Repository, tag: str, known: Record) -> None:
+    if not use.size(volume):
+        compare.call("--volume", volume)
+        restic.back_up(repository, layout.home(volume), tag)
+        return
+
+    limit = settings.pause(volume)
+    try:
+        known["paused"] = disk_backups.back_up(volume, repository, tag, limit)
+    except TooLong as error:
+        known["gave_up"] = time.time()
+        raise Failure(
+            f"a pause of {limit} s was too short to copy its changes. Raise 'backup-pause'"
+        ) from error
 
 
 def _record_file(volume: str) -> str:

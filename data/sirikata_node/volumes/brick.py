@@ -4,6 +4,7 @@ A replica that has a change which another one lacks blames that one, by an exten
 and lists the file in its index.  The healer works that index off.
 """
 
+import glob
 import os
 import time
 import uuid
@@ -11,7 +12,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from .. import files
-from .layout import BRICK, GENERATION, INCOMPLETE
+from .layout import BRICK, GENERATION, INCOMING, INCOMPLETE, image
 
 _VOLUME_ID = "trusted.glusterfs.volume-id"
 _INDEX = f"{BRICK}/.glusterfs/indices/xattrop"
@@ -116,14 +117,24 @@ def unfinished_writes() -> list[str]:
     """The ids of the files to which a client has begun a write, and has not ended it.
 
     The mark of a lost client stays, whereas a file that is being written is unmarked between two writes.
+    The image of a disk is left to its next holder.
     """
-    gfids = _dirty()
+    gfids = sorted(set(_dirty()).difference(images()))
     for _ in range(_LOOKS):
         gfids = [gfid for gfid in gfids if _has_dirty_content(handle_of(gfid))]
         if not gfids:
             break
         time.sleep(_UNDER_WAY / _LOOKS)
     return gfids
+
+
+def images() -> dict[str, int]:
+    """The bytes of each image of a disk, by its id."""
+    sizes = {}
+    for path in [*glob.glob(image("*", BRICK)), *glob.glob(image(f"*{INCOMING}", BRICK))]:
+        with suppress(OSError):
+            sizes[str(uuid.UUID(bytes=os.getxattr(path, "trusted.gfid")))] = os.path.getsize(path)
+    return sizes
 
 
 def _dirty() -> list[str]:

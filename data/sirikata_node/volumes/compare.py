@@ -57,6 +57,9 @@ def _compare_all(known: Settings, chosen: dict[str, int], *, is_nightly: bool) -
     turn = int(time.time() // 86400) % period
 
     def reads(path: str, entry: views.Entry) -> bool:
+        # It changes while its replicas are read, one after another.
+        if layout.is_image(path):
+            return False
         return not last.has_read or path in last.disputed or (is_nightly and entry.identity % period == turn)
 
     walk = Walk(range(count), Repairs(known["holders"]), reads, chosen, is_nightly)

@@ -7,6 +7,7 @@ from typing import NamedTuple
 from .. import files, locks
 from ..actions import Failure, must
 from . import bulk, layout
+from .disks import use
 
 _STARTED = b"started"
 _DONE = b"done"
@@ -31,7 +32,7 @@ def fill_once(volume: str, source: str) -> None:
     if files.read_bytes(mark) == _DONE:
         return
     with locks.held(f"{layout.home(volume)}/lock"):
-        _fill(layout.files_of(volume), source, mark)
+        _fill(use.files_of(volume), source, mark)
 
 
 def _fill(target: str, source: str, mark: str) -> None:
@@ -46,7 +47,7 @@ def _fill(target: str, source: str, mark: str) -> None:
 
     files.replace(mark, _STARTED)
     # Without hard links: equal files of a release are one.
-    must(*bulk.command("cp", "-RP", "--preserve=mode,ownership,timestamps", "--", f"{source}/.", target))
+    _run_on(target, "cp", "-RP", "--preserve=mode,ownership,timestamps", "--", f"{source}/.")
     must("chmod", "-R", "u+w", "--", target)
     sync(target)
     files.replace(mark, _DONE)
@@ -54,7 +55,18 @@ def _fill(target: str, source: str, mark: str) -> None:
 
 def sync(folder: str) -> None:
     """Bring the files of a folder onto the disks, also of replicas that do not write each change at once."""
-    must(*bulk.command("find", folder, "-type", "f", "-exec", "sync", "--", "{}", "+"))
+    if folder.startswith(layout.DISKS):
+        must("sync", "--file-system", "--", folder)
+    else:
+        must(*bulk.command("find", folder, "-type", "f", "-exec", "sync", "--", "{}", "+"))
+
+
+def _run_on(folder: str, *words: str) -> None:
+    """A replicated disk is fast without a mount for bulk work."""
+    if folder.startswith(layout.DISKS):
+        must(*words, folder)
+    else:
+        must(*bulk.command(*words, folder))
 
 
 def is_empty(folder: str) -> bool:
@@ -68,7 +80,7 @@ def claim(volume: str, account: pwd.struct_passwd) -> None:
     known = owner(volume)
     if known and known.name == wanted.name and known.uid != wanted.uid:
         raise Failure(f"{wanted.name} has the id {wanted.uid} on this node, but {known.uid} in {volume}")
-    give(layout.files_of(volume), account)
+    give(use.files_of(volume), account)
     if known != wanted:
         files.replace(f"{layout.home(volume)}/owner", f"{wanted.name} {wanted.uid}".encode())
 
@@ -82,4 +94,4 @@ def give_to_ids(folder: str, uid: int, gid: int) -> None:
     former = os.stat(folder).st_uid
     if former != uid:
         new = f"{uid}:{gid}"
-        must(*bulk.command("chown", "-R", "--no-dereference", f"--from={former}", new, "--", folder))
+        _run_on(folder, "chown", "-R", "--no-dereference", f"--from={former}", new, "--")

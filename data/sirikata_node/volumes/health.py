@@ -24,6 +24,14 @@ class VolumeState:
     misnumbered: str = ""
     owner_id: int = 0
     can_renumber: bool = False
+    disk: int = 0
+    locked: list[int] = field(default_factory=list)
+    free: int | None = None
+    paused: float = 0
+
+    def lacks(self, replica: int) -> bool:
+        """Whether this node writes to it as a disk, but not to that replica."""
+        return bool(self.locked) and replica not in self.locked
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -69,6 +77,9 @@ def dangers(known: Settings, state: State, now: float) -> Iterator[Danger]:
     for replica, holder in enumerate(known["holders"]):
         if replica not in state.connected:
             yield Danger("replica", f"volumes {holder}", node, f"the volumes lack their replica on {holder}")
+        elif disks := [name for name, volume in state.volumes.items() if volume.lacks(replica)]:
+            text = f"the replica on {holder} gets no writes of {listed(disks)} until their services restart"
+            yield Danger("replica", f"volumes {holder}", node, text)
     if state.split:
         paths = listed(layout.names(state.split))
         yield Danger("split-brain", node, node, f"the replicas disagree about {paths} (split brain)")

@@ -1,6 +1,7 @@
 """Where volumes are on a node.  fabfile/core/volumes/files.py has the same paths.
 
-MOUNT/volumes/NAME/files        what services see; a volume exists once this folder does
+MOUNT/volumes/NAME/files        what services see; a volume exists once this folder or its image does
+                  /disk         the image of a replicated disk, whose own folder `files` then counts
                   /owner        the name and the id of the user who writes there
                   /filled       `done` once nothing may fill it any more
                   /backup.json  the last backup
@@ -21,6 +22,12 @@ MOUNT = f"{ROOT}/mount"
 # The same files with direct I/O.  It is mounted once a service needs it.
 DIRECT = f"{ROOT}/direct"
 MOUNTS = (MOUNT, DIRECT)
+# The mount points of replicated disks.
+DISKS = f"{ROOT}/disks"
+DISK_RUNTIME = "/run/sirikata-volumes-disks"
+DISK_UNIT_FILE = "/etc/systemd/system/sirikata-volumes-disk@.service"
+# After the name of a volume, for the files or the image in its folder `incoming`.
+INCOMING = ".incoming"
 ASIDE = f"{MOUNT}/aside"
 # An attribute of the top folder of a new replica.  GlusterFS's healer copies no attribute with this prefix.
 INCOMPLETE = "trusted.afr.incomplete"
@@ -50,11 +57,34 @@ UNITS = (
 
 
 def home(volume: str, root: str = MOUNT) -> str:
-    return f"{root}/volumes/{volume}"
+    return f"{root}/volumes/{volume.replace(INCOMING, '/incoming')}"
 
 
 def files_of(volume: str, root: str = MOUNT) -> str:
     return f"{home(volume, root)}/files"
+
+
+def image(disk: str, root: str = MOUNT) -> str:
+    return f"{home(disk, root)}/disk"
+
+
+def is_image(path: str) -> bool:
+    """For a path below the top of the file system."""
+    parts = path.split("/")
+    return parts[0] == "volumes" and parts[2:] in (["disk"], ["incoming", "disk"])
+
+
+def disk_unit(disk: str) -> str:
+    return f"sirikata-volumes-disk@{disk}.service"
+
+
+def locks_file(disk: str) -> str:
+    """While this node has a disk mounted, it lists the replicas that get the writes."""
+    return f"{DISK_RUNTIME}/{disk}/locks.json"
+
+
+def error_file(disk: str) -> str:
+    return f"{DISK_RUNTIME}/{disk}.error"
 
 
 def names(paths: list[str]) -> list[str]:

@@ -15,7 +15,9 @@ from dataclasses import asdict, replace
 from .. import actions, files
 from ..backups.settings import Repository
 from ..commands import run
+from ..events.thresholds import SLOWEST_HEALING
 from . import backups, brick, contents, disk, health, layout, mount, settings, sizes, verdict
+from .disks import use
 from .health import State, VolumeState
 from .settings import Settings
 
@@ -66,7 +68,7 @@ def state(known: Settings, max_age: float, *, sample: int | None = None) -> Stat
         return replace(found, works=False)
     return replace(
         found,
-        stalled=_stalled(pending if can_heal else []),
+        stalled=max(_stalled(pending if can_heal else []) - _time_for_images(pending), 0),
         split=_split(pending) if can_heal else [],
         volumes=volumes,
     )
@@ -82,8 +84,13 @@ def _exists(name: str) -> bool:
     try:
         os.stat(layout.files_of(name))
     except FileNotFoundError:
-        return False
+        return bool(use.size(name))
     return True
+
+
+def _time_for_images(pending: list[str]) -> float:
+    """The seconds for which the healing of disks may show no progress."""
+    return sum(size for gfid, size in brick.images().items() if gfid in pending) / SLOWEST_HEALING
 
 
 def _stalled(pending: list[str]) -> float:
@@ -100,11 +107,24 @@ def _stalled(pending: list[str]) -> float:
     return 0
 
 
+def _disk(name: str, size: int) -> VolumeState:
+    locked = files.read_bytes(layout.locks_file(name))
+    if not locked:
+        return VolumeState(disk=size)
+    usage = shutil.disk_usage(f"{layout.DISKS}/{name}")
+    return VolumeState(disk=size, locked=json.loads(locked), size=usage.used, free=usage.free)
+
+
 def _volume(name: str, repository: Repository | None, max_age: float | None) -> VolumeState:
-    found = VolumeState(size=None if max_age is None else sizes.known(name, max_age=max_age))
+    if size := use.size(name):
+        found = _disk(name, size)
+    else:
+        found = VolumeState(size=None if max_age is None else sizes.known(name, max_age=max_age))
     if repository:
         record = backups.record(name, repository)
-        found = replace(found, backed_up=record["time"], backup_error=record["error"])
+        found = replace(
+            found, backed_up=record["time"], backup_error=record["error"], paused=record["paused"]
+        )
     owner = contents.owner(name)
     own_ids = {account.pw_name: account.pw_uid for account in pwd.getpwall()}
     if owner is None or own_ids.get(owner.name, owner.uid) == owner.uid:
@@ -120,7 +140,7 @@ def main(arguments: list[str]) -> int:
     known = settings.read()
     paths = [*glob.glob(f"{layout.ETC}/*"), *(f"/etc/systemd/system/{unit}" for unit in layout.UNITS)]
     answer: dict[str, object] = {
-        "files": actions.checksums(paths),
+        "files": actions.checksums([*paths, layout.DISK_UNIT_FILE]),
         "active": actions.active_units(layout.UNITS),
         "can_compare": True,
         "has_preload": os.path.exists(layout.PRELOAD),

@@ -6,11 +6,13 @@ import time
 from collections.abc import Sequence
 
 from .. import files
+from ..actions import Failure
 from ..commands import run
 from .layout import MOUNT, MOUNTS
 
 # Seconds: longer than a client waits for a silent replica.
 _TIMEOUT = 10
+_PATIENCE = 30
 _POLL_INTERVAL = 0.3
 
 
@@ -53,6 +55,11 @@ def await_working(seconds: float, root: str = MOUNT) -> bool:
     if root == MOUNT:
         settle.await_settled(deadline - time.monotonic())
     return True
+
+
+def require() -> None:
+    if not await_working(_PATIENCE):
+        raise Failure("it reaches no majority of the volumes' replicas")
 
 
 def connected(count: int, roots: Sequence[str] = (MOUNT,)) -> list[int]:

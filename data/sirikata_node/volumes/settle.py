@@ -57,13 +57,21 @@ def _await_no_writes(seconds: float) -> bool:
     return False
 
 
-def _mount_all(reached: Sequence[int]) -> str:
-    """A client to which the missing replicas refuse at once.  It would wait ten seconds for a silent one."""
-    *clients, replicate = views.translators()
-    for replica in set(range(len(clients))).difference(reached):
-        clients[replica] = re.sub(r"remote-host \S+", "remote-host localhost", clients[replica])
-        clients[replica] = re.sub(r"remote-port \S+", "remote-port 1", clients[replica])
-    return views.mount_volfile("all", "".join([*clients, replicate]), 0, _BY_ID)
+class Clients:
+    """The private mounts that settle files among those replicas.  Raises Failure."""
+
+    def __init__(self, reached: Sequence[int]) -> None:
+        self._reached = reached
+        self._among_all = views.mount_volfile("all", views.only(reached), 0, _BY_ID)
+        self._among_reached = _mount_reached(reached)
+
+    def settle(self, path: str) -> None:
+        """Raises Failure, OSError."""
+        # A missing replica has a version of its own, which must not win when it returns.
+        _blame_missing(f"{self._among_all}/{path}")
+        _heal(f"{self._among_reached}/{path}", self._reached)
+        # That healing has taken the file off the list of those that the missing replica needs.
+        _blame_missing(f"{self._among_all}/{path}")
 
 
 def _mount_reached(reached: Sequence[int]) -> str:
@@ -85,14 +93,14 @@ def _blame_missing(file: str) -> None:
     must("fallocate", "--keep-size", "--length=1", "--", file)
 
 
-def _heal(file: str, reached: list[int], count: int) -> None:
+def _heal(file: str, reached: Sequence[int]) -> None:
     """Raises OSError."""
     while True:
         try:
             return views.request_healing(file)
         except OSError as error:
             # GlusterFS gives the same error while another node is healing the file.
-            if error.errno != errno.ENOTCONN or mount.connected(count) != reached:
+            if error.errno != errno.ENOTCONN or not set(reached).issubset(mount.connected(max(reached) + 1)):
                 raise
         time.sleep(_RETRY_INTERVAL)
 
@@ -106,17 +114,12 @@ def main(_arguments: list[str]) -> int:
     if len(reached) < 2:
         return 1
     views.prepare()
-    among_all = _mount_all(reached)
-    among_reached = _mount_reached(reached)
+    clients = Clients(reached)
 
     code = 0
     for gfid in brick.unfinished_writes():
         try:
-            # A missing replica has a version of its own, which must not win when it returns.
-            _blame_missing(f"{among_all}/.gfid/{gfid}")
-            _heal(f"{among_reached}/.gfid/{gfid}", reached, count)
-            # That healing has taken the file off the list of those that the missing replica needs.
-            _blame_missing(f"{among_all}/.gfid/{gfid}")
+            clients.settle(f".gfid/{gfid}")
         except (Failure, OSError) as error:
             print(f"cannot settle the file {gfid}: {error}", file=sys.stderr)
             code = 1

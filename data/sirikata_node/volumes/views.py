@@ -80,6 +80,15 @@ def translators() -> list[str]:
     return re.findall(r"(?ms)^volume replica.*?^end-volume\n", files.read_text(layout.MOUNT_VOLFILE))
 
 
+def only(replicas: Sequence[int]) -> str:
+    """A volume file in which the other replicas refuse at once.  A silent one would cost ten seconds."""
+    *clients, replicate = translators()
+    for other in set(range(len(clients))).difference(replicas):
+        clients[other] = re.sub(r"remote-host \S+", "remote-host localhost", clients[other])
+        clients[other] = re.sub(r"remote-port \S+", "remote-port 1", clients[other])
+    return "".join([*clients, replicate])
+
+
 def mount_replica(replica: int) -> None:
     mount_volfile(str(replica), translators()[replica], CACHED)
 

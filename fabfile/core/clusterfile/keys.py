@@ -27,7 +27,7 @@ DATABASE_OPTIONS: Final[Mapping[str, Option]] = {
 }
 BACKUP_OPTIONS: Final[Mapping[str, Option]] = {word(option.name): option for option in backup.BACKUP_OPTIONS}
 DNS_OPTIONS: Final[Mapping[str, Option]] = {option.name: option for option in dns.DNS_OPTIONS}
-VOLUME_OPTIONS: Final[Mapping[str, Option]] = {option.name: option for option in volume.VOLUME_OPTIONS}
+VOLUME_OPTIONS: Final[Mapping[str, Option]] = {word(option.name): option for option in volume.VOLUME_OPTIONS}
 REDIS_OPTIONS: Final[Mapping[str, Option]] = {option.name: option for option in redis.REDIS_OPTIONS}
 # The key that makes an entry of `services` a Redis.  In a service, it names one.
 REDIS: Final = "redis"

@@ -17,7 +17,7 @@ from ..spec.redis import without_orders
 from ..spec.service import Service
 from ..spec.service_options import WORDS
 from ..spec.software import Software
-from ..spec.volume import owner_problems
+from ..spec.volume import disk_problems, owner_problems
 from . import dotenv, keys, storage, variables
 from .sections import Reader
 from .services_file import as_cluster_file
@@ -219,6 +219,7 @@ def _entry_problems(
     problems += database_problems(spec.databases, {service.id for service in spec.services})
     problems += storage_problems(spec)
     problems += owner_problems([*kept, *spec.services], spec.volumes)
+    problems += disk_problems([*kept, *spec.services], spec.volumes)
     for database in spec.databases:
         problems += settings.problems(database)
     return problems

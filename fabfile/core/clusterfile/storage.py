@@ -32,7 +32,9 @@ def completed_redis(existing: ClusterSpec, entries: Sequence[Redis]) -> tuple[Re
 
 def with_new(spec: ClusterSpec, volumes: Sequence[Volume], servers: Sequence[Redis]) -> ClusterSpec:
     """The specification with those that it lacks.  Their backups and settings are saved after a trial."""
-    new_volumes = [Volume(name=volume.name) for volume in volumes if not spec.volume(volume.name)]
+    new_volumes = [
+        replace(volume, backup="", created=False) for volume in volumes if not spec.volume(volume.name)
+    ]
     new_servers = [replace(redis, settings=()) for redis in servers if not spec.redis_server(redis.id)]
     return replace(spec, volumes=(*spec.volumes, *new_volumes), redis=(*spec.redis, *new_servers))
 

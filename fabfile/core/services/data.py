@@ -82,10 +82,18 @@ def latest(removals: Iterable[Removal]) -> dict[Folder, Removal]:
     return {removal.folder: removal for removal in in_order}
 
 
-def _becomes_volume(service: Service, folder: Folder) -> bool:
-    """Whether a service stays on the node of its folder and mounts a volume there, which the folder fills."""
+def _becomes_volume(known: Service, service: Service, folder: Folder) -> bool:
+    """Whether a volume has got the files of a folder, or gets them at the next start.
+
+    A program finds the folder at the path of its volume.  A container does so only while it has both keys.
+    """
+    if service.data:
+        return False
+    if service.image:
+        path = posixpath.normpath(known.data_mount or known.data)
+        return any(mounts.parse(text).path == path for text in set(known.volumes) & set(service.volumes))
     paths = [mounts.parse(text).path for text in service.volumes]
-    return not service.data and pin(service) == folder.index and folder.path in paths
+    return pin(service) == folder.index and folder.path in paths
 
 
 def change_problems(spec: ClusterSpec, wanted: Sequence[Service]) -> list[Problem]:
@@ -96,7 +104,7 @@ def change_problems(spec: ClusterSpec, wanted: Sequence[Service]) -> list[Proble
         folder = folder_of(known) if known else None
         if folder is None or folder_of(service) == folder:
             continue
-        if _becomes_volume(service, folder):
+        if known and _becomes_volume(known, service, folder):
             continue
         field = "data" if service.on == folder.index else "on"
         text = (

@@ -20,6 +20,7 @@ def packages(spec: ClusterSpec) -> list[str]:
     """The Debian packages that every node needs."""
     needed = {
         "glusterfs-client": spec.volumes,
+        "e2fsprogs": spec.volumes,
         "tcc": spec.volumes,
         "binutils": spec.volumes,
         "restic": spec.volumes or spec.backup.to,

@@ -11,6 +11,8 @@ from .database import BACKUP_PLACE
 from .options import declared, option, value_problems
 from .service import Service
 
+_LONGEST_PAUSE = 3600  # seconds
+
 
 @dataclass(frozen=True, kw_only=True)
 class Volume:
@@ -25,7 +27,24 @@ class Volume:
         "its backup repository: a folder that is mounted on all nodes, or s3://BUCKET/FOLDER",
         **BACKUP_PLACE,
     )
+    disk: str = option(
+        "",
+        "the size of the replicated disk that has its files, for a database or code",
+        unset="plain files, which all nodes share",
+        pattern=r"[1-9][0-9]{2,5}M|[1-9][0-9]{0,2}G",
+        expected="a size from 100M to 999G, such as 500M or 5G",
+    )
+    backup_pause: int = option(
+        0, "the most seconds for which a backup of its disk may pause the services", unset="20"
+    )
     created: bool = False
+
+    @property
+    def disk_bytes(self) -> int:
+        """The size of its replicated disk; 0 if it has none."""
+        if not self.disk:
+            return 0
+        return int(self.disk[:-1]) << (30 if self.disk.endswith("G") else 20)
 
     @property
     def subject(self) -> str:
@@ -49,6 +68,12 @@ def problems(volumes: Sequence[Volume]) -> Iterator[Problem]:
             yield Problem(volume.subject, "", f"its name must be {wanted}, got {shown(volume.name)}")
         for problem in value_problems(volume, VOLUME_OPTIONS):
             yield replace(problem, subject=volume.subject)
+        if volume.backup_pause and not volume.disk:
+            text = f"{named('backup_pause')} needs {named('disk')}: add that, or leave it out"
+            yield Problem(volume.subject, "backup_pause", text)
+        if not 0 <= volume.backup_pause <= _LONGEST_PAUSE:
+            text = f"{named('backup_pause')} must be 1 to {_LONGEST_PAUSE} seconds, got {volume.backup_pause}"
+            yield Problem(volume.subject, "backup_pause", text)
 
 
 def users(name: str, services: Sequence[Service]) -> list[Service]:
@@ -100,3 +125,36 @@ def owner_problems(services: Sequence[Service], volumes: Sequence[Volume]) -> It
                 f" them the same {named('user')}, or add :ro"
             )
             yield Problem(list(by_user.values())[-1].id, "volumes", text)
+
+
+def disk_problems(services: Sequence[Service], volumes: Sequence[Volume]) -> Iterator[Problem]:
+    """The problems of services that would need a replicated disk on several nodes."""
+    for volume in volumes:
+        if not volume.disk:
+            continue
+        rule = f"the disk {volume.name} is on one node at a time"
+        sharing = users(volume.name, services)
+        for service in sharing:
+            own_mounts = [
+                mount for mount in map(mounts.parse, service.volumes) if mount.volume == volume.name
+            ]
+            if any(mount.is_direct for mount in own_mounts):
+                yield Problem(service.id, "volumes", f"{rule}, and needs no direct mount: remove :direct")
+            if service.copies:
+                yield Problem(service.id, "copies", f"{rule}: remove {named('copies')}")
+            elif service.id not in _on_same_node(sharing[0], services):
+                remedy = f"To share it with {sharing[0].id}, name that service in {named('beside')}"
+                yield Problem(service.id, "volumes", f"{rule}. {remedy}")
+
+
+def _on_same_node(first: Service, services: Sequence[Service]) -> set[str]:
+    """The ids of the services that always run where that one does."""
+    singles = {service.id for service in services if not service.copies}
+    ties = [singles & {service.id, *service.beside} for service in services if service.id in singles]
+    if not first.failover:
+        ties.append({service.id for service in services if not service.failover and service.on == first.on})
+
+    ids = {first.id}
+    while joining := [tie for tie in ties if tie & ids and tie - ids]:
+        ids = ids.union(*joining)
+    return ids

@@ -84,14 +84,19 @@ def _confined(spec: ClusterSpec, service: Service) -> Gap:
         text = f"{service.id} runs with {listed(service.beside)}, which leaves it no second node"
         return Gap("service", subjects, text, "Remove 'with', or give them a second node in common")
     if service.data:
-        text = f"{service.id} is bound to {listed(nodes)}, which has the only copy of {service.data}"
-        remedy = "Use a volume instead of 'data', and remove 'failover: false'"
-        return Gap("data", subjects, text, remedy)
+        text = f"{service.id} stops with {listed(nodes)}, and a new machine {_lost_data(spec, service)}"
+        return Gap("data", subjects, text, "To let it fail over, turn its 'data' into a volume with 'disk'")
     if capability:
         holder = f"only {nodes[0]}" if nodes else "no node"
         text = f"{service.id} needs the capability {capability}, which {holder} has"
         return Gap("service", subjects, text, "Give that type or capability to two nodes")
     return Gap("service", subjects, f"{service.id} is bound to {listed(nodes)}", "Remove 'failover: false'")
+
+
+def _lost_data(spec: ClusterSpec, service: Service) -> str:
+    if not spec.writable(spec.backup.to):
+        return f"has none of the files in {service.data}"
+    return f"lacks up to {spec.backup.hours or 24} h of changes in {service.data}"
 
 
 def _followers(spec: ClusterSpec, direct: list[Gap]) -> Iterator[Gap]:

@@ -14,10 +14,12 @@ from ..files.contents import Files
 from ..spec import replicas
 from ..spec.cluster import ClusterSpec
 from ..spec.node import Node
+from ..spec.volume import Volume
 from ..templates import render, text
 
 ETC: Final = "/etc/sirikata-cluster/volumes"
 MOUNT: Final = "/var/lib/sirikata-volumes/mount"
+DISKS: Final = "/var/lib/sirikata-volumes/disks"
 _BRICK = "/var/lib/sirikata-volumes/brick"
 _UNITS = "/etc/systemd/system"
 
@@ -62,6 +64,7 @@ def files(
         "holders": spec.holder_names,
         "reserve": _RESERVE,
         "compares": node.name == comparer(spec),
+        "disks": {volume.name: volume.backup_pause for volume in spec.volumes if volume.disk},
         "volumes": {volume.name: repositories.get(volume.name) for volume in spec.volumes},
     }
     public = {
@@ -69,6 +72,7 @@ def files(
         f"{ETC}/bulk.vol": render("volumes/bulk.vol.j2", is_healer=False, **values),
         f"{_UNITS}/{MOUNT_UNIT}": text("volumes/mount.service"),
         DIRECT_UNIT_FILE: text("volumes/direct.service"),
+        f"{_UNITS}/sirikata-volumes-disk@.service": text("volumes/disk.service"),
         f"{_UNITS}/{_TIMER}": text("volumes/backup.timer"),
         f"{_UNITS}/sirikata-volumes-backup.service": text("volumes/backup.service"),
     }
@@ -115,3 +119,8 @@ def readers(paths: Collection[str]) -> list[str]:
 def home(volume: str) -> str:
     """The folder in which a volume is the folder `files`."""
     return f"{MOUNT}/volumes/{volume}"
+
+
+def arguments(volume: Volume) -> dict[str, object]:
+    """A volume for the nodes' actions that give it new files.  Nodes of an earlier version take no `disk`."""
+    return {"volume": volume.name, "disk": volume.disk_bytes} if volume.disk else {"volume": volume.name}

@@ -1,7 +1,7 @@
 """What the nodes say of the volumes, and what follows from all their answers."""
 
 from collections.abc import Mapping
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 from ..backups.times import iso_time
 from ..look import Question, json_reader
@@ -17,6 +17,9 @@ class VolumeState:
     backed_up     the time of its last backup, in seconds since 1970; `backup_error`: of a later attempt
     misnumbered   its owner's name, if that user has another id on this node than `owner_id`
     can_renumber  whether that user can get the id without harm
+    disk          the bytes of its replicated disk, or 0; `paused`: the seconds of its last backup's pause
+    locked        if this node has that disk, the replicas that get its writes.  `size` and `free` are then
+                  those inside the disk
     """
 
     size: int | None = None
@@ -25,6 +28,10 @@ class VolumeState:
     misnumbered: str = ""
     owner_id: int = 0
     can_renumber: bool = False
+    disk: int = 0
+    locked: tuple[int, ...] = ()
+    free: int | None = None
+    paused: float = 0
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -86,11 +93,24 @@ def replica_states(spec: ClusterSpec, states: States) -> dict[str, str]:
             by_node[node] = "empty"
         elif not quorate or any(number not in state.connected for state in quorate):
             by_node[node] = "unreachable"
-        elif any(number in state.blamed for state in states.values()):
+        elif any(number in state.blamed for state in states.values()) or _misses_writes(number, states):
             by_node[node] = "healing"
         else:
             by_node[node] = "current"
     return by_node
+
+
+def _misses_writes(replica: int, states: States) -> bool:
+    """Whether the holder of a disk has yet to lock that replica again, which it does by itself."""
+    volumes = [volume for state in states.values() for volume in state.volumes.values()]
+    return any(volume.locked and replica not in volume.locked for volume in volumes)
+
+
+def disk_node(states: States, volume: str) -> str:
+    """The node that has a volume mounted as a replicated disk; empty if none has."""
+    return next(
+        (node for node, state in states.items() if state.volumes.get(volume, VolumeState()).locked), ""
+    )
 
 
 def present(states: States) -> dict[str, VolumeState] | None:
@@ -113,6 +133,9 @@ class VolumeView:
     replicas   the state of each, by its node: current, healing, empty, unreachable or unknown
     healing    how many files and folders wait to be healed, of all volumes; a folder counts as one
     backup     the repository of its backups; `backed_up`: the time of the last one, in ISO 8601
+    disk       the bytes of its replicated disk, or 0.  `size` and `free` are then those inside that disk
+    node       the node that has that disk mounted
+    pause      the seconds for which the last backup has paused the services of that disk
     """
 
     name: str
@@ -123,6 +146,9 @@ class VolumeView:
     healing: int = 0
     backup: str = ""
     backed_up: str = ""
+    disk: int = 0
+    node: str = ""
+    pause: float = 0
 
     @property
     def usable(self) -> bool:
@@ -149,8 +175,23 @@ def views(spec: ClusterSpec, states: States) -> list[VolumeView]:
             backup=volume.backup,
             backed_up=iso_time(own.backed_up) if own and own.backed_up else "",
         )
-        found.append(view)
+        found.append(_as_disk(view, own, states) if own and own.disk else view)
     return found
+
+
+def _as_disk(view: VolumeView, own: VolumeState, states: States) -> VolumeView:
+    node = disk_node(states, view.name)
+    held = states[node].volumes[view.name] if node else own
+    lacks_replica = 0 < len(held.locked) < len(view.replicas)
+    return replace(
+        view,
+        state="degraded" if lacks_replica else view.state,
+        size=held.size,
+        free=held.free,
+        disk=held.disk,
+        node=node,
+        pause=round(held.paused, 2),
+    )
 
 
 def protection(replicas: Mapping[str, str]) -> str:

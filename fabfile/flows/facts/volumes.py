@@ -3,7 +3,8 @@
 from ...core.backups.places import Repository
 from ...core.files.contents import Files
 from ...core.spec.node import Node
-from ...core.spec.volume import Volume
+from ...core.spec.service import Service
+from ...core.spec.volume import Volume, users
 from ...core.volumes import files, state
 from ...core.volumes.state import State
 from ..session import Session
@@ -15,6 +16,12 @@ def states(session: Session) -> dict[str, State]:
     if not (session.spec.volumes and any(node.running for node in session.members())):
         return {}
     return session.patient().answers(pacemaker.responsive(session), state.question())
+
+
+def disk_nodes(session: Session, service: Service) -> set[str]:
+    """The nodes that have the replicated disks of a service mounted."""
+    disks = [volume.name for volume in session.spec.volumes if volume.disk and users(volume.name, [service])]
+    return {state.disk_node(states(session), disk) for disk in disks} - {""}
 
 
 def wanted_files(session: Session, node: Node) -> Files:

@@ -13,6 +13,7 @@ from ...core.spec.capabilities import may_run
 from ...core.spec.node import Node
 from ...core.spec.release import Release
 from ...core.spec.service import Service
+from ..facts import volumes
 from ..puppet import programs
 from ..session import Session
 from . import archives, depot, secrets
@@ -146,7 +147,9 @@ def migrate(
 
     Raises ClusterError with its output.
     """
-    node = next((node for node in nodes if may_run(session.spec, service, node.index)), None)
+    holders = volumes.disk_nodes(session, service)
+    allowed = [node for node in nodes if may_run(session.spec, service, node.index)]
+    node = max(allowed, key=lambda node: node.name in holders, default=None)
     if node is None:
         name = session.spec.name
         raise ClusterError(f"no node that may run {service.id} is online. To repair: fab up {name}")

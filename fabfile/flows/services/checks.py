@@ -9,7 +9,7 @@ from ...core.spec import family, redis
 from ...core.spec.capabilities import holders
 from ...core.spec.cluster import storage_problems
 from ...core.spec.service import Service, shell_problems, validate
-from ...core.spec.volume import owner_problems
+from ...core.spec.volume import disk_problems, owner_problems
 from ...effects.store import log
 from ..data import restore as data_restore
 from ..session import Session
@@ -45,6 +45,7 @@ def check(session: Session, *wanted: Service, keep_others: bool = True) -> list[
     )
     problems += storage_problems(replace(session.spec, services=wanted))
     problems += owner_problems([*others, *wanted], session.spec.volumes)
+    problems += disk_problems([*others, *wanted], session.spec.volumes)
     problems += data_restore.change_problems(session, wanted)
     if problems:
         raise UsageError(problems)

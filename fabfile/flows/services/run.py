@@ -16,7 +16,7 @@ from ...core.templates import script
 from ...effects import changes, host, keys
 from ...effects.ssh import openssh
 from ..alerts import history
-from ..facts import pacemaker
+from ..facts import pacemaker, volumes
 from ..facts import redis as redis_facts
 from ..puppet import programs
 from ..session import Session
@@ -132,4 +132,5 @@ def _choose_node(session: Session, service: Service, on: int | None) -> Node:
     able.sort(
         key=lambda node: node.name not in statuses or service.id not in statuses[node.name].on(node.name)
     )
-    return able[0]
+    holders = volumes.disk_nodes(session, service)
+    return max(able, key=lambda node: node.name in holders)

@@ -107,6 +107,6 @@ def back_up_now(session: Session, name: str) -> list[VolumeBackup]:
 
 def back_up(session: Session, volume: Volume, tag: str = "") -> None:
     repository = facts.repository(session, volume)
-    node = replicas.working_node(session)
+    node = replicas.working_node(session, volume.name)
     with session.report.step(f"back up the {volume.subject} to {volume.backup}, and verify the backup"):
         VOLUMES.call(session, node, "back_up", volume=volume.name, repository=repository, tag=tag)

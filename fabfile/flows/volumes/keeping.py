@@ -46,10 +46,12 @@ def save(session: Session, volume: Volume) -> None:
         backups.back_up(session, volume)
         return
     with session.report.step(f"save the {volume.subject}"):
-        node = replicas.working_node(session)
+        node = replicas.working_node(session, volume.name)
         if facts.states(session)[node].can_compare:
             VOLUMES.call(session, node, "compare_replicas", volume=volume.name)
-        Archive("volume", volume.name).download(session, node, files.home(volume.name))
+        is_disk = facts.states(session)[node].volumes[volume.name].disk
+        folder = f"{files.DISKS}/{volume.name}" if is_disk else files.home(volume.name)
+        Archive("volume", volume.name).download(session, node, folder)
 
 
 def _has_lasting_backups(session: Session, volume: Volume) -> bool:

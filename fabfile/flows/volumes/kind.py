@@ -18,12 +18,12 @@ from ..phase import Phase
 from ..replicas.archives import Archive
 from ..replicas.kind import Added, Condition, Kind, unprotected
 from ..session import Session
-from . import backups, edits, keeping, phase, remount, replicas
+from . import backups, disks, edits, keeping, phase, remount, replicas
 
 
 class Volumes(Kind):
     def before_services(self, wanted: Wanted, added: Added) -> list[Phase[Any]]:
-        return [edits.changes(wanted.volumes), phase.PHASE, remount.PHASE]
+        return [edits.changes(wanted.volumes), phase.PHASE, remount.PHASE, disks.changes(wanted.volumes)]
 
     def after_services(self, wanted: Wanted) -> list[Phase[Any]]:
         return [edits.removals(wanted.volumes)]

@@ -177,7 +177,7 @@ def _creation(spec: ClusterSpec, volume: Volume, *, is_archived: bool) -> Operat
 
 
 def _create(session: Session, volume: Volume) -> None:
-    VOLUMES.call(session, replicas.working_node(session), "create", volume=volume.name)
+    VOLUMES.call(session, replicas.working_node(session), "create", **files.arguments(volume))
     backups.save(session, replace(backups.find(session, volume.name), created=True))
 
 

@@ -9,6 +9,7 @@ from ...core.files import answers
 from ...core.report import listed
 from ...core.spec.node import Node
 from ...core.spec.replicas import GLUSTER_PORT
+from ...core.thresholds import SLOWEST_HEALING
 from ...core.volumes import files, state
 from ...core.volumes.state import State, States
 from ..facts import volumes as facts
@@ -198,6 +199,7 @@ def _are_reached(session: Session) -> bool:
 
 def _await_healing(session: Session) -> bool:
     """Wait until healing has ended, or cannot go on since a replica is missing.  False: it is stuck."""
+    patience = _PATIENCE + sum(volume.disk_bytes for volume in session.spec.volumes) / SLOWEST_HEALING
     last_pending = -1
     deadline = 0.0
     done = False
@@ -209,7 +211,7 @@ def _await_healing(session: Session) -> bool:
         pending = sum(found.pending for found in states.values())
         if pending != last_pending:
             last_pending = pending
-            deadline = time.monotonic() + _PATIENCE
+            deadline = time.monotonic() + patience
         return done or time.monotonic() >= deadline
 
     # A look examines every file that waits, which takes the processors from the healers.
@@ -245,8 +247,8 @@ def restart(session: Session, node: Node) -> None:
         VOLUMES.call(session, node.name, "configure", wanted={}, stop=units, start=units)
 
 
-def working_node(session: Session) -> str:
-    """A node whose mount works; first one with a replica.  Raises ClusterError."""
+def working_node(session: Session, volume: str = "") -> str:
+    """A node whose mount works: first one with that disk, then one with a replica.  Raises ClusterError."""
     states = facts.states(session)
     working = [name for name, found in states.items() if found.works]
     if not working:
@@ -254,4 +256,4 @@ def working_node(session: Session) -> str:
         raise ClusterError(
             f"no node of {name} reaches a majority of the volumes' replicas. To repair: fab up {name}"
         )
-    return max(working, key=lambda name: states[name].has_data)
+    return state.disk_node(states, volume) or max(working, key=lambda name: states[name].has_data)

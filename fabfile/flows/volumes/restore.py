@@ -9,11 +9,12 @@ from datetime import datetime
 from functools import partial
 
 from ...core.backups.places import Repository
-from ...core.errors import Problem, UsageError, named, shown
+from ...core.errors import ClusterError, Problem, UsageError, named, shown
 from ...core.preview import Step
 from ...core.services import change
 from ...core.spec import volume as volumes
 from ...core.spec.volume import Volume
+from ...core.volumes import files
 from ...core.volumes.backups import BEFORE_RESTORE, VolumeBackup
 from ...effects import changes
 from ..facts import pacemaker
@@ -45,7 +46,7 @@ def restore(
     origin = replace(volume, backup=source.rstrip("/") or volume.backup)
     backups.require_backups(origin)
     access = places.for_entry(session, origin.backup, volume.subject, "source")
-    node = replicas.working_node(session)
+    node = replicas.working_node(session, name)
     users = [] if path else [service.id for service in volumes.users(name, session.spec.services)]
     if users:
         settling.require_free(session, quorum.require(session), users)
@@ -65,12 +66,22 @@ def restore(
         raise UsageError(Problem(volume.subject, "delete_data", text))
 
     _fetch(session, volume, repository, backup, path)
-    with _halted(session, users):
+    with halted(session, users):
         if is_occupied and volume.backup:
-            backups.back_up(session, volume, BEFORE_RESTORE)
+            _back_up_first(session, volume, may_fail=delete_data and bool(volume.disk))
         _commit(session, volume, path)
     VOLUMES.call(session, node, "clean", volume=name)
     return backup
+
+
+def _back_up_first(session: Session, volume: Volume, *, may_fail: bool) -> None:
+    """A damaged disk cannot be backed up, and is the one that needs a restore most."""
+    try:
+        backups.back_up(session, volume, BEFORE_RESTORE)
+    except ClusterError as error:
+        if not may_fail:
+            raise
+        session.report.warn(f"the present files of the {volume.subject} are not backed up: {error}")
 
 
 def _checked_path(volume: Volume, path: str, source: str) -> str:
@@ -99,7 +110,7 @@ def _choose(
 
 def _fetch(session: Session, volume: Volume, repository: Repository, backup: VolumeBackup, path: str) -> None:
     node = replicas.working_node(session)
-    arguments = {"volume": volume.name, "repository": repository, "snapshot": backup.id, "path": path}
+    arguments = {**files.arguments(volume), "repository": repository, "snapshot": backup.id, "path": path}
     with session.report.step(f"restore the backup of {backup.time} beside the {volume.subject}"):
         if not VOLUMES.call(session, node, "fetch", **arguments):
             text = f"the backup of {backup.time} has no {path}. To choose an earlier one, add {named('time')}"
@@ -107,12 +118,15 @@ def _fetch(session: Session, volume: Volume, repository: Repository, backup: Vol
 
 
 def _commit(session: Session, volume: Volume, path: str = "") -> None:
-    user = next(iter(volumes.writers(volume.name, session.spec.services)), "")
-    VOLUMES.call(session, replicas.working_node(session), "commit", volume=volume.name, user=user, path=path)
+    # The users of a container are not those of its node, and it takes its files at its start.
+    programs = [service for service in session.spec.services if not service.image]
+    user = next(iter(volumes.writers(volume.name, programs)), "")
+    node = replicas.working_node(session, volume.name)
+    VOLUMES.call(session, node, "commit", volume=volume.name, user=user, path=path)
 
 
 @contextmanager
-def _halted(session: Session, ids: list[str]) -> Iterator[None]:
+def halted(session: Session, ids: list[str]) -> Iterator[None]:
     """Stop services for a block, and let those run again that were supposed to."""
     if not ids:
         yield
@@ -150,6 +164,8 @@ def from_archive(session: Session, volume: Volume) -> None:
     archive = Archive("volume", volume.name)
     node = replicas.working_node(session)
     with session.report.step(f"restore the {volume.subject}"):
-        archive.upload(session, node, VOLUMES.call(session, node, "clear_incoming", volume=volume.name))
+        archive.upload(
+            session, node, VOLUMES.call(session, node, "clear_incoming", **files.arguments(volume))
+        )
         _commit(session, volume)
     archive.delete(session)

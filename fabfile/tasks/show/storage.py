@@ -24,7 +24,12 @@ def volumes(views: "Sequence[VolumeView]") -> "RenderableType":
         replicas = [node if word == "current" else f"{node} ({word})" for node, word in view.replicas.items()]
         rows.append((view.name, state, _size(view.size), _size(view.free), " ".join(replicas)))
     backed_up = [view.backed_up[:16] or ("none yet" if view.backup else "") for view in views]
-    return table(("volume", "state", "size", "free", "replicas"), rows, {"backup (UTC)": backed_up})
+    optional = {
+        "disk on": [view.node or ("no node" if view.disk else "") for view in views],
+        "backup (UTC)": backed_up,
+        "pause": [f"{view.pause:.2f} s" if view.pause else "" for view in views],
+    }
+    return table(("volume", "state", "size", "free", "replicas"), rows, optional)
 
 
 def redis(views: "Sequence[RedisView]") -> "RenderableType":

@@ -126,3 +126,16 @@ def test_missing_backups_are_a_warning() -> None:
         "survives the loss of any one machine: yes, with 1 warning",
         "  no backups are made of db. Add 'backup' to the cluster file",
     ]
+
+
+@pytest.mark.parametrize(
+    ("top", "cost"),
+    [
+        ({}, "has none of the files"),
+        (BACKUP, "lacks up to 24 h of changes"),
+        ({"backup": BACKUP["backup"] | {"every": "2h"}}, "lacks up to 2 h of changes"),
+    ],
+)
+def test_the_plan_says_what_the_loss_of_a_data_folder_costs(top: Content, cost: str) -> None:
+    gap = design.survival(described(top, {"a": BOUND | {"data": "/srv/a"}})).exceptions[0]
+    assert gap.text == f"a stops with node1, and a new machine {cost} in /srv/a"

@@ -5,6 +5,7 @@ class sirikata_cluster::storage {
   # Without glusterfs-server: the replicas run from static volume files, and need no glusterd.
   $installers = {
     'glusterfs-client' => '/usr/local/lib/sirikata-cluster/install-packages',
+    'e2fsprogs'        => '/usr/local/lib/sirikata-cluster/install-packages',
     'tcc'              => '/usr/local/lib/sirikata-cluster/install-packages',
     'binutils'         => '/usr/local/lib/sirikata-cluster/install-packages',
     'restic'           => '/usr/local/lib/sirikata-cluster/install-packages',

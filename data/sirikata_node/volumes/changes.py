@@ -1,0 +1,176 @@
+"""The actions of volumes.admin that create, replace and delete the files of a volume.
+
+New files are first put beside the volume.  `disk` is the size in bytes of the replicated disk that is to have
+them, or 0 for plain files.
+"""
+
+import glob
+import os
+import pwd
+
+from .. import files
+from ..actions import Failure, must, remove_folder
+from ..backups import restic
+from ..backups.settings import Repository
+from . import bulk, contents, layout, mount
+from .disks import images, use
+
+
+def create(volume: str, disk: int = 0) -> None:
+    """Unless it exists."""
+    mount.require()
+    if use.size(volume):
+        return
+    if not disk or os.path.isdir(layout.files_of(volume)):
+        os.makedirs(layout.files_of(volume), mode=0o755, exist_ok=True)
+        return
+    clear_incoming(volume, disk)
+    with use.mounted(volume + layout.INCOMING) as top:
+        os.mkdir(f"{top}/files", 0o755)
+        contents.sync(top)
+    _replace_all(volume)
+
+
+def delete(volume: str) -> None:
+    mount.require()
+    _discard(layout.home(volume), "files")
+    images.remove(volume)
+    for folder in glob.glob(f"{layout.ASIDE}/*/{volume}"):
+        remove_folder(folder)
+    remove_folder(layout.home(volume))
+
+
+def clear_incoming(volume: str, disk: int = 0) -> str:
+    """An empty folder beside a volume, in which its next files are to be put as `files`."""
+    mount.require()
+    incoming = volume + layout.INCOMING
+    images.remove(incoming)
+    remove_folder(layout.home(incoming))
+    os.makedirs(layout.home(incoming))
+    if not disk:
+        return layout.home(incoming)
+    images.create_incoming(volume, disk)
+    return f"{layout.DISKS}/{incoming}"
+
+
+def fetch(volume: str, repository: Repository, snapshot: str, path: str, disk: int = 0) -> bool:
+    """Restore a snapshot, or one path of it, beside a volume.  Returns whether the snapshot has that path."""
+    clear_incoming(volume, 0 if path else disk)
+    with use.opened(volume + layout.INCOMING) as folder:
+        restic.restore(repository, snapshot, folder, path)
+        # A disk that fails while it is unmounted would lose files without an error.
+        must("sync", "--file-system", "--", folder)
+        return os.path.lexists(f"{folder}/files/{path}")
+
+
+def is_occupied(volume: str, path: str) -> bool:
+    """Whether commit() would replace something.  A whole disk may be too damaged to be mounted."""
+    mount.require()
+    if path:
+        with use.opened(volume) as top:
+            return os.path.lexists(f"{top}/files/{path}")
+    folder = layout.files_of(volume)
+    return bool(use.size(volume)) or (os.path.isdir(folder) and not contents.is_empty(folder))
+
+
+def commit(volume: str, user: str, path: str = "") -> None:
+    """Let the incoming files replace those of a volume, or those at one path.  `user` gets them."""
+    mount.require()
+    with use.opened(volume + layout.INCOMING) as incoming:
+        if user:
+            contents.give(f"{incoming}/files", _account(user))
+        contents.sync(f"{incoming}/files")
+
+    if not path:
+        files.remove(f"{layout.home(volume)}/owner")
+        _replace_all(volume)
+    elif use.size(volume):
+        _replace_on_disk(volume, path)
+    else:
+        _replace(layout.home(volume), path)
+
+
+def convert(volume: str, disk: int = 0) -> None:
+    """Copy the files of a volume whose services have stopped to a disk of another size, or off their disk."""
+    mount.require()
+    if use.size(volume) == disk:
+        return
+    try:
+        clear_incoming(volume, disk)
+        with use.opened(volume) as source, use.opened(volume + layout.INCOMING) as target:
+            _copy(f"{source}/files", f"{target}/files")
+    except Failure:
+        clean(volume)
+        raise
+    _replace_all(volume)
+
+
+def clean(volume: str) -> None:
+    """Delete what a restore or a conversion has left beside a volume."""
+    images.remove(volume + layout.INCOMING)
+    if use.size(volume):
+        _discard(layout.home(volume), "files")
+    _remove_leftovers(layout.home(volume))
+
+
+def _replace_all(volume: str) -> None:
+    """An image counts for as long as it exists, so its arrival or its removal is the moment of the change."""
+    if use.size(volume + layout.INCOMING):
+        images.commit(volume)
+        _discard(layout.home(volume), "files")
+    else:
+        _replace(layout.home(volume), "")
+        images.remove(volume)
+
+
+def _replace_on_disk(volume: str, path: str) -> None:
+    with use.mounted(volume) as top:
+        _remove_leftovers(top)
+        try:
+            _copy(layout.home(volume + layout.INCOMING), f"{top}/incoming")
+            _replace(top, path)
+        finally:
+            _remove_leftovers(top)
+        contents.sync(top)
+
+
+def _replace(top: str, path: str) -> None:
+    """Move a path from `incoming/files` to `files`, which are both in the folder `top`."""
+    inner = _topmost_missing(f"{top}/files", path)
+    target = os.path.normpath(f"files/{inner}")
+    _discard(top, target)
+    os.rename(f"{top}/incoming/{target}", f"{top}/{target}")
+
+
+def _copy(source: str, target: str) -> None:
+    must(*bulk.command("cp", "--archive", "--no-target-directory", "--", source, target))
+    contents.sync(target)
+
+
+def _remove_leftovers(top: str) -> None:
+    remove_folder(f"{top}/incoming")
+    remove_folder(f"{top}/outgoing")
+
+
+def _discard(top: str, path: str) -> None:
+    """Move files out of sight at once; deleting them takes long."""
+    if os.path.lexists(f"{top}/{path}"):
+        os.makedirs(f"{top}/outgoing", exist_ok=True)
+        os.rename(f"{top}/{path}", f"{top}/outgoing/{os.urandom(4).hex()}")
+
+
+def _account(user: str) -> pwd.struct_passwd:
+    try:
+        return pwd.getpwuid(int(user)) if user.isdecimal() else pwd.getpwnam(user)
+    except KeyError:
+        raise Failure(f"this node has no user {user}") from None
+
+
+def _topmost_missing(folder: str, path: str) -> str:
+    """A path, up to its first part that is no folder.  A service's link must not lead root elsewhere."""
+    parts = path.split("/")
+    for count in range(1, len(parts)):
+        parent = "/".join(parts[:count])
+        if os.path.islink(f"{folder}/{parent}") or not os.path.isdir(f"{folder}/{parent}"):
+            return parent
+    return path

@@ -1,0 +1,45 @@
+"""volumes.disks.settle DISK REPLICA...: makes those replicas agree on the last writes of a former holder.
+
+volumes/settle.py has the reason.  GlusterFS does not know where such a write went, so it compares the whole
+image.  The caller holds the lock.
+"""
+
+import sys
+from collections.abc import Sequence
+from concurrent.futures import ThreadPoolExecutor
+
+from ...actions import Failure
+from .. import bulk, layout, settle, views
+
+COMMAND = (*bulk.UNSHARE, "/usr/lib/sirikata-cluster/launch", "volumes.disks.settle")
+
+
+def _current(path: str, replicas: Sequence[int]) -> list[int]:
+    """The replicas that no other one blames.  Only these are read, so the others can heal later."""
+    return [
+        replica
+        for replica in replicas
+        if not any(views.marks(other, path, f"replica-{replica}").data for other in replicas)
+    ]
+
+
+def _settle(path: str, replicas: Sequence[int]) -> None:
+    views.prepare()
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(views.mount_replica, replicas))
+
+    current = _current(path, replicas)
+    if not current:
+        raise Failure("each replica that this node reaches lacks some of its writes")
+    if len(current) > 1 and any(views.marks(replica, path, "dirty").data for replica in current):
+        settle.Clients(current).settle(path)
+
+
+def main(arguments: list[str]) -> int:
+    disk, *replicas = arguments
+    try:
+        _settle(layout.image(disk, "."), list(map(int, replicas)))
+    except (Failure, OSError) as error:
+        print(error, file=sys.stderr)
+        return 1
+    return 0

@@ -1,0 +1,64 @@
+"""WordPress with MariaDB on a replicated disk beside a local one, and the failover of a large disk."""
+
+import statistics
+import time
+from pathlib import Path
+
+import pytest
+
+from ..integration import test_replicated_disks
+from ..integration.banking import Bank
+from ..measured import Row
+
+pytestmark = pytest.mark.timeout(0)
+
+opened = test_replicated_disks.opened
+bank = test_replicated_disks.bank
+
+PACKAGES = [
+    "wordpress",
+    "wordpress-theme-twentytwentyfive",
+    "php-cli",
+    "mariadb-client-core",
+    "mariadb-common",
+]
+SCRIPT = Path(__file__).with_name("wordpress.sh")
+MEASURES = ("the first start", "the installation", "the front page", "100 commits")
+
+
+def test_wordpress_beside_the_local_disk(opened: Bank, table: list[Row]) -> None:
+    opened.document["packages"] = sorted({*opened.document["packages"], *PACKAGES})
+    opened.document["volumes"]["blog"] = {"disk": "400M"}
+    opened.document["services"]["blog"] = {"command": "/bin/sleep infinity", "volumes": ["blog:/srv/disk"]}
+    opened.up()
+
+    rounds: dict[str, list[list[float]]] = {"/srv/local": [], "/srv/disk": []}
+    for _ in range(3):
+        for folder, results in rounds.items():
+            done = opened.run("blog", f"set -- {folder}/site\n{SCRIPT.read_text()}")
+            assert done.exit == 0, done
+            results.append([int(word) / 1000 for word in done.out.split()])
+
+    local, replicated = (map(statistics.median, zip(*results, strict=True)) for results in rounds.values())
+    for measure, seconds, peer in zip(MEASURES, replicated, local, strict=True):
+        table.append((measure, seconds, f"local disk: {peer:.2f} s"))
+
+
+def test_a_power_cut_in_the_middle_of_a_write_with_2_gb(bank: Bank, table: list[Row]) -> None:
+    bank.document["volumes"]["rows"]["disk"] = "2200M"
+    bank.up()
+    fill = "dd if=/dev/urandom of=/srv/bank/filler bs=1MB count=2000 conv=fsync"
+    assert bank.run("bank", fill).exit == 0
+
+    holder = bank.await_commit()
+    filler = "/var/lib/sirikata-volumes/disks/rows/files/filler"
+    bank.machine(holder).said(f"systemd-run dd if=/dev/zero of={filler} bs=1M oflag=direct conv=notrunc")
+    bank.await_commit()
+    began = time.monotonic()
+    with bank.lost(holder, "power cut"):
+        table.append(("the next commit after a power cut", time.monotonic() - began, ""))
+        bank.require_all_commits()
+
+    began = time.monotonic()
+    bank.await_protected()
+    table.append(("from the node's boot until its replica has healed", time.monotonic() - began, ""))

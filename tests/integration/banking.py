@@ -1,0 +1,115 @@
+"""MariaDB and SQLite on a replicated disk without fencing, and clients that write to every node."""
+
+import json
+import os
+import shutil
+import threading
+import time
+from collections.abc import Iterator
+from contextlib import closing, contextmanager, suppress
+from dataclasses import dataclass, field
+from http.client import HTTPConnection, HTTPException
+from pathlib import Path
+from typing import Any
+
+from .lab import Cluster, Home, eventually
+from .stores import FAULTS, Stores
+from .web import node_addresses
+
+
+def request(address: str, method: str, path: str, timeout: float = 10) -> Any:
+    """None if it fails."""
+    with (
+        suppress(OSError, HTTPException, ValueError),
+        closing(HTTPConnection(address, 8000, timeout)) as link,
+    ):
+        link.request(method, path)
+        return json.load(link.getresponse())
+    return None
+
+
+@dataclass
+class Bank(Stores):
+    """`commits` has the node and the name of each acknowledged row."""
+
+    addresses: dict[str, str] = field(default_factory=dict)
+    commits: list[tuple[str, str]] = field(default_factory=list)
+
+    @contextmanager
+    def writing(self) -> Iterator[None]:
+        """A former holder gets requests too, and whatever it acknowledges counts."""
+        self.addresses = dict(zip(self.nodes, node_addresses(self.cluster), strict=True))
+        ended = threading.Event()
+
+        def write(node: str) -> None:
+            while not ended.wait(0.1):
+                name = os.urandom(8).hex()
+                if request(self.addresses[node], "POST", f"/{name}"):
+                    self.commits.append((node, name))
+
+        threads = [threading.Thread(target=write, args=[node]) for node in self.addresses]
+        for thread in threads:
+            thread.start()
+        try:
+            yield
+        finally:
+            ended.set()
+            for thread in threads:
+                thread.join()
+
+    def await_commit(self, *, not_on: str = "") -> str:
+        """Returns the node that has acknowledged it."""
+        count = len(self.commits)
+
+        def nodes() -> list[str]:
+            return [node for node, _ in self.commits[count:] if node != not_on]
+
+        eventually(nodes, within=60, what="the bank commits")
+        return nodes()[-1]
+
+    def require_all_commits(self) -> None:
+        report = None
+        while report is None:
+            node = self.await_commit()
+            acknowledged = {name for _, name in self.commits}
+            report = request(self.addresses[node], "GET", "/", timeout=60)
+        assert [(verdict, acknowledged - set(names)) for verdict, names in report] == [("ok", set())] * 2
+
+    def view(self, name: str = "rows") -> dict[str, Any]:
+        return next(volume for volume in self.cluster.status()["volumes"] if volume["name"] == name)
+
+    def await_protected(self) -> None:
+        def is_protected() -> bool:
+            view = self.view()
+            return view["state"] == "protected" and bool(view["node"])
+
+        eventually(is_protected, within=90, what="the disk has all its replicas")
+
+    @contextmanager
+    def lost(self, node: str, fault: str) -> Iterator[None]:
+        """The block begins once another node commits."""
+        victim = self.victim(node)
+        began = time.monotonic()
+        assert FAULTS[fault].make(victim)
+        try:
+            self.await_commit(not_on=node)
+            print(f"{fault} on {node}: the next commit came after {time.monotonic() - began:.1f} s")
+            yield
+        finally:
+            FAULTS[fault].lift(victim)
+
+
+def described(home: Home, folder: Path, suite: str, size: str = "200M") -> Bank:
+    shutil.copytree(Path(__file__).with_name("bank"), folder / "bank", dirs_exist_ok=True)
+    service = {"source": "./bank", "command": "/usr/bin/python3 app.py", "user": "bank", "ready": "tcp:8000"}
+    service |= {"volumes": ["rows:/srv/bank"], "start-timeout": 180, "migrate": "date >>/srv/bank/migrations"}
+    document = {
+        "name": f"bank-{suite}",
+        "suite": suite,
+        "fencing": False,
+        "packages": ["mariadb-server-core", "python3-pymysql"],
+        "users": ["bank"],
+        "volumes": {"rows": {"disk": size, "backup": str(folder / "backups")}},
+        "services": {"bank": service},
+    }
+    return Bank(Cluster(home, document["name"]), folder, document)

@@ -1,0 +1,173 @@
+"""A replicated disk keeps every commit of MariaDB and SQLite through faults and commands."""
+
+from collections.abc import Iterator
+from dataclasses import replace
+from pathlib import Path
+
+import pytest
+
+from ..campaign.faults import black_out
+from .banking import Bank, described
+from .lab import Home, eventually
+from .stores import FAULTS, LOSE_REPLICA
+
+pytestmark = [pytest.mark.usefixtures("real_machines"), pytest.mark.timeout(2400)]
+
+HOME = "/var/lib/sirikata-volumes/mount/volumes"
+
+
+@pytest.fixture(scope="module")
+def opened(home: Home, suite: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Bank]:
+    made = described(home, tmp_path_factory.mktemp("bank"), suite)
+    made.up()
+    yield made
+    made.cluster.ok("down", "--delete-data")
+
+
+@pytest.fixture
+def bank(opened: Bank) -> Iterator[Bank]:
+    with opened.writing():
+        opened.await_protected()
+        opened.await_commit()
+        yield opened
+
+
+def test_commands_and_migrations_follow_the_disk_and_a_second_home_has_nothing_to_change(
+    bank: Bank, tmp_path: Path
+) -> None:
+    bank.cluster.ok("service.move", "bank", "2")
+    view = bank.view()
+    assert (view["node"], view["disk"]) == ("node2", 200 << 20)
+    assert 20 << 20 < view["size"] < view["disk"] - view["free"]
+
+    before = int(bank.run("bank", "wc -l </srv/bank/migrations").out)
+    bank.cluster.ok("service.migrate", "bank")
+    assert int(bank.run("bank", "wc -l </srv/bank/migrations").out) == before + 1
+    bank.require_all_commits()
+    bank.up("--yes")
+    assert "no changes" in bank.up(home=replace(bank.cluster.home, path=tmp_path)).err
+
+
+def test_a_returning_replica_moves_the_service_without_a_failure(bank: Bank) -> None:
+    bank.cluster.ok("service.cleanup", "bank")
+    holder = bank.await_commit()
+    with bank.lost(bank.others(holder)[0], "cable pulled"):
+        eventually(lambda: bank.view()["state"] == "degraded", within=20, what="the status notices it")
+        assert bank.await_commit() == holder
+
+    bank.await_commit(not_on=holder)
+    bank.await_protected()
+    bank.require_all_commits()
+    assert bank.cluster.status()["failures"] == []
+    assert "sirikata.disk" not in bank.machine(holder).said("cibadmin --query --scope=constraints")
+
+
+@pytest.mark.parametrize("fault", FAULTS)
+def test_no_commit_is_lost_with_the_holder_or_at_its_return(bank: Bank, fault: str) -> None:
+    with bank.lost(bank.await_commit(), fault):
+        bank.require_all_commits()
+    bank.await_protected()
+    bank.require_all_commits()
+
+
+def test_two_nodes_have_every_commit_after_a_blackout(bank: Bank) -> None:
+    holder = bank.await_commit()
+    black_out([bank.victim(node) for node in bank.nodes])
+    try:
+        for node in bank.others(holder):
+            assert bank.victim(node).switch_on()
+        bank.require_all_commits()
+    finally:
+        assert bank.victim(holder).switch_on()
+
+
+def test_a_client_that_hangs_is_replaced(bank: Bank) -> None:
+    holder = bank.machine(bank.await_commit())
+    pid = holder.said("pgrep --full '^glusterfs .*volumes-disks/rows/'")
+    holder.said(f"kill -STOP {pid}")
+    eventually(lambda: holder.sudo(f"kill -0 {pid}").exit, within=70, what="the client is killed")
+    bank.require_all_commits()
+
+
+def test_an_empty_replica_is_filled_under_writes_and_then_counts(bank: Bank) -> None:
+    emptied = bank.others(bank.await_commit())[0]
+    bank.machine(emptied).said(LOSE_REPLICA)
+    bank.up()
+    bank.await_protected()
+    with bank.lost(bank.others(emptied)[0], "cable pulled"):
+        eventually(lambda: bank.view()["state"] == "degraded", within=20, what="the status notices it")
+        bank.require_all_commits()
+
+
+def test_a_roll_waits_for_each_replica(bank: Bank) -> None:
+    bank.cluster.ok("cluster.roll", timeout=1800)
+    bank.await_protected()
+    bank.require_all_commits()
+
+
+def test_the_disk_grows_and_stays_as_it_is_if_that_does_not_fit(bank: Bank) -> None:
+    volume = bank.document["volumes"]["rows"]
+    volume["disk"] = "999G"
+    refused = bank.fab("up")
+    volume["disk"] = "250M"
+    assert (refused.exit, "does not fit" in refused.err) == (2, True), refused
+
+    bank.up()
+    assert (bank.view()["disk"], bank.steps()) == (250 << 20, [])
+    bank.require_all_commits()
+
+
+def test_a_backup_under_writes_restores_one_file_and_then_a_destroyed_file_system(bank: Bank) -> None:
+    saved = list(bank.commits)
+    bank.cluster.ok("volume.backup", "rows")
+    assert 0 < bank.view()["pause"] < 20
+
+    assert bank.run("bank", "rm /srv/bank/migrations").exit == 0
+    bank.cluster.ok("volume.restore", "rows", "--path=migrations")
+    assert bank.run("bank", "test -w /srv/bank/migrations").exit == 0
+    bank.require_all_commits()
+
+    bank.cluster.ok("service.stop", "bank")
+    image = f"{HOME}/rows/disk"
+    bank.machine("node0").said(f"flock {image} e2fsck -fn {image}")
+    bank.machine("node0").said(f"dd if=/dev/zero of={image} bs=1M count=8 conv=notrunc")
+    assert "e2fsck has failed" in bank.cluster.fab("volume.restore", "rows").err
+    bank.cluster.ok("volume.restore", "rows", "--delete-data")
+    bank.commits[:] = saved
+    bank.cluster.ok("service.start", "bank")
+    bank.require_all_commits()
+
+
+def test_a_data_folder_moves_onto_a_disk_and_its_files_move_off_it_and_back(opened: Bank) -> None:
+    opened.machine("node1").said("mkdir -p /srv/notes && echo kept >/srv/notes/first")
+    services = opened.document["services"]
+    notes = {"command": "/bin/sleep infinity"}
+    bound = {"on": 1, "failover": False}
+    services["notes"] = notes | bound | {"data": "/srv/notes"}
+    opened.up()
+
+    notes["volumes"] = ["notes:/srv/notes"]
+    for keys, disk, kind in ((bound, "100M", "ext4"), ({}, "", "fuse.glusterfs"), ({}, "100M", "ext4")):
+        services["notes"] = notes | keys
+        opened.document["volumes"]["notes"] = {"disk": disk} if disk else {}
+        opened.up()
+        seen = opened.run("notes", "cat /srv/notes/first; findmnt -no FSTYPE /srv/notes")
+        assert seen.out.split() == ["kept", kind], seen
+
+
+@pytest.mark.last
+def test_down_and_up_keep_a_disk_with_backups_and_a_shared_one_without(opened: Bank) -> None:
+    service = {"command": "/bin/sleep infinity", "volumes": ["shared:/srv/shared"]}
+    opened.document["volumes"]["shared"] = {"disk": "100M"}
+    opened.document["services"] |= {"writer": service, "reader": service | {"with": "writer"}}
+    opened.up()
+    assert opened.run("writer", "echo kept >/srv/shared/note").exit == 0
+
+    with opened.writing():
+        opened.await_commit()
+        opened.cluster.ok("down")
+    opened.up()
+    with opened.writing():
+        opened.require_all_commits()
+    assert opened.run("reader", "cat /srv/shared/note").out == "kept\n"
+    assert opened.view("shared")["disk"] == 100 << 20
