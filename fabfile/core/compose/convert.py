@@ -13,7 +13,7 @@ from ..errors import Problem, UsageError, shown
 from ..files.yaml import dump
 from ..services.file import with_plain_on
 from ..spec.database import NO_PASSWORD
-from . import commands, names, ports, proxies, reading, roles, secrets, servers, service
+from . import commands, disks, names, ports, proxies, reading, roles, secrets, servers, service
 from .draft import Draft
 from .project import Heading, Project
 
@@ -64,6 +64,7 @@ def convert(
 
     name = name or names.cluster(project)
     draft = Draft(project, name, folder, names.ids(project), servers.replace_all(project))
+    disks.choose(draft)
     main = ports.main_service(draft, routes)
     for container in project.services:
         if container in draft.servers:
@@ -121,11 +122,6 @@ def _review_top(project: Project, path: str) -> None:
 
 def _advise(draft: Draft) -> None:
     project = draft.project
-    has_database = any("postgresql" in entry or "data" in entry for entry in draft.entries.values())
-    if draft.volumes and not has_database:
-        text = "SQLite in a volume, if the application has that, on hosts without fencing. Prefer PostgreSQL"
-        project.note("does not survive a machine", text)
-
     lasting = [name for name in draft.containers if "run-once" not in draft.entries[name]]
     restarted = [name for name in lasting if roles.is_restarted(project, name)]
     for name in lasting:
@@ -149,7 +145,7 @@ def _text(draft: Draft) -> str:
     sections: dict[str, Any] = {
         "secrets-file": secrets_file(draft.name) if draft.secrets else "",
         "packages": sorted({package for server in draft.servers.values() for package in server.packages}),
-        "volumes": {volume: {} for volume in draft.volumes.values()},
+        "volumes": {volume: disks.options(draft, source) for source, volume in draft.volumes.items()},
         "services": {draft.ids[name]: entry for name, entry in draft.entries.items()},
     }
     parts = [dump({"name": draft.name}) + _NODES]

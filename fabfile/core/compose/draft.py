@@ -19,6 +19,7 @@ class Draft:
     folder     the absolute path of the cluster file's folder
     ids        the id of each service, by its name in Compose
     volumes    the name of each volume, by what it replaces
+    disks      the content of those that need a replicated disk, likewise
     files      the texts of new files, by their absolute paths
     """
 
@@ -29,6 +30,7 @@ class Draft:
     servers: dict[str, Server]
     entries: dict[str, dict[str, Any]] = field(default_factory=dict)
     volumes: dict[str, str] = field(default_factory=dict)
+    disks: dict[str, str] = field(default_factory=dict)
     secrets: dict[str, str] = field(default_factory=dict, repr=False)
     files: dict[str, str] = field(default_factory=dict, repr=False)
 

@@ -28,9 +28,10 @@ _FURTHER_DATA_FOLDERS = (
     *("/var/lib/influxdb", "/home/postgres/pgdata", *_POSTGRESQL_FOLDERS),
     *("/bitnami/mysql", "/bitnami/mariadb", "/bitnami/mongodb", "/bitnami/elasticsearch"),
 )
-# Servers that can use a volume, as long as they never run twice.
+# Servers that many projects run without a mount, since they can do without their files.
 _STORES = ("rabbitmq", "minio", "meilisearch", "typesense", "solr", "qdrant", "nats", "kafka", "redpanda")
 _STORE_FOLDERS = ("/var/lib/rabbitmq", "/meili_data", "/var/solr", "/qdrant/storage")
+_DASHBOARD_FOLDERS = ("/var/lib/grafana", "/prometheus")
 _STORE_VARIABLES = ("MINIO_ROOT_USER", "TYPESENSE_DATA_DIR")
 # For developers and administrators, often without a login.
 _TOOLS = re.compile(
@@ -108,6 +109,16 @@ def is_store(project: Project, name: str) -> bool:
         or bool(_written_folder(project, name, _STORE_FOLDERS))
         or (has_variable and service.get("command", [])[:1] == ["server"])
     )
+
+
+def store_folder(project: Project, name: str) -> str:
+    """The mount in which a queue, an index or the like keeps its files; empty if it has none."""
+    if mounted := _written_folder(project, name, (*_STORE_FOLDERS, *_DASHBOARD_FOLDERS)):
+        return mounted
+    usual = ("/data", "/export", "/storage", "/bitnami", "/var/lib")
+    stated = [*project.services[name].get("command", ()), *project.services[name]["environment"].values()]
+    folders = (*usual, *re.findall(r"(?<![^\s=])/[\w./-]+", " ".join(stated)))
+    return _written_folder(project, name, folders) if is_store(project, name) else ""
 
 
 def is_application(project: Project, name: str) -> bool:

@@ -6,7 +6,7 @@ from typing import Any
 from .. import words
 from ..errors import shown
 from ..spec import placeholders
-from . import images, mounts, relations, roles, secrets, settings, syntax
+from . import disks, images, mounts, relations, roles, secrets, settings, syntax
 from .draft import Draft
 from .project import Project
 
@@ -56,7 +56,7 @@ def convert(draft: Draft, name: str, ports: Mapping[str, Any]) -> dict[str, Any]
     entry |= relations.convert(draft, name)
     for key, convert_key in (("healthcheck", _probe), ("deploy", _resources)):
         try:
-            entry |= convert_key(project, name)
+            entry |= convert_key(draft, name)
         except ValueError as error:
             project.refuse(name, key, f"a part of {key} {error}")
     if "shm_size" in service:
@@ -159,7 +159,8 @@ def _line(command: list[str]) -> str | list[str]:
     return command if any("'" in word for word in command) else words.join(command)
 
 
-def _probe(project: Project, name: str) -> dict[str, Any]:
+def _probe(draft: Draft, name: str) -> dict[str, Any]:
+    project = draft.project
     check = project.services[name].get("healthcheck", {})
     test = check.get("test") or []
     kind, *command = ["CMD-SHELL", test] if isinstance(test, str) else syntax.texts(test) or [""]
@@ -171,7 +172,8 @@ def _probe(project: Project, name: str) -> dict[str, Any]:
     return {"ready": _line(["/bin/sh", "-c", *command] if kind == "CMD-SHELL" else command)}
 
 
-def _resources(project: Project, name: str) -> dict[str, Any]:
+def _resources(draft: Draft, name: str) -> dict[str, Any]:
+    project = draft.project
     service = project.services[name]
     deploy = dict(service.get("deploy", {}))
     resources = syntax.mapping(deploy.pop("resources", None))
@@ -185,7 +187,10 @@ def _resources(project: Project, name: str) -> dict[str, Any]:
     replicas = deploy.pop("replicas", service.get("scale", "1"))
     if replicas == "0":
         project.refuse(name, "deploy", "has no replica. Remove it, or give it a profile")
-    if deploy.pop("mode", "") == "global" or replicas != "1":
+    has_replicas = deploy.pop("mode", "") == "global" or replicas != "1"
+    if has_replicas and disks.has_disk(draft, name):
+        project.note("left out", f"{name}: its replicas, since its disk is on one node at a time")
+    elif has_replicas:
         keys["copies"] = "all"
         project.note("replaced", f"{name}: its replicas by a copy on each node")
     for key in (*deploy, *resources, *limits):

@@ -24,7 +24,7 @@ def test_the_servers_become_the_clusters_own() -> None:
     assert [need.name for need in spec.software.needs] == ["postgresql-17-pgvector"]
     assert [(redis.id, redis.memory) for redis in spec.redis] == [("cache", "64M")]
     legacy = spec.service("legacy")
-    assert (legacy.on, legacy.failover, legacy.data) == (0, False, "/var/lib/mysql")
+    assert [f"{volume.name}:/var/lib/mysql" for volume in spec.volumes if volume.disk] == list(legacy.volumes)
 
 
 def test_the_application_keeps_its_names_and_its_logins() -> None:
@@ -71,7 +71,7 @@ def test_nothing_is_dropped_in_silence() -> None:
     _, notes = converted()
     for phrase in ("debug", "read_only", "port 9000", "port 53/udp", "./init/1.sh"):
         assert phrase in notes["left out"]
-    assert "legacy is bound to node0" in notes["does not survive a machine"]
+    assert "has a database, so it gets a disk" in notes["to-do"]
     assert "compose.yaml:15: the variable UNSET is not set" in notes["to-do"]
 
 

@@ -97,21 +97,19 @@ def test_a_login_needs_no_password_only_if_compose_says_so(environment: dict[str
     assert "password" in notes["to-do"]
 
 
-def test_other_databases_are_bound_to_folders_of_their_own() -> None:
+def test_other_databases_get_disks_of_their_own() -> None:
     services = {
         "one": {"image": "mariadb", "volumes": ["./dumps:/var/backups/rows", "one:/var/lib/mysql"]},
         "two": {"image": "example/own-store", "volumes": ["two:/var/lib/mysql"]},
         "papers": {"image": "mongo:7"},
         "series": {"image": "timescale/timescaledb", "environment": LOGIN},
     }
-    file, notes = converted(compose(**services))
-    assert [(service.data, service.data_mount, service.volumes) for service in file.spec.services] == [
-        ("/var/lib/mysql", "", ("dumps:/var/backups/rows",)),
-        ("/data/db", "", ()),
-        ("/var/lib/postgresql/data", "", ()),
-        ("/srv/shop/two", "/var/lib/mysql", ()),
-    ]
-    assert all(f"{name} is bound to node0" in notes["does not survive a machine"] for name in services)
+    spec = converted(compose(**services))[0].spec
+    disks = {volume.name for volume in spec.volumes if volume.disk}
+    mounts = [text.split(":") for service in spec.services for text in service.volumes]
+    paths = [path for volume, path in mounts if volume in disks]
+    assert paths == ["/var/lib/mysql", "/data/db", "/var/lib/postgresql/data", "/var/lib/mysql"]
+    assert (len(disks), len(spec.volumes)) == (4, 5)
 
 
 def test_a_folder_that_one_service_writes_and_another_reads_stays_shared() -> None:
@@ -233,11 +231,11 @@ def test_a_secret_among_the_settings_in_a_variable_stays_out_of_the_file(value: 
     assert ("walnut99" not in Path("cluster.yaml").read_text()) == is_secret
 
 
-def test_a_redis_with_modules_keeps_its_data_on_one_node_and_stays_private() -> None:
+def test_a_redis_with_modules_keeps_its_data_on_a_disk_and_stays_private() -> None:
     file, notes = converted(compose(index={"image": "redis/redis-stack", "ports": ["8001:8001"]}))
     [service] = file.spec.services
-    assert (service.data_mount, service.domains, service.publish) == ("/data", (), ())
-    assert "index is bound to node0" in notes["does not survive a machine"]
+    assert (service.volumes, service.domains, service.publish) == (("index-data:/data",), (), ())
+    assert "index-data has a database" in notes["to-do"]
 
 
 def test_a_folder_of_configs_hides_the_files_of_the_image_and_a_single_config_does_not() -> None:
