@@ -100,7 +100,7 @@ def test_an_empty_replica_is_filled_under_writes_and_then_counts(bank: Bank) -> 
 
 
 def test_a_roll_waits_for_each_replica(bank: Bank) -> None:
-    bank.cluster.ok("cluster.roll", timeout=1800)
+    bank.cluster.ok("cluster.roll", "--reboot", timeout=1800)
     bank.await_protected()
     bank.require_all_commits()
 
