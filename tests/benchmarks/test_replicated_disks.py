@@ -1,5 +1,6 @@
 """WordPress with MariaDB on a replicated disk beside a local one, and the failover of a large disk."""
 
+import os
 import statistics
 import time
 from pathlib import Path
@@ -22,6 +23,7 @@ PACKAGES = [
     "mariadb-client-core",
     "mariadb-common",
 ]
+ROUNDS = int(os.environ.get("BENCHMARK_ROUNDS", "3"))
 SCRIPT = Path(__file__).with_name("wordpress.sh")
 MEASURES = ("the first start", "the installation", "the front page", "100 commits")
 
@@ -33,7 +35,7 @@ def test_wordpress_beside_the_local_disk(opened: Bank, table: list[Row]) -> None
     opened.up()
 
     rounds: dict[str, list[list[float]]] = {"/srv/local": [], "/srv/disk": []}
-    for _ in range(3):
+    for _ in range(ROUNDS):
         for folder, results in rounds.items():
             done = opened.run("blog", f"set -- {folder}/site\n{SCRIPT.read_text()}")
             assert done.exit == 0, done

@@ -29,6 +29,8 @@ require_once __DIR__ . '/wp-settings.php';
 END
 mariadb-install-db --no-defaults --user=root --datadir="$1/rows" --force >&2
 mariadbd --no-defaults --user=root --datadir="$1/rows" --socket=/tmp/blog.sock --skip-networking >&2 &
+server=$!
+trap 'kill -KILL "$server"' EXIT
 PHP_CLI_SERVER_WORKERS=2 php -d opcache.enable_cli=1 -S localhost:8090 -t html >/dev/null 2>&1 &
 until get localhost:8090/wp-admin/install.php >/dev/null; do sleep 0.2; done
 lap 1

@@ -81,6 +81,14 @@ def test_two_nodes_have_every_commit_after_a_blackout(bank: Bank) -> None:
         assert bank.victim(holder).switch_on()
 
 
+def test_a_disk_can_be_used_again_while_it_is_being_unmounted(opened: Bank) -> None:
+    opened.cluster.ok("service.stop", "bank")
+    use = "/usr/lib/sirikata-cluster/launch volumes.disks.use rows echo used"
+    done = opened.machine("node0").sudo(f"for _ in $(seq 8); do {use}; done")
+    opened.cluster.ok("service.start", "bank")
+    assert done.out.split() == ["used"] * 8, done
+
+
 def test_a_client_that_hangs_is_replaced(bank: Bank) -> None:
     holder = bank.machine(bank.await_commit())
     pid = holder.said("pgrep --full '^glusterfs .*volumes-disks/rows/'")

@@ -22,6 +22,11 @@ def start_mariadb() -> pymysql.cursors.Cursor:
         "--skip-grant-tables",
     ]
     options += ["--innodb-log-file-size=8M", "--innodb-undo-tablespaces=0"]
+    if not os.listdir(f"{FOLDER}/mariadb"):
+        # As mariadb-install-db does.  Version 10.11 recovers from no crash before its first shutdown.
+        subprocess.run(
+            ["/usr/sbin/mariadbd", "--no-defaults", "--bootstrap", *options], input=b"", check=True
+        )
     server = subprocess.Popen(["/usr/sbin/mariadbd", "--no-defaults", *options])
     while server.poll() is None:
         try:

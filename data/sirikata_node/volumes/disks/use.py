@@ -5,17 +5,21 @@ systemd keeps a disk mounted for as long as a unit is bound to it.  So a process
 
 import fcntl
 import os
+import re
 import subprocess
 import sys
+import time
 from collections.abc import Iterator, Sequence
 from contextlib import contextmanager
 
 from ... import files
 from ...actions import Failure
-from ...commands import run
+from ...commands import Result, run
 from .. import layout
 
 _SERVICE = "sirikata-service-"
+_IS_STOPPING = re.compile(r"disk@\S+ has 'stop' job queued")
+_POLL_INTERVAL = 0.2  # seconds
 
 
 def size(disk: str) -> int:
@@ -58,13 +62,22 @@ def claim(disk: str) -> int:
 
     options = ["--quiet", "--collect", f"--unit={name}", f"--description=Use of the disk {disk}"]
     options += [f"--property={key}={value}" for key, value in properties([disk]).items()]
-    result = run("systemd-run", *options, "flock", path, "rm", path)
+    result = _start_unit(*options, "flock", path, "rm", path)
     if not result.ok:
         os.close(descriptor)
         files.remove(path)
         reason = files.read_text(layout.error_file(disk)) or result.reason
         raise Failure(f"the disk {disk} cannot be mounted: {reason}")
     return descriptor
+
+
+def _start_unit(*arguments: str) -> Result:
+    """systemd-run refuses to replace a job, such as the stop of a disk whose last user has just ended."""
+    while True:
+        result = run("systemd-run", *arguments)
+        if not _IS_STOPPING.search(result.err) or run("systemctl", "is-system-running").out == "stopping\n":
+            return result
+        time.sleep(_POLL_INTERVAL)
 
 
 @contextmanager
