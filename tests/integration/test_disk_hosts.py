@@ -117,8 +117,8 @@ def test_a_post_with_a_picture_outlives_its_host_and_then_the_loss_of_everything
             browser.install()
             browser.publish("first-post")
 
-            [node] = site.cluster.runs_on("db")
-            lost = HOSTS[site.nodes.index(node)]
+            nodes = {volume["name"]: volume["node"] for volume in site.cluster.status()["volumes"]}
+            lost = HOSTS[int(nodes["rows"].removeprefix("node"))]
             browser.entrance = next(host for host in HOSTS if host != lost)
             began = time.monotonic()
             assert machine("remove", hosts.hosts[lost].cluster, lost).exit == 0
@@ -139,4 +139,4 @@ def test_a_post_with_a_picture_outlives_its_host_and_then_the_loss_of_everything
             browser.require_post("first-post")
             browser.require_post("second-post")
             browser.publish("third-post")
-            site.cluster.ok("cluster.status", "--check")
+            assert site.steps() == []
