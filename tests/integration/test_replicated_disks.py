@@ -10,6 +10,7 @@ from ..campaign.faults import black_out
 from .banking import Bank, described
 from .lab import Home, eventually
 from .stores import FAULTS, LOSE_REPLICA
+from .wiki import search
 
 pytestmark = [pytest.mark.usefixtures("real_machines"), pytest.mark.timeout(2400)]
 
@@ -161,6 +162,23 @@ def test_a_data_folder_moves_onto_a_disk_and_its_files_move_off_it_and_back(open
         opened.up()
         seen = opened.run("notes", "cat /srv/notes/first; findmnt -no FSTYPE /srv/notes")
         assert seen.out.split() == ["kept", kind], seen
+
+
+def test_the_data_folder_of_a_container_moves_onto_a_disk_in_two_steps(opened: Bank) -> None:
+    opened.machine("node1").said("mkdir -p /srv/box && echo kept >/srv/box/first")
+    services = opened.document["services"]
+    box = {"image": search(opened.folder)["image"], "stop-timeout": 1}
+    bound = {"on": 1, "failover": False, "data": "/srv/box", "data-mount": "/www"}
+    services["box"] = box | bound
+    opened.up()
+
+    opened.document["volumes"]["box"] = {"disk": "100M"}
+    box["volumes"] = ["box:/www"]
+    for keys in (bound, {"on": 2}):
+        services["box"] = box | keys
+        opened.up()
+    assert opened.run("box", "/busybox cat /www/first").out == "kept\n"
+    assert opened.view("box")["node"] == "node2"
 
 
 @pytest.mark.last

@@ -95,6 +95,8 @@ def convert(volume: str, disk: int = 0) -> None:
     mount.require()
     if use.size(volume) == disk:
         return
+    # A job that is still running would change files that are copied already.
+    images.await_unused(volume)
     try:
         clear_incoming(volume, disk)
         with use.opened(volume) as source, use.opened(volume + layout.INCOMING) as target:

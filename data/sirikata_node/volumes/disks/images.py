@@ -35,6 +35,13 @@ def commit(volume: str) -> None:
         os.rename(incoming, layout.image(volume))
 
 
+def await_unused(disk: str) -> None:
+    """Wait until no node has an image, if there is one.  Raises Failure."""
+    if use.size(disk):
+        with lock.held(layout.image(disk)):
+            pass
+
+
 def remove(disk: str) -> None:
     """Delete an image, if there is one, once no node has it.  Raises Failure."""
     if use.size(disk):

@@ -91,7 +91,7 @@ def held(image: str, patience: float = _PATIENCE) -> Iterator[int]:
             with suppress(OSError):
                 os.close(descriptor)
         if time.monotonic() >= deadline:
-            raise InUse("a service or a command on another node is using it")
+            raise InUse("the disk is in use by a service, a job or a command")
         time.sleep(_POLL_INTERVAL)
 
 
