@@ -174,9 +174,10 @@ def test_the_data_folder_of_a_container_moves_onto_a_disk_in_two_steps(opened: B
 
     opened.document["volumes"]["box"] = {"disk": "100M"}
     box["volumes"] = ["box:/www"]
-    for keys in (bound, {"on": 2}):
+    for keys in (bound, {}):
         services["box"] = box | keys
         opened.up()
+    opened.cluster.ok("service.move", "box", "2")
     assert opened.run("box", "/busybox cat /www/first").out == "kept\n"
     assert opened.view("box")["node"] == "node2"
 
