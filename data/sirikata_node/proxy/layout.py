@@ -12,7 +12,6 @@ ACME_CLIENT = "acme.json"
 ACME_FOLDER = "/etc/sirikata-cluster/acme"
 
 FOLDER = "/etc/sirikata-cluster/proxy"
-CONFIGURATION = f"{FOLDER}/haproxy.cfg"
 # What HAProxy has loaded: see Loaded in loaded.py.
 LOADED = f"{FOLDER}/loaded.json"
 # The address of each service, for containers.

@@ -55,10 +55,8 @@ def place(text: str) -> int | str | None:
     return text if text.startswith(CAPABILITY) else int(text.removeprefix("node"))
 
 
-def place_problems(
-    on: int | str | None, nodes: Collection[int], holders: Holders | None, subject: str = ""
-) -> list[Problem]:
-    """Why a service cannot have that place in a cluster of nodes of those indexes; `subject`: the service.
+def place_problems(on: int | str | None, nodes: Collection[int], holders: Holders | None) -> list[Problem]:
+    """Why a service cannot have that place in a cluster of nodes of those indexes.
 
     `holders`: None if it does not matter which nodes have a capability now.
     """
@@ -77,7 +75,7 @@ def place_problems(
         known = ", ".join(sorted(name for name, nodes in holders.items() if nodes)) or "none"
         text = f"no node has the capability {shown(word)} (known: {known})"
         text += f". To set it on a node: fab cluster.nodes.set-type NAME INDEX {word}"
-    return [Problem(subject, "on", text)] if text else []
+    return [Problem("", "on", text)] if text else []
 
 
 def type_name_problems(kind: str, subject: str = "", field: str = "type") -> list[Problem]:
