@@ -27,10 +27,8 @@ def convert(draft: Draft, name: str) -> dict[str, Any]:
             project.note("left out", f"{name}: {mount.source}. For a time zone, set the variable TZ")
         elif problem := sources.problem(project, mount):
             project.refuse(name, "volumes", problem)
-        elif servers := [
-            other for other in sources.sharers(project, name, mount) if _is_data_of(draft, other, mount)
-        ]:
-            project.note("left out", f"{name}: its mount of the files of {servers[0]} at {mount.target}")
+        elif server := _replaced_server(draft, name, mount):
+            project.note("left out", f"{name}: its mount of the files of {server} at {mount.target}")
         elif configs := _configs(draft, name, mount):
             keys["configs"] |= configs
             if mount.target not in configs:
@@ -51,14 +49,15 @@ def convert(draft: Draft, name: str) -> dict[str, Any]:
     return keys
 
 
-def _is_data_of(draft: Draft, server: str, mount: Mount) -> bool:
-    """Whether a server that the cluster replaces had its data in the files of a mount."""
-    if server not in draft.servers:
-        return False
-    own = draft.project.services[server]["volumes"].values()
-    return any(
-        other.source == mount.source and contains("/var/lib/postgresql", other.target) for other in own
-    )
+def _replaced_server(draft: Draft, name: str, mount: Mount) -> str:
+    """The server that the cluster replaces, and that had its data in the files of a mount; else empty."""
+    for server in sources.sharers(draft.project, name, mount):
+        if server not in draft.servers:
+            continue
+        for own in draft.project.services[server]["volumes"].values():
+            if own.source == mount.source and contains("/var/lib/postgresql", own.target):
+                return server
+    return ""
 
 
 def _configs(draft: Draft, name: str, mount: Mount) -> dict[str, str]:
@@ -70,9 +69,8 @@ def _configs(draft: Draft, name: str, mount: Mount) -> dict[str, str]:
         configs = {mount.target: mount.source}
     else:
         files = project.files_in(mount.source)
-        is_written = not all(
-            map(sources.is_settings, [mount, *sources.sharers(project, name, mount).values()])
-        )
+        uses = [mount, *sources.sharers(project, name, mount).values()]
+        is_written = not all(map(sources.is_settings, uses))
         if is_written or len(files) > _MOST_CONFIGS:
             return {}
         configs = {f"{mount.target}/{file}": posixpath.join(mount.source, file) for file in files}
@@ -101,9 +99,8 @@ def _volume(draft: Draft, name: str, mount: Mount) -> str:
 
     if mount.kind == "bind":
         project.note("replaced", f"{name}: {mount.source} by the volume {volume}")
-        if sources.has_files(project, mount) or (
-            mount.is_read_only and not sources.sharers(project, name, mount)
-        ):
+        has_no_writer = mount.is_read_only and not sources.sharers(project, name, mount)
+        if has_no_writer or sources.has_files(project, mount):
             project.note("to-do", f"{name}: copy the files of {mount.source} into the volume {volume}")
     for key, value in project.declaration("volumes", source).items():
         if not is_idle_in_volume(key, value):
