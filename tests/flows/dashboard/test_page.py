@@ -149,3 +149,8 @@ def test_every_text_from_a_node_stays_text() -> None:
     for name, html in shown(snapshot)["sections"].items():
         assert "&lt;img src=x&gt;\\u202e\\x1b" in html, name
         assert not [part for part in ("<img", "\"'", "\u202e", "\x1b") if part in html], name
+
+
+def test_the_card_of_a_replicated_disk_names_its_node() -> None:
+    volume = VolumeView(name="rows", state="protected", disk=1 << 30, node="node2")
+    assert "<dt>Disk on</dt><dd>node2</dd>" in shown(with_status(volumes=[volume]))["sections"]["storage"]
