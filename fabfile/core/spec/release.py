@@ -12,8 +12,8 @@ Status = Literal["pending", "current", "superseded", "rolled back", "failed", "i
 class Image:
     """What is known of a container image.
 
-    origin   its digest in the registry, or the checksum of its archive or of all that its build reads; empty
-             while no node could ask the registry
+    origin   its digest in the registry, or the checksum of its archive, of the configuration in there, or
+             of all that its build reads; empty while no node could ask the registry
     digest   that of its manifest; empty until a node has acquired it
     volumes  the paths that it declares by VOLUME
     """

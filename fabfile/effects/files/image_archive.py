@@ -1,10 +1,27 @@
 """Archives of `docker save`, as the Docker Image Specification describes them."""
 
+import hashlib
 import json
 import tarfile
 from collections.abc import Collection
 from pathlib import Path
 from typing import Any
+
+_OTHER_FORMAT = (tarfile.TarError, KeyError, TypeError, ValueError)
+
+
+def configuration_checksum(path: Path) -> str:
+    """It identifies the image without reading its layers, since the configuration has their digests.
+
+    Empty if the archive is unreadable or compressed, or has another format.
+    """
+    try:
+        with tarfile.open(path, "r:") as archive:
+            [manifest] = _document(archive, "manifest.json")
+            configuration = _document(archive, manifest["Config"])
+    except (OSError, *_OTHER_FORMAT):
+        return ""
+    return hashlib.sha256(json.dumps(configuration).encode()).hexdigest()
 
 
 def without_layers(path: Path, diff_ids: Collection[str], target: Path) -> Path:
@@ -23,7 +40,7 @@ def without_layers(path: Path, diff_ids: Collection[str], target: Path) -> Path:
                         copy.addfile(tarfile.TarInfo(member.name))
                     else:
                         copy.addfile(member, archive.extractfile(member) if member.isfile() else None)
-    except (tarfile.TarError, KeyError, TypeError, ValueError):
+    except _OTHER_FORMAT:
         return path  # the node reads more formats, and says what is wrong
     return target
 

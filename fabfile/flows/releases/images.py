@@ -14,7 +14,7 @@ from ...core.spec.node import Node
 from ...core.spec.release import Content, Image
 from ...core.spec.service import Service
 from ...core.templates import script
-from ...effects.files import archive, context, objects
+from ...effects.files import archive, context, image_archive, objects
 from ...effects.store import log
 from ..session import Session
 from . import archives, secrets
@@ -65,9 +65,10 @@ def ask_registries(session: Session, services: Sequence[Service], unsaved: secre
 def read(session: Session, service: Service, answers: Answers, unsaved: secrets.Unsaved) -> Content:
     """The content of a release with that image, or one that is awaited.  Raises UsageError."""
     saved = session.spec.service(service.id)
-    deployed = history.content_of(session.spec, saved) if saved and saved.image == service.image else None
+    current = history.content_of(session.spec, saved) if saved else None
+    deployed = current if saved and saved.image == service.image else None
     answer = answers.get(service.id, {})
-    origin, obstacle = _origin(service, answer)
+    origin, obstacle = _origin(service, answer, current.image if current else None)
     has_new_login = not unsaved.keys().isdisjoint(dict(service.registry_login).values())
     may_keep = not service.require_current_image and not (obstacle and has_new_login)
     if not origin and deployed and may_keep and is_kept(session, deployed):
@@ -86,7 +87,7 @@ def read(session: Session, service: Service, answers: Answers, unsaved: secrets.
     return Content(index="", archives=(), files=0, bytes=0, image=Image(origin=origin))
 
 
-def _origin(service: Service, answer: dict[str, Any]) -> tuple[str, str]:
+def _origin(service: Service, answer: dict[str, Any], current: Image | None) -> tuple[str, str]:
     """What identifies the image now; or else why that is unknown, if there is a reason."""
     if not images.is_path(service.image):
         return images.parse(service.image).digest or answer.get("digest", ""), answer.get("error", "")
@@ -99,7 +100,17 @@ def _origin(service: Service, answer: dict[str, Any]) -> tuple[str, str]:
         if getattr(service, name):
             text = f"{named(name)} is for a folder, not an archive: leave it out"
             raise UsageError(Problem(service.id, name, text))
-    return archive.checksum(service.image), ""
+    return _origin_of_archive(path, current), ""
+
+
+def _origin_of_archive(path: Path, current: Image | None) -> str:
+    checksum = image_archive.configuration_checksum(path)
+    if not checksum:
+        return archive.checksum(str(path))
+    # A release of version 1.1.0 has the checksum of the whole archive, and another origin would restart it.
+    if current and ":" not in current.origin and current.origin == archive.checksum(str(path)):
+        return current.origin
+    return f"configuration:{checksum}"
 
 
 def dockerfile(service: Service) -> str:

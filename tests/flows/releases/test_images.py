@@ -1,6 +1,9 @@
-"""Whether a service keeps its deployed image when the wanted one cannot be checked."""
+"""Whether a service keeps its deployed image when the wanted one is unchanged, or cannot be checked."""
 
+import gzip
+import hashlib
 from dataclasses import replace
+from pathlib import Path
 from typing import Any
 
 import pytest
@@ -10,6 +13,7 @@ from fabfile.core.spec.release import Content, Image, Release
 from fabfile.flows.releases import images
 from tests.builders import service
 from tests.flows.simulated import Cluster
+from tests.integration.registry import layer, save
 
 DEPLOYED = Content(
     index="a", archives=(), files=1, bytes=1, image=Image(origin="sha256:a", digest="sha256:a")
@@ -21,10 +25,12 @@ UNCHECKED = [
 ]
 
 
-def read(image: str, answer: dict[str, Any], *, is_required: bool) -> Content:
+def read(
+    image: str, answer: dict[str, Any], *, is_required: bool = False, deployed: Content = DEPLOYED
+) -> Content:
     web = service("web", image=image, release="a")
     session = Cluster().with_services(web).session
-    release = Release(number=1, time="2026-01-31 18:00:00", status="current", service=web, content=DEPLOYED)
+    release = Release(number=1, time="2026-01-31 18:00:00", status="current", service=web, content=deployed)
     session.save_spec(replace(session.spec, releases=(release,)))
     return images.read(session, replace(web, require_current_image=is_required), {"web": answer}, {})
 
@@ -45,3 +51,23 @@ def test_a_required_image_is_pulled_if_no_node_could_ask_its_registry() -> None:
 
 def test_a_required_image_whose_tag_has_not_moved_is_not_pulled_again() -> None:
     assert read("wiki:2", {"digest": "sha256:a"}, is_required=True) == DEPLOYED
+
+
+@pytest.mark.parametrize("kind", ["plain", "compressed", "deployed by 1.1.0"])
+def test_an_archive_is_imported_again_only_for_another_layer_or_setting(tmp_path: Path, kind: str) -> None:
+    path = tmp_path / "web.tar"
+
+    def written(code: bytes, user: str) -> str:
+        save(path, [layer({"code": code})], User=user)
+        if kind == "compressed":
+            path.write_bytes(gzip.compress(path.read_bytes(), mtime=0))
+        return str(path)
+
+    first = read(written(b"1", "web"), {}).image
+    assert first
+    origin = hashlib.sha256(path.read_bytes()).hexdigest() if kind == "deployed by 1.1.0" else first.origin
+    deployed = replace(DEPLOYED, image=Image(origin=origin, digest="sha256:a"))
+
+    assert read(str(path), {}, deployed=deployed) == deployed
+    assert read(written(b"2", "web"), {}, deployed=deployed).is_awaited
+    assert read(written(b"1", "root"), {}, deployed=deployed).is_awaited
