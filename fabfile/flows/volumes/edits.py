@@ -34,7 +34,7 @@ def plan_changes(spec: ClusterSpec, entries: Sequence[Volume]) -> list[Operation
         known = spec.volume(entry.name)
         if known is None or known.backup == entry.backup:
             continue
-        step = Step(entry.subject, f"back it up each night to {entry.backup}")
+        step = Step(entry.subject, f"back it up regularly to {entry.backup}")
         if not entry.backup:
             step = Step(entry.subject, f"no longer back it up to {known.backup}", consent="yes")
         operations.append(Operation([step], partial(backups.move, name=entry.name, place=entry.backup)))
