@@ -1,6 +1,7 @@
 """A replicated disk keeps every commit of MariaDB and SQLite through faults and commands."""
 
 from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from pathlib import Path
 
@@ -164,6 +165,27 @@ def test_a_data_folder_moves_onto_a_disk_and_its_files_move_off_it_and_back(open
         assert seen.out.split() == ["kept", kind], seen
 
 
+def test_a_volume_gets_its_disk_only_after_the_last_write_of_a_running_command(opened: Bank) -> None:
+    opened.document["volumes"]["late"] = {}
+    opened.document["services"]["late"] = {"command": "/bin/sleep infinity", "volumes": ["late:/srv/late"]}
+    opened.up()
+
+    opened.document["volumes"]["late"] = {"disk": "100M"}
+    node = opened.machine("node2")
+    script = "sleep 7777 || echo kept >/srv/late/last"
+    with ThreadPoolExecutor() as pool:
+        command = pool.submit(opened.cluster.ok, "service.run", "late", script, "--on=2", timeout=900)
+        eventually(lambda: node.sudo("pgrep -fx 'sleep 7777'").out, within=30, what="the command runs")
+        refused = opened.fab("up")
+        node.said("pkill -fx 'sleep 7777'")
+        command.result()
+    assert (refused.exit, "still uses the volume late" in refused.err) == (1, True), refused
+
+    opened.up()
+    assert opened.view("late")["disk"] == 100 << 20
+    assert opened.run("late", "cat /srv/late/last").out == "kept\n"
+
+
 def test_the_data_folder_of_a_container_moves_onto_a_disk_in_two_steps(opened: Bank) -> None:
     opened.machine("node1").said("mkdir -p /srv/box && echo kept >/srv/box/first")
     services = opened.document["services"]
@@ -180,6 +202,20 @@ def test_the_data_folder_of_a_container_moves_onto_a_disk_in_two_steps(opened: B
     opened.cluster.ok("service.move", "box", "2")
     assert opened.run("box", "/busybox cat /www/first").out == "kept\n"
     assert opened.view("box")["node"] == "node2"
+
+
+def test_the_disk_of_a_container_is_restored_for_a_user_that_the_nodes_lack(opened: Bank) -> None:
+    image = search(opened.folder)["image"]
+    service = {"image": image, "user": "4321", "volumes": ["own:/own"], "stop-timeout": 1}
+    opened.document["services"]["own"] = service
+    opened.document["volumes"]["own"] = {"disk": "100M", "backup": str(opened.folder / "backups")}
+    opened.up()
+    assert opened.run("own", "/busybox touch /own/first").exit == 0
+    opened.cluster.ok("volume.backup", "own")
+    assert opened.run("own", "/busybox rm /own/first").exit == 0
+
+    opened.cluster.ok("volume.restore", "own")
+    assert opened.run("own", "/busybox stat -c %u /own/first").out == "4321\n"
 
 
 @pytest.mark.last

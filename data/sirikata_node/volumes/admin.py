@@ -112,4 +112,5 @@ def main(arguments: list[str]) -> int:
     os.umask(0o022)
     replicas = (configure, announce_empty, blames_for_everything, format_replica, renumber, uninstall)
     volumes = (create, delete, clear_incoming, is_occupied, commit, convert, clean, compare_replicas)
-    return actions.dispatch((*replicas, *volumes, open_repository, snapshots, back_up, fetch), arguments)
+    repositories = (open_repository, snapshots, back_up, fetch)
+    return actions.dispatch((*replicas, *volumes, *repositories, mount.await_unused), arguments)

@@ -81,7 +81,10 @@ def _convert(session: Session, entry: Volume) -> None:
     settling.require_free(session, quorum.require(session), ids)
     _require_room(session, entry)
     node = replicas.working_node(session, entry.name)
+    reached = list(facts.states(session))
     with restore.halted(session, ids), session.report.step(f"copy the files of the {entry.subject}"):
+        # A running job would keep writing to the old files.  Only a disk has a lock that prevents that.
+        VOLUMES.call_on(session, reached, "await_unused", volume=entry.name)
         VOLUMES.call(session, node, "convert", **files.arguments(entry))
     _finish(session, entry)
 
