@@ -4,6 +4,7 @@ import hashlib
 import json
 import os
 import pwd
+import select
 import shutil
 import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
@@ -28,6 +29,14 @@ def dispatch(functions: Iterable[Callable[..., object]], arguments: list[str]) -
         return 1
     json.dump(result, sys.stdout)
     return 0
+
+
+def require_caller() -> None:
+    """Raise Failure if the operator's command has ended.  Its action keeps running until it asks this."""
+    output = select.poll()
+    output.register(1, 0)  # errors and hang-ups are always reported
+    if output.poll(0):
+        raise Failure("the command was interrupted")
 
 
 def must(*command: str, cwd: str | None = None) -> str:

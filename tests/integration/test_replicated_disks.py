@@ -1,5 +1,6 @@
 """A replicated disk keeps every commit of MariaDB and SQLite through faults and commands."""
 
+import signal
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
@@ -184,6 +185,37 @@ def test_a_volume_gets_its_disk_only_after_the_last_write_of_a_running_command(o
     opened.up()
     assert opened.view("late")["disk"] == 100 << 20
     assert opened.run("late", "cat /srv/late/last").out == "kept\n"
+
+
+@pytest.mark.parametrize("task", ["restore", "up"])
+def test_an_interrupted_copy_or_restore_replaces_no_file_afterwards(opened: Bank, task: str) -> None:
+    name = f"cut-{task}"
+    opened.document["volumes"][name] = {"backup": str(opened.folder / "backups")}
+    opened.document["services"][name] = {"command": "/bin/sleep infinity", "volumes": [f"{name}:/srv/cut"]}
+    opened.up()
+    assert opened.run(name, "cd /srv/cut && touch $(seq 200)").exit == 0
+    if task == "up":
+        opened.document["volumes"][name]["disk"] = "100M"
+        assert opened.steps()
+        command = opened.cluster.home.start("up", f"--file={opened.folder}/cluster.yaml")
+    else:
+        opened.cluster.ok("volume.backup", name)
+        command = opened.cluster.home.start("volume.restore", opened.cluster.name, name)
+
+    # The pause stands for a volume with many files.
+    node = opened.machine("node0")
+    action = "--full 'launch volumes.admin (copy|commit)$'"
+    worker = f"--full '^(cp|find) .*/{name}.incoming/'"
+    pause = f"for _ in $(seq 50); do pgrep {worker} && exec pkill -STOP {action}; sleep 0.1; done"
+    eventually(lambda: node.sudo(pause).out, within=60, what="the action is paused")
+    node.said(f"while pgrep {worker}; do sleep 0.2; done")
+    command.send_signal(signal.SIGINT)
+    assert "Interrupted" in command.communicate(timeout=300)[1]
+    assert opened.run(name, "echo kept >/srv/cut/after").exit == 0
+    node.said(f"pkill -CONT {action}; while pgrep {action}; do sleep 0.2; done")
+
+    opened.up()
+    assert opened.run(name, "cat /srv/cut/after").out == "kept\n"
 
 
 def test_the_data_folder_of_a_container_moves_onto_a_disk_in_two_steps(opened: Bank) -> None:

@@ -11,7 +11,7 @@ from ..backups import restic
 from ..backups.settings import Repository
 from ..commands import run
 from . import backups, brick, compare, layout, mount, settings, verdict
-from .changes import clean, clear_incoming, commit, convert, create, delete, fetch, is_occupied
+from .changes import clean, clear_incoming, commit, copy, create, delete, fetch, is_occupied, replace_all
 
 # GF_CLIENT_PID_ADD_REPLICA_MOUNT: by it glusterd announces an empty replica.  It needs no quorum.
 _ANNOUNCER = -12
@@ -111,6 +111,16 @@ def back_up(volume: str, repository: Repository, tag: str = "") -> None:
 def main(arguments: list[str]) -> int:
     os.umask(0o022)
     replicas = (configure, announce_empty, blames_for_everything, format_replica, renumber, uninstall)
-    volumes = (create, delete, clear_incoming, is_occupied, commit, convert, clean, compare_replicas)
+    volumes = (
+        create,
+        delete,
+        clear_incoming,
+        is_occupied,
+        commit,
+        copy,
+        replace_all,
+        clean,
+        compare_replicas,
+    )
     repositories = (open_repository, snapshots, back_up, fetch)
     return actions.dispatch((*replicas, *volumes, *repositories, mount.await_unused), arguments)

@@ -8,8 +8,8 @@ import glob
 import os
 import pwd
 
-from .. import files
-from ..actions import Failure, must, remove_folder
+from .. import files, locks
+from ..actions import Failure, must, remove_folder, require_caller
 from ..backups import restic
 from ..backups.settings import Repository
 from . import bulk, contents, layout, mount
@@ -28,7 +28,7 @@ def create(volume: str, disk: int = 0) -> None:
     with use.mounted(volume + layout.INCOMING) as top:
         os.mkdir(f"{top}/files", 0o755)
         contents.sync(top)
-    _replace_all(volume)
+    replace_all(volume)
 
 
 def delete(volume: str) -> None:
@@ -83,18 +83,27 @@ def commit(volume: str, user: str, path: str = "") -> None:
 
     if not path:
         files.remove(f"{layout.home(volume)}/owner")
-        _replace_all(volume)
+        replace_all(volume)
     elif use.size(volume):
         _replace_on_disk(volume, path)
     else:
         _replace(layout.home(volume), path)
 
 
-def convert(volume: str, disk: int = 0) -> None:
-    """Copy the files of a volume whose services have stopped to a disk of another size, or off their disk."""
+def copy(volume: str, disk: int = 0) -> None:
+    """Copy the files of a volume whose services have stopped, for replace_all().
+
+    That is a call of its own, since an interrupted command starts the services again while this still runs.
+    """
     mount.require()
-    if use.size(volume) == disk:
-        return
+    try:
+        with locks.held(f"{layout.home(volume)}/copying", waits=False):
+            _copy_to_incoming(volume, disk)
+    except BlockingIOError:
+        raise Failure(f"an interrupted command is still copying {volume}. Try again later") from None
+
+
+def _copy_to_incoming(volume: str, disk: int) -> None:
     # A job that is still running would change files that are copied already.
     images.await_unused(volume)
     try:
@@ -104,7 +113,6 @@ def convert(volume: str, disk: int = 0) -> None:
     except Failure:
         clean(volume)
         raise
-    _replace_all(volume)
 
 
 def clean(volume: str) -> None:
@@ -115,14 +123,22 @@ def clean(volume: str) -> None:
     _remove_leftovers(layout.home(volume))
 
 
-def _replace_all(volume: str) -> None:
-    """An image counts for as long as it exists, so its arrival or its removal is the moment of the change."""
-    if use.size(volume + layout.INCOMING):
-        images.commit(volume)
-        _discard(layout.home(volume), "files")
-    else:
-        _replace(layout.home(volume), "")
-        images.remove(volume)
+def replace_all(volume: str) -> None:
+    """Let the incoming files or their disk be those of a volume.
+
+    An image counts for as long as it exists, so its arrival or its removal is the moment of the change.
+    """
+    incoming = volume + layout.INCOMING
+    with images.locked(incoming), images.locked(volume):
+        # An interrupted command has started the services again, on the present files.
+        require_caller()
+        if use.size(incoming):
+            os.rename(layout.image(incoming), layout.image(volume))
+            _discard(layout.home(volume), "files")
+        else:
+            _replace(layout.home(volume), "")
+            if use.size(volume):
+                os.remove(layout.image(volume))
 
 
 def _replace_on_disk(volume: str, path: str) -> None:

@@ -85,7 +85,8 @@ def _convert(session: Session, entry: Volume) -> None:
     with restore.halted(session, ids), session.report.step(f"copy the files of the {entry.subject}"):
         # A running job would keep writing to the old files.  Only a disk has a lock that prevents that.
         VOLUMES.call_on(session, reached, "await_unused", volume=entry.name)
-        VOLUMES.call(session, node, "convert", **files.arguments(entry))
+        VOLUMES.call(session, node, "copy", **files.arguments(entry))
+        VOLUMES.call(session, node, "replace_all", volume=entry.name)
     _finish(session, entry)
 
 

@@ -2,7 +2,7 @@
 
 import os
 import shutil
-from contextlib import ExitStack
+from contextlib import AbstractContextManager, nullcontext
 
 from ...actions import Failure, must
 from .. import bulk, layout
@@ -25,25 +25,18 @@ def create_incoming(volume: str, size: int) -> None:
     must(*bulk.command("mkfs.ext4", "-q", *_FORMAT, image))
 
 
-def commit(volume: str) -> None:
-    """Wait until no node has either image, and let the incoming one be the volume's.  Raises Failure."""
-    incoming = layout.image(volume + layout.INCOMING)
-    with ExitStack() as locks:
-        locks.enter_context(lock.held(incoming))
-        if use.size(volume):
-            locks.enter_context(lock.held(layout.image(volume)))
-        os.rename(incoming, layout.image(volume))
+def locked(disk: str) -> AbstractContextManager[object]:
+    """Wait until no node has an image, if there is one, and keep it so for a block.  Raises Failure."""
+    return lock.held(layout.image(disk)) if use.size(disk) else nullcontext()
 
 
 def await_unused(disk: str) -> None:
-    """Wait until no node has an image, if there is one.  Raises Failure."""
-    if use.size(disk):
-        with lock.held(layout.image(disk)):
-            pass
+    with locked(disk):
+        pass
 
 
 def remove(disk: str) -> None:
     """Delete an image, if there is one, once no node has it.  Raises Failure."""
     if use.size(disk):
-        with lock.held(layout.image(disk)):
+        with locked(disk):
             os.remove(layout.image(disk))
