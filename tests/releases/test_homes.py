@@ -150,6 +150,15 @@ def test_a_container_keeps_its_image_and_secrets_and_their_backup_stays_current(
     assert not is_due(session)
 
 
+@pytest.mark.parametrize("saved", [path for path in CLUSTERS if path.name == "compat-h"], indirect=True)
+def test_a_disk_and_the_options_of_backups_are_kept(saved: Path) -> None:
+    session = Cluster(saved.name)._look()
+    [rows] = session.spec.volumes
+    assert (rows.disk_bytes, rows.backup_pause, rows.created) == (100 << 20, 30, True)
+    assert (session.spec.backup.hours, session.spec.backup.days) == (6, 30)
+    assert not is_due(session)
+
+
 def test_a_service_stays_that_would_be_refused_today(saved: Path, fab: Fab) -> None:
     spec = Store(saved.name).folder / "spec.json"
     document = json.loads(spec.read_text())
