@@ -64,13 +64,14 @@ def require() -> None:
         raise Failure("it reaches no majority of the volumes' replicas")
 
 
-def await_unused(volume: str) -> None:
-    """Wait until no process on this node has the plain files of a volume.  Raises Failure."""
+def await_unused(volume: str) -> bool:
+    """Wait until no process on this node has the plain files of a volume.  Returns whether that came true."""
     deadline = time.monotonic() + _LONGEST_JOB
     while _is_bound(volume):
         if time.monotonic() >= deadline:
-            raise Failure(f"a job or a command still uses the volume {volume}. Try again when it has ended")
+            return False
         time.sleep(_POLL_INTERVAL)
+    return True
 
 
 def _is_bound(volume: str) -> bool:

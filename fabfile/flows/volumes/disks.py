@@ -5,7 +5,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from ...core.errors import Problem, UsageError
+from ...core.errors import ClusterError, Problem, UsageError
 from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.volume import Volume, disk_problems, users
@@ -83,11 +83,18 @@ def _convert(session: Session, entry: Volume) -> None:
     node = replicas.working_node(session, entry.name)
     reached = list(facts.states(session))
     with restore.halted(session, ids), session.report.step(f"copy the files of the {entry.subject}"):
-        # A running job would keep writing to the old files.  Only a disk has a lock that prevents that.
-        VOLUMES.call_on(session, reached, "await_unused", volume=entry.name)
+        _require_unused(session, entry, reached)
         VOLUMES.call(session, node, "copy", **files.arguments(entry))
         VOLUMES.call(session, node, "replace_all", volume=entry.name)
     _finish(session, entry)
+
+
+def _require_unused(session: Session, entry: Volume, nodes: Sequence[str]) -> None:
+    """A running job would keep writing to the old files.  Only a disk has a lock that prevents that."""
+    is_unused = VOLUMES.call_on(session, nodes, "await_unused", volume=entry.name)
+    busy = ", ".join(node for node in nodes if not is_unused[node])
+    if busy:
+        raise ClusterError(f"a job or a command on {busy} still uses the {entry.subject}. Try again later")
 
 
 def _require_room(session: Session, entry: Volume) -> None:
