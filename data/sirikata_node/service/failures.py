@@ -5,6 +5,7 @@ import syslog
 
 from .. import files, ocf
 from ..commands import run
+from . import logs
 from .parameters import Service, parameter
 
 _SERVICE_FAILED = "/usr/lib/sirikata-cluster/service-failed"
@@ -30,6 +31,7 @@ def report(node: str, resource: str, start_failure: str = "") -> None:
 def report_start(service: Service, failure: ocf.Failed, seconds: float) -> None:
     """Report a start that has failed in the background, in the form that crm_mon.py reads."""
     log(str(failure))
+    logs.note_failed_start(service)
     if failure.code != ocf.ERR_GENERIC:
         # As Pacemaker does after such a code, so that the next attempt is on another node.
         count = f"--name=fail-count-{service.name}#start_0"

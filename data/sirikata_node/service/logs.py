@@ -5,6 +5,7 @@ import pwd
 import stat
 import time
 import zlib
+from contextlib import suppress
 
 from .. import files, sticky
 from ..commands import one_line, run
@@ -106,6 +107,14 @@ class Output:
         matches = [f"_SYSTEMD_UNIT={unit}", "+", f"UNIT={unit}", f"MESSAGE_ID={_SPAWN_FAILED}"]
         options = ["--quiet", "--output=cat", "--lines=5", f"--since=@{self._since:.6f}"]
         return one_line(run("journalctl", *options, *matches, timeout=timeout).out)
+
+
+def note_failed_start(service: Service) -> None:
+    """Take this process out of the note of its start, which counts as under way while that process lives."""
+    rows = [line.split() for line in files.read_text(service.starts_file).splitlines()]
+    lines = [f"{since} {inode} {offset} 0 {settings}\n" for since, inode, offset, _, settings in rows]
+    with suppress(OSError):
+        files.replace(service.starts_file, "".join(lines).encode(), 0o600)
 
 
 def _settings_checksum() -> int:
