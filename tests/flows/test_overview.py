@@ -49,7 +49,7 @@ def test_a_cluster_is_a_row_and_a_damaged_one_says_so(monkeypatch: pytest.Monkey
 
 def test_the_regions_of_clusters_on_ec2_are_searched_for_lost_ones(monkeypatch: pytest.MonkeyPatch) -> None:
     searched: list[str] = []
-    lost = FoundCluster(name="old", id="old-1ab0", nodes=3, running=2, master=True, spec=None, problem="")
+    lost = FoundCluster(name="old", id="old-1ab0", nodes=3, running=2, spec=None, problem="")
 
     def search(region: str) -> list[FoundCluster]:
         searched.append(region)

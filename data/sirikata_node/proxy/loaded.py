@@ -13,7 +13,7 @@ class Loaded(TypedDict):
     files         the checksum of each file, by its name
     routes        what it routes: `shop.example.org/api api`
     hosts         the first name of each service, by its id
-    certificates  the file that it serves for each name
+    certificates  the file that it serves for each name; the programs of version 1.1.0 need this key
     lifetimes     the start and the end of those certificates in seconds since 1970, by name
     """
 

@@ -46,7 +46,6 @@ def main(_arguments: list[str]) -> int:
         is_latest = record["bundle"] == loaded.checksum(store.read(layout.BUNDLE))
         state["bundle"] = record["bundle"] if is_latest and loaded.is_intact(record) else ""
         state["routes"] = record["routes"]
-        state["certificates"] = record["certificates"]
         state["expiries"] = list(expiries().values())
     json.dump(state, sys.stdout)
     return 0

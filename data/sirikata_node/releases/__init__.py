@@ -1,1 +1,1 @@
-"""Releases of programs and the secrets of services, as the manifest on the Puppet master lists them."""
+"""Releases of programs and the secrets of services, as the manifest in this node's depot lists them."""

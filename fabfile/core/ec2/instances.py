@@ -225,7 +225,6 @@ class FoundCluster:
     id: str
     nodes: int
     running: int
-    master: bool
     spec: ClusterSpec | None = None
     problem: str = ""
 
@@ -256,7 +255,6 @@ def clusters(instances: "Iterable[InstanceTypeDef]") -> list[FoundCluster]:
                 id=cluster_id,
                 nodes=len(states),
                 running=[*states.values()].count("running"),
-                master=("master", MASTER_INDEX) in kept,
                 spec=spec,
                 problem=problem,
             )

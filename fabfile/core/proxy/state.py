@@ -1,7 +1,7 @@
 """What a node has of the proxy, and the scripts that change it."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from typing import Final
 
 from ..look import Question, json_reader
@@ -14,17 +14,15 @@ from ..templates import Script, script
 class State:
     """The proxy of a node.
 
-    bundle        the checksum of the bundle that it has loaded; empty if a file has changed since
-    routes        as bundle.described() has them
-    certificates  the file that it serves for each name
-    expiries      a sentence for each certificate near its end
+    bundle    the checksum of the bundle that it has loaded; empty if a file has changed since
+    routes    as bundle.described() has them
+    expiries  a sentence for each certificate near its end
     """
 
     installed: bool = False
     responds: bool = False
     bundle: str = ""
     routes: tuple[str, ...] = ()
-    certificates: dict[str, str] = field(default_factory=dict)
     expiries: tuple[str, ...] = ()
 
 

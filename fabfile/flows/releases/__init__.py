@@ -1,4 +1,4 @@
-"""Releases and secrets on their way from this host, through the Puppet master, to the nodes."""
+"""Releases and secrets on their way from this host to the nodes."""
 
 from typing import TYPE_CHECKING
 

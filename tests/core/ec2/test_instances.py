@@ -168,8 +168,8 @@ def test_clusters_are_found_by_the_tags_of_living_instances() -> None:
             strange,
         ]
     )
-    assert [(each.name, each.nodes, each.running, each.master, each.spec) for each in found] == [
-        ("db", 1, 1, False, None),
-        ("web", 2, 1, False, SPEC),
+    assert [(each.name, each.nodes, each.running, each.spec) for each in found] == [
+        ("db", 1, 1, None),
+        ("web", 2, 1, SPEC),
     ]
     assert "spec.*" in found[0].problem

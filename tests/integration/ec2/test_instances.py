@@ -87,11 +87,5 @@ def test_clusters_are_found_by_tags_with_their_specifications(lab: Laboratory) -
     api = cluster.provider.api
     lab.forget_calls()
     (found,) = instances.found_clusters(api)
-    assert (found.name, found.id, found.nodes, found.master, found.spec) == (
-        "web",
-        "web-3f2a",
-        2,
-        True,
-        cluster.spec,
-    )
+    assert (found.name, found.id, found.nodes, found.spec) == ("web", "web-3f2a", 2, cluster.spec)
     assert lab.counts() == {"DescribeInstances": 1}
