@@ -221,6 +221,8 @@ class ClusterStatus:
     failures: tuple[Failure, ...]
     bans: tuple[Ban, ...] = ()
     fail_counts: tuple[FailCount, ...] = ()
+    # The reason of the last start that has failed in the background.  It stays when the failure expires.
+    start_failures: tuple[Unready, ...] = ()
     fence_events: tuple[FenceEvent, ...] = ()
     halted: bool = False
     unready: tuple[Unready, ...] = ()
@@ -379,6 +381,7 @@ def parse(xml: str) -> ClusterStatus:
         nodes=tuple(nodes),
         resources=tuple(resources),
         failures=tuple(failures),
+        start_failures=start_failures,
         bans=tuple(
             Ban(constraint=ban.get("id", ""), resource=ban.get("resource", ""), node=ban.get("node", ""))
             for ban in root.iterfind("bans/ban")

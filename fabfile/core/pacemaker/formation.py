@@ -190,7 +190,14 @@ def until_script(
 
 def forget_script(resources: Collection[str]) -> Script:
     """Clear the failures of resources, so that they are started again at once."""
-    return script("pacemaker/forget.sh", ids=resources)
+    return script("pacemaker/forget.sh", ids=resources, attributes=[])
+
+
+def forget_removed_script(service_ids: Collection[str]) -> Script:
+    """Clear the failures of services, and the node attributes that failed starts leave."""
+    marks = ("start-failure", "stopped")
+    attributes = [f"sirikata-{mark}-{service_id}" for service_id in service_ids for mark in marks]
+    return script("pacemaker/forget.sh", ids=service_ids, attributes=attributes)
 
 
 def standby_script(node: str, *, on: bool, roll: str = "") -> Script:

@@ -9,7 +9,7 @@ from ...core.errors import ClusterError, NodeError, NodeFailures
 from ...core.pacemaker import orders
 from ...core.pacemaker.addresses import resource_id
 from ...core.pacemaker.edit import Edit
-from ...core.pacemaker.formation import abort_script, forget_script
+from ...core.pacemaker.formation import abort_script, forget_removed_script
 from ...core.pacemaker.reasons import sentences
 from ...core.pacemaker.status import ClusterStatus
 from ...core.pacemaker.views import ServiceView
@@ -82,9 +82,11 @@ def put(
             problem = f"{listed(active)} could not be stopped, so nothing was changed"
             raise ClusterError("\n".join([problem, *views.explained(session, active)]))
         if leaving:
+            # These outlive a resource.
             failed = {count.resource for count in status.fail_counts if count.resource in leaving}
+            failed |= {mark.resource for mark in status.start_failures if mark.resource in leaving}
             if failed:
-                member.run(session, session.running(), forget_script(failed))  # they outlive a resource
+                member.run(session, session.running(), forget_removed_script(failed))
             drop = partial(change.drop, ids=leaving)
             status = configuration.change(session, drop, running=awaited, seconds=seconds, watch=watch)
         if any(service.copies and nodes_running(status, service.id) for service in started):

@@ -63,6 +63,7 @@ def test_a_start_that_fails_in_the_background_is_a_failed_start_with_its_reason(
 
     [failure] = crm_mon.parse(status_xml(mark, ended="site")).failures
     assert failure.operation == crm_mon.ENDED
+    assert [left.resource for left in crm_mon.parse(status_xml(mark)).start_failures] == ["worker"]
 
 
 @pytest.mark.parametrize(
