@@ -111,8 +111,11 @@ class Output:
 
 def note_failed_start(service: Service) -> None:
     """Take this process out of the note of its start, which counts as under way while that process lives."""
-    rows = [line.split() for line in files.read_text(service.starts_file).splitlines()]
-    lines = [f"{since} {inode} {offset} 0 {settings}\n" for since, inode, offset, _, settings in rows]
+    no_process = 0
+    lines = []
+    for line in files.read_text(service.starts_file).splitlines():
+        since, inode, offset, _, settings = line.split()
+        lines.append(f"{since} {inode} {offset} {no_process} {settings}\n")
     with suppress(OSError):
         files.replace(service.starts_file, "".join(lines).encode(), 0o600)
 

@@ -108,8 +108,10 @@ def _origin_of_archive(path: Path, current: Image | None) -> str:
     if not checksum:
         return archive.checksum(str(path))
     # A release of version 1.1.0 has the checksum of the whole archive, and another origin would restart it.
-    if current and ":" not in current.origin and current.origin == archive.checksum(str(path)):
-        return current.origin
+    known = current.origin if current else ""
+    is_bare_checksum = bool(known) and ":" not in known
+    if is_bare_checksum and known == archive.checksum(str(path)):
+        return known
     return f"configuration:{checksum}"
 
 
