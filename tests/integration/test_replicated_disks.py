@@ -3,6 +3,7 @@
 import signal
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
 
@@ -187,6 +188,40 @@ def test_a_volume_gets_its_disk_only_after_the_last_write_of_a_running_command(o
     assert opened.run("late", "cat /srv/late/last").out == "kept\n"
 
 
+@contextmanager
+def paused_copy(bank: Bank, volume: str) -> Iterator[None]:
+    """Hold up a copy or a restore once it has read the files.  That stands for a volume with many more."""
+    node = bank.machine("node0")
+    action = "--full 'launch volumes.admin (copy|commit)$'"
+    worker = f"--full '^(cp|find) .*/{volume}.incoming/'"
+    pause = f"for _ in $(seq 50); do pgrep {worker} && exec pkill -STOP {action}; sleep 0.1; done"
+    eventually(lambda: node.sudo(pause).out, within=60, what="the action is paused")
+    node.said(f"while pgrep {worker}; do sleep 0.2; done")
+    try:
+        yield
+    finally:
+        node.said(f"pkill -CONT {action}; while pgrep {action}; do sleep 0.2; done")
+
+
+def test_a_command_that_starts_during_the_copy_onto_a_disk_keeps_its_writes(opened: Bank) -> None:
+    opened.document["volumes"]["amid"] = {}
+    opened.document["services"]["amid"] = {"command": "/bin/sleep infinity", "volumes": ["amid:/srv/amid"]}
+    opened.up()
+    assert opened.run("amid", "cd /srv/amid && touch $(seq 200)").exit == 0
+
+    opened.document["volumes"]["amid"] = {"disk": "100M"}
+    with ThreadPoolExecutor() as pool:
+        command = pool.submit(opened.fab, "up")
+        with paused_copy(opened, "amid"):
+            opened.cluster.ok("service.run", "amid", "echo kept >/srv/amid/last", "--on=2")
+    refused = command.result()
+
+    opened.up()
+    assert opened.run("amid", "cat /srv/amid/last").out == "kept\n"
+    assert opened.view("amid")["disk"] == 100 << 20
+    assert (refused.exit, "during the copy" in refused.err) == (1, True), refused
+
+
 @pytest.mark.parametrize("task", ["restore", "up"])
 def test_an_interrupted_copy_or_restore_replaces_no_file_afterwards(opened: Bank, task: str) -> None:
     name = f"cut-{task}"
@@ -202,17 +237,10 @@ def test_an_interrupted_copy_or_restore_replaces_no_file_afterwards(opened: Bank
         opened.cluster.ok("volume.backup", name)
         command = opened.cluster.home.start("volume.restore", opened.cluster.name, name)
 
-    # The pause stands for a volume with many files.
-    node = opened.machine("node0")
-    action = "--full 'launch volumes.admin (copy|commit)$'"
-    worker = f"--full '^(cp|find) .*/{name}.incoming/'"
-    pause = f"for _ in $(seq 50); do pgrep {worker} && exec pkill -STOP {action}; sleep 0.1; done"
-    eventually(lambda: node.sudo(pause).out, within=60, what="the action is paused")
-    node.said(f"while pgrep {worker}; do sleep 0.2; done")
-    command.send_signal(signal.SIGINT)
-    assert "Interrupted" in command.communicate(timeout=300)[1]
-    assert opened.run(name, "echo kept >/srv/cut/after").exit == 0
-    node.said(f"pkill -CONT {action}; while pgrep {action}; do sleep 0.2; done")
+    with paused_copy(opened, name):
+        command.send_signal(signal.SIGINT)
+        assert "Interrupted" in command.communicate(timeout=300)[1]
+        assert opened.run(name, "echo kept >/srv/cut/after").exit == 0
 
     opened.up()
     assert opened.run(name, "cat /srv/cut/after").out == "kept\n"

@@ -108,6 +108,7 @@ def await_volumes(service: Service, seconds: float) -> None:
         _start_direct_mount()
         _await_mount(layout.DIRECT, deadline - time.monotonic())
     for volume, _, _, root in mounts(service):
+        _cancel_copy(volume)
         _claim_disk(volume)
         if not os.path.isdir(source(volume, root)):
             raise Missing(f"volumes: this node reaches no current replica of {volume}")
@@ -118,6 +119,13 @@ def source(volume: str, root: str) -> str:
     from ..volumes.disks import use
 
     return use.files_of(volume, root)
+
+
+def _cancel_copy(volume: str) -> None:
+    """A copy to or from a disk would lack what is written from now on."""
+    from ..volumes import untouched
+
+    untouched.unmark(volume)
 
 
 def _claim_disk(volume: str) -> None:

@@ -10,8 +10,7 @@ from ..actions import Failure, must, remove_folder
 from ..backups import restic
 from ..backups.settings import Repository
 from ..commands import run
-from . import backups, brick, compare, layout, mount, settings, verdict
-from .changes import clean, clear_incoming, commit, copy, create, delete, fetch, is_occupied, replace_all
+from . import backups, brick, changes, compare, layout, mount, settings, verdict
 
 # GF_CLIENT_PID_ADD_REPLICA_MOUNT: by it glusterd announces an empty replica.  It needs no quorum.
 _ANNOUNCER = -12
@@ -112,15 +111,16 @@ def main(arguments: list[str]) -> int:
     os.umask(0o022)
     replicas = (configure, announce_empty, blames_for_everything, format_replica, renumber, uninstall)
     volumes = (
-        create,
-        delete,
-        clear_incoming,
-        is_occupied,
-        commit,
-        copy,
-        replace_all,
-        clean,
+        changes.create,
+        changes.delete,
+        changes.clear_incoming,
+        changes.is_occupied,
+        changes.commit,
+        changes.begin_copy,
+        changes.copy,
+        changes.finish_copy,
+        changes.clean,
         compare_replicas,
     )
-    repositories = (open_repository, snapshots, back_up, fetch)
+    repositories = (open_repository, snapshots, back_up, changes.fetch)
     return actions.dispatch((*replicas, *volumes, *repositories, mount.await_unused), arguments)

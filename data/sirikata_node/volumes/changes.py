@@ -12,7 +12,7 @@ from .. import files, locks
 from ..actions import Failure, must, remove_folder, require_caller
 from ..backups import restic
 from ..backups.settings import Repository
-from . import bulk, contents, layout, mount
+from . import bulk, contents, layout, mount, untouched
 from .disks import images, use
 
 
@@ -90,8 +90,14 @@ def commit(volume: str, user: str, path: str = "") -> None:
         _replace(layout.home(volume), path)
 
 
+def begin_copy(volume: str) -> None:
+    """From now on, whatever starts on a volume makes finish_copy() refuse."""
+    mount.require()
+    untouched.mark(volume)
+
+
 def copy(volume: str, disk: int = 0) -> None:
-    """Copy the files of a volume whose services have stopped, for replace_all().
+    """Copy the files of a volume whose services have stopped, for finish_copy().
 
     That is a call of its own, since an interrupted command starts the services again while this still runs.
     """
@@ -113,6 +119,16 @@ def _copy_to_incoming(volume: str, disk: int) -> None:
     except Failure:
         clean(volume)
         raise
+
+
+def finish_copy(volume: str) -> bool:
+    """Let the copy replace the files of a volume, unless they may have changed.  Returns whether it did."""
+    with untouched.checked(volume) as is_untouched:
+        if is_untouched:
+            replace_all(volume)
+    if not is_untouched:
+        clean(volume)
+    return is_untouched
 
 
 def clean(volume: str) -> None:

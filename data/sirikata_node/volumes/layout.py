@@ -5,6 +5,7 @@ MOUNT/volumes/NAME/files        what services see; a volume exists once this fol
                   /owner        the name and the id of the user who writes there
                   /filled       `done` once nothing may fill it any more
                   /backup.json  the last backup
+                  /untouched    exists while nothing has started since a copy to or from a disk began
                   /incoming     files on their way into the volume
                   /outgoing     files on their way out
 MOUNT/aside/TIME-NODE/NAME      the versions of a node's replica that have lost a comparison

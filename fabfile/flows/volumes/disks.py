@@ -83,9 +83,14 @@ def _convert(session: Session, entry: Volume) -> None:
     node = replicas.working_node(session, entry.name)
     reached = list(facts.states(session))
     with restore.halted(session, ids), session.report.step(f"copy the files of the {entry.subject}"):
+        VOLUMES.call(session, node, "begin_copy", volume=entry.name)
         _require_unused(session, entry, reached)
         VOLUMES.call(session, node, "copy", **files.arguments(entry))
-        VOLUMES.call(session, node, "replace_all", volume=entry.name)
+        if not VOLUMES.call(session, node, "finish_copy", volume=entry.name):
+            raise ClusterError(
+                f"a command has used the {entry.subject} during the copy, so its files stay where they are."
+                " Try again"
+            )
     _finish(session, entry)
 
 
