@@ -85,8 +85,10 @@ def test_up_restores_what_down_kept_whatever_another_cluster_does(
     stopped.send_signal(signal.SIGINT)
     stopped.communicate(timeout=300)
 
-    for file in folder.glob("kept/db/backup/db/2*/pg_data/PG_VERSION.zst"):
-        file.write_text("damaged")
+    bundles = list(folder.glob("kept/db/backup/db/2*/bundle/1"))
+    assert bundles
+    for bundle in bundles:
+        bundle.write_text("damaged")
     failed = cluster.fab("down")
     assert (failed.exit, "No machine was deleted" in failed.err) == (1, True), failed
     cluster.ok("up")
