@@ -1,8 +1,13 @@
 """A feed never makes its reader wait, and keeps its last value."""
 
+import subprocess
+import sys
 from queue import Queue
 
+import pytest
+
 from fabfile.core.errors import ClusterError
+from fabfile.core.templates import ROOT
 from fabfile.effects.feed import Feed, Reading
 from fabfile.effects.waiting import wait_until
 
@@ -54,3 +59,27 @@ def test_a_query_is_repeated_early_only_after_its_value_has_expired() -> None:
     assert query.calls == 1
     feed.expire()
     assert wait_until(lambda: feed.read().value == "second", timeout=30, poll=0.01)
+
+
+QUERY_DURING_EXIT = """
+import atexit, threading
+from fabfile.effects.feed import Feed
+from fabfile.effects.ssh.fan_out import at_once
+
+def query():
+    threading.main_thread().join()
+    at_once(["node0"], str)
+
+abandoned = threading.Event()
+Feed(query, every=0, abandoned=abandoned).read()
+atexit.register(threading.enumerate()[-1].join)
+"""
+
+
+@pytest.mark.parametrize("is_abandoned", [True, False])
+def test_only_an_abandoned_query_fails_quietly_while_python_exits(is_abandoned: bool) -> None:
+    program = QUERY_DURING_EXIT + ("abandoned.set()" if is_abandoned else "")
+    done = subprocess.run(
+        [sys.executable, "-c", program], cwd=ROOT, capture_output=True, text=True, check=True
+    )
+    assert ("RuntimeError" in done.stderr) != is_abandoned

@@ -2,7 +2,7 @@
 
 import time
 from collections.abc import Iterator, Mapping
-from contextlib import contextmanager
+from contextlib import closing, contextmanager
 from dataclasses import replace
 
 from ...core.preview import Step
@@ -26,6 +26,9 @@ def serve(session: Session, port: int) -> Iterator[web.Site]:
     def update(parameters: Mapping[str, str]) -> dict[str, object]:
         return page.update(sources.snapshot(parameters.get("log", "")), time.time())
 
-    with web.serve({"": lambda parameters: page.frame(name), "update": update}, _STATIC, port) as site:
+    with (
+        closing(sources),
+        web.serve({"": lambda parameters: page.frame(name), "update": update}, _STATIC, port) as site,
+    ):
         changes.begin(Step(name, f"serve its dashboard on {web.LOOPBACK}"))
         yield site

@@ -1,9 +1,11 @@
 """The queries behind the dashboard.  Each repeats at its own pace, so that a slow one delays no other."""
 
+import threading
 import time
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
+from typing import TypeVar
 
 from ...core.alerts.monitor import Incident
 from ...core.alerts.timeline import TimelineEvent
@@ -24,6 +26,8 @@ from ..services import logs, views
 from ..session import Known, Session
 from ..status import Status, status
 from . import membership
+
+T = TypeVar("T")
 
 # Seconds between two queries.
 _MEMBERSHIP_EVERY = 0.5
@@ -80,12 +84,13 @@ class Sources:
         self._session = session
         self._machines: Sequence[Node] = ()
 
-        self._status = Feed(self._query_status, every=_STATUS_EVERY)
-        self._databases = Feed(self._query_databases, every=_DETAILS_EVERY)
-        self._backups = Feed(self._query_backups, every=_CHECKS_EVERY)
-        self._dangers = Feed(self._query_dangers, every=_CHECKS_EVERY)
-        self._incidents = Feed(self._query_incidents, every=_DETAILS_EVERY)
-        self._timeline = Feed(self._query_timeline, every=_DETAILS_EVERY)
+        self._closed = threading.Event()
+        self._status = self._feed(self._query_status, every=_STATUS_EVERY)
+        self._databases = self._feed(self._query_databases, every=_DETAILS_EVERY)
+        self._backups = self._feed(self._query_backups, every=_CHECKS_EVERY)
+        self._dangers = self._feed(self._query_dangers, every=_CHECKS_EVERY)
+        self._incidents = self._feed(self._query_incidents, every=_DETAILS_EVERY)
+        self._timeline = self._feed(self._query_timeline, every=_DETAILS_EVERY)
         self._memberships: dict[Node, Feed[MemberStatus]] = {}
         self._logs: dict[str, Feed[Sequence[LogLine]]] = {}
         self._members: tuple[int, ...] = ()
@@ -114,15 +119,24 @@ class Sources:
             return snapshot
         if log_id not in known:
             log_id = known[0]
-        log = self._logs.setdefault(log_id, Feed(partial(self._query_log, log_id), every=_DETAILS_EVERY))
+        log = self._logs.setdefault(
+            log_id, self._feed(partial(self._query_log, log_id), every=_DETAILS_EVERY)
+        )
         return replace(snapshot, log_id=log_id, log=log.read())
+
+    def close(self) -> None:
+        """Abandon the queries that still run."""
+        self._closed.set()
+
+    def _feed(self, query: Callable[[], T], *, every: float) -> Feed[T]:
+        return Feed(query, every=every, abandoned=self._closed)
 
     def _read_membership(self) -> MemberStatus | None:
         """The membership that Corosync reports now.  If it has changed, everything else is queried again."""
         readings = []
         for node in members(self._machines):
             if node.running:
-                feed = Feed(partial(self._query_membership, node), every=_MEMBERSHIP_EVERY)
+                feed = self._feed(partial(self._query_membership, node), every=_MEMBERSHIP_EVERY)
                 readings.append(self._memberships.setdefault(node, feed).read())
 
         view = membership.decisive(readings, time.time())
