@@ -12,6 +12,7 @@ from . import test_backups
 from .checkout import NAME, Checkout, checkout
 from .guestbook import ask
 from .lab import Home, call, eventually, machine
+from .terminal import CTRL_C, CTRL_D, on_terminal
 
 pytestmark = pytest.mark.usefixtures("real_machines")
 folder = test_backups.folder
@@ -59,6 +60,25 @@ def test_data_are_deleted_only_with_their_own_option(alice: Checkout) -> None:
     assert {"db", "web"} <= {step["subject"] for step in empty.steps() if step["effect"] == "delete"}
     refused = empty.fab("up", "--yes")
     assert (refused.exit, "--delete-data" in refused.err) == (2, True)
+    assert alice.steps() == []
+
+
+def test_a_terminal_watches_a_service_appear_and_only_a_yes_removes_it(alice: Checkout) -> None:
+    with on_terminal(alice.home, "cluster.status", NAME, "--watch") as watch:
+        assert "job" not in watch.read_until("web")
+        alice.file.write_text(alice.file.read_text() + JOB)
+        alice.up()
+        watch.read_until("job")
+        watch.type(CTRL_C)
+        assert watch.exit_code() == 0
+
+    alice.edit(JOB, "")
+    for answer, code in (("\n", 2), ("no\n", 2), (CTRL_D, 2), (CTRL_C, 130), ("yes\n", 0)):
+        assert alice.cluster.runs_on("job")
+        with on_terminal(alice.home, "up", f"--file={alice.file}") as up:
+            assert "job" in up.read_until("Type yes to go on:")
+            up.type(answer)
+            assert up.exit_code() == code
     assert alice.steps() == []
 
 

@@ -2,7 +2,6 @@
 
 import json
 import os
-import pty
 import signal
 import subprocess
 from collections.abc import Iterator
@@ -12,6 +11,7 @@ import pytest
 
 from .checkout import NAME, Checkout
 from .lab import FAB, Cluster, Home, eventually, machine
+from .terminal import CTRL_C, on_terminal
 
 FILE = f"""\
 name: {NAME}
@@ -133,24 +133,14 @@ def test_a_command_has_the_release_user_variables_and_limits_of_its_service(shop
 
 
 def test_a_shell_has_a_terminal_and_takes_ctrl_c(shop: Checkout) -> None:
-    ours, theirs = pty.openpty()
-    command = ["setsid", "--ctty", "--wait", str(FAB), "service.run", NAME, "web"]
-    streams: dict[str, Any] = dict.fromkeys(("stdin", "stdout", "stderr"), theirs)
-    with subprocess.Popen(command, env=shop.home.env, cwd=shop.home.folder, **streams) as shell:
-        os.close(theirs)
-
-        def type_until(keys: bytes, expected: bytes) -> None:
-            os.write(ours, keys)
-            screen = b""
-            while expected not in screen:
-                screen += os.read(ours, 4096)
-
-        type_until(b"", b"nobody@")
-        type_until(b"sh -c 'echo $((6 * 7)) on $(tty); exec sleep 600'\n", b"42 on /dev/pts/")
-        type_until(b"\x03", b"nobody@")
-        os.write(ours, b"exit 3\n")
-        assert shell.wait(60) == 3
-    os.close(ours)
+    with on_terminal(shop.home, "service.run", NAME, "web") as shell:
+        shell.read_until("nobody@")
+        shell.type("sh -c 'echo $((6 * 7)) on $(tty); exec sleep 600'\n")
+        shell.read_until("42 on /dev/pts/")
+        shell.type(CTRL_C)
+        shell.read_until("nobody@")
+        shell.type("exit 3\n")
+        assert shell.exit_code() == 3
 
 
 @pytest.mark.parametrize(("ending", "code"), [(signal.SIGINT, 130), (signal.SIGKILL, -9)])
