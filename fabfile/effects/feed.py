@@ -29,16 +29,16 @@ class Feed(Generic[T]):
     """A query that is repeated at most `every` so many seconds, and only while somebody reads it.
 
     It runs once at a time, in a thread that does not keep this process from its end.  Times are those of the
-    wall clock, which also counts while this computer sleeps.  Once `abandoned` is set, a query that still
+    wall clock, which also counts while this computer sleeps.  Once it `is_abandoned`, a query that still
     runs may fail in any way: Python refuses it new threads while it exits.
     """
 
     def __init__(
-        self, query: Callable[[], T], *, every: float, abandoned: threading.Event | None = None
+        self, query: Callable[[], T], *, every: float, is_abandoned: Callable[[], bool] = lambda: False
     ) -> None:
         self._query = query
         self._every = every
-        self._abandoned = abandoned or threading.Event()
+        self._is_abandoned = is_abandoned
         self._reading: Reading[T] = Reading()
         self._started = 0.0
         self._busy = threading.Lock()
@@ -62,7 +62,7 @@ class Feed(Generic[T]):
             self._reading = replace(self._reading, error=str(error))
         except Exception as error:
             self._reading = replace(self._reading, error=f"unexpected {type(error).__name__}")
-            if not self._abandoned.is_set():
+            if not self._is_abandoned():
                 raise
         finally:
             self._busy.release()

@@ -71,7 +71,7 @@ def query():
     at_once(["node0"], str)
 
 abandoned = threading.Event()
-Feed(query, every=0, abandoned=abandoned).read()
+Feed(query, every=0, is_abandoned=abandoned.is_set).read()
 atexit.register(threading.enumerate()[-1].join)
 """
 

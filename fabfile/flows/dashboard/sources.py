@@ -1,6 +1,5 @@
 """The queries behind the dashboard.  Each repeats at its own pace, so that a slow one delays no other."""
 
-import threading
 import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
@@ -84,7 +83,7 @@ class Sources:
         self._session = session
         self._machines: Sequence[Node] = ()
 
-        self._closed = threading.Event()
+        self._is_closed = False
         self._status = self._feed(self._query_status, every=_STATUS_EVERY)
         self._databases = self._feed(self._query_databases, every=_DETAILS_EVERY)
         self._backups = self._feed(self._query_backups, every=_CHECKS_EVERY)
@@ -126,10 +125,10 @@ class Sources:
 
     def close(self) -> None:
         """Abandon the queries that still run."""
-        self._closed.set()
+        self._is_closed = True
 
     def _feed(self, query: Callable[[], T], *, every: float) -> Feed[T]:
-        return Feed(query, every=every, abandoned=self._closed)
+        return Feed(query, every=every, is_abandoned=lambda: self._is_closed)
 
     def _read_membership(self) -> MemberStatus | None:
         """The membership that Corosync reports now.  If it has changed, everything else is queried again."""
