@@ -15,6 +15,7 @@ import paramiko
 
 from ...core.result import Result
 from ...core.ssh.answer import Answer, Call
+from .sessions import close_channel
 
 _CHUNK = 32768  # bytes
 # Characters of a line that are passed on before its end comes.
@@ -80,7 +81,7 @@ class Exchange:
                 function()
             except BaseException as error:  # noqa: BLE001  # raised again by the thread that waits
                 self._failed.append(error.error if isinstance(error, _Broken) else error)
-                self._channel.close()  # the command waits for more input, or continues to print
+                close_channel(self._channel)  # the command waits for more input, or continues to print
 
         thread = threading.Thread(target=run, daemon=True)
         thread.start()
@@ -192,7 +193,7 @@ class Conversation:
     def close(self) -> None:
         """End the script's input."""
         with suppress(ConnectionError), _as_connection_error():
-            self._channel.close()
+            close_channel(self._channel)
 
 
 @contextmanager

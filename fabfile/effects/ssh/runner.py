@@ -26,6 +26,7 @@ from .fan_out import ask, fan_out
 from .options import Access, Pem
 from .private_keys import check_pem
 from .reasons import Unreachable
+from .sessions import close_channel
 
 T = TypeVar("T")
 
@@ -230,7 +231,7 @@ class Remote:
             self.forget(node)
             raise NodeError(node.name, f"the connection broke ({error or type(error).__name__})") from error
         finally:
-            channel.close()
+            close_channel(channel)
         if call.seconds and result.exit in _TIMED_OUT and time.monotonic() - started >= call.seconds:
             problem = f"a command took longer than {call.seconds:g} s, and was ended"
             raise NodeError(node.name, problem, result.last_words)

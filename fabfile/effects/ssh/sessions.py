@@ -2,10 +2,17 @@
 
 import threading
 from concurrent.futures import Future
+from contextlib import suppress
 
 import paramiko
 
 from .config import CONNECT_TIMEOUT
+
+
+def close_channel(channel: paramiko.Channel) -> None:
+    """Paramiko tells the server, and raises if the connection ends at that moment."""
+    with suppress(OSError, EOFError, paramiko.SSHException):
+        channel.close()
 
 
 class Sessions:
@@ -23,7 +30,7 @@ class Sessions:
         self._order_spare()
 
         # Paramiko would wait for the server's answer without a limit.
-        limit = threading.Timer(CONNECT_TIMEOUT, channel.close)
+        limit = threading.Timer(CONNECT_TIMEOUT, close_channel, args=(channel,))
         limit.daemon = True
         limit.start()
         try:
