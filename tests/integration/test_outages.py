@@ -6,7 +6,7 @@ import threading
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass
-from http.client import HTTPException
+from http.client import HTTPException, RemoteDisconnected
 from pathlib import Path
 
 import pytest
@@ -226,6 +226,14 @@ def snapshot(rental: Rental, index: int) -> Iterator[None]:
     run("umount --lazy disk; rmdir disk; mv snapshot.img disk.img")
 
 
+def serves(site: Site) -> bool:
+    """The proxy hangs up on a request that it has sent to a node before it noticed its loss."""
+    try:
+        return site.request()[0] == 200
+    except RemoteDisconnected:
+        return False
+
+
 @pytest.mark.last
 @pytest.mark.timeout(4800)
 def test_a_host_that_returns_from_a_snapshot_serves_and_spreads_nothing_old(rental: Rental) -> None:
@@ -257,7 +265,7 @@ def test_a_host_that_returns_from_a_snapshot_serves_and_spreads_nothing_old(rent
     # The repaired host is now needed for every majority.
     with rental.without(1, "power cut"):
         wanted = ["first", "second"] * 3 + ["new-token"]
-        eventually(lambda: rental.site(0).request()[0] == 200, within=60, what="the database is back")
+        eventually(lambda: serves(rental.site(0)), within=60, what="the database is back")
         eventually(
             lambda: site.run("queue", "redis-cli ping").out == "PONG\n", within=30, what="Redis is back"
         )
