@@ -18,6 +18,11 @@ from .wiki import search
 pytestmark = [pytest.mark.usefixtures("real_machines"), pytest.mark.timeout(2400)]
 
 HOME = "/var/lib/sirikata-volumes/mount/volumes"
+# It stands for a busy node, on which a command takes long to start.
+SLOW_SYSTEMD_RUN = b"""#!/bin/sh
+case "$*" in *"Run of slow"*) sleep 7777 ;; esac
+exec /usr/bin/systemd-run "$@"
+"""
 
 
 @pytest.fixture(scope="module")
@@ -220,6 +225,30 @@ def test_a_command_that_starts_during_the_copy_onto_a_disk_keeps_its_writes(open
     assert opened.run("amid", "cat /srv/amid/last").out == "kept\n"
     assert opened.view("amid")["disk"] == 100 << 20
     assert (refused.exit, "during the copy" in refused.err) == (1, True), refused
+
+
+def test_a_copy_notices_a_command_that_has_not_mounted_its_volume_yet(opened: Bank) -> None:
+    opened.document["volumes"]["slow"] = {}
+    opened.document["services"]["slow"] = {"command": "/bin/sleep infinity", "volumes": ["slow:/srv/slow"]}
+    opened.up()
+
+    opened.document["volumes"]["slow"] = {"disk": "100M"}
+    node = opened.machine("node2")
+    assert node.sudo("install /dev/stdin /usr/local/bin/systemd-run", stdin=SLOW_SYSTEMD_RUN).exit == 0
+    script = "echo kept >/srv/slow/last"
+    with ThreadPoolExecutor() as pool:
+        command = pool.submit(opened.cluster.ok, "service.run", "slow", script, "--on=2", timeout=900)
+        try:
+            eventually(lambda: node.sudo("pgrep -fx 'sleep 7777'").out, within=30, what="the command waits")
+            refused = opened.fab("up")
+        finally:
+            node.said("rm /usr/local/bin/systemd-run; pkill -fx 'sleep 7777'")
+    assert (refused.exit, "still uses the volume slow" in refused.err) == (1, True), refused
+    command.result()
+
+    opened.up()
+    assert opened.view("slow")["disk"] == 100 << 20
+    assert opened.run("slow", "cat /srv/slow/last").out == "kept\n"
 
 
 @pytest.mark.parametrize("task", ["restore", "up"])

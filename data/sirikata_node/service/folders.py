@@ -123,8 +123,10 @@ def source(volume: str, root: str) -> str:
 
 def _cancel_copy(volume: str) -> None:
     """A copy to or from a disk would lack what is written from now on."""
-    from ..volumes import untouched
+    from ..volumes import untouched, users
 
+    # In this order, a copy that begins at any moment either finds this user or loses its mark.
+    users.join(volume)
     untouched.unmark(volume)
 
 

@@ -10,7 +10,7 @@ from ..actions import Failure, must, remove_folder
 from ..backups import restic
 from ..backups.settings import Repository
 from ..commands import run
-from . import backups, brick, changes, compare, layout, mount, settings, verdict
+from . import backups, brick, changes, compare, layout, mount, settings, users, verdict
 
 # GF_CLIENT_PID_ADD_REPLICA_MOUNT: by it glusterd announces an empty replica.  It needs no quorum.
 _ANNOUNCER = -12
@@ -123,4 +123,4 @@ def main(arguments: list[str]) -> int:
         compare_replicas,
     )
     repositories = (open_repository, snapshots, back_up, changes.fetch)
-    return actions.dispatch((*replicas, *volumes, *repositories, mount.await_unused), arguments)
+    return actions.dispatch((*replicas, *volumes, *repositories, users.await_unused), arguments)

@@ -1,7 +1,6 @@
 """This node's mounts of all volumes.  `root` is one of layout.MOUNTS."""
 
 import errno
-import glob
 import os
 import time
 from collections.abc import Sequence
@@ -9,12 +8,11 @@ from collections.abc import Sequence
 from .. import files
 from ..actions import Failure
 from ..commands import run
-from .layout import MOUNT, MOUNTS, files_of
+from .layout import MOUNT, MOUNTS
 
 # Seconds: longer than a client waits for a silent replica.
 _TIMEOUT = 10
 _PATIENCE = 30
-_LONGEST_JOB = 60
 _POLL_INTERVAL = 0.3
 
 
@@ -62,24 +60,6 @@ def await_working(seconds: float, root: str = MOUNT) -> bool:
 def require() -> None:
     if not await_working(_PATIENCE):
         raise Failure("it reaches no majority of the volumes' replicas")
-
-
-def await_unused(volume: str) -> bool:
-    """Wait until no process on this node has the plain files of a volume.  Returns whether that came true."""
-    deadline = time.monotonic() + _LONGEST_JOB
-    while _is_bound(volume):
-        if time.monotonic() >= deadline:
-            return False
-        time.sleep(_POLL_INTERVAL)
-    return True
-
-
-def _is_bound(volume: str) -> bool:
-    for table in glob.glob("/proc/[0-9]*/mountinfo"):
-        for line in files.read_text(table).splitlines():
-            if " - fuse.glusterfs " in line and line.split(" ")[3] == files_of(volume, root=""):
-                return True
-    return False
 
 
 def connected(count: int, roots: Sequence[str] = (MOUNT,)) -> list[int]:
