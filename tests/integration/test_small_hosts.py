@@ -11,7 +11,7 @@ from functools import partial
 import pytest
 
 from . import small
-from .lab import eventually
+from .lab import Machine, eventually
 from .rig import rig
 from .stores import Stores, described
 from .test_rented import HOSTS, documented_ports
@@ -120,19 +120,32 @@ def hog(site: Stores, command: str) -> Iterator[None]:
         site.cluster.ok("service.remove", "hog")
 
 
+@contextmanager
+def puppet_runs(node: Machine) -> Iterator[None]:
+    """Keeps the agent busy, because its regular run can come at any moment."""
+    node.said("touch /run/again")
+    node.said("systemd-run --unit=again sh -c 'while [ -e /run/again ]; do puppet agent --test; done'")
+    try:
+        yield
+    finally:
+        node.said("rm /run/again")
+        eventually(lambda: node.sudo("systemctl is-active again").exit != 0, within=300, what="the run ends")
+
+
 def require_whole(site: Stores) -> None:
     site.await_whole()
     is_well = partial(site.cluster.fab, "cluster.status", "--check")
     eventually(lambda: is_well().exit == 0, within=60, what="the status has no problem")
 
 
-def test_an_application_gets_700_mb_beside_the_puppet_master_and_full_buffers(site: Stores) -> None:
+def test_an_application_gets_700_mb_beside_a_puppet_run_and_full_buffers(site: Stores) -> None:
     fill = "create table filler as select repeat('x', 1000) from generate_series(1, 200000)"
     copy = f'cd /; runuser -u postgres -- psql db -c "{fill}"'
     assert 0 in [site.machine(name).sudo(copy).exit for name in site.nodes], "the primary takes it"
     before = processes(site)
 
-    done = site.cluster.fab("service.run", "files", TAKE.format(700, 20), "--on=0")
+    with puppet_runs(site.machine("node0")):
+        done = site.cluster.fab("service.run", "files", TAKE.format(700, 60), "--on=0")
     assert done.exit == 0, done
     assert processes(site) == before
     require_whole(site)

@@ -37,8 +37,10 @@ START_TIMEOUT = 300  # seconds for the server to respond; a start takes 14 to 27
 # One JRuby, which interprets, and the first compiler only: half the start-up time, half the memory.  With the
 # small code cache that goes with that compiler, Java collects garbage each time a part of it is full.  No TLS
 # session tickets: agents wait 30 s for them at their first run.
+# All of the heap's young generation stays in memory.  A small one leaves 100 MiB for the agent on that host.
 _JAVA_ARGS = (
-    "-Xms512m -Xmx512m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m "
+    "-Xms256m -Xmx512m -Xmn48m -XX:MinHeapFreeRatio=20 "
+    "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m "
     "-Djdk.tls.server.newSessionTicketCount=0 "
     "-Djruby.logger.class=com.puppetlabs.jruby_utils.jruby.Slf4jLogger"
 )
