@@ -57,7 +57,12 @@ def cut_during_up(shop: Stores, names: Sequence[str], condition: str) -> None:
     file = shop.folder / "cluster.yaml"
     file.write_text(yaml.safe_dump(shop.document))
     with shop.cluster.home.start("up", f"--file={file}") as command:
-        await_moment(shop, "node1", condition)
+        try:
+            await_moment(shop, "node1", condition)
+        except AssertionError as error:
+            command.kill()
+            error.add_note("".join(command.communicate()))
+            raise
         assert command.poll() is None, command.communicate()
         command.kill()
         switch(shop, "off", names)
