@@ -9,7 +9,7 @@ from subprocess import CompletedProcess
 from fabric.main import make_program
 
 from fabfile.core.report import Silent
-from fabfile.effects.ssh import connection
+from fabfile.effects.ssh import config, connection
 from fabfile.flows.sirikata import packages
 from fabfile.tasks.show import dry_run
 
@@ -216,8 +216,9 @@ def invocation() -> Iterator[None]:
 
 
 def close() -> None:
-    """Close the connections to nodes, as the end of a process does."""
+    """Close the connections to nodes and forget the SSH configuration, as the end of a process does."""
     connection.close_all()
+    config._resolved.cache_clear()
 
 
 def files(folder: Path) -> dict[str, tuple[int, int, bytes]]:
