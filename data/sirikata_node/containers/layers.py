@@ -22,7 +22,7 @@ EMPTY = "empty"
 class Layer(TypedDict):
     """A layer of a release.
 
-    name     of its folder in IMAGE_LAYERS
+    name     of its folder in IMAGE_LAYERS, which the highest layers of a very deep image share
     diff_id  the digest of its uncompressed archive
     blob     its entry in the image's manifest
     """
@@ -49,10 +49,14 @@ def missing(layers: Sequence[Layer]) -> list[Layer]:
     return [layer for layer in layers if not os.path.isdir(path(layer["name"]))]
 
 
+def names(layers: Sequence[Layer]) -> list[str]:
+    """The names of their folders, each once, in the same order."""
+    return list(dict.fromkeys(layer["name"] for layer in layers))
+
+
 def lowerdir(layers: Sequence[Layer]) -> str:
     """The value of that mount option.  Its paths are relative, since all options must fit into 4 KiB."""
-    names = [layer["name"] for layer in reversed(layers)]
-    return ":".join([*names, EMPTY])
+    return ":".join([*reversed(names(layers)), EMPTY])
 
 
 def mount_command(options: str, target: str) -> list[str]:

@@ -13,7 +13,8 @@ from ..releases import archives
 from ..releases.archives import Rejected
 from . import blobs, packages
 
-# With this length, the 127 layers that Docker allows fit into the options of a mount.
+# As many as Docker allows layers.  With names of this length, they fit into the options of a mount.
+_MAX_FOLDERS = 127
 _NAME_LENGTH = 24
 
 
@@ -33,8 +34,9 @@ def unpack(description_sha256: str, sizes: Mapping[str, int], folder: str) -> No
     blobs.require_space(sum(blobs.unpacked_size(layer["blob"]) for layer in packed), layout.STORAGE)
 
     blobs.make_layout()
-    for layer in packed:
-        _unpack_layer(layer, below=stack[: stack.index(layer)])
+    for name in layers.names(packed):
+        own = [layer for layer in stack if layer["name"] == name]
+        _unpack_folder(name, own, below=stack[: stack.index(own[0])])
 
     os.makedirs(folder, mode=0o700)
     files.replace(f"{folder}/{layers.LIST}", json.dumps(stack).encode())
@@ -53,23 +55,30 @@ def _layers(description: blobs.Description) -> list[Layer]:
     for diff_id, blob in zip(diff_ids, manifest["layers"], strict=True):
         chain.update(diff_id.encode())
         stack.append(Layer(name=chain.hexdigest()[:_NAME_LENGTH], diff_id=diff_id, blob=blob))
+
+    # Buildah and Podman allow more layers than Docker.  The highest ones then share the last folder.
+    if len(stack) > _MAX_FOLDERS:
+        chain.update(b"merged")
+        for layer in stack[_MAX_FOLDERS - 1 :]:
+            layer["name"] = chain.hexdigest()[:_NAME_LENGTH]
     return stack
 
 
-def _unpack_layer(layer: Layer, below: Sequence[Layer]) -> None:
-    """umoci writes through an overlay, so the kernel records which files the layer deletes."""
-    configuration = {"rootfs": {"type": "layers", "diff_ids": [layer["diff_id"]]}}
-    manifest = {"config": blobs.add_to_layout("config", configuration), "layers": [layer["blob"]]}
-    blobs.tag_in_layout({"schemaVersion": 2, **manifest})
+def _unpack_folder(name: str, own: Sequence[Layer], below: Sequence[Layer]) -> None:
+    """umoci writes through an overlay, so the kernel records which files the folder's layers delete."""
+    diff_ids = [layer["diff_id"] for layer in own]
+    configuration = blobs.add_to_layout("config", {"rootfs": {"type": "layers", "diff_ids": diff_ids}})
+    manifest = {"schemaVersion": 2, "config": configuration, "layers": [layer["blob"] for layer in own]}
+    blobs.tag_in_layout(manifest)
 
-    with archives.creating(layers.path(layer["name"])) as upper:
+    with archives.creating(layers.path(name)) as upper:
         os.mkdir(f"{upper}.work")
         options = f"volatile,lowerdir={layers.lowerdir(below)},upperdir={upper},workdir={upper}.work"
         with layers.mounted(f"{options},index=off,metacopy=off") as root:
             result = run("umoci", "raw", "unpack", f"--image={blobs.LAYOUT}:{blobs.TAG}", root)
         if not result.ok:
             raise Rejected(f"the image cannot be unpacked: {result.reason}")
-    files.sync_parent(layers.path(layer["name"]))
+    files.sync_parent(layers.path(name))
 
 
 def prune() -> None:

@@ -42,6 +42,11 @@ def entries(*wanted: tuple[str, bytes, str]) -> bytes:
     return packed.getvalue()
 
 
+def numbered(count: int) -> list[bytes]:
+    """Layers with one file each."""
+    return [layer({str(number): b""}) for number in range(count)]
+
+
 def stage(node: Node, name: str, layers: list[bytes]) -> dict[str, Any]:
     image = imported(node, save(node.folder / "image.tar", layers).read_bytes())
     release = {"service": name, "id": "1", "index": image["index"], "archives": image["blobs"], "is_image": 1}
@@ -60,10 +65,14 @@ def unpacked(node: Node) -> set[Path]:
     return {path for path in (node.folder / "storage/images").iterdir() if path.name != "empty"}
 
 
-def test_the_layers_give_the_same_files_as_an_image_that_is_unpacked_at_once(node: Node) -> None:
+@pytest.mark.parametrize("between", [0, 200])
+def test_the_layers_give_the_same_files_as_an_image_that_is_unpacked_at_once(
+    node: Node, between: int
+) -> None:
     names = ("usr/bin/a", "gone", "emptied/a", "folder/a", "file", "linked", "changed", "own/a")
     layers = [
         layer(dict.fromkeys(names, b"old")),
+        *numbered(between),
         entries(("bin", tarfile.SYMTYPE, "/usr/bin"), ("own", tarfile.DIRTYPE, "")),
         entries(("link", tarfile.LNKTYPE, "linked"), ("file", tarfile.DIRTYPE, "")),
         layer({".wh.gone": b"", "emptied/.wh..wh..opq": b"", "emptied/b": b"new"}),
@@ -77,9 +86,11 @@ def test_the_layers_give_the_same_files_as_an_image_that_is_unpacked_at_once(nod
     assert sorted(inside(node, "web", LISTING).splitlines()) == sorted(expected.splitlines())
 
 
-def test_an_image_may_have_as_many_layers_as_under_docker(node: Node) -> None:
-    stage(node, "web", [layer({str(number): b""}) for number in range(127)])
-    assert inside(node, "web", "ls | wc -l") == "127\n"
+def test_images_with_as_many_layers_as_under_docker_and_with_more_share_the_lower_ones(node: Node) -> None:
+    for count in (127, 129, 128):
+        stage(node, f"web{count}", numbered(count))
+        assert inside(node, f"web{count}", "ls | wc -l") == f"{count}\n"
+    assert len(unpacked(node)) == 126 + 3
 
 
 def test_a_layer_is_unpacked_once_and_stays_while_a_release_has_it(node: Node) -> None:
