@@ -1,5 +1,6 @@
 """Records what a release offers: `python -m tests.releases.record COMMIT`, once for each release."""
 
+import json
 import subprocess
 import sys
 import tempfile
@@ -14,11 +15,21 @@ sys.path.append(sys.argv[1])
 from surface import surface
 json.dump(surface(fabfile), sys.stdout, indent=1)
 """
+_SHOW_FILES = """
+import json, pathlib, sys
+sys.path.append(sys.argv[1])
+from cluster_files import record
+json.dump(record(pathlib.Path.cwd()), sys.stdout)
+"""
 
 
 def offered(folder: Path) -> str:
     """What the release whose sources are in that folder offers, as JSON; see surface.py."""
-    command = [sys.executable, "-c", _SHOW, str(HERE)]
+    return _run(_SHOW, folder)
+
+
+def _run(program: str, folder: Path) -> str:
+    command = [sys.executable, "-c", program, str(HERE)]
     return subprocess.run(command, cwd=folder, capture_output=True, check=True, text=True).stdout
 
 
@@ -34,10 +45,18 @@ def unpack(commit: str, folder: Path) -> None:
     subprocess.run(["tar", "-x"], cwd=folder, input=packed.stdout, check=True)
 
 
+def record_cluster_files(commit: str, folder: Path) -> None:
+    """Write files/COMMIT.schema.json, and a line for each cluster file into files/COMMIT.jsonl."""
+    record = json.loads(_run(_SHOW_FILES, folder))
+    (HERE / f"files/{commit}.schema.json").write_text(json.dumps(record["schema"]) + "\n")
+    (HERE / f"files/{commit}.jsonl").write_text("".join(json.dumps(file) + "\n" for file in record["files"]))
+
+
 def main(commit: str) -> None:
     with tempfile.TemporaryDirectory() as folder:
         unpack(commit, Path(folder))
         (HERE / f"{commit}.json").write_text(offered(Path(folder)) + "\n")
+        record_cluster_files(commit, Path(folder))
 
 
 if __name__ == "__main__":
