@@ -102,7 +102,7 @@ def kills(host: Emulated) -> list[str]:
 
 
 def runs(host: Emulated, service: str) -> bool:
-    return host.sudo(f"systemctl is-active sirikata-service-{service}").exit == 0
+    return host.is_active(f"sirikata-service-{service}")
 
 
 @pytest.mark.parametrize("available_kb", [150_000, 80_000])

@@ -24,6 +24,8 @@ SUDO = [] if os.geteuid() == 0 else ["sudo", "-n", "--preserve-env=SIRIKATA_LOCA
 # Tests state how long a step takes on a machine that has little else to do.  On a busy one it takes several
 # times as long, and a limit costs nothing where all is well.
 BUSY = 5
+# The exit code of a command for a machine that is off or missing.  1 would pass for a "no" of `test`.
+OFF = 255
 
 
 @dataclass
@@ -52,7 +54,10 @@ def call(command: list[str], *, stdin: bytes = b"", timeout: float = 900, **opti
 
 def machine(*arguments: str, stdin: bytes = b"", timeout: float = 600) -> Done:
     """The privileged script, past all Python."""
-    return call([*SUDO, str(MACHINE), *arguments], stdin=stdin, timeout=timeout)
+    done = call([*SUDO, str(MACHINE), *arguments], stdin=stdin, timeout=timeout)
+    if arguments[0] == "exec" and re.fullmatch(r"machine: machine \S+ of \S+ is not running\n", done.err):
+        done.exit = OFF
+    return done
 
 
 def eventually(condition: Callable[[], Any], *, within: float, what: str) -> float:
@@ -172,6 +177,23 @@ class Machine:
         assert done.exit == 0, f"{self.name}: {script}: {done}"
         return done.out.strip()
 
+    def ask(self, script: str) -> Done:
+        """Like sudo(), for a script whose failure or silence is an answer: the machine must have run it."""
+        done = self.sudo(script)
+        assert done.exit != OFF, f"{self.name}: {script}: {done}"
+        return done
+
+    def is_active(self, unit: str) -> bool:
+        """Whether systemd says so; False if the machine is off.  One that boots is asked until it answers."""
+        answers = []
+
+        def has_answered() -> bool:
+            answers.append(self.sudo(f"systemctl is-active {unit}"))
+            return bool(answers[-1].out) or answers[-1].exit == OFF
+
+        eventually(has_answered, within=20, what=f"{self.name} tells the state of {unit}")
+        return answers[-1].exit == 0
+
 
 @dataclass
 class Cluster:
@@ -206,14 +228,12 @@ class Cluster:
     def status(self) -> Any:
         return json.loads(self.ok("cluster.status", "--json").out)
 
-    def runs_on(self, resource: str, *, asked: int = 0) -> list[str]:
-        """Where the unit of a service is active, asked of each machine that answers, not of Pacemaker."""
-        found = []
-        for index in range(3):
-            done = self.machine(index).sudo(f"systemctl is-active sirikata-service-{resource}")
-            if done.exit == 0:
-                found.append(f"node{index}")
-        return found
+    def runs_on(self, resource: str) -> list[str]:
+        """Where the unit of a service is active, asked of the first three machines, not of Pacemaker."""
+        network = self.machine(0).cluster_id
+        assert machine("list", network).out, f"{network} has no machine"
+        unit = f"sirikata-service-{resource}"
+        return [f"node{index}" for index in range(3) if self.machine(index).is_active(unit)]
 
     def online(self, asked: int = 0) -> set[str]:
         """The members that a node's Pacemaker takes for online."""

@@ -181,7 +181,7 @@ def test_a_built_program_from_a_url_gets_a_secret_that_is_nowhere_else(
         " /etc/puppet/code /run/systemd; journalctl | grep -Ff /run/needle; } 2>/dev/null; rm /run/needle"
     )
     for name in ("node1", "puppet"):
-        assert cluster.machine(name).sudo(search, stdin=b"$value of\n").out == ""
+        assert cluster.machine(name).ask(search, stdin=b"$value of\n").out == ""
 
     (tmp_path / "key").write_text("another\nvalue\n")
     (tmp_path / "key").chmod(0o600)

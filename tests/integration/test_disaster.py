@@ -245,7 +245,7 @@ def test_a_copy_under_another_name_gets_an_earlier_moment_and_only_reads(origin:
     segment = copy.archive_wal()
     Home(home.path, {"OTHER": "staged-token"}).ok("secrets.set", copy.cluster.name, "OTHER")
     assert copy.cluster.fab("volume.backup", "media").exit == 2
-    assert copy.machine("node0").sudo("systemctl cat sirikata-backups.timer").exit != 0
+    assert copy.machine("node0").ask("systemctl cat sirikata-backups.timer").exit != 0
     assert s3.names("shop/volume.media/") | s3.names("shop/cluster.secrets/snapshots/") == written
     assert not [name for name in s3.names() if segment in name or name.endswith("/writer")]
     copy.cluster.ok("down", "--delete-data")
@@ -306,7 +306,7 @@ def require_superseded(old: Shop, successor: str, s3: Minio) -> None:
         in Home(old.cluster.home.path, {"GHOST": "ghost"}).ok("secrets.set", old.cluster.name, "GHOST").err
     )
     for node in old.nodes:
-        assert old.machine(node).sudo("systemctl start sirikata-backups.service").exit != 0
+        assert old.machine(node).ask("systemctl start sirikata-backups.service").exit != 0
     assert f"{takeover} the backups of db" in str(old.cluster.fab("cluster.status", "--check"))
 
     alert = f"grep -q 'hourly backup.*{takeover}' /var/lib/sirikata-cluster/events/timeline.jsonl"

@@ -78,9 +78,9 @@ class Cloud:
 
     def runs_on(self, service: str, *, beside: str = "") -> list[str]:
         """Where a service's unit is active, asked of the machines themselves, except one that cannot say."""
-        question = f"systemctl is-active sirikata-service-{service}"
+        unit = f"sirikata-service-{service}"
         machines = {name: each for name, each in self.machines().items() if name not in ("puppet", beside)}
-        return sorted(name for name, each in machines.items() if each.sudo(question).exit == 0)
+        return sorted(name for name, each in machines.items() if each.is_active(unit))
 
     def freeze(self, name: str) -> None:
         """Stop every process of a machine where it is."""
@@ -163,7 +163,7 @@ def test_the_key_that_travelled_in_the_user_data_opens_nothing_any_more(cloud: C
     cloud.home.ok("corosync.distribute", NAME)
     known = (cloud.home.path / "clusters" / NAME / "known_hosts").read_text()
     assert "ecdsa" not in known
-    assert cloud.machine("node0").sudo("ls /etc/ssh/ssh_host_ecdsa_key").exit != 0
+    assert cloud.machine("node0").ask("ls /etc/ssh/ssh_host_ecdsa_key").exit != 0
 
 
 def test_an_address_follows_its_service_off_a_frozen_node_and_leaves_no_route(cloud: Cloud) -> None:

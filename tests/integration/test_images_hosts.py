@@ -62,9 +62,7 @@ def test_containers_outlive_a_rented_host_and_leave_nothing_behind(tmp_path: Pat
         site.cluster.ok("down", "--delete-data")
         paths = "/opt/sirikata-cluster /var/lib/containers/sirikata* /run/sirikata-units /usr/bin/podman"
         for host in HOSTS:
-            assert (
-                hosts[host].sudo(f"ls -d {paths} /run/sirikata-backups*; pgrep -l 'slirp|conmon'").out == ""
-            )
+            assert hosts[host].ask(f"ls -d {paths} /run/sirikata-backups*; pgrep -l 'slirp|conmon'").out == ""
 
 
 def test_the_security_group_admits_a_port_that_is_published_later(

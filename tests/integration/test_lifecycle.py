@@ -79,7 +79,7 @@ def test_up_interrupted_anywhere_is_finished_by_the_next_one(shop: Cluster) -> N
 def test_two_clusters_do_not_see_each_other(home: Home, trixie: Cluster, shop: Cluster) -> None:
     theirs = json.loads(home.ok("cluster.show", "shop", "--json").out)["machines"]
     for node in theirs:
-        assert trixie.machine(0).sudo(f"ping -c 1 -W 1 {node['address']}").exit != 0
+        assert trixie.machine(0).ask(f"ping -c 1 -W 1 {node['address']}").exit != 0
     shop.await_online()
     assert shop.machine(0).said("sha256sum </etc/corosync/authkey") != trixie.machine(0).said(
         "sha256sum </etc/corosync/authkey"

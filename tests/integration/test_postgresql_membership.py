@@ -32,9 +32,7 @@ def indexes(db: Running) -> list[int]:
 
 def etcd_nodes(db: Running) -> list[str]:
     names = [node["name"] for node in db.cluster.status()["nodes"]]
-    return [
-        name for name in names if db.cluster.machine(name).sudo("systemctl is-active sirikata-etcd").exit == 0
-    ]
+    return [name for name in names if db.cluster.machine(name).is_active("sirikata-etcd")]
 
 
 @pytest.mark.usefixtures("tablespace")
@@ -91,7 +89,7 @@ def test_the_last_server_is_promoted_only_on_request(db: Running) -> None:
 @pytest.mark.usefixtures("tablespace")
 def test_etcd_is_removed_with_the_last_database_and_a_hosts_own_stays(db: Running) -> None:
     host = db.cluster.machine(0)
-    assert host.sudo("systemctl is-active etcd patroni || systemctl is-enabled etcd").exit != 0
+    assert host.ask("systemctl is-active etcd patroni || systemctl is-enabled etcd").exit != 0
     own = host.said("systemctl start etcd && systemctl show --property=MainPID etcd")
     db.cluster.ok("postgresql.add", "two", "--port=5433")
     db.cluster.ok("postgresql.remove", "two", "--delete-data")

@@ -122,8 +122,8 @@ def test_the_key_reaches_only_the_nodes_of_its_own_cluster(trixie: Cluster) -> N
         "clusters/other/files/authkey",
     ):
         for environment in ("trixie", "other", "production"):
-            assert "secret-of-other" not in node.sudo(curl.format(path, environment)).out
-    assert "secret-of-other" not in node.sudo(curl.format("cluster/authkey", "other")).out
+            assert "secret-of-other" not in node.ask(curl.format(path, environment)).out
+    assert "secret-of-other" not in node.ask(curl.format("cluster/authkey", "other")).out
     master.said("rm -r /etc/puppet/clusters/other")
 
 

@@ -336,7 +336,7 @@ def received(
 def test_quoted_words_arrive_as_they_are(node: Node, service: Callable[..., Service], place: str) -> None:
     got = received(node, service, place, shlex.join([*ODD_TEXTS, "end"]))
     assert got[: len(ODD_TEXTS) + 1] == [*ODD_TEXTS, "end"]
-    assert node.sudo("test -e /run/evaluated").exit != 0
+    assert node.sudo("test -e /run/evaluated").exit == 1
 
 
 @pytest.mark.parametrize(
@@ -362,7 +362,7 @@ def test_a_command_line_is_split_as_a_shell_does_and_never_expanded(
     node: Node, service: Callable[..., Service], place: str, written: str, words: list[str]
 ) -> None:
     assert received(node, service, place, f"{written} end")[: len(words) + 1] == [*words, "end"]
-    assert node.sudo("test -e /run/evaluated").exit != 0
+    assert node.sudo("test -e /run/evaluated").exit == 1
 
 
 def test_the_shell_of_a_command_that_names_one_works(
@@ -382,7 +382,7 @@ def test_variables_arrive_as_they_are(node: Node, service: Callable[..., Service
     got = received(node, service, place, "x", env=f"FIRST=1 {shlex.join(variables)}\nFIRST=2")
     assert {entry for entry in got if entry.startswith("ODD")} == set(variables)
     assert "FIRST=2" in got and "FIRST=1" not in got
-    assert node.sudo("test -e /run/evaluated").exit != 0
+    assert node.sudo("test -e /run/evaluated").exit == 1
 
 
 @pytest.mark.each_release
@@ -430,7 +430,7 @@ def test_no_one_else_can_read_a_variable(node: Node, service: Callable[..., Serv
         secret.must("stop")
     finally:
         node.sudo("systemctl kill -s KILL spy-test; systemctl stop spy-test; systemctl reset-failed spy-test")
-    assert node.sudo(f"test -e {place}/found").exit != 0
+    assert node.sudo(f"test -e {place}/found").exit == 1
     assert secret.leftovers() == ""
 
 
@@ -513,7 +513,7 @@ def test_root_writes_no_log_through_somebody_elses_link(
     refused = linked.run("start")
     assert refused.exit == INSTALLED
     assert "link" in reason(refused)
-    assert node.sudo(f"test -e {place}/secret").exit != 0
+    assert node.sudo(f"test -e {place}/secret").exit == 1
     node.sudo(f"chown -h root {place}/logs/log")
     linked.must("start")
 
@@ -561,7 +561,7 @@ def test_paths_may_have_odd_names(node: Node, service: Callable[..., Service], p
     forked.must("monitor")
     assert node.sudo(f"cat {quoted(directory + '/log')}").out == f"{directory}\n"
     forked.must("stop")
-    assert node.sudo(f"test -e {quoted(directory + '/pid')}").exit != 0
+    assert node.sudo(f"test -e {quoted(directory + '/pid')}").exit == 1
 
 
 @pytest.mark.each_release
@@ -803,7 +803,7 @@ def test_a_command_that_names_its_pid_file_goes_to_the_background(
     node.sudo(f"kill -9 {pid}")
     wait_for(lambda: forks.run("monitor").exit == NOT_RUNNING)
     forks.must("stop")
-    assert node.sudo(f"test -e /run/sirikata/{forks.name}").exit != 0
+    assert node.sudo(f"test -e /run/sirikata/{forks.name}").exit == 1
 
 
 # --- probes over the network, and health ---
@@ -1037,7 +1037,7 @@ def test_a_daemon_is_followed_by_its_pid_file(
     forked.must("stop")
     assert forked.run("monitor").exit == NOT_RUNNING
     assert forked.processes() == []
-    assert node.sudo(f"test -e {quoted(pidfile)}").exit != 0
+    assert node.sudo(f"test -e {quoted(pidfile)}").exit == 1
 
 
 def test_a_daemon_of_another_user_may_write_its_pid_file_late(

@@ -107,7 +107,7 @@ def test_a_removed_service_leaves_nothing_behind(trixie: Cluster) -> None:
         what="the shell started both",
     )
     trixie.ok("service.remove", "gone")
-    assert machine.sudo("pgrep -f '^/usr/bin/sleep 10000[12]'").out == ""
+    assert machine.ask("pgrep -f '^/usr/bin/sleep 10000[12]'").out == ""
     configuration = trixie.machine(0).said("cibadmin --query --scope configuration")
     assert "gone" not in configuration
     assert trixie.fab("service.status", "gone").exit == 2

@@ -324,7 +324,7 @@ def test_a_program_cannot_put_a_link_where_root_writes(world: World) -> None:
     there = world.cluster.machine(node)
     program = "setpriv --reuid=sirikata --regid=sirikata --init-groups --"
     for path in ("/var/lib/sirikata/cdn", "/var/log/sirikata/redis.log", "/run/sirikata/redis"):
-        assert there.sudo(f"{program} mv {path} {path}.away").exit != 0
+        assert there.ask(f"{program} mv {path} {path}.away").exit != 0
         there.said(f"test -e {path}")
     there.said(f"{program} touch /var/lib/sirikata/redis/new && rm /var/lib/sirikata/redis/new")
 

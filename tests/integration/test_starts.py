@@ -139,7 +139,7 @@ def test_ctrl_c_ends_a_migration_and_the_repeated_command_runs_it_again(
         eventually(lambda: node.sudo("test -e /run/began").exit == 0, within=60, what="the migration runs")
         command.send_signal(signal.SIGINT)
         assert "the migration of slow was stopped" in command.communicate()[1]
-    assert node.sudo("systemctl is-active sirikata-migrate-slow").exit != 0
+    assert node.ask("systemctl is-active sirikata-migrate-slow").exit != 0
 
     done = add(*arguments)
     node.said("rm /run/began")

@@ -190,5 +190,5 @@ def test_a_fabfile_elsewhere_uses_the_library_on_a_cluster(trixie: Cluster, tmp_
     assert "node1" in done.out
     assert lines[-1] == "/home/admin"
     for name in nodes(trixie):
-        assert trixie.machine(name).sudo("systemctl is-active sirikata-service-release").exit != 0
+        assert trixie.machine(name).ask("systemctl is-active sirikata-service-release").exit != 0
         assert trixie.machine(name).sudo("test -e /srv/release").exit == 1

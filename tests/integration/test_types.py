@@ -136,7 +136,7 @@ def make_node2_a_cdn(trixie: Cluster, redis: str, tmp_path: Path) -> None:
     (tmp_path / "mesh.dae").write_text("a mesh\n")
     trixie.ok("cluster.nodes.put", str(tmp_path / "mesh.dae"), "/var/lib/sirikata/cdn/", "--on=2", "--sudo")
     assert trixie.machine(0).said("curl -fsS http://node2/mesh.dae") == "a mesh"
-    assert trixie.machine(2).sudo("curl -fsS --max-time 2 http://localhost/mesh.dae").exit != 0, (
+    assert trixie.machine(2).ask("curl -fsS --max-time 2 http://localhost/mesh.dae").exit != 0, (
         "on its address only"
     )
     assert never_ran(trixie, 2, "nginx.service")

@@ -114,4 +114,4 @@ def test_the_removal_of_the_volume_leaves_no_mount(site: Stores) -> None:
     site.document |= {"volumes": {}, "services": {}}
     site.up("--yes", "--delete-data")
     for node in site.nodes:
-        assert site.machine(node).sudo("ls -A /var/lib/sirikata-volumes; pgrep -l gluster").out == ""
+        assert site.machine(node).ask("ls -A /var/lib/sirikata-volumes; pgrep -l gluster").out == ""

@@ -161,7 +161,7 @@ def test_new_replicas_get_all_files_of_a_folder_that_is_renamed_meanwhile(
 
     assert site.await_whole()["volumes"][0]["state"] == "protected"
     require_everywhere(site, folder, wanted)
-    assert not node.sudo(f"ls -d {ASIDE}/*/media/files/{folder}*").out
+    assert not node.ask(f"ls -d {ASIDE}/*/media/files/{folder}*").out
     node.said(f"rm -r {MEDIA}/{folder}")
 
 

@@ -209,7 +209,7 @@ def test_a_service_never_starts_without_its_mount_and_recovers_by_itself(site: S
     node.said("systemctl stop sirikata-volumes")
     failure = "reaches no majority of their replicas"
     eventually(lambda: failure in str(site.cluster.status()["failures"]), within=45, what="its start fails")
-    assert node.sudo("systemctl is-active sirikata-service-files").exit != 0
+    assert node.ask("systemctl is-active sirikata-service-files").exit != 0
     assert node.said("ls /opt/sirikata-cluster/releases/files/*/media") == "first.txt"
     assert node.said("ls -A /var/lib/sirikata-volumes/mount") == ""
 

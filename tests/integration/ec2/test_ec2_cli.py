@@ -349,7 +349,7 @@ def test_what_runs_and_costs_is_named_where_the_nodes_find_no_room(fab: Fab, lab
 def test_nothing_is_named_and_nothing_looked_up_where_nothing_was_launched(fab: Fab, lab: Laboratory) -> None:
     fab("cluster.create", "web", "2", "own", "lab-key", "--group=nope")
     code, _, err = fab("cluster.nodes.boot", "web")
-    assert code == 2 and "costs money" not in err
+    assert code == 2 and "cost money" not in err
 
 
 def test_what_may_have_been_launched_is_named_after_an_interruption(
