@@ -12,6 +12,7 @@ from typing import Final
 from . import storage
 from .adhoc.connectivity import TCP_PORT as PUPPET_PORT
 from .adhoc.connectivity import UDP_PORT as COROSYNC_PORT
+from .closed_ports import public_ports
 from .files import answers
 from .files.contents import Files
 from .look import Question
@@ -21,6 +22,7 @@ from .result import Result
 from .spec import routes
 from .spec.cluster import ClusterSpec
 from .spec.node import Node
+from .spec.service import node_port
 from .templates import Script, render, script, text
 
 TABLE: Final = "sirikata_cluster"
@@ -79,12 +81,29 @@ def certificate_ports(spec: ClusterSpec) -> list[int]:
     return ports
 
 
+def service_ports(spec: ClusterSpec) -> dict[int, str]:
+    """The TCP ports on a node that are meant for its proxy alone, each with the id of its service.
+
+    Clients connect directly to a service that has an address and no domain.
+    """
+    ssh = [host.port or 22 for host in spec.adhoc.hosts]
+    public = {*ssh, *public_ports(spec)}
+    ports = {}
+    for service in spec.services:
+        port = node_port(service)
+        if port and port not in public and (service.domains or not service.address):
+            ports[port] = service.id
+    return ports
+
+
 def tcp_clients(spec: ClusterSpec, subnets: Collection[str] = ()) -> dict[int, list[str]]:
     """Each internal TCP port of all nodes, with the networks that may connect to it beside the nodes.
 
     `subnets` are those of the nodes, from which a database with an address accepts clients.
     """
     clients: dict[int, list[str]] = {port: [] for port in certificate_ports(spec)}
+    if spec.close_ports is not False:
+        clients |= {port: [] for port in service_ports(spec)}
     clients |= storage.client_ports(spec, subnets)
     # Without clients, exporters listen only on private addresses, and anyone there may read them.
     if spec.metrics and spec.metrics_clients:

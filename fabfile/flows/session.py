@@ -33,7 +33,8 @@ _BATCH_TIMEOUT = 40
 _INDEPENDENT = (
     *("services", "databases", "volumes", "redis", "types", "software", "releases", "quorum_device", "link"),
     *("sirikata_url", "sirikata_sha256", "sirikata_before_url", "sirikata_before_sha256"),
-    *("proxy_ip", "proxy_address", "acme", "acme_root", "certificates", "firewall", "backup", "restore"),
+    *("proxy_ip", "proxy_address", "acme", "acme_root", "certificates", "backup", "restore"),
+    *("firewall", "close_ports"),
 )
 
 # By the name of a machine.

@@ -14,6 +14,7 @@ class Options(TypedDict, total=False):
     link: str
     outbound: bool
     firewall: bool | None
+    close_ports: bool | None
     metrics: bool
     proxy_address: str
     load_balancer: bool

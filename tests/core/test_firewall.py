@@ -6,6 +6,7 @@ from typing import Any
 import pytest
 
 from fabfile.core import firewall
+from fabfile.core.spec.cluster import new_spec
 from fabfile.core.spec.database import Database
 from fabfile.core.spec.redis import Redis
 from tests.builders import adhoc, node, service
@@ -57,3 +58,25 @@ def test_members_are_listed_by_family_without_overlaps() -> None:
     text = rules("db0", "192.0.2.1", "192.0.2.0/24", "2001:db8::1", "2001:db8::1")
     assert "ip saddr { 192.0.2.0/24 } accept" in text
     assert "ip6 saddr { 2001:db8::1/128 } accept" in text
+
+
+@pytest.mark.parametrize(
+    ("options", "is_closed"),
+    [
+        ({"domains": ("a.org",)}, True),
+        ({}, True),
+        ({"address": "10.0.0.9", "domains": ("a.org",)}, True),
+        ({"address": "10.0.0.9"}, False),
+        ({"image": "nginx", "domains": ("a.org",)}, False),
+    ],
+)
+def test_a_new_cluster_closes_the_port_of_a_service_that_only_the_proxy_needs(
+    options: dict[str, Any], is_closed: bool
+) -> None:
+    cluster = replace(new_spec("demo", "adhoc"), services=(service(port=8000, **options),))
+    assert (8000 in firewall.tcp_clients(cluster)) == is_closed
+    assert 8000 not in firewall.tcp_clients(replace(cluster, close_ports=False))
+
+
+def test_the_port_of_ssh_is_never_closed() -> None:
+    assert firewall.service_ports(replace(OWN, services=(service(port=22),))) == {}

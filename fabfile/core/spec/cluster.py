@@ -187,6 +187,16 @@ class Specification:
         in_place=True,
         pinned=True,
     )
+    # None, the value of a new cluster, closes them.  Clusters from before this option lack it.
+    close_ports: bool | None = option(
+        False,
+        "let the firewall close the `port` of each service, so that visitors have to use the proxy",
+        unset="on for a new cluster",
+        provider="adhoc",
+        tasks=("up",),
+        in_place=True,
+        pinned=True,
+    )
     metrics: bool = option(
         False,
         "run Prometheus exporters for the nodes, the cluster and its databases",
@@ -434,6 +444,7 @@ def new_spec(
         stated.setdefault("profile", "cloud")
     if provider == "adhoc":
         stated.setdefault("firewall", None)
+        stated.setdefault("close_ports", None)
     return ClusterSpec(name=name, uid="0000", provider=provider, size=size, **stated)
 
 

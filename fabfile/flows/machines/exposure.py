@@ -4,11 +4,11 @@ Internal ports ask for a certificate, but only after they have accepted the conn
 connections leave their programs without descriptors.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 
 from ...core import closed_ports
 from ...core.closed_ports import Reach
-from ...core.firewall import certificate_ports
+from ...core.firewall import certificate_ports, service_ports
 from ...core.report import listed
 from ...core.spec.names import is_loopback, is_private
 from ...effects import host
@@ -20,21 +20,35 @@ _BRIEFLY = 1  # seconds, which each `up` waits for a firewall that drops them
 
 
 def warn(session: Session) -> None:
-    """Warn of internal ports that accept this host at a public address, though it is no node."""
-    ports = certificate_ports(session.spec)
-    if session.spec.provider != "adhoc" or not ports:
+    """Warn of internal ports and those of services that accept this host at a public address."""
+    spec = session.spec
+    internal = certificate_ports(spec)
+    of_services = service_ports(spec)
+    if spec.provider != "adhoc" or not (internal or of_services):
         return
     public = {name: ip for name, ip in _direct_addresses(session).items() if not is_private(ip)}
-    open_ports = _open_ports(public, ports, _BRIEFLY)
-    if not open_ports:
-        return
+    open_ports = _open_ports(public, [*internal, *of_services], _BRIEFLY)
 
-    numbers = sorted({port for node_ports in open_ports.values() for port in node_ports})
-    session.report.warn(
-        f"this host is not a node, but it can connect to TCP {', '.join(map(str, numbers))} of"
-        f" {listed(list(open_ports))}. A stranger's idle connections there can stop failovers and requests."
-        f" To admit only the nodes: fab up {session.spec.name} --firewall, or firewall: true in its file"
-    )
+    if reached := _describe(open_ports, internal):
+        session.report.warn(
+            f"this host is not a node, but it can connect to {reached}. A stranger's idle connections there"
+            f" can stop failovers and requests. To admit only the nodes: fab up {spec.name} --firewall, or"
+            " firewall: true in its file"
+        )
+    for port, service in of_services.items():
+        if reached := _describe(open_ports, [port]):
+            session.report.warn(
+                f"strangers can connect to {service} at {reached}, without the proxy and its TLS, and can"
+                " forge X-Forwarded-For. Let it listen on 127.0.0.1, or write firewall: true and"
+                f" close-ports: true into the file (without one: fab up {spec.name} --firewall --close-ports)"
+            )
+
+
+def _describe(open_ports: Mapping[str, Sequence[int]], ports: Collection[int]) -> str:
+    """Which of those ports are open on which nodes: `TCP 80, 443 of node0`; empty if none is."""
+    names = [name for name, node_ports in open_ports.items() if set(node_ports).intersection(ports)]
+    numbers = sorted({port for name in names for port in open_ports[name] if port in ports})
+    return f"TCP {', '.join(map(str, numbers))} of {listed(names)}" if names else ""
 
 
 def warn_of_closed_ports(session: Session) -> None:

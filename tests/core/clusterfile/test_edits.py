@@ -93,7 +93,10 @@ OPTIONS: dict[str, tuple[Any, str]] = {
 }
 
 
-@pytest.mark.parametrize("key", [key for key in keys.OPTIONS if key != "firewall"])
+OF_THE_FIREWALL = ("firewall", "close-ports")
+
+
+@pytest.mark.parametrize("key", [key for key in keys.OPTIONS if key not in OF_THE_FIREWALL])
 def test_an_option(key: str) -> None:
     value, expected = OPTIONS[key]
     after = LOCAL | {key: value}
@@ -104,11 +107,12 @@ def test_an_option(key: str) -> None:
     assert_edit(LOCAL, after, expected)
 
 
-def test_the_firewall_of_own_hosts_stays_unless_the_file_states_it() -> None:
+@pytest.mark.parametrize("key", OF_THE_FIREWALL)
+def test_the_firewall_of_own_hosts_stays_unless_the_file_states_it(key: str) -> None:
     hosts = {"name": "demo", "hosts": ["one", "two"]}
-    assert_edit(hosts | {"firewall": False}, hosts | {"firewall": True}, "applied")
-    assert outcome(hosts | {"firewall": False}, hosts) == ""
-    assert outcome(hosts | {"firewall": True}, hosts) == ""
+    assert_edit(hosts | {key: False}, hosts | {key: True}, "applied")
+    assert outcome(hosts | {key: False}, hosts) == ""
+    assert outcome(hosts | {key: True}, hosts) == ""
 
 
 EC2_OPTIONS: dict[str, Any] = {
