@@ -2,11 +2,12 @@
 # Where this tool, Puppet or the packages put something on a host.  What was there before is copied and comes back; what was
 # not goes, apart from files of packages that stay.  Patterns of the shell, without spaces.
 units='puppet corosync pacemaker corosync-notifyd corosync-qdevice corosync-qnetd pacemaker_remote puppetserver puppet-master
-  pxp-agent redis-server nginx sirikata-dns sirikata-events sirikata-guard sirikata-names sirikata-membership sirikata-interruption'
+  pxp-agent redis-server nginx sirikata-dns sirikata-events sirikata-guard sirikata-hosts sirikata-names
+  sirikata-membership sirikata-interruption'
 places='
   /etc/sirikata-cluster /usr/lib/sirikata-cluster /usr/local/lib/sirikata-cluster /usr/lib/ocf/resource.d/sirikata
   /opt/sirikata /opt/sirikata-cluster /run/sirikata-cluster-releases.lock /var/lib/sirikata /var/log/sirikata /run/sirikata /run/sirikata-cluster/maps /run/sirikata-cluster/applied
-  /run/sirikata-cluster/accepted /run/sirikata-events /run/sirikata-cluster.apt-lists /usr/sbin/fence_sirikata_*
+  /run/sirikata-cluster/accepted /run/sirikata-cluster/agent-failure /run/sirikata-events /run/sirikata-cluster.apt-lists /usr/sbin/fence_sirikata_*
   /var/cache/sirikata-builds /run/sirikata-jobs /run/sirikata-cluster/migrations
   /var/lib/containers/sirikata-cluster /run/sirikata-units /run/sirikata-container
   /run/sirikata-cluster-run.* /run/sirikata-cluster-puppet.lock /etc/hosts.sirikata

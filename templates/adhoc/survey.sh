@@ -13,6 +13,8 @@ whether() { if "$@" >/dev/null 2>&1; then echo true; else echo false; fi; }
   . /etc/os-release 2>/dev/null || :
   printf 'os %s\nrelease %s\nsystem %s\n' "${ID-}" "${VERSION_ID-}" "${PRETTY_NAME-}"
 )
+echo "architecture $(dpkg --print-architecture 2>/dev/null)"
+echo "hostname $(uname -n)"
 echo "systemd $(whether test -d /run/systemd/system)"
 echo "apt $(whether command -v apt-get)"
 # With an owner that does not exist dpkg refuses everything; its own audit does not look there.

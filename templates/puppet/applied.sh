@@ -3,6 +3,7 @@
 #   catalog   what identifies the files that the master serves
 applied=/run/sirikata-cluster/applied
 accepted=/run/sirikata-cluster/accepted
+failure=/run/sirikata-cluster/agent-failure
 # managed TYPE: the names of the resources of that type in the agent's last catalog.
 managed() {
   for folder in /var/cache/puppet /var/lib/puppet /opt/puppetlabs/puppet/cache; do
@@ -21,7 +22,7 @@ state() {
 remember() {
   mkdir -p "${applied%/*}"
   state >"$applied"
-  rm -f "$accepted"
+  rm -f "$accepted" "$failure"
 }
 # written_since FILE: those of the paths on standard input that are files and have changed since that one was written.
 written_since() {
@@ -42,6 +43,7 @@ drift() {
   [ -e "$applied" ] || { echo 'its agent has not run since the machine has started'; return; }
   state | grep -Fxvf "$applied" || :
   [ "$(systemctl show --property=ActiveState --value puppet)" != inactive ] || echo 'its agent is stopped'
+  [ ! -e "$failure" ] || echo 'the last run of its agent has failed'
   managed file | written_since "$applied"
   installations
 }

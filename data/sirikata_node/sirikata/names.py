@@ -11,6 +11,7 @@ import os
 import sys
 import time
 
+from .. import hosts_file
 from . import places
 
 CONFIGURATION = "/var/lib/pacemaker/cib/cib.xml"
@@ -32,9 +33,11 @@ def watch() -> None:
     while True:
         # Before reading, so that no change is missed; writing /etc/hosts ourselves costs one more round.
         versions = (_version(CONFIGURATION), _version(places.HOSTS))
-        if versions != handled_versions and os.path.exists(CONFIGURATION):
+        if versions != handled_versions:
+            hosts_file.keep()
             try:
-                places.update_files()
+                if os.path.exists(CONFIGURATION):
+                    places.update_files()
                 handled_versions = versions
             except places.Unavailable:  # Pacemaker is starting or stopping
                 time.sleep(RETRY_INTERVAL)

@@ -15,6 +15,8 @@ from ..templates import render, script
 HOME: Final = "/var/lib/sirikata-cluster"
 # The program that releases a host.
 RELEASE: Final = f"{HOME}/take-off"
+# The copy from which a host repairs its /etc/hosts: sirikata_node/hosts_file.py.
+SAVED_NAMES: Final = "/etc/sirikata-cluster/hosts"
 
 
 def join_script(cluster_id: str, node_name: str) -> str:
@@ -60,6 +62,6 @@ def restart_script() -> str:
     return script("adhoc/restart.sh")
 
 
-def names_script() -> str:
-    """Replaces our block in /etc/hosts.  Standard input: its lines."""
-    return script("machines/hosts-file.sh", "machines/names.sh")
+def names_script(*, saved: bool = False) -> str:
+    """Replaces our block in /etc/hosts, and with `saved` its copy.  Standard input: its lines."""
+    return script("machines/hosts-file.sh", "machines/names.sh", saved=SAVED_NAMES if saved else "")

@@ -48,6 +48,36 @@ def release_problems(surveys: Mapping[str, Survey]) -> list[Problem]:
     return [Problem("", "", text)] if len(releases) > 1 else []
 
 
+def architecture_problems(surveys: Mapping[str, Survey]) -> list[Problem]:
+    """Whether a new host brings another architecture.  Members that differ already may stay."""
+    hosts: dict[str, list[str]] = {}
+    for name, survey in surveys.items():
+        if survey.architecture:
+            hosts.setdefault(survey.architecture, []).append(name)
+    of_members = {survey.architecture for survey in surveys.values() if survey.member}
+    if len(hosts) < 2 or of_members.issuperset(hosts):
+        return []
+    which = "; ".join(f"{', '.join(names)}: {architecture}" for architecture, names in hosts.items())
+    text = (
+        f"the hosts have different architectures ({which}), but all nodes run the same images and builds,"
+        " and copy each other's databases: use hosts of one architecture"
+    )
+    return [Problem("", "", text)]
+
+
+def namesake_warnings(surveys: Mapping[str, Survey]) -> list[str]:
+    """Whether a new host is named like another node.  `surveys` by the name of the node."""
+    names = {node: survey.hostname.partition(".")[0].lower() for node, survey in surveys.items()}
+    new = [node for node, survey in surveys.items() if not survey.member]
+    if not any(names[node] != node and names[node] in surveys for node in new):
+        return []
+    roles = [f"the host {name} is {node}" for node, name in names.items()]
+    return [
+        f"the cluster has its own names for the hosts: {', '.join(roles)}. The hosts keep their names, but"
+        " commands, alerts and each host's /etc/hosts use the cluster's"
+    ]
+
+
 def clock_problems(surveys: Mapping[str, tuple[Survey, float, float]]) -> list[Problem]:
     """Wrong clocks: `surveys` by host, with the times of the request and the response (epoch seconds).
 
@@ -95,7 +125,7 @@ def name_problems(surveys: Mapping[str, Survey], addresses: Mapping[str, str]) -
 def _system_problems(survey: Survey) -> Iterator[str]:
     if survey.release not in SYSTEMS.get(survey.os, ()):
         system = survey.system or "an unknown system"
-        yield f"it runs {system}: a host must run Debian 12 or 13"
+        yield f"it runs {system}: a host must run Debian 12 or 13. Rebuild the server with Debian 13"
     if not survey.systemd:
         yield "services need systemd, which is not running: boot the host with systemd"
     if not survey.apt:

@@ -19,6 +19,8 @@ class Survey:
 
     os             /etc/os-release's ID, as `release` is its VERSION_ID: `debian` and `13`; `system` its
                    PRETTY_NAME
+    architecture   Debian's name for it: `amd64`
+    hostname       the name that its owner has given it
     systemd, apt   whether systemd is process 1; whether apt-get is there
     dpkg           what dpkg reports as broken, or empty
     addresses      its global IPv4 and IPv6 addresses
@@ -37,6 +39,8 @@ class Survey:
     os: str = ""
     release: str = ""
     system: str = ""
+    architecture: str = ""
+    hostname: str = ""
     systemd: bool = False
     apt: bool = False
     dpkg: str = ""

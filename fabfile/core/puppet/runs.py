@@ -92,6 +92,11 @@ def drift(catalog: str, files: Mapping[str, bytes]) -> Question[tuple[str, ...]]
     return Question(asked, lambda done: tuple(changed.get(line, line) for line in done.out.splitlines()))
 
 
+def periodic_failure() -> Question[str]:
+    """The error of a node's last periodic run; empty if there was none.  The module's run-agent keeps it."""
+    return Question("cat /run/sirikata-cluster/agent-failure", lambda done: done.out.strip(), checked=False)
+
+
 def parse_run(node: str, out: str, log: str) -> AgentRun:
     """The output of `run_script`: the outcome of one run."""
     head, _, text = out.partition("\n")

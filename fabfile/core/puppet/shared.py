@@ -11,9 +11,10 @@ from dataclasses import dataclass
 from ..adhoc.membership import HOME
 from ..errors import Problem, named
 from ..spec.cluster import ClusterSpec
+from ..spec.node import node_name
 from ..templates import script
 from .files import MARK, File, Layout, mount
-from .master import INSTALL, LOCKED
+from .master import INSTALL, LOCKED, own_certname
 
 
 @dataclass(frozen=True)
@@ -22,6 +23,27 @@ class Look:
 
     settings: Mapping[str, str]
     files: Mapping[str, str]
+
+    @property
+    def is_made_here(self) -> bool:
+        """Whether the cluster has installed it, on one of its hosts.  It then serves no others."""
+        return self.settings.get("made_here") == "yes"
+
+    @property
+    def never_started(self) -> bool:
+        return self.settings.get("never_started") == "yes"
+
+    @property
+    def has_certname(self) -> bool:
+        """Whether puppet.conf names the server.  An agent on the same host has a name in its own section."""
+        section = "main"
+        for line in self.files.get("puppet.conf", "").splitlines():
+            key = line.partition("=")[0].strip()
+            if key.startswith("["):
+                section = key.strip("[]")
+            elif key == "certname" and section in ("main", "master", "server"):
+                return True
+        return False
 
     @property
     def layout(self) -> Layout:
@@ -96,7 +118,37 @@ def problems(look: Look, spec: ClusterSpec, host: str) -> list[Problem]:
     return found
 
 
-def shared_files(look: Look) -> list[File]:
+def server_name(look: Look, spec: ClusterSpec, known: str) -> str:
+    """The certname that the server is to have.  `known` is the one that the agents use, if there are any.
+
+    Unless it is set, Puppet takes the name of its host, anew at each start.
+    """
+    present = look.settings["certname"]
+    if look.is_made_here and known:
+        return known
+    if look.never_started and not look.has_certname and (look.is_made_here or _may_be_taken(present, spec)):
+        return own_certname(spec)
+    return present
+
+
+def name_problems(certname: str, spec: ClusterSpec) -> list[Problem]:
+    """Whether the agents would look for a server of that name on another machine."""
+    itself = [node_name(index) for index, host in spec.hosts.items() if host.host == spec.puppet_master]
+    if certname not in ("localhost", *spec.node_names) or certname in itself:
+        return []
+    text = (
+        f"its Puppet server is named {certname}, which is another machine for the nodes: set another"
+        " certname in its puppet.conf, or choose another Puppet master"
+    )
+    return [Problem(spec.puppet_master, "puppet_master", text)]
+
+
+def _may_be_taken(name: str, spec: ClusterSpec) -> bool:
+    """Whether a name means something else on the nodes, now or when the cluster grows."""
+    return bool(re.fullmatch(rf"localhost(\..*)?|node\d+(\.{re.escape(spec.name)})?", name))
+
+
+def shared_files(look: Look, certname: str) -> list[File]:
     """The settings of a server that also serves others: the present ones, with minimal additions."""
     layout = look.layout
     files = [File(path=layout.tool("shared"), content=f"# {MARK}\n".encode())]
@@ -106,6 +158,9 @@ def shared_files(look: Look) -> list[File]:
         "external_nodes": layout.tool("classify"),
     }
     missing = [f"{key} = {value}" for key, value in ours.items() if look.settings.get(key) != value]
+    # A server that has served its owner keeps its way to its name.
+    if (look.is_made_here or look.never_started) and not look.has_certname:
+        missing.append(f"certname = {certname}")
     if missing:
         conf = look.files.get("puppet.conf", "")
         header = "[master]" if "[master]" in conf and "[server]" not in conf else "[server]"

@@ -54,8 +54,9 @@ def join(session: Session, nodes: Sequence[Node]) -> list[Node]:
 def write_names(session: Session, nodes: Sequence[Node], machines: Sequence[Node]) -> None:
     """Add the names of these machines to /etc/hosts on those nodes."""
     entries = lines(session, machines).encode()
+    write = names_script(saved=session.spec.provider == "adhoc")
     session.remote.fan_out(
-        nodes, "write /etc/hosts", lambda node: session.remote.sudo(node, names_script(), stdin=entries)
+        nodes, "write /etc/hosts", lambda node: session.remote.sudo(node, write, stdin=entries)
     )
 
 

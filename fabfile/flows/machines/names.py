@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
+from ...core.adhoc.membership import SAVED_NAMES
 from ...core.look import Question
 from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
@@ -14,13 +15,8 @@ from ..session import Session
 from . import hosts
 
 _HOSTS = Question("cat /etc/hosts", lambda result: result.out.splitlines(), checked=False)
-# Those of its lines that outlast a boot: templates/machines/hosts-file.sh.
-_LASTING = Question(
-    "template=/etc/cloud/templates/hosts.debian.tmpl;"
-    " if [ -e $template ]; then grep -Fxf $template /etc/hosts; else cat /etc/hosts; fi",
-    _HOSTS.read,
-    checked=False,
-)
+# The lines that the host restores after a boot or a renaming.
+_LASTING = Question(f"grep -Fxf {SAVED_NAMES} /etc/hosts", _HOSTS.read, checked=False)
 
 
 def _question(session: Session) -> Question[list[str]]:

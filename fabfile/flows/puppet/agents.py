@@ -84,6 +84,17 @@ def drift(session: Session) -> Question[tuple[str, ...]]:
     return runs.drift(master.catalog(session), master.corosync_files(session))
 
 
+def problems(session: Session, nodes: Sequence[Node]) -> list[str]:
+    """The agents whose periodic runs fail."""
+    errors = session.answers(nodes, runs.periodic_failure())
+    return [
+        f"the Puppet agent of {name} fails, so it gets no new packages, users or files: {error}. To repair"
+        f" it: fab up {session.spec.name}"
+        for name, error in errors.items()
+        if error
+    ]
+
+
 def compile_catalogs(session: Session, nodes: Sequence[Node]) -> dict[str, AgentRun]:
     """Let each of those nodes fetch and check its catalog without applying it.  Raises NodeFailures."""
     script = runs.run_script(session.spec, trial=True)

@@ -47,7 +47,9 @@ def certname(session: Session) -> str:
     if known := session.store.state().master_certname:
         return known
     with session.report.step(f"check the Puppet master {session.spec.puppet_master}"):
-        name = _look(session, host.find(session)).settings["certname"]
+        name = _server_name(session, _look(session, host.find(session)))
+    if problems := shared.name_problems(name, session.spec):
+        raise UsageError(problems)
     session.store.update_state(master_certname=name)
     return name
 
@@ -136,7 +138,7 @@ def differences(session: Session) -> tuple[str, ...]:
     server = host.ask(session, setup)
     if problems := shared.problems(server, spec, spec.puppet_master):
         raise UsageError(problems)
-    files = _files(session, server.layout, _shared_settings(server))
+    files = _files(session, server.layout, _shared_settings(session, server))
     return host.ask(session, core.drift(spec, files, server.layout))
 
 
@@ -175,12 +177,16 @@ def _settings(
         layout = Layout()
         return layout, core.own_certname(session.spec), core.own_files(session.spec)
     server = _look(session, machine, install=install)
-    return server.layout, server.settings["certname"], _shared_settings(server)
+    return server.layout, _server_name(session, server), _shared_settings(session, server)
 
 
-def _shared_settings(server: shared.Look) -> list[File]:
-    settings = shared.shared_files(server)
-    if server.settings.get("made_here") == "yes":  # on a host of the cluster: it serves no others
+def _server_name(session: Session, server: shared.Look) -> str:
+    return shared.server_name(server, session.spec, session.store.state().master_certname)
+
+
+def _shared_settings(session: Session, server: shared.Look) -> list[File]:
+    settings = shared.shared_files(server, _server_name(session, server))
+    if server.is_made_here:
         settings += core.tuned_files(server.layout)
     return settings
 

@@ -5,7 +5,14 @@ from typing import Any
 
 import pytest
 
-from fabfile.core.adhoc.requirements import clock_problems, host_requirements, name_problems, release_problems
+from fabfile.core.adhoc.requirements import (
+    architecture_problems,
+    clock_problems,
+    host_requirements,
+    name_problems,
+    namesake_warnings,
+    release_problems,
+)
 from fabfile.core.adhoc.survey import Survey
 from fabfile.core.errors import Problem
 from fabfile.core.spec.node import Role
@@ -40,15 +47,16 @@ def test_a_good_host_has_no_problem() -> None:
     [
         (
             {"release": "11", "system": "Debian GNU/Linux 11 (bullseye)"},
-            "it runs Debian GNU/Linux 11 (bullseye): a host must run Debian 12 or 13",
+            "it runs Debian GNU/Linux 11 (bullseye): a host must run Debian 12 or 13."
+            " Rebuild the server with Debian 13",
         ),
         (
             {"os": "ubuntu", "release": "24.04", "system": "Ubuntu 24.04 LTS"},
-            "it runs Ubuntu 24.04 LTS: a host must run Debian 12 or 13",
+            "it runs Ubuntu 24.04 LTS: a host must run Debian 12 or 13. Rebuild the server with Debian 13",
         ),
         (
             {"os": "", "system": ""},
-            "it runs an unknown system: a host must run Debian 12 or 13",
+            "it runs an unknown system: a host must run Debian 12 or 13. Rebuild the server with Debian 13",
         ),
         (
             {"systemd": False},
@@ -179,3 +187,29 @@ def test_names_must_resolve_to_the_hosts() -> None:
     ]
     right = {"db1": ("10.0.0.1",), "db2": ("10.0.0.2",), "db3": ("2001:db8:0::3",), "elsewhere": ()}
     assert name_problems({"db1": replace(GOOD, names=right)}, ADDRESSES) == []
+
+
+def test_a_new_host_needs_the_architecture_of_the_others() -> None:
+    intel = replace(GOOD, architecture="amd64")
+    arm = replace(GOOD, architecture="arm64")
+    assert architecture_problems({"a": arm, "b": arm}) == []
+    [problem] = architecture_problems({"a": intel, "b": arm, "c": intel})
+    assert "(a, c: amd64; b: arm64)" in problem.text
+    assert architecture_problems({"a": replace(intel, member="x"), "b": arm})
+
+
+def test_members_of_different_architectures_may_stay() -> None:
+    members = {name: replace(GOOD, architecture=name, member="x") for name in ("amd64", "arm64")}
+    assert architecture_problems(members | {"new": replace(GOOD, architecture="arm64")}) == []
+
+
+def test_the_owner_learns_once_that_a_host_is_named_like_another_node() -> None:
+    def hosts(*names: str, member: str = "") -> dict[str, Survey]:
+        return {
+            f"node{index}": replace(GOOD, hostname=name, member=member) for index, name in enumerate(names)
+        }
+
+    [warning] = namesake_warnings(hosts("Node1.example.org", "node2"))
+    assert "the host node1 is node0, the host node2 is node1" in warning
+    assert namesake_warnings(hosts("node1", "node2", member="x")) == []
+    assert namesake_warnings(hosts("node0", "web")) == []

@@ -2,6 +2,8 @@
 
 import base64
 
+import pytest
+
 from fabfile.core.puppet import shared
 from fabfile.core.puppet.files import MARK
 from fabfile.core.puppet.shared import Look
@@ -42,7 +44,9 @@ def test_a_master_that_was_configured_before_is_accepted_again() -> None:
         autosign="/etc/puppet/sirikata-cluster/autosign",
     )
     assert found_problems(ours) == []
-    assert [file.path for file in shared.shared_files(ours)] == ["/etc/puppet/sirikata-cluster/shared"]
+    assert [file.path for file in shared.shared_files(ours, "puppet.example.edu")] == [
+        "/etc/puppet/sirikata-cluster/shared"
+    ]
 
 
 def test_every_setting_in_the_way_is_reported_at_once() -> None:
@@ -73,7 +77,7 @@ def test_the_settings_of_a_shared_master_stay() -> None:
     conf = "[main]\ncertname = puppet.example.edu\n[master]\ncode_id_command = /x\n"
     files = {
         file.path: file
-        for file in shared.shared_files(look({"puppet.conf": conf, "fileserver.conf": "[a]\npath /b"}))
+        for file in shared.shared_files(look({"puppet.conf": conf, "fileserver.conf": "[a]\npath /b"}), "pm")
     }
     text = files["/etc/puppet/puppet.conf"].content.decode()
     assert all(line in text.splitlines() for line in conf.splitlines())
@@ -84,8 +88,36 @@ def test_the_settings_of_a_shared_master_stay() -> None:
 
 def test_a_section_is_added_where_there_is_none() -> None:
     for conf, before in (("", ""), ("[main]\nx = y\n", "[main]\nx = y\n\n")):
-        _, written, _ = shared.shared_files(look({"puppet.conf": conf}, node_terminus="exec"))
+        _, written, _ = shared.shared_files(look({"puppet.conf": conf}, node_terminus="exec"), "pm")
         assert written.content.decode().startswith(f"{before}[server]\n# {MARK}\nautosign = ")
+
+
+AGENT = "[agent]\ncertname = node0.web-1\n"
+
+
+@pytest.mark.parametrize(
+    ("server", "known", "name", "is_written"),
+    [
+        (look(certname="node1", made_here="yes", never_started="yes"), "", "puppet.web-1", True),
+        (look(certname="localhost", never_started="yes"), "", "puppet.web-1", True),
+        (look(certname="pm.example.edu", never_started="yes"), "", "pm.example.edu", True),
+        (look({"puppet.conf": AGENT}, certname="renamed", made_here="yes"), "first", "first", True),
+        (look({"puppet.conf": "[server]\ncertname=a"}, certname="a", made_here="yes"), "a", "a", False),
+        (look({"puppet.conf": "certname=a"}, certname="a", never_started="yes"), "", "a", False),
+        (look(certname="theirs"), "", "theirs", False),
+    ],
+)
+def test_a_server_of_ours_keeps_its_name_whatever_its_host_is_called(
+    server: Look, known: str, name: str, is_written: bool
+) -> None:
+    assert shared.server_name(server, spec(), known) == name
+    written = b"".join(file.content for file in shared.shared_files(server, name)).decode()
+    assert (f"\ncertname = {name}\n" in written.replace(AGENT, "")) == is_written
+
+
+@pytest.mark.parametrize(("name", "is_refused"), [("node1", True), ("localhost", True), ("pm", False)])
+def test_an_existing_server_may_not_be_named_like_another_machine(name: str, is_refused: bool) -> None:
+    assert bool(shared.name_problems(name, spec())) == is_refused
 
 
 def test_a_look_is_read() -> None:

@@ -1,11 +1,13 @@
-"""Whether this node can reach the Puppet master."""
+"""Whether this node can reach the Puppet master, and its agent works."""
 
 import socket
 
-from ... import master
+from ... import files, master
 from ..review import Danger
 
 TIMEOUT = 5  # seconds
+# The error of the last periodic run: run-agent in the Puppet module.
+FAILURE = "/run/sirikata-cluster/agent-failure"
 
 
 def dangers(node: str) -> list[Danger]:
@@ -15,12 +17,18 @@ def dangers(node: str) -> list[Danger]:
         return []
     reason = silence(settings["server"], master.PORT)
     if not reason:
-        return []
+        return _failures(node)
     text = (
         f"{node} cannot reach the Puppet master ({settings['server']}:{master.PORT}: {reason}), so it gets no"
         " new packages, users or files"
     )
     return [Danger("master", "puppet", node, text)]
+
+
+def _failures(node: str) -> list[Danger]:
+    error = files.read_text(FAILURE).strip()
+    text = f"the Puppet agent of {node} fails, so it gets no new packages, users or files: {error}"
+    return [Danger("agent", node, node, text)] if error else []
 
 
 def silence(host: str, port: int) -> str:

@@ -15,7 +15,14 @@ from ....core.adhoc.connectivity import (
     probe_input,
     probe_script,
 )
-from ....core.adhoc.requirements import clock_problems, host_requirements, name_problems, release_problems
+from ....core.adhoc.requirements import (
+    architecture_problems,
+    clock_problems,
+    host_requirements,
+    name_problems,
+    namesake_warnings,
+    release_problems,
+)
 from ....core.adhoc.survey import Survey, parse_survey, survey_script
 from ....core.errors import NodeError, Problem
 from ....core.spec.cluster import ClusterSpec
@@ -39,6 +46,7 @@ class Surveyed:
     """A host that was surveyed.
 
     reached          the address at which SSH reaches it
+    client           the address from which SSH reaches it
     sent, received   when the survey was requested, and its result was here: seconds since the epoch
     """
 
@@ -47,6 +55,7 @@ class Surveyed:
     reached: str
     sent: float
     received: float
+    client: str = ""
 
     @property
     def label(self) -> str:
@@ -84,7 +93,8 @@ def survey(remote: Remote, node: Node, names: str) -> Surveyed | Problem:
         )
         return Problem(host, "host_key", text)
     if done.ok:
-        return Surveyed(node, parse_survey(done.out), reached[2] if len(reached) > 2 else "", sent, received)
+        client, _, server, _ = reached[-4:] if len(reached) >= 4 else [""] * 4
+        return Surveyed(node, parse_survey(done.out), server, sent, received, client)
 
     # What sudo printed tells why the survey failed.
     words = done.last_words
@@ -154,7 +164,9 @@ def check(
         if address and first.setdefault(address, host) is not host:
             text = f"it is the same machine as {first[address].label}: both have the address {address}"
             problems.append(Problem(host.label, "host", text))
+    problems += _taken_name_problems(remote, spec, found)
     problems += release_problems({host.label: host.survey for host in found})
+    problems += architecture_problems({host.label: host.survey for host in found})
     problems += clock_problems({host.label: (host.survey, host.sent, host.received) for host in found})
     expected = {given[index]: address for index, address in addresses.items() if index in given and address}
     for host in found:
@@ -166,6 +178,7 @@ def check(
     if not problems:
         by_label = {host.label: addresses[host.node.index] for host in found}
         problems, warnings = _probe(remote, spec, found, by_label)
+    warnings += namesake_warnings({host.node.name: host.survey for host in found})
     members = frozenset(host.node.index for host in found if host.survey.member)
     is_public = any(not is_private(address) for host in found for address in host.survey.addresses)
     return Checked(problems, addresses, members, is_public, warnings)
@@ -178,6 +191,25 @@ def _address(spec: ClusterSpec, host: Surveyed, found: Sequence[Surveyed]) -> st
         return given or host.reached
     resolved = [address for each in found for address in each.survey.names.get(given, ())]
     return next((address for address in resolved if address in host.survey.addresses), "")
+
+
+def _taken_name_problems(remote: Remote, spec: ClusterSpec, found: Sequence[Surveyed]) -> list[Problem]:
+    """New hosts that are looked up by a name which the hosts' /etc/hosts is going to give to another node."""
+    addresses = {address for host in found for address in host.survey.addresses}
+    is_run_on_a_host = any(host.client in addresses and not host.node.jump for host in found)
+    problems = []
+    for host in found:
+        names = {"address": spec.hosts[host.node.index].address}
+        if is_run_on_a_host:
+            names["host"] = of_node(host.node, remote.access).host
+        for field_name, name in names.items():
+            if name in spec.node_names and name != host.node.name and not host.survey.member:
+                text = (
+                    f"it is {host.node.name} in the cluster, and on all hosts {name} is going to mean"
+                    " another node: write its IP address instead"
+                )
+                problems.append(Problem(host.label, field_name, text))
+    return problems
 
 
 def _host_problems(

@@ -34,7 +34,7 @@ class sirikata_cluster::install {
   }
 
   $settings = {
-    'corosync'  => ['formed', 'files', 'restart', 'catch-up'],
+    'corosync'  => ['formed', 'files', 'restart', 'catch-up', 'identity'],
     'pacemaker' => ['formed', 'rejoin', 'await-stops'],
     'puppet'    => ['interval'],
   }
@@ -45,6 +45,7 @@ class sirikata_cluster::install {
     $names.each |String $name| {
       file { "/etc/systemd/system/${daemon}.service.d/${name}.conf":
         content => file("sirikata_cluster/${name}.conf"),
+        require => File['/usr/local/lib/sirikata-cluster/start-corosync', '/usr/local/lib/sirikata-cluster/run-agent'],
         notify  => Exec['sirikata_cluster: reload systemd'],
       }
     }
@@ -68,9 +69,11 @@ class sirikata_cluster::install {
   file { '/usr/local/lib/sirikata-cluster':
     ensure => directory,
   }
-  -> file { '/usr/local/lib/sirikata-cluster/install-packages':
-    mode    => '0755',
-    content => file('sirikata_cluster/install-packages'),
+  ['install-packages', 'run-agent', 'start-corosync'].each |String $name| {
+    file { "/usr/local/lib/sirikata-cluster/${name}":
+      mode    => '0755',
+      content => file("sirikata_cluster/${name}"),
+    }
   }
 
   # All at once, which takes a fraction of the time.  A package whose installation was interrupted is not installed.

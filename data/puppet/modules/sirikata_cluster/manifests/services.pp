@@ -46,6 +46,15 @@ class sirikata_cluster::services {
     }
   }
 
+  if $sirikata_cluster::provider == 'adhoc' {
+    file { '/etc/systemd/system/sirikata-hosts.service':
+      content => file('sirikata_cluster/tools/sirikata-hosts.service'),
+    }
+    -> service { 'sirikata-hosts':
+      enable => true,
+    }
+  }
+
   # Others start these units, and no client notices their restart.  The copy of the launcher records it, so the next run
   # completes an interrupted one.  The monitors of Redis take turns: fabfile/flows/redis/servers.py.
   $launcher = '/usr/lib/sirikata-cluster/launch'
