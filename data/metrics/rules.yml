@@ -47,7 +47,7 @@ groups:
           description: "Its services cannot start elsewhere. To see why: fab fencing.status {{ $labels.cluster }}"
 
       - alert: FencingOff
-        expr: max by (cluster) (ha_cluster_pacemaker_stonith_enabled{job="sirikata-cluster"}) == 0
+        expr: max by (cluster) (ha_cluster_pacemaker_stonith_enabled{job="sirikata-cluster", fence_devices!="none"}) == 0
         for: 1m
         labels: {severity: warning}
         annotations:

@@ -6,7 +6,7 @@ from dataclasses import dataclass
 from ..core.alerts import monitor
 from ..core.alerts.monitor import Danger, Monitor
 from ..core.errors import ClusterError
-from ..core.fencing.configuration import WITHOUT_DEVICES, turned_off
+from ..core.fencing.configuration import turned_off
 from ..core.spec.cluster import ClusterSpec
 from .backups import secrets
 from .session import Session
@@ -15,7 +15,7 @@ from .status import Status
 _HELD = ("standby", "maintenance")
 # The kinds of dangers that the status has, too.
 _IN_THE_STATUS = (
-    *("proxy", "certificate", "dns", "job", "redis", "memory", "persistence"),
+    *("agent", "proxy", "certificate", "dns", "job", "redis", "memory", "persistence"),
     *("mount", "replica", "healing", "split-brain", "volume-space", "volume-backup"),
 )
 
@@ -51,7 +51,7 @@ def check(session: Session, status: Status) -> Checked:
 def status_problems(spec: ClusterSpec, status: Status) -> list[str]:
     """The problems of a status, without what the user has asked for: standby, maintenance, no fencing."""
     chosen = {f"{node.name} is in {node.member}" for node in status.nodes if node.member in _HELD}
-    chosen |= {turned_off(spec.name), WITHOUT_DEVICES}
+    chosen.add(turned_off(spec.name))
     found = [*status.missing, *status.failures, *status.problems]
     return [problem for problem in found if problem not in chosen]
 

@@ -10,7 +10,7 @@ from ..core.corosync.status import LinkView, link_problems
 from ..core.dns import files as dns_files
 from ..core.ec2.lifetime import is_over
 from ..core.ec2.prices import Price, total
-from ..core.fencing.configuration import fencing_problems, in_force
+from ..core.fencing.configuration import fencing_problems, in_force, lacks_devices
 from ..core.pacemaker import readiness, reasons, views
 from ..core.pacemaker.foreign import foreign
 from ..core.pacemaker.reasons import holds, sentences
@@ -26,6 +26,7 @@ from .facts import dns, failures, pacemaker, requirements, sirikata
 from .facts.corosync import links, quorum_device
 from .nodes import elsewhere, updates
 from .proxy import status as proxy
+from .puppet import agents
 from .session import Session
 
 POLL = 1.0  # seconds between two checks of a cluster that is not ready
@@ -40,6 +41,7 @@ class Status:
     size     the number of nodes in its specification
     quorate  whether it has quorum; None if nodes run but none responds; `online` likewise
     fenced   whether fencing is on; None if no node reports it
+    lacks_devices  whether its hosts have no fence devices, as rented ones, so that no fencing is expected
     device   its quorum device; None if it has none, or no node responds
     links    the links between its members, if a second link was requested
     holds    obstacles for Pacemaker, such as a node in standby, each with the command that removes it
@@ -80,6 +82,7 @@ class Status:
     dns: list[str] = field(default_factory=list)
     dns_kept: bool = False
     data: list[DataView] = field(default_factory=list)
+    lacks_devices: bool = False
 
     @property
     def missing(self) -> list[str]:
@@ -164,6 +167,7 @@ def status(session: Session) -> Status:
         online = [node for node in nodes if node.name in cluster.online]
         dns_problems = dns.problems(session, online, cluster)
         problems += dns_problems
+        problems += agents.problems(session, online)
         device = quorum_device(session, online)
     if device:
         problems += view_problems(spec, device)
@@ -199,6 +203,7 @@ def status(session: Session) -> Status:
         volumes=stores.views_of(VolumeView),
         redis=stores.views_of(RedisView),
         data=stores.views_of(DataView),
+        lacks_devices=lacks_devices(spec),
     )
     if cluster is None:
         return replace(basics, survival=present.survival(spec, None))

@@ -142,7 +142,9 @@ def test_every_host_serves_the_application_and_the_plan_is_empty(rented: Rented)
 
 
 def test_status_says_what_is_weaker(rented: Rented) -> None:
-    assert "may run twice while a host is cut off" in rented.owner.cluster.ok("cluster.status").out
+    status = rented.owner.cluster.ok("cluster.status").out
+    assert "no fence devices" in status
+    assert "problem:" not in status
     assert "up to 40 s" in rented.owner.cluster.ok("postgresql.status", "db").out
 
 

@@ -18,10 +18,6 @@ from .device import Fencing
 from .metadata import DERIVED
 
 _PRIORITY = "rsc_defaults-options-priority"
-WITHOUT_DEVICES = (
-    "fencing is off, since the hosts have no fence devices: failovers are slower, and services with one"
-    " instance, and jobs, may run twice while a host is cut off"
-)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -195,11 +191,9 @@ def fencing_problems(spec: ClusterSpec, found: ClusterStatus) -> list[str]:
             "fencing is still on, although it was disabled. To disable it: fab fencing.off"
             f" {name}; to keep it: fab fencing.on {name}"
         )
-    elif not spec.fencing:
+    elif not spec.fencing and not lacks_devices(spec):
         problems.append(turned_off(name))
-    elif not found.fenced and lacks_devices(spec):
-        problems.append(WITHOUT_DEVICES)
-    elif not found.fenced:
+    elif not found.fenced and not lacks_devices(spec):
         problems.append(
             "fencing is off, so a service may run twice after a failure. To see why: fab fencing.status"
             f" {name}"

@@ -6,9 +6,10 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 
+from ..fencing.configuration import lacks_devices
 from ..pacemaker.addresses import bracketed
 from ..spec import routes, streams
-from ..spec.cluster import Specification
+from ..spec.cluster import ClusterSpec, Specification
 from ..spec.node import Node
 from ..templates import ROOT, render
 from . import exporters
@@ -24,7 +25,7 @@ class Target:
     labels: dict[str, str]
 
 
-def targets(spec: Specification, nodes: Sequence[Node]) -> list[Target]:
+def targets(spec: ClusterSpec, nodes: Sequence[Node]) -> list[Target]:
     """Each exporter of those nodes, with the labels that the rules select."""
     found = []
     for exporter in exporters.wanted(spec):
@@ -33,6 +34,8 @@ def targets(spec: Specification, nodes: Sequence[Node]) -> list[Target]:
             labels = {"job": f"sirikata-{exporter.kind}", "cluster": spec.name, "instance": node.name}
             if exporter.database:
                 labels["database"] = exporter.database.id
+            if exporter.kind == "cluster" and lacks_devices(spec):
+                labels["fence_devices"] = "none"
             found.append(Target([exporter.endpoint(node.address)], labels))
     if spec.metrics and (
         routes.routes_of(spec.services) or streams.of(spec.services) or _has_proxied_servers(spec)

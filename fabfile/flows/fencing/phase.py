@@ -58,9 +58,7 @@ def _broken(status: ClusterStatus) -> list[str]:
 
 
 def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
-    if not facts.offered.problems:
-        return []
-    return [setup.warning(facts.configured, facts.offered.problems)]
+    return setup.warnings(spec, facts.configured, facts.offered.problems)
 
 
 PHASE = Phase(questions=pacemaker.questions, gather=gather, plan=plan, warnings=warnings)

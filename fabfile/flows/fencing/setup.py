@@ -15,6 +15,7 @@ from ...core.pacemaker import edit
 from ...core.pacemaker.formation import UNFENCED, forget_script
 from ...core.preview import Step
 from ...core.report import listed
+from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node, members
 from ...core.templates import script
 from ...effects import changes, keys
@@ -144,7 +145,8 @@ def _enable(
     """Enable fencing with these devices if they work; else warn.  Returns the changes."""
     problems = fencing.problems or _test_devices(session, nodes, fencing)
     if problems:
-        session.report.warn(warning(configured, problems))
+        for text in warnings(session.spec, configured, problems):
+            session.report.warn(text)
         return []
     names = session.spec.node_names
     if configured == core.wanted(fencing, names):
@@ -175,13 +177,15 @@ def _restart_devices(session: Session, nodes: Sequence[Node], ids: Sequence[str]
     member.run(session, nodes, forget_script(ids))
 
 
-def warning(configured: core.Configured, problems: Sequence[str]) -> str:
-    """The problems of the devices, with their effect on the cluster."""
+def warnings(spec: ClusterSpec, configured: core.Configured, problems: Sequence[str]) -> list[str]:
+    """The problems of the devices, with their effect.  Rented hosts have no devices, which is no problem."""
+    if not problems or (core.lacks_devices(spec) and not configured.enabled):
+        return []
     if configured.enabled:
         effect = "fencing does not work now, so the services of a lost node would not start elsewhere"
     else:
         effect = "fencing is off, so a service may run twice after a failure"
-    return f"{effect}: {'; '.join(problems)}"
+    return [f"{effect}: {'; '.join(problems)}"]
 
 
 def _configure(session: Session, fencing: Fencing, properties: Mapping[str, str], seconds: int = 0) -> None:

@@ -212,7 +212,8 @@ def _summary(found: "Status") -> str:
     if not any(node.machine == "running" for node in found.nodes):
         return f"{'no node is running' if found.nodes else 'not booted'}, {online}"
     quorum = "quorate" if found.quorate else "NO QUORUM"
-    fenced = {True: ", fencing on", False: ", FENCING OFF", None: ""}[found.fenced]
+    unfenced = ", no fence devices" if found.lacks_devices else ", FENCING OFF"
+    fenced = {True: ", fencing on", False: unfenced, None: ""}[found.fenced]
     return f"{quorum}, coordinator {found.coordinator or 'none'}, {online}{fenced}"
 
 

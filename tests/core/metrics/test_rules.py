@@ -40,6 +40,7 @@ CASES: dict[str, tuple[Series, list[str]]] = {
     "a roll reboots a node": ({member("online"): "1x5 0x15", member("standby"): "0x4 1 0x15"}, []),
     "fencing fails": ({member("unclean"): "1x20"}, ["NodeNotFenced"]),
     "fencing is off": ({"ha_cluster_pacemaker_stonith_enabled{}": "0x20"}, ["FencingOff"]),
+    "rented hosts cannot fence": ({'ha_cluster_pacemaker_stonith_enabled{fence_devices="none"}': "0x20"}, []),
     "a fence device is stopped": (
         {resource('agent="stonith:fence_x",resource="f"'): "0x20"},
         ["FenceDeviceDown"],
