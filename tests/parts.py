@@ -108,6 +108,7 @@ PARTS: dict[str, tuple[str, ...]] = {
         "test_stock.py",
     ),
     "rented-hosts": ("test_rented.py",),
+    "host-habits": ("test_host_habits.py",),
     "dns": ("test_dns.py",),
     "dns-ec2": ("test_dns_ec2.py",),
     "lost-hosts": ("test_lost_hosts.py",),
