@@ -91,6 +91,6 @@ def opened(folder: str) -> Iterator[Image]:
         yield image
         return
     image.lowerdir = layers.lowerdir(layers.of_release(folder))
-    with layers.mounted(f"lowerdir={image.lowerdir}") as root:
+    with layers.mounted(f"lowerdir={image.lowerdir}", layers.path(layers.EMPTY)) as root:
         image.root = root
         yield image

@@ -4,7 +4,7 @@ import glob
 import json
 import os
 from collections.abc import Iterator, Sequence
-from contextlib import contextmanager
+from contextlib import contextmanager, suppress
 from subprocess import PIPE, Popen
 from typing import Any, TypedDict
 
@@ -66,14 +66,18 @@ def mount_command(options: str, target: str) -> list[str]:
 
 
 @contextmanager
-def mounted(options: str) -> Iterator[str]:
-    """Yields the path of an overlay.  Raises OSError.
+def mounted(options: str, target: str) -> Iterator[str]:
+    """Yields the path of an overlay that covers an existing folder for nobody else.  Raises OSError.
 
     The mount belongs to a child that ends with this process, so a kill leaves nothing behind.
     """
+    # A node that version 1.2.0 has set up may have lost this folder.
+    with suppress(FileExistsError):
+        os.mkdir(path(EMPTY))
+
     script = '"$@" && echo mounted && exec cat'
     command = ["unshare", "--mount", "--propagation=slave", "sh", "-c", script, "sh"]
-    mount_point = os.path.realpath(path(EMPTY))
+    mount_point = os.path.realpath(target)
     command += mount_command(options, mount_point)
     with Popen(command, stdin=PIPE, stdout=PIPE, stderr=PIPE, text=True) as holder:
         assert holder.stdout is not None

@@ -73,8 +73,11 @@ def _unpack_folder(name: str, own: Sequence[Layer], below: Sequence[Layer]) -> N
 
     with archives.creating(layers.path(name)) as upper:
         os.mkdir(f"{upper}.work")
+        # If umoci fails, it deletes its target, and with that the mount point.
+        target = f"{upper}.root"
+        os.mkdir(target)
         options = f"volatile,lowerdir={layers.lowerdir(below)},upperdir={upper},workdir={upper}.work"
-        with layers.mounted(f"{options},index=off,metacopy=off") as root:
+        with layers.mounted(f"{options},index=off,metacopy=off", target) as root:
             result = run("umoci", "raw", "unpack", f"--image={blobs.LAYOUT}:{blobs.TAG}", root)
         if not result.ok:
             raise Rejected(f"the image cannot be unpacked: {result.reason}")

@@ -113,6 +113,31 @@ def test_a_release_that_has_lost_its_layers_is_staged_again(node: Node) -> None:
     assert inside(node, "web", "ls") == "large\n"
 
 
+def test_an_image_that_cannot_be_unpacked_does_not_disturb_the_others(node: Node) -> None:
+    stage(node, "web", [BASE])
+    # An overlay refuses the device 0:0, which is its own mark of a deleted file.
+    layers = [BASE, entries(("device", tarfile.CHRTYPE, ""))]
+    broken = imported(node, save(node.folder / "broken.tar", layers).read_bytes())
+    code = f"""import os
+with image.opened(releases.release_folder("web", "1")) as running:
+    try:
+        unpack.unpack({broken["index"]!r}, {broken["blobs"]}, releases.release_folder("broken", "1"))
+    except unpack.Rejected as error:
+        print(json.dumps([str(error), os.listdir(running.root)]))"""
+
+    reason, running_files = node.evaluate(code)
+    assert reason.startswith("the image cannot be unpacked")
+    assert running_files == ["large"]
+    assert inside(node, "web", "ls") == "large\n"
+    assert len(unpacked(node)) == 1
+
+
+def test_images_open_again_on_a_node_that_has_lost_the_empty_layer(node: Node) -> None:
+    stage(node, "web", [BASE])
+    (node.folder / "storage/images/empty").rmdir()
+    assert inside(node, "web", "ls") == "large\n"
+
+
 def test_an_image_that_an_earlier_version_has_unpacked_is_used_as_it_is(node: Node) -> None:
     (node.folder / "releases/web/1/rootfs/app").mkdir(parents=True)
     assert inside(node, "web", "ls") == "app\n"
