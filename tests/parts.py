@@ -188,6 +188,7 @@ ON_ANY_RELEASE = (
     "disaster",
     "upgrade-state",
 )
+IN_CI = (SLOW, "ec2-api")
 WITHOUT_MACHINES = ("ec2-api", "compose", SLOW)
 TYPING_PAGES = ("tour", *(part for part in PARTS if part.startswith("pages-")))
 # The parts that choose other releases than the default themselves.

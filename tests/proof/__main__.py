@@ -9,14 +9,21 @@ from pathlib import Path
 from tests import parts
 from tests.paths import ROOT
 
-from . import table
+from . import selection, table
 from .results import Results, Run
 from .runner import Runner
 
 
-def parse(arguments: Sequence[str]) -> argparse.Namespace:
+def parse(arguments: Sequence[str], root: Path) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="python -m tests.proof", description=__doc__)
     parser.add_argument("parts", nargs="*", metavar="PART", help="run only these parts")
+    parser.add_argument(
+        "--changed",
+        nargs="?",
+        const="main",
+        metavar="BASE",
+        help=f"run up to {selection.LIMIT} minutes of parts for the changes since BASE (default: main)",
+    )
     parser.add_argument("--jobs", type=int, default=2, help="parts at a time (default: 2)")
     action = parser.add_mutually_exclusive_group()
     action.add_argument("--forget", action="store_true", help="first delete the results of those parts")
@@ -28,16 +35,34 @@ def parse(arguments: Sequence[str]) -> argparse.Namespace:
         problems.append(f"there is no part {', '.join(unknown)}: choose from {', '.join(parts.PARTS)}")
     if options.jobs < 1:
         problems.append(f"--jobs={options.jobs} would run nothing: give 1 or more")
+    if options.changed is not None and options.parts:
+        problems.append("--changed selects the parts itself: leave out either it or their names")
+    try:
+        options.files = [] if options.changed is None else selection.changed_files(root, options.changed)
+    except ValueError as error:
+        problems.append(f"--changed={options.changed} needs a branch or a commit of this clone ({error})")
     if problems:
         parser.error("\n".join(problems))
     return options
 
 
+def chosen_runs(options: argparse.Namespace) -> list[Run]:
+    if options.changed is None:
+        names = dict.fromkeys(options.parts or parts.PARTS)
+        return [Run(part, release) for part in names for release in parts.releases(part)]
+
+    runs, left_out = selection.select(options.files)
+    print(f"about {selection.duration(runs)} minutes, two at a time: {', '.join(map(str, runs))}")
+    if left_out:
+        names = dict.fromkeys(run.part for run in left_out)
+        print(f"The changes also concern these, which do not fit: python -m tests.proof {' '.join(names)}")
+    return runs
+
+
 def main(arguments: Sequence[str], root: Path = ROOT) -> int:
     """Returns 0 if all have passed."""
-    options = parse(arguments)
-    names = dict.fromkeys(options.parts or parts.PARTS)
-    runs = [Run(part, release) for part in names for release in parts.releases(part)]
+    options = parse(arguments, root)
+    runs = chosen_runs(options)
     results = Results(root, runs)
     runner = Runner(results)
 
@@ -53,7 +78,7 @@ def main(arguments: Sequence[str], root: Path = ROOT) -> int:
             results.forget(run)
     if not options.show:
         print(f"logs: {results.folder}", flush=True)
-        runner.run_all(runs, jobs=options.jobs)
+        runner.run_all(selection.longest_first(runs) if options.jobs > 1 else runs, jobs=options.jobs)
 
     table.show(results, runs)
     if runner.stop_reason:

@@ -145,3 +145,32 @@ def test_a_change_during_a_run_proves_nothing(checkout: Checkout) -> None:
 def test_all_bad_arguments_are_named(checkout: Checkout) -> None:
     code, output = checkout.prove("job", "--jobs=0")
     assert (code, "there is no part job" in output, "give 1 or more" in output) == (2, True, True), output
+
+
+def test_a_change_runs_the_parts_that_its_folders_name_whether_it_is_committed_or_not(
+    checkout: Checkout,
+) -> None:
+    def git(*arguments: str) -> None:
+        author = ["-c", "user.name=test", "-c", "user.email=test@example.org"]
+        subprocess.run(["git", *author, *arguments], cwd=checkout.root, check=True, capture_output=True)
+
+    def add(name: str) -> None:
+        (checkout.root / name).parent.mkdir(parents=True)
+        (checkout.root / name).touch()
+
+    checkout.write()
+    for branch, file in (("main", "templates/dns/old"), ("work", "templates/dashboard/committed")):
+        git("switch", "--create", branch)
+        add(file)
+        git("add", ".")
+        git("commit", "--message", file)
+    add("data/sirikata_node/schedule/new")
+
+    code, output = checkout.prove("--changed")
+    assert code == 0, output
+    assert checkout.calls() == ["dashboard", "faults", "jobs", "postgresql13", "services", "upgrade13"]
+
+
+def test_a_selection_refuses_an_unknown_commit_and_the_names_of_parts(checkout: Checkout) -> None:
+    code, output = checkout.prove("jobs", "--changed=nowhere")
+    assert (code, "needs a branch or a commit" in output, "leave out" in output) == (2, True, True), output
