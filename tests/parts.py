@@ -109,6 +109,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     ),
     "rented-hosts": ("test_rented.py",),
     "host-habits": ("test_host_habits.py",),
+    "upkeep": ("test_upkeep.py",),
     "dns": ("test_dns.py",),
     "dns-ec2": ("test_dns_ec2.py",),
     "lost-hosts": ("test_lost_hosts.py",),

@@ -16,7 +16,7 @@ _HELD = ("standby", "maintenance")
 # The kinds of dangers that the status has, too.
 _IN_THE_STATUS = (
     *("agent", "proxy", "certificate", "dns", "job", "redis", "memory", "persistence"),
-    *("mount", "replica", "healing", "split-brain", "volume-space", "volume-backup"),
+    *("mount", "replica", "healing", "split-brain", "volume-space", "volume-backup", "updates"),
 )
 
 

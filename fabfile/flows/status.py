@@ -46,7 +46,9 @@ class Status:
     links    the links between its members, if a second link was requested
     holds    obstacles for Pacemaker, such as a node in standby, each with the command that removes it
     foreign  constraints and options in Pacemaker's configuration that were made by other tools
-    updates  the packages that wait for a security update, by node
+    updates  the packages that wait for a security update, by machine
+    reboots  the machines that wait for a reboot
+    old_libraries  the units that run with a library or an executable that has been replaced, by machine
     warnings  what may be a mistake, although nothing is missing or has failed
     objects  the number of objects in each space of a Sirikata world; None for one that does not answer
     price    the price of its machines; None if they are free of charge
@@ -83,6 +85,8 @@ class Status:
     dns_kept: bool = False
     data: list[DataView] = field(default_factory=list)
     lacks_devices: bool = False
+    reboots: list[str] = field(default_factory=list)
+    old_libraries: dict[str, list[str]] = field(default_factory=dict)
 
     @property
     def missing(self) -> list[str]:
@@ -226,6 +230,8 @@ def status(session: Session) -> Status:
     )
     warnings = readiness.doubts(cluster, [service.id for service in spec.services])
     warnings += stores.warnings
+    waiting = updates.waiting(session, online)
+    warnings += updates.warnings(spec.name, waiting)
     return replace(
         basics,
         survival=present.survival(spec, facts),
@@ -236,7 +242,9 @@ def status(session: Session) -> Status:
         fenced=in_force(cluster),
         holds=holds(spec.name, cluster),
         foreign=of_other_tools,
-        updates=updates.waiting(session, online),
+        updates={name: list(due.packages) for name, due in waiting.items() if due.packages},
+        reboots=[name for name, due in waiting.items() if due.needs_reboot],
+        old_libraries={name: list(due.programs) for name, due in waiting.items() if due.programs},
         warnings=warnings,
     )
 

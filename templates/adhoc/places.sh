@@ -9,9 +9,10 @@ places='
   /opt/sirikata /opt/sirikata-cluster /run/sirikata-cluster-releases.lock /var/lib/sirikata /var/log/sirikata /run/sirikata /run/sirikata-cluster/maps /run/sirikata-cluster/applied
   /run/sirikata-cluster/accepted /run/sirikata-cluster/agent-failure /run/sirikata-events /run/sirikata-cluster.apt-lists /usr/sbin/fence_sirikata_*
   /var/cache/sirikata-builds /run/sirikata-jobs /run/sirikata-cluster/migrations
-  /var/lib/containers/sirikata-cluster /run/sirikata-units /run/sirikata-container
+  /var/lib/containers/sirikata-cluster /run/sirikata-units /run/sirikata-container /run/sirikata-proxy
   /run/sirikata-cluster-run.* /run/sirikata-cluster-puppet.lock /etc/hosts.sirikata
-  /etc/apt/apt.conf.d/52sirikata-cluster /run/sirikata-cluster/security-updates
+  /etc/apt/apt.conf.d/52sirikata-cluster /run/sirikata-cluster/security-updates /run/sirikata-cluster/lists-*
+  /var/lib/sirikata-updates /etc/systemd/system/*.wants/sirikata-updates.timer /etc/tmpfiles.d/sirikata-cluster.conf
   /etc/needrestart/conf.d/sirikata-cluster.conf /etc/cloud/cloud.cfg.d/99_sirikata_*.cfg
   /var/lib/cloud/scripts/per-boot/sirikata-*
   /etc/systemd/system/corosync.service.wants

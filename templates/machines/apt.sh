@@ -6,9 +6,3 @@ apt() {
     -o 'DPkg::Options::=--pre-invoke=sync --file-system /etc /var/cache' \
     -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold "$@" </dev/null 2>&1
 }
-# waiting: prints yes where the machine should restart, else no: a package says so, or a newer kernel than its own is installed.
-waiting() {
-  own=/boot/vmlinuz-$(uname -r)
-  newest=$(find /boot -maxdepth 1 -name 'vmlinuz-*' | sort -V | tail -n 1)
-  if [ -e /run/reboot-required ] || [ "${newest:-$own}" != "$own" ]; then echo yes; else echo no; fi
-}

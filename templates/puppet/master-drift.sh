@@ -11,6 +11,7 @@ present=$(printf '%s\n' "$owners" | cut -d' ' -f4- | xargs -d '\n' stat -c '%a %
 printf '%s\n' "$owners" | grep -Fxv -e "$present" | cut -d' ' -f4-
 find "$module" -type f | while read -r path; do case $sums in *"  $path"*) ;; *) printf '%s\n' "$path" ;; esac; done
 [ ! -e "$pending" ] || echo 'a restart of the server is due'
+[ ! -x "$prolong" ] || "$prolong" --check
 if [ -n "$shared" ]; then
   systemctl is-active --quiet puppetserver || echo 'the server, which does not run'
 else

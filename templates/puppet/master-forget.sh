@@ -27,5 +27,6 @@ if ! grep -qE '^[[:space:]]*(ca_)?server[[:space:]]*=' "$conf"; then
 fi
 # It exits 1 for a name that it does not know, and forgets the others nevertheless.
 words=$(RUBYOPT="-r$work/client.rb" puppetserver ca clean --config "$conf" --certname "$names" 2>&1) && words=''
+prolong >/dev/null
 flush
 if printf '%s\n' "$words" | grep -vE 'Could not find|has been revoked|Cleaned files|^Error:$|^$' >&2; then exit 1; fi

@@ -44,6 +44,9 @@ done
 
 sync --file-system "$confdir" "$environments"
 
+# The server reads its certificate only at its start.
+[ ! -e "$pending" ] || prolong
+
 # Refused requests of this cluster stay there, and keep a valid one of the same name out.
 for ca in "$confdir/puppetserver" "$confdir/../puppetserver" /var/lib/puppet/ssl "$confdir/ssl"; do
   find "$ca/ca/requests" -name "*.$cluster.pem" -delete 2>/dev/null || true

@@ -193,6 +193,7 @@ HOSTS_PAGES = (
         needs="nothing",
         before={"Restart and update nodes": "fab up demo --suite=bookworm"},
         skipped={
+            "Update on a schedule": "a workflow; tests/integration/test_upkeep.py types its commands",
             "git pull": "it would change the clone under test",
             "Convert SQL_ASCII to UTF8": "tests/integration/test_database_settings.py types it",
         },

@@ -10,6 +10,7 @@ from dataclasses import asdict
 
 import yaml
 
+from ..adhoc.membership import release_program
 from ..corosync.config import members
 from ..fencing.configuration import can_fence
 from ..fencing.metadata import packages
@@ -32,6 +33,7 @@ _PYTHON = f"modules/{MODULE}/files/python"
 LOCKED = ("puppet/environment.sh", "sh/create-lock.sh", "puppet/master-lock.sh")
 INSTALL = ("puppet/install.sh.j2", "puppet/master-install.sh")
 FOUND = (*LOCKED, "puppet/master-find.sh")
+_PROLONG = "puppet/master-prolong.sh"
 START_TIMEOUT = 300  # seconds for the server to respond; a start takes 14 to 27 s of CPU
 
 # One JRuby, which interprets, and the first compiler only: half the start-up time, half the memory.  With the
@@ -71,6 +73,8 @@ def cluster_files(
         f"{here}/nodes": "".join(f"{name}\n" for name in spec.node_names),
         f"{environment}/data/cluster.yaml": hiera_data(spec, corosync_conf or ""),
     }
+    if spec.provider == "adhoc":
+        texts[f"{module_folder(spec, layout)}/files/take-off"] = release_program()
     files = [File(path=path, content=text.encode()) for path, text in texts.items()]
     private = {"token": f"{secrets.token}\n".encode(), "files/authkey": secrets.authkey}
     private["files/software"] = f"{software.digest(spec)}\n".encode()
@@ -151,6 +155,32 @@ def tuned_files(layout: Layout) -> list[File]:
     return [File(path=path, content=text.encode(), restart=True) for path, text in texts.items()]
 
 
+def prolonging_file(layout: Layout, data: Mapping[str, bytes]) -> File:
+    """The program that keeps certificates from expiring, for a server that the cluster has installed."""
+    return File(path=layout.tool("prolong"), content=data["master/prolong"], mode=0o755)
+
+
+def updates_files(spec: ClusterSpec, data: Mapping[str, bytes]) -> list[File]:
+    """The timer by which the master's own machine looks for updates.  Nodes: manifests/upkeep.pp."""
+    if spec.provider == "local":
+        return []
+    layout = Layout()
+    source = f"modules/{MODULE}/files/updates"
+    unit = "/etc/systemd/system/sirikata-updates"
+    service = render(
+        "puppet/master-updates.service.j2",
+        program=layout.tool("record-updates"),
+        record=layout.clusters(spec.name, "files", "updates"),
+    )
+    files = [
+        File(path=layout.tool(name), content=data[f"{source}/{name}"], mode=0o755)
+        for name in ("record-updates", "waiting-updates")
+    ]
+    files.append(File(path=f"{unit}.service", content=service.encode()))
+    files.append(File(path=f"{unit}.timer", content=data[f"{source}/sirikata-updates.timer"]))
+    return files
+
+
 def server_setup(spec: ClusterSpec) -> str:
     """Installs and starts the cluster's own server while other machines boot; contains no secrets."""
     layout = Layout()
@@ -174,8 +204,11 @@ def put_script(spec: ClusterSpec, layout: Layout, *, own: bool) -> str:
         *(INSTALL if own else ()),
         "sh/units.sh",
         "sh/enable.sh",
+        _PROLONG,
         "puppet/master-put.sh",
         "puppet/master-restart.sh" if own else "puppet/master-reload.sh",
+        "puppet/master-upkeep.sh",
+        own="yes" if own else "",
         cluster=spec.name,
         confdir=layout.confdir,
         environments=layout.environments,
@@ -190,6 +223,7 @@ def drift(
     """The differences on a master from all files that it should have; by default in Debian's layout."""
     layout = layout or Layout()
     asked = script(
+        _PROLONG,
         "puppet/master-drift.sh",
         sums=checksums({file.path: file.content for file in files}).strip(),
         owners="\n".join(f"{file.mode:o} root {file.group} {file.path}" for file in files),
@@ -209,7 +243,7 @@ def module_folder(spec: ClusterSpec, layout: Layout) -> str:
 
 def forget_script(certnames: Sequence[str]) -> str:
     """Removes certificates and requests of those names, whether the master knows them or not."""
-    return script(*LOCKED, "puppet/master-forget.sh", names=",".join(certnames))
+    return script(*LOCKED, _PROLONG, "puppet/master-forget.sh", names=",".join(certnames))
 
 
 def discard_authority_script() -> str:

@@ -161,6 +161,7 @@ def shared_files(look: Look, certname: str) -> list[File]:
     # A server that has served its owner keeps its way to its name.
     if (look.is_made_here or look.never_started) and not look.has_certname:
         missing.append(f"certname = {certname}")
+    missing += _upkeep_settings(look)
     if missing:
         conf = look.files.get("puppet.conf", "")
         header = "[master]" if "[master]" in conf and "[server]" not in conf else "[server]"
@@ -176,6 +177,16 @@ def shared_files(look: Look, certname: str) -> list[File]:
         text = f"{mounts.rstrip()}\n\n{mount(layout)}".lstrip()
         files.append(File(path=layout.fileserver, content=text.encode(), restart=True))
     return files
+
+
+def _upkeep_settings(look: Look) -> list[str]:
+    """No stored reports and long certificates, for a server of the cluster's whose owner has not chosen."""
+    if not look.is_made_here:
+        return []
+    stated = {line.partition("=")[0].strip() for line in look.files.get("puppet.conf", "").splitlines()}
+    return [
+        f"{key} = {value}" for key, value in (("reports", "none"), ("ca_ttl", "50y")) if key not in stated
+    ]
 
 
 def _mount_path(fileserver_conf: str) -> str:

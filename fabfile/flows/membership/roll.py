@@ -1,7 +1,7 @@
 """Rolling work: each node in turn moves its services away, is restarted or upgraded, and returns."""
 
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 
 from ...core.corosync.config import outdated
 from ...core.errors import ClusterError, NodeFailures
@@ -28,7 +28,8 @@ def roll(session: Session, work: Work, *, on: int | None = None, hear: Hear | No
     """Do that work on one node after the other, or on one node.  Returns their names, in this order.
 
     Each node is in standby meanwhile.  The work stops at the first node that fails or does not come back; the
-    same command resumes there.  Raises ClusterError without quorum, or if the others would lose it.
+    same command resumes there.  An upgrade of all nodes includes the machine of the cluster's own Puppet
+    master.  Raises ClusterError without quorum, or if the others would lose it.
     """
     chosen = commands.choose(session, on)
     status = quorum.require(session)
@@ -45,24 +46,43 @@ def roll(session: Session, work: Work, *, on: int | None = None, hear: Hear | No
     # After a colon, so that the timeline leaves the command out.
     title = f"run: {work.command}" if work.kind == "run" else work.title
     action = f"move its services away, {title}, end its standby"
-    changes.begin(*(Step(node.name, action) for node in nodes))
+    masters = updates.own_master(session) if work.kind == "upgrade" and on is None else []
+    steps = [Step(machine.name, title) for machine in masters]
+    steps += [Step(node.name, action) for node in nodes]
+    changes.begin(*steps)
     if work.kind == "upgrade":
-        try:
-            with session.report.step("check for updates"):
-                available = session.remote.fan_out(
-                    nodes, "check for updates", lambda node: updates.available(session, node)
-                )
-        except NodeFailures as failures:
-            failures.exit_code = 1  # no other node has been changed either
-            raise
-        nodes = [node for node in nodes if available[node.name] or begun(node, status, work)]
+        outdated_names = _with_updates(session, [*masters, *nodes])
+        masters = [machine for machine in masters if machine.name in outdated_names]
+        nodes = [node for node in nodes if node.name in outdated_names or begun(node, status, work)]
+
+    # First, since a Puppet server must not be older than its agents.
+    for machine in masters:
+        with session.report.step(f"{machine.name}: {work.title}"):
+            updates.take_on_master(session, machine)
     alone = "" if on is None else f" --on={on}"
     for node in nodes:
         _roll_node(session, node, work, hear, f"fab cluster.roll {session.spec.name} {work.option}{alone}")
     member.run(session, session.running(), mark_script([node.name for node in chosen.nodes], ""))
+    if work.kind == "upgrade":
+        # The nodes fetch the master's record.
+        updates.record(session, updates.own_master(session))
+        updates.record(session, session.running())
     for kind in storage.KINDS:
         kind.warn_after_upgrade(session)
-    return [node.name for node in nodes]
+    return [machine.name for machine in [*masters, *nodes]]
+
+
+def _with_updates(session: Session, machines: Sequence[Node]) -> set[str]:
+    """The names of the machines that have updates, or whose restart is due."""
+    try:
+        with session.report.step("check for updates"):
+            available = session.remote.fan_out(
+                machines, "check for updates", lambda machine: updates.available(session, machine)
+            )
+    except NodeFailures as failures:
+        failures.exit_code = 1  # no other node has been changed either
+        raise
+    return {name for name, has_updates in available.items() if has_updates}
 
 
 def restart_outdated_corosync(session: Session) -> list[str]:

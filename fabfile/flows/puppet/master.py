@@ -125,7 +125,7 @@ def corosync_files(session: Session) -> dict[str, bytes]:
 def drift(session: Session) -> Question[tuple[str, ...]]:
     """The differences on a master of the cluster's own."""
     layout = Layout()
-    return core.drift(session.spec, _files(session, layout, core.own_files(session.spec)))
+    return core.drift(session.spec, _files(session, layout, _own_settings(session)))
 
 
 def differences(session: Session) -> tuple[str, ...]:
@@ -175,7 +175,7 @@ def _settings(
     """The server's folders, certname and settings; to a server of the user's, only missing ones are added."""
     if session.spec.own_master:
         layout = Layout()
-        return layout, core.own_certname(session.spec), core.own_files(session.spec)
+        return layout, core.own_certname(session.spec), _own_settings(session)
     server = _look(session, machine, install=install)
     return server.layout, _server_name(session, server), _shared_settings(session, server)
 
@@ -188,7 +188,13 @@ def _shared_settings(session: Session, server: shared.Look) -> list[File]:
     settings = shared.shared_files(server, _server_name(session, server))
     if server.is_made_here:
         settings += core.tuned_files(server.layout)
+        settings.append(core.prolonging_file(server.layout, data()))
     return settings
+
+
+def _own_settings(session: Session) -> list[File]:
+    spec = session.spec
+    return [*core.own_files(spec), core.prolonging_file(Layout(), data()), *core.updates_files(spec, data())]
 
 
 def _look(session: Session, machine: MasterHost, *, install: bool = True) -> shared.Look:

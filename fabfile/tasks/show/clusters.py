@@ -2,7 +2,7 @@
 
 import sys
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import asdict
 from datetime import UTC, datetime
@@ -179,13 +179,7 @@ def status_parts(found: "Status", *, is_brief: bool = False) -> "list[Renderable
         parts += ["", f"costs {price_text(found.price)}"]
     if found.ends:
         parts.append(_expiry(found.ends))
-    if found.updates:
-        packages = sorted({package for waiting in found.updates.values() for package in waiting})
-        some = ", ".join(packages[:3]) + (", …" if len(packages) > 3 else "")
-        parts.append(
-            f"security updates wait on {', '.join(found.updates)} ({some}). To install them: fab cluster.roll"
-            f" {found.name} --upgrade"
-        )
+    parts += _updates(found)
     if not is_brief:
         parts += ["", *found.survival.lines()]
     parts += [f"held: {hold}" for hold in found.holds]
@@ -194,6 +188,28 @@ def status_parts(found: "Status", *, is_brief: bool = False) -> "list[Renderable
     parts += [f"failed: {failure}" for failure in found.failures]
     parts += [f"problem: {problem}" for problem in found.problems]
     return parts
+
+
+def _updates(found: "Status") -> list[str]:
+    """A line for each thing that waits for a rolling upgrade."""
+    roll = f"fab cluster.roll {found.name} --upgrade"
+    lines = []
+    if found.updates:
+        lines.append(f"security updates wait on {_examples(found.updates)}. To install them: {roll}")
+    if found.reboots:
+        lines.append(f"a reboot waits on {', '.join(found.reboots)}. To reboot one at a time: {roll}")
+    if found.old_libraries:
+        lines.append(
+            f"programs use old libraries on {_examples(found.old_libraries)}. To restart them: {roll}"
+        )
+    return lines
+
+
+def _examples(by_machine: Mapping[str, Sequence[str]]) -> str:
+    """The machines, and the first three of their names: `node0, node1 (curl, haproxy)`."""
+    names = sorted({name for of_one in by_machine.values() for name in of_one})
+    more = ", …" if len(names) > 3 else ""
+    return f"{', '.join(by_machine)} ({', '.join(names[:3])}{more})"
 
 
 def _expiry(ends: str) -> str:

@@ -49,6 +49,16 @@ def test_a_master_that_was_configured_before_is_accepted_again() -> None:
     ]
 
 
+def test_only_a_server_of_the_cluster_is_told_to_keep_no_reports_and_only_once() -> None:
+    def conf(server: Look) -> str:
+        return next(file.content.decode() for file in shared.shared_files(server, "pm") if file.restart)
+
+    assert "reports" not in conf(look())
+    assert "\nreports = none\nca_ttl = 50y\n" in conf(look(made_here="yes"))
+    chosen = conf(look({"puppet.conf": "[server]\nreports = http\n"}, made_here="yes"))
+    assert [line for line in chosen.splitlines() if line.startswith("reports")] == ["reports = http"]
+
+
 def test_every_setting_in_the_way_is_reported_at_once() -> None:
     found = found_problems(
         look(

@@ -1,7 +1,7 @@
 """Rolling work: one node after the other, without its services, and on from where it stopped."""
 
 from collections.abc import Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Any
 
 import pytest
@@ -153,3 +153,15 @@ def test_only_nodes_with_updates_are_upgraded_and_one_that_was_interrupted(
     upgrade = Work("upgrade")
     cluster = Cluster(standby={"node2": upgrade.mark})
     assert roll.roll(cluster.session, upgrade) == ["node2", "node0"]
+
+
+@pytest.mark.parametrize(("on", "expected"), [(None, ["puppet", "node1"]), (1, ["node1"])])
+def test_an_upgrade_of_all_nodes_begins_with_the_machine_of_the_puppet_master(
+    monkeypatch: pytest.MonkeyPatch, on: int | None, expected: list[str]
+) -> None:
+    upgraded: list[str] = []
+    puppet = replace(node(), index=-1, name="puppet", role="master")
+    monkeypatch.setattr(updates, "own_master", lambda session: [puppet])
+    monkeypatch.setattr(updates, "available", lambda session, node: node.name in ("puppet", "node1"))
+    monkeypatch.setattr(updates, "take", lambda session, node: upgraded.append(node.name))
+    assert roll.roll(Cluster().session, Work("upgrade"), on=on) == upgraded == expected

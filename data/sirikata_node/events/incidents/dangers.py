@@ -36,7 +36,7 @@ _OF_A_NODE = (
     "split-brain",
 )
 _OF_THE_CLUSTER = (
-    *("master", "certificate", "dns", "replica", "volume-backup", "hourly-backup"),
+    *("master", "certificate", "dns", "replica", "volume-backup", "hourly-backup", "updates"),
     *("redis", "redis-failover", "memory", "persistence"),
 )
 _CRITICAL = ("split-brain", "redis")
@@ -71,6 +71,7 @@ _RESOLUTIONS = {
     "redis-failover": "{0} has had no failover for five minutes",
     "memory": "{0} has free memory again",
     "persistence": "{0} saves its data on {1} again",
+    "updates": "no update is overdue any more",
 }
 
 

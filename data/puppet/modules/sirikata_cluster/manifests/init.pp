@@ -52,6 +52,7 @@ class sirikata_cluster (
     path => ['/usr/sbin', '/usr/bin', '/sbin', '/bin'],
   }
 
+  contain sirikata_cluster::certificates
   contain sirikata_cluster::corosync
   contain sirikata_cluster::install
   contain sirikata_cluster::programs
@@ -69,6 +70,12 @@ class sirikata_cluster (
   -> Class['sirikata_cluster::services', 'sirikata_cluster::types']
 
   Class['sirikata_cluster::types'] -> Class['sirikata_cluster::software'] -> Class['sirikata_cluster::storage']
+
+  # Local machines are only for rehearsals.
+  unless $provider == 'local' {
+    contain sirikata_cluster::upkeep
+    Class['sirikata_cluster::programs'] -> Class['sirikata_cluster::upkeep']
+  }
 
   if 'tcc' in $storage_packages {
     contain sirikata_cluster::gluster
