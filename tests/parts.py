@@ -107,6 +107,7 @@ PARTS: dict[str, tuple[str, ...]] = {
         "test_shared_master.py",
         "test_stock.py",
     ),
+    "production": ("production/test_story.py",),
     "rented-hosts": ("test_rented.py",),
     "host-habits": ("test_host_habits.py",),
     "upkeep": ("test_upkeep.py",),

@@ -1,21 +1,24 @@
-"""A real S3 server on this host: MinIO, with TLS from a private authority."""
+"""S3 servers on this host, with TLS from a private authority: MinIO, and moto's stand-in."""
 
 import os
 import shutil
 import subprocess
+import sys
 from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import dataclass, field
 from pathlib import Path
-from typing import Any
+from typing import IO, Any
 
 import boto3
 from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError
 
 from fabfile.effects import certificates
+from fabfile.effects.host import free_port
 
 from .lab import SUDO, call, eventually
+from .programs import require
 from .rig import Rig
 
 BUCKET = "backups"
@@ -23,6 +26,17 @@ PORT = 9000
 # In a network for examples (RFC 5737).
 ADDRESS = f"203.0.113.{os.getpid() % 100 + 150}"
 _INSTALLED = Path("/var/cache/sirikata-cluster/minio")
+_HAPROXY = """\
+global
+  maxconn 200
+listen s3
+  mode http
+  timeout connect 60s
+  timeout client 300s
+  timeout server 300s
+  bind {address}:{port} ssl crt public.crt alpn http/1.1
+  server moto 127.0.0.1:{backend}
+"""
 
 
 def _program() -> str:
@@ -63,6 +77,17 @@ class Minio:
         key_id = os.urandom(8).hex()
         secret = f"{os.urandom(16).hex()}/+"
         self.environment |= {"AWS_ACCESS_KEY_ID": key_id, "AWS_SECRET_ACCESS_KEY": secret}
+        with (self.folder / "log").open("a") as log:
+            self.process = self._launch(key_id, secret, log)
+        self.client = boto3.Session(key_id, secret, region_name="us-east-1").client(
+            "s3",
+            endpoint_url=f"https://{self.address}:{PORT}",
+            verify=str(self.folder / "ca.crt"),
+            config=Config(proxies={}, retries={"total_max_attempts": 1}),
+        )
+        eventually(self._answers, within=20, what="the S3 server answers")
+
+    def _launch(self, key_id: str, secret: str, log: IO[str]) -> "subprocess.Popen[bytes]":
         variables = {"MINIO_ROOT_USER": key_id, "MINIO_ROOT_PASSWORD": secret, "HOME": str(self.folder)}
         variables |= {"MINIO_BROWSER": "off", "MINIO_UPDATE": "off"}
         command = [
@@ -73,15 +98,7 @@ class Minio:
             "--certs-dir=.",
             "data",
         ]
-        with (self.folder / "log").open("a") as log:
-            self.process = subprocess.Popen(command, cwd=self.folder, env=variables, stdout=log, stderr=log)
-        self.client = boto3.Session(key_id, secret, region_name="us-east-1").client(
-            "s3",
-            endpoint_url=f"https://{self.address}:{PORT}",
-            verify=str(self.folder / "ca.crt"),
-            config=Config(proxies={}, retries={"total_max_attempts": 1}),
-        )
-        eventually(self._answers, within=20, what="MinIO answers")
+        return subprocess.Popen(command, cwd=self.folder, env=variables, stdout=log, stderr=log)
 
     def _answers(self) -> bool:
         with suppress(BotoCoreError, ClientError):
@@ -117,6 +134,30 @@ class Minio:
             hosts[name].said(f"curl --silent --insecure --max-time 20 https://{self.address}:{PORT}/")
 
 
+class Moto(Minio):
+    """It stands in for MinIO in CI, which installs only Debian's and Python's packages.
+
+    It accepts any access key, and forgets its objects when it stops.  HAProxy ends TLS, since moto's own
+    server omits the close_notify that pgBackRest requires.
+    """
+
+    def _launch(self, key_id: str, secret: str, log: IO[str]) -> "subprocess.Popen[bytes]":
+        port = free_port(0)
+        command = [sys.executable, "-m", "moto.server", f"--port={port}"]
+        self._backend = subprocess.Popen(command, env={}, stdout=log, stderr=log)
+
+        shutil.copy(self.folder / "private.key", self.folder / "public.crt.key")
+        settings = _HAPROXY.format(address=self.address, port=PORT, backend=port)
+        (self.folder / "haproxy.cfg").write_text(settings)
+        command = [require("/usr/sbin/haproxy", "haproxy"), "-f", "haproxy.cfg"]
+        return subprocess.Popen(command, cwd=self.folder, stdout=log, stderr=log)
+
+    def stop(self) -> None:
+        super().stop()
+        self._backend.terminate()
+        self._backend.wait()
+
+
 def make_certificates(folder: Path, address: str) -> None:
     """Debian 12's pgBackRest checks only host names, and there is no DNS here, so the address is one."""
     authority = certificates.authority("a private S3 server")
@@ -131,9 +172,9 @@ def make_certificates(folder: Path, address: str) -> None:
 
 
 @contextmanager
-def minio(folder: Path) -> Iterator[Minio]:
+def minio(folder: Path, kind: type[Minio] = Minio) -> Iterator[Minio]:
     """A server with an empty bucket."""
-    server = Minio(folder, ADDRESS)
+    server = kind(folder, ADDRESS)
     folder.mkdir(mode=0o700)
     make_certificates(folder, server.address)
     server.environment = {

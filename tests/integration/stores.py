@@ -48,7 +48,7 @@ class Stores:
     def fab(self, task: str, *options: str, home: Home | None = None) -> Done:
         file = self.folder / "cluster.yaml"
         file.write_text(yaml.safe_dump(self.document))
-        return (home or self.cluster.home).fab(task, f"--file={file}", *options, timeout=1800)
+        return (home or self.cluster.home).fab(task, f"--file={file}", *options, timeout=3000)
 
     def up(self, *options: str, home: Home | None = None) -> Done:
         done = self.fab("up", *options, home=home)

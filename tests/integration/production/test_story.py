@@ -1,0 +1,79 @@
+"""A Compose project goes to production, gets a deployment, and loses its first host."""
+
+import time
+from collections.abc import Iterator
+
+import pytest
+
+from ..lab import BUSY
+from ..stores import FAULTS
+from .customer import STORES
+from .world import World, world
+
+pytestmark = [pytest.mark.usefixtures("real_machines"), pytest.mark.timeout(3600)]
+
+# The seconds for which a store may confirm no order.  A single instance restarts for a deployment, and after
+# a loss, visitors have the dead address until its TTL ends.
+DEPLOYMENT_PAUSE = 20
+FAILOVER_PAUSE = 60
+
+
+@pytest.fixture(scope="module")
+def production(tmp_path_factory: pytest.TempPathFactory) -> Iterator[World]:
+    with world(tmp_path_factory.mktemp("production")) as made:
+        yield made
+
+
+def test_a_visitor_who_knows_only_the_domain_writes_to_each_store(production: World) -> None:
+    volumes = production.await_whole()["volumes"]
+    assert {volume["name"]: bool(volume["disk"]) for volume in volumes} == {"uploads": False, "archive": True}
+
+    for store in STORES:
+        order = production.customer.place_order(store)
+        assert order.is_confirmed, order.done
+    production.customer.require_all_orders()
+    assert production.site.steps() == []
+
+
+def test_a_deployment_loses_no_order(production: World) -> None:
+    customer = production.customer
+    began = time.monotonic()
+    with customer.ordering():
+        production.deploy("second")
+
+    assert customer.get("").out == "second"
+    customer.require_all_orders()
+    customer.require_pauses_below(DEPLOYMENT_PAUSE * BUSY, since=began)
+
+
+def test_the_loss_and_the_return_of_the_first_host_lose_no_order(production: World) -> None:
+    customer = production.customer
+    first = production.site.victim("node0")
+    production.gather_on("node0")
+
+    began = time.monotonic()
+    with customer.ordering():
+        assert FAULTS["power cut"].make(first)
+        try:
+            production.await_records("node1", "node2", within=20)
+            customer.await_service()
+            customer.require_all_orders()
+        finally:
+            FAULTS["power cut"].lift(first)
+        production.await_whole()
+
+    customer.require_all_orders()
+    customer.require_pauses_below(FAILOVER_PAUSE * BUSY, since=began)
+
+
+def test_each_store_has_an_encrypted_backup_that_verifies(production: World) -> None:
+    orders = [production.customer.place_order(store) for store in STORES]
+    cluster = production.site.cluster
+    for volume in ("uploads", "archive"):
+        cluster.ok("volume.backup", volume)
+    cluster.ok("postgresql.check-backup", "db")
+
+    for repository in ("volume.uploads", "volume.archive", "redis.queue", "cluster.secrets"):
+        assert production.bucket.names(f"shop/{repository}/snapshots/"), repository
+    production.bucket.require_encrypted("quince77", *(order.id for order in orders))
+    production.await_whole()
