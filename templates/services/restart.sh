@@ -14,7 +14,8 @@ release() {
 trap release EXIT
 trap 'exit 1' HUP INT TERM PIPE
 there=$(where)
-crm_resource --resource "$id" --meta --set-parameter target-role --parameter-value Stopped >/dev/null
+# By the name of this set, the proxies know that they are to hold its requests: sirikata_node/proxy/stopped.py.
+crm_resource --resource "$id" --meta --set-name "$id.restarting" --set-parameter target-role --parameter-value Stopped >/dev/null
 end=$(( $(uptime) + patience ))
 while now=$(active) || exit 1; [ "$now" ]; do
   ! given_up || broken "$id does not stop on $now"

@@ -90,6 +90,8 @@ def test_a_file_has_every_option() -> None:
         domains=["a.org", "b.org/api"],
         redirect_from=["www.a.org"],
         sticky=True,
+        max_wait=5,
+        works_without_database=True,
         port=8000,
         drain_timeout=1,
         data="/a/b",

@@ -6,6 +6,7 @@ ID.tls       present if its port expects HTTPS
 ID.closed    present while a container without a probe listens on no port, so that no proxy chooses it
 ID.ready     present while the proxies of all nodes are to choose that copy
 ID.unready   present while they are to choose it only if no copy is ready
+ID.stopped   present while the service is stopped on purpose, on all nodes
 
 proxy.copies load      after HAProxy has started: gives it what has changed meanwhile
 proxy.copies end ID    after a copy has ended by itself
@@ -35,6 +36,12 @@ def set_tls(service: str, *, is_expected: bool) -> None:
 def set_closed(service: str, *, is_closed: bool) -> None:
     """Say whether a container has yet to listen on a port."""
     _update({f"{service}.closed": "1" if is_closed else ""})
+
+
+def set_stopped(services: Iterable[str]) -> None:
+    """Say which services are stopped on purpose."""
+    before = [key for key in _read() if key.endswith(".stopped")]
+    _update(dict.fromkeys(before, "") | {f"{service}.stopped": "1" for service in services})
 
 
 def is_closed(service: str) -> bool:

@@ -13,7 +13,7 @@ from collections.abc import Collection, Iterable, Sequence
 from .. import files
 from ..commands import run
 from ..releases import layout as releases
-from . import control, copies, layout
+from . import control, copies, layout, stopped
 from .control import Server
 
 INTERVAL = 0.5  # seconds between two looks
@@ -30,6 +30,7 @@ _ANSWERED = (_PASSED, _DECLINED, "L7OKC")  # the last one is the 404 of an earli
 _UNREACHABLE = "L4TOUT"
 _DATABASES = "database-servers:"
 _STREAMS = "stream:"
+_REPEATABLE = "service:"
 
 
 class Silence:
@@ -55,6 +56,10 @@ class Silence:
             for node in silent
             if self._silent[node] >= LOOKS_SILENT or self._unreachable[node] >= LOOKS_UNREACHABLE
         }
+
+    def ends_by_itself(self, server: Server) -> bool:
+        """Whether the kernel is about to end its connections, after which HAProxy repeats their requests."""
+        return server.backend.startswith(_REPEATABLE) and self._silent[server.node] < LOOKS_SILENT
 
 
 def non_primaries(servers: Sequence[Server]) -> set[str]:
@@ -91,7 +96,8 @@ def look(silence: Silence) -> set[str]:
 
         for worker, own_servers in servers.items():
             for server in own_servers:
-                if server.sessions and (server.node in lost or server.path in deposed):
+                is_lost = server.node in lost and not silence.ends_by_itself(server)
+                if server.sessions and (is_lost or server.path in deposed):
                     control.close_sessions(worker, server)
                     print(f"closed {server.sessions} connections to {server.path}", flush=True)
     return lost
@@ -99,8 +105,10 @@ def look(silence: Silence) -> set[str]:
 
 def main(_arguments: list[str]) -> int:
     silence = Silence()
+    stopped_services = stopped.Follower()
     lost: set[str] = set()
     while True:
+        stopped_services.look()
         began = time.monotonic()
         formerly_lost = lost
         lost = look(silence)

@@ -4,8 +4,8 @@ sirikata_node/proxy/sync.py fetches it, so a node that was off catches up by its
 """
 
 import json
-from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from collections.abc import Collection, Mapping, Sequence
+from dataclasses import dataclass, field, replace
 from typing import Final
 
 from ..errors import Problem, named
@@ -19,7 +19,7 @@ from ..spec.node import Node
 from ..spec.previews import preview_ports
 from ..spec.proxy import trusted
 from ..spec.redis import USUAL_PORT
-from ..spec.routes import Route, file_stem, is_wildcard, names_of
+from ..spec.routes import Route, Wait, file_stem, is_wildcard, names_of
 from ..templates import render as render_template
 from ..templates import text
 from . import acme
@@ -32,6 +32,8 @@ HEALTH_PATH: Final = "/.well-known/sirikata-cluster/health"
 PEER_NAME: Final = "proxy.invalid"
 # The number of trusted proxies that a request may pass in a row.
 _TRUSTED_HOPS: Final = 3
+# The requests for one service that may wait on one node.
+MOST_WAITING: Final = 500
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -65,6 +67,8 @@ def render(spec: ClusterSpec, routes: Sequence[Route], nodes: Sequence[Node], ke
         candidates[name] = [acme.file_name(spec, name), own] if name in keys.ordered else [own]
 
     files |= _files_for_containers(spec)
+    if routes:
+        files["wait.lua"] = text("proxy/wait.lua")
 
     hosts: dict[str, str] = {}
     for route in sorted(routes, key=lambda route: is_wildcard(route.name)):
@@ -133,7 +137,8 @@ def _configuration(
         peer_name=PEER_NAME,
         routes=sorted(routes, key=_precedence),
         names=names_of(routes),
-        services=sorted({route.service for route in routes}),
+        services=_waits(routes, [database.id for database in tunnelled]),
+        most_waiting=MOST_WAITING,
         sticky={route.service for route in routes if route.sticky},
         trusted=trusted(spec.trusted_proxies),
         trusted_hops=_TRUSTED_HOPS,
@@ -168,6 +173,15 @@ def _configuration(
         metrics=f"{bracketed(access.listening_address(spec, node))}:{ports.METRICS}" if spec.metrics else "",
         metrics_clients=access.clients(spec, nodes),
     )
+
+
+def _waits(routes: Sequence[Route], watched: Collection[str]) -> dict[str, Wait]:
+    """How the requests of each service wait.  `watched`: the databases whose primary the proxy knows."""
+    waits: dict[str, Wait] = {}
+    for route in sorted(routes, key=lambda route: route.service):
+        databases = tuple(database for database in route.wait.databases if database in watched)
+        waits.setdefault(route.service, replace(route.wait, databases=databases))
+    return waits
 
 
 def _precedence(route: Route) -> tuple[bool, str, int, str]:

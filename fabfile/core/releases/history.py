@@ -18,6 +18,7 @@ SETTINGS = tuple(
     for name, field in FIELDS.items()
     if (field.option.parameter or field.option.meta)
     and name not in ("address", "data", "domains", "redirect_from", "sticky")
+    and name not in ("max_wait", "works_without_database")
 )
 
 

@@ -18,6 +18,14 @@ DEPOT: Final = 12445
 
 
 @dataclass(frozen=True)
+class Wait:
+    """How long a request may wait for a copy and for databases.  Ids of other services are ignored."""
+
+    seconds: int = Service.max_wait
+    databases: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
 class Route:
     """The requests for a name, in lower case, whose path is `prefix` or below it; empty: any path.
 
@@ -31,6 +39,7 @@ class Route:
     service: str
     sticky: bool = False
     redirect: str = ""
+    wait: Wait = Wait()
 
     def __str__(self) -> str:
         return self.name + self.prefix
@@ -42,10 +51,18 @@ def routes_of(services: Iterable[Service]) -> list[Route]:
     for service in services:
         for domain in service.domains:
             name, slash, path = domain.partition("/")
-            routes.append(Route(name.lower(), (slash + path).rstrip("/"), service.id, service.sticky))
+            prefix = (slash + path).rstrip("/")
+            routes.append(Route(name.lower(), prefix, service.id, service.sticky, wait=_wait(service)))
         if target := _main_name(service):
             routes += [Route(name.lower(), "", service.id, redirect=target) for name in service.redirect_from]
     return routes
+
+
+def _wait(service: Service) -> Wait:
+    if service.works_without_database or not service.max_wait:
+        return Wait(service.max_wait)
+    needed = {service.database.partition("/")[0], *service.depends_on} - {""}
+    return Wait(service.max_wait, tuple(sorted(needed)))
 
 
 def file_stem(name: str) -> str:
@@ -113,8 +130,8 @@ def _incomplete(service: Service) -> list[Problem]:
         return _redirection_problems(service)
     return [
         Problem(service.id, name, f"{named(name)} is for the proxy: add {named('domains')}, or leave it out")
-        for name in ("port", "drain_timeout", "sticky", "redirect_from")
-        if getattr(service, name)
+        for name in ("port", "drain_timeout", "sticky", "redirect_from", "max_wait", "works_without_database")
+        if getattr(service, name) != getattr(Service, name)
     ]
 
 

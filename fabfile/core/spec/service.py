@@ -189,6 +189,16 @@ class Service:
         **_META,
     )
     sticky: bool = _option(False, "use a cookie to send all requests of a client to the same copy", **_META)
+    max_wait: int = _option(
+        60,
+        "the most seconds for which the proxy holds a request while no copy can take it; 0 turns that off",
+        metavar="SECONDS",
+        check=checks.max_wait,
+        **_META,
+    )
+    works_without_database: bool = _option(
+        False, "let it get requests while its database has no primary", **_META
+    )
     port: int = _option(
         0,
         "the HTTP port on 127.0.0.1 to which the proxy sends requests",

@@ -255,6 +255,11 @@ def seconds(number: int) -> list[str]:
     return [] if 1 <= number <= 3600 else [f"must be from 1 to 3600 seconds, got {shown(number)}"]
 
 
+def max_wait(number: int) -> list[str]:
+    """The proxy gives up a silent request after ten minutes."""
+    return [] if 0 <= number <= 300 else [f"must be from 0 to 300 seconds, got {shown(number)}"]
+
+
 def probe(text: str) -> list[str]:
     """Why a node could not run a probe."""
     if text.startswith("/"):

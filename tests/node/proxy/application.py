@@ -16,6 +16,7 @@ class Copy(ThreadingHTTPServer):
         self.port = str(self.server_port)
         self.reached = threading.Event()
         self.release = threading.Event()
+        self.posts = 0
         self.step = threading.Semaphore(0)
 
     def handle_error(self, *_: object) -> None:
@@ -45,6 +46,10 @@ class _Handler(BaseHTTPRequestHandler):
             self._respond(413)
             self.rfile.read()  # RFC 9112, 9.6: a reset could erase the response
             return
+        self.server.posts += 1
+        if self.path == "/held":
+            self.server.reached.set()
+            self.server.release.wait(60)
         if "Content-Length" in self.headers:
             self.rfile.read(int(self.headers["Content-Length"]))
         else:

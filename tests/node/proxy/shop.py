@@ -42,13 +42,13 @@ class Shop:
         return {seen["node"] if seen else str(status) for status, seen in responses}
 
     @contextmanager
-    def holding(self) -> Iterator[HTTPConnection]:
+    def holding(self, method: str = "GET") -> Iterator[HTTPConnection]:
         """A connection whose request waits in the copy of node1 for its `release`."""
         with self.proxies[0].here():
             copies.withdraw("web")
         until(lambda: self.answering() == {"node1"})
         with closing(self.connect()) as connection:
-            connection.request("GET", "/held")
+            connection.request(method, "/held")
             assert self.copies[1].reached.wait(20)
             with self.proxies[0].here():
                 copies.serve("web", self.copies[0].port)

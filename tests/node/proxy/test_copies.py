@@ -53,6 +53,7 @@ def test_a_copy_that_is_about_to_stop_is_no_fallback(shop: Shop) -> None:
     until(lambda: shop.answering() == {"node0"})
     with shop.proxies[0].here():
         copies.withdraw("web")
+        copies.set_stopped(["web"])
     until(lambda: shop.answering() == {"503"})
 
 

@@ -40,7 +40,7 @@ def test_the_proxy_accepts_any_certificate_and_names_the_site(tmp_path: Path) ->
         with started[1].here():
             copies.set_tls("door", is_expected=True)
             copies.serve("door", str(server.server_port))
-        until(lambda: started[0].down("service:door") == {"node0", "node0.fallback"})
+        until(lambda: started[0].down("waiting:door") == {"node0", "node0.fallback"})
         with closing(started[0].connect(DOMAIN)) as connection:
             connection.request("GET", "/")
             assert connection.getresponse().status == 204

@@ -152,7 +152,7 @@ def test_a_client_whose_connection_to_a_lost_primary_has_just_begun_is_not_left_
 def test_a_stalled_node_gets_no_new_request_and_finishes_those_that_it_has(shop: Shop) -> None:
     near, far = shop.proxies
     with shop.holding() as connection:
-        with stalled(near, far, "service:web"):
+        with stalled(near, far, "waiting:web"):
             look(near, times=watch.LOOKS_SILENT - 1)
             assert shop.answering() == {"node0"}
         shop.copies[1].release.set()
@@ -161,9 +161,9 @@ def test_a_stalled_node_gets_no_new_request_and_finishes_those_that_it_has(shop:
 
 def test_a_node_that_stays_silent_loses_the_requests_of_a_former_worker(shop: Shop) -> None:
     near, far = shop.proxies
-    with shop.holding() as connection:
+    with shop.holding("POST") as connection:
         near.reload()
-        with stalled(near, far, "service:web"):
+        with stalled(near, far, "waiting:web"):
             look(near, times=watch.LOOKS_SILENT)
             with suppress(ConnectionError):  # HAProxy 3.0 sends no response
                 assert connection.getresponse().status >= 500
