@@ -220,15 +220,17 @@ def reaches(host: str, port: int, timeout: float = _CONNECT_TIMEOUT) -> bool:
         return False
 
 
-def only_address(name: str) -> str:
-    """The IPv4 address of a host, or else its IPv6 address; empty if it has none, or several."""
+def only_addresses(name: str) -> list[str]:
+    """The IPv4 address of a host and its IPv6 address, without a family in which it has none, or several."""
+    found: list[str] = []
     for family in (socket.AF_INET, socket.AF_INET6):
         try:
             addresses = {str(entry[4][0]) for entry in socket.getaddrinfo(name, None, family)}
         except (OSError, UnicodeError):
             continue
-        return addresses.pop() if len(addresses) == 1 else ""
-    return ""
+        if len(addresses) == 1:
+            found += addresses
+    return found
 
 
 def free_port(wanted: int) -> int:

@@ -39,7 +39,7 @@ def uninstall(paths: Sequence[str]) -> None:
 def claim(names: Mapping[str, Sequence[str]], addresses: Sequence[str]) -> None:
     """Take names over, and point them to the nodes.  Each comes with the foreign records that may go."""
     zones = Zones(node.account(node.cluster().parameters))
-    answering = health.answering(addresses)
+    answering = rules.confirmed(addresses, health.answering(addresses))
     if not answering:
         raise Failure(f"no proxy answers on port 80 of {', '.join(addresses)}, so DNS stays as it is")
     node.require_quorum()
@@ -52,29 +52,30 @@ def claim(names: Mapping[str, Sequence[str]], addresses: Sequence[str]) -> None:
 
     with ThreadPoolExecutor(AT_ONCE) as pool:
         list(pool.map(take, names))
+    zones.await_publication()
 
 
 def withdraw(name: str) -> None:
     """Have the keeper take a node out of the records, and wait until resolvers have forgotten it."""
     cluster = node.cluster()
-    address = cluster.addresses.get(name, "")
-    own = set(cluster.addresses.values())
-    if not address or not health.answering(own - {address}):
+    addresses = cluster.addresses_of([name])
+    own = cluster.all_addresses
+    if not addresses or not health.answering(own - addresses):
         return
     zones = Zones(node.account(cluster.parameters))
 
     def has_address(domain_name: str) -> bool:
         domain = zones.domain(domain_name)
-        return address in domain.addresses and not rules.obstacle(domain, zones.account.cluster, own)
+        return bool(addresses & domain.addresses) and not rules.obstacle(domain, zones.account.cluster, own)
 
     must("attrd_updater", f"--name={WITHDRAWN}", "--update=1", f"--node={name}")
-    deadline = time.monotonic() + _WITHDRAWAL_TIMEOUT
     for domain_name in cluster.parameters.names:
+        deadline = time.monotonic() + _WITHDRAWAL_TIMEOUT
         while has_address(domain_name):
             if time.monotonic() > deadline:
-                raise Failure(f"{domain_name} still has the address {address}")
+                raise Failure(f"{domain_name} still has an address of {name}")
             time.sleep(_POLL)
-    time.sleep(zones.account.ttl)
+    time.sleep(zones.lag + zones.account.ttl)
 
 
 def main(arguments: list[str]) -> int:

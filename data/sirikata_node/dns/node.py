@@ -21,6 +21,14 @@ def cluster() -> cib.Cluster:
     return cib.parse(ET.fromstring(result.out))
 
 
+def name() -> str:
+    """Raises Failure."""
+    own_name = corosync.own_name()
+    if not own_name:
+        raise Failure("Corosync does not answer")
+    return own_name
+
+
 def account(parameters: cib.Parameters) -> Account:
     """Raises Failure if the cluster has got another account, or none, while this node was away."""
     content = files.read_bytes(layout.ACCOUNT)

@@ -8,45 +8,41 @@ import dns.exception
 import dns.flags
 import dns.message
 import dns.query
-import dns.resolver
 
-from .provider import Account, DnsError
+from .provider import closest
 from .rfc2136 import answers, host_and_port
+from .zones import UnknownZone, Zones
 
 _TIMEOUT = 3  # seconds
-# An address and a port.
-Server = tuple[str, int]
+_PORT = 53
 
 
-def of_zone(account: Account, zone: str) -> set[Server]:
-    """Raises DnsError."""
-    if account.provider == "rfc2136":
-        return _by_primary(account.server, zone)
+def of_zone(zones: Zones, zone: str) -> set[str]:
+    """Their addresses.  Raises DnsError."""
+    addresses = set()
+    for host in zones.name_servers(zone):
+        addresses.update(_in_zone(zones, zone, host) or _resolved(host))
+    if zones.account.provider == "rfc2136":
+        # The primary has confirmed the update, and may show a query without the key another view.
+        addresses -= set(_resolved(host_and_port(zones.account.server)[0]))
+    return addresses
+
+
+def serving(addresses: set[str], name: str, text: str) -> list[bool]:
+    """Whether each server that answers has a TXT record.  A node may reach only some of them, or none."""
+    with ThreadPoolExecutor(len(addresses) or 1) as pool:
+        results = pool.map(partial(_texts, name=name), addresses)
+    return [text in texts for texts in results if texts is not None]
+
+
+def _in_zone(zones: Zones, zone: str, host: str) -> list[str]:
+    """The node's resolver may know a private zone of the same name."""
+    if not closest(host, [zone]):
+        return []
     try:
-        hosts = [record.to_text() for record in dns.resolver.resolve(f"{zone}.", "NS")]
-    except dns.exception.DNSException as error:
-        raise DnsError(f"the name servers of {zone} cannot be found: {error}") from error
-    return {(address, 53) for host in hosts for address in _resolved(host)}
-
-
-def all_serve(servers: set[Server], name: str, text: str) -> bool:
-    """Whether a TXT record is on every server that answers.  A node may have no route to some of them."""
-    with ThreadPoolExecutor() as pool:
-        results = pool.map(partial(_ask, name=name, record_type="TXT"), servers)
-    served = [texts for texts in results if texts is not None]
-    return bool(served) and all(text in texts for texts in served)
-
-
-def _by_primary(server: str, zone: str) -> set[Server]:
-    """The node's resolver may not know a private zone."""
-    primary_host, port = host_and_port(server)
-    primary_addresses = _resolved(primary_host)
-    servers = {(address, port) for address in primary_addresses}
-    for primary in list(servers):
-        for host in _ask(primary, zone, "NS") or ():
-            addresses = _ask(primary, host, "A") or _resolved(host)
-            servers |= {(address, 53) for address in addresses if address not in primary_addresses}
-    return servers
+        return [record.value for record in zones.read(host, ["A", "AAAA"])]
+    except UnknownZone:  # it is in a delegated zone
+        return []
 
 
 def _resolved(host: str) -> list[str]:
@@ -56,13 +52,13 @@ def _resolved(host: str) -> list[str]:
         return []
 
 
-def _ask(server: Server, name: str, record_type: str) -> list[str] | None:
+def _texts(address: str, name: str) -> list[str] | None:
     """None without an authoritative answer."""
-    query = dns.message.make_query(name, record_type)
+    query = dns.message.make_query(name, "TXT")
     try:
-        response, _ = dns.query.udp_with_fallback(query, server[0], _TIMEOUT, server[1])
+        response, _ = dns.query.udp_with_fallback(query, address, _TIMEOUT, _PORT)
     except (OSError, EOFError, dns.exception.DNSException):
         return None
     if not response.flags & dns.flags.AA:
         return None
-    return [record.value for record in answers(response, name, record_type)]
+    return [record.value for record in answers(response, name, "TXT")]

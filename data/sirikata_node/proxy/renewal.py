@@ -16,7 +16,7 @@ from ..depot import refresh, store
 from ..depot.suppliers import Supplier
 from . import layout, sync
 
-_TIMEOUT = 600  # seconds for all orders
+_TIMEOUT = 1200  # seconds for all orders
 
 
 def main(_arguments: list[str]) -> int:

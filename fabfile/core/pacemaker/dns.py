@@ -1,7 +1,7 @@
 """What the CIB says about DNS.  The nodes' package links to this file."""
 
 import xml.etree.ElementTree as ET
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field
 
 RESOURCE = "dns.records"
@@ -12,11 +12,16 @@ ADDRESS = "sirikata-dns-address"
 
 @dataclass(frozen=True, order=True)
 class Host:
-    """A node with a fixed `address` in the cluster, and the one for visitors."""
+    """A node with a fixed `address` in the cluster, and one for visitors.  `second` has the other family."""
 
     name: str
     address: str
     public: str
+    second: str = ""
+
+    @property
+    def for_visitors(self) -> tuple[str, ...]:
+        return (self.public, self.second) if self.second else (self.public,)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -33,7 +38,10 @@ class Parameters:
 
     def texts(self) -> dict[str, str]:
         hosts = [f"{host.name},{host.address},{host.public}" for host in self.hosts]
-        return {"account": self.account, "names": " ".join(self.names), "hosts": " ".join(hosts)}
+        texts = {"account": self.account, "names": " ".join(self.names), "hosts": " ".join(hosts)}
+        # Earlier versions fail on a fourth field of a host.
+        seconds = [f"{host.name},{host.second}" for host in self.hosts if host.second]
+        return {**texts, "second_addresses": " ".join(seconds)} if seconds else texts
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -46,19 +54,28 @@ class Cluster:
 
     parameters: Parameters = field(default_factory=Parameters)
     size: int = 0
-    addresses: Mapping[str, str] = field(default_factory=dict)
+    addresses: Mapping[str, tuple[str, ...]] = field(default_factory=dict)
     online: frozenset[str] = frozenset()
     withdrawn: frozenset[str] = frozenset()
+
+    def addresses_of(self, nodes: Collection[str]) -> set[str]:
+        return {address for node in nodes for address in self.addresses.get(node, ())}
+
+    @property
+    def all_addresses(self) -> set[str]:
+        return self.addresses_of(self.addresses)
 
 
 def parse(cib: ET.Element) -> Cluster:
     texts = _pairs(cib, f".//primitive[@id='{RESOURCE}']")
+    seconds = dict(entry.split(",") for entry in texts.get("second_addresses", "").split())
+    hosts = [entry.split(",") for entry in texts.get("hosts", "").split()]
     parameters = Parameters(
         account=texts.get("account", ""),
         names=tuple(texts.get("names", "").split()),
-        hosts=tuple(Host(*entry.split(",")) for entry in texts.get("hosts", "").split()),
+        hosts=tuple(Host(name, address, public, seconds.get(name, "")) for name, address, public in hosts),
     )
-    addresses = {host.name: host.public for host in parameters.hosts}
+    addresses = {host.name: host.for_visitors for host in parameters.hosts}
     online = set()
     withdrawn = set()
     for state in cib.iterfind("status/node_state"):
@@ -71,7 +88,7 @@ def parse(cib: ET.Element) -> Cluster:
         if attributes.get(WITHDRAWN):
             withdrawn.add(name)
         if attributes.get(ADDRESS):
-            addresses[name] = attributes[ADDRESS]
+            addresses[name] = (attributes[ADDRESS],)
     return Cluster(
         parameters=parameters,
         size=len(cib.findall("configuration/nodes/node")),

@@ -4,52 +4,76 @@ from collections.abc import Collection, Sequence
 from functools import cached_property
 from typing import Any
 
-from .provider import Record, closest, plain
+from .provider import DnsError, Record, closest, plain
 from .rest import RestProvider
 
-_AUTOMATIC_TTL = 1
+# The value of the field `ttl` for "Auto", and the seconds that it means without the proxy.
+_AUTOMATIC = 1
+_AUTOMATIC_SECONDS = 300
+# The states in which a zone is served or is about to be, the best first.  One that has `moved` is not.
+_STATES = ("active", "pending", "initializing")
+
+
+def _ttl(item: dict[str, Any]) -> int | None:
+    if item.get("proxied"):
+        return None
+    return _AUTOMATIC_SECONDS if item["ttl"] == _AUTOMATIC else int(item["ttl"])
 
 
 class Cloudflare(RestProvider):
     title = "Cloudflare"
     origin = "https://api.cloudflare.com"
     prefix = "/client/v4"
+    lag = 10
 
     @cached_property
-    def _paths(self) -> dict[str, str]:
-        """The path of the records of each zone."""
-        return {zone["name"]: f"/zones/{zone['id']}/dns_records" for zone in self.listing("/zones", "result")}
+    def _zones(self) -> list[dict[str, Any]]:
+        return [zone for zone in self.listing("/zones", "result") if zone["status"] in _STATES]
+
+    def _zone(self, name: str) -> dict[str, Any]:
+        """A token may reach several accounts, each with a zone of that name."""
+        namesakes = [zone for zone in self._zones if zone["name"] == name]
+        best = min((zone["status"] for zone in namesakes), key=_STATES.index)
+        first, *others = [zone for zone in namesakes if zone["status"] == best]
+        if others:
+            raise DnsError(f"Cloudflare has several {best} zones named {name}. Limit the token to one")
+        return first
 
     def has_next_page(self, page: Any) -> bool:
         return bool(page["result_info"]["page"] < page["result_info"]["total_pages"])
 
     def zone_of(self, name: str) -> str:
-        return closest(name, self._paths)
+        return closest(name, [zone["name"] for zone in self._zones])
+
+    def name_servers(self, zone: str) -> list[str]:
+        return list(self._zone(zone).get("name_servers", ()))
 
     def read(self, zone: str, name: str, types: Collection[str]) -> list[Record]:
         records = []
-        for item in self.listing(self._paths[zone], "result", name=name):
+        for item in self.listing(f"/zones/{self._zone(zone)['id']}/dns_records", "result", name=name):
             if item["name"] == name and item["type"] in types:
-                ttl = None if item.get("proxied") else item["ttl"]
-                records.append(Record(item["type"], plain(item["content"]), ttl, item))
+                records.append(Record(item["type"], plain(item["content"]), _ttl(item), item))
         return records
 
-    def add(self, zone: str, name: str, old: Sequence[Record], new: Sequence[Record]) -> None:
+    def replace(self, zone: str, name: str, old: Sequence[Record], new: Sequence[Record]) -> None:
+        """A batch is one transaction, which begins with its deletions."""
         # A name stays behind Cloudflare's proxy if the user has put it there.
         is_proxied = any(record.ttl is None for record in (*old, *new))
-        for record in new:
-            if record not in old:
-                body = {
-                    "type": record.type,
-                    "name": name,
-                    "content": record.text.removesuffix("."),
-                    "ttl": _AUTOMATIC_TTL if is_proxied else record.ttl,
-                    "proxied": is_proxied,
-                }
-                self.request("POST", self._paths[zone], body)
-        for record in old:
-            if record in new and record.ttl not in (None, new[0].ttl):
-                self.request("PATCH", f"{self._paths[zone]}/{record.original['id']}", {"ttl": new[0].ttl})
 
-    def delete(self, zone: str, name: str, record: Record) -> None:
-        self.request("DELETE", f"{self._paths[zone]}/{record.original['id']}")
+        def fields(record: Record) -> dict[str, Any]:
+            return {
+                "type": record.type,
+                "name": name,
+                "content": record.text.removesuffix("."),
+                "ttl": _AUTOMATIC if is_proxied else new[0].ttl,
+                "proxied": is_proxied,
+            }
+
+        outdated = [record for record in old if record in new and record.ttl not in (None, new[0].ttl)]
+        batch = {
+            "deletes": [{"id": record.original["id"]} for record in old if record not in new],
+            "patches": [{"id": record.original["id"], **fields(record)} for record in outdated],
+            "posts": [fields(record) for record in new if record not in old],
+        }
+        changes = {key: items for key, items in batch.items() if items}
+        self.request("POST", f"/zones/{self._zone(zone)['id']}/dns_records/batch", changes)

@@ -5,13 +5,14 @@ from functools import cached_property
 from typing import Any
 
 from .provider import Record, closest, plain, relative
-from .rest import RestProvider
+from .rest import StepwiseProvider
 
 
-class DigitalOcean(RestProvider):
+class DigitalOcean(StepwiseProvider):
     title = "DigitalOcean"
     origin = "https://api.digitalocean.com"
     prefix = "/v2"
+    lag = 30
 
     @cached_property
     def _zones(self) -> list[str]:
@@ -32,16 +33,15 @@ class DigitalOcean(RestProvider):
                 records.append(Record(item["type"], value, item["ttl"], item))
         return records
 
-    def add(self, zone: str, name: str, old: Sequence[Record], new: Sequence[Record]) -> None:
+    def put(self, zone: str, name: str, old: Sequence[Record], new: Sequence[Record]) -> None:
         for record in new:
             if record not in old:
                 data = record.text.strip('"')
                 body = {"type": record.type, "name": relative(name, zone), "data": data, "ttl": record.ttl}
                 self.request("POST", f"/domains/{zone}/records", body)
         for record in old:
-            if record in new and record.ttl != new[0].ttl:
-                body = {"type": record.type, "ttl": new[0].ttl}
-                self.request("PATCH", f"/domains/{zone}/records/{record.original['id']}", body)
-
-    def delete(self, zone: str, name: str, record: Record) -> None:
-        self.request("DELETE", f"/domains/{zone}/records/{record.original['id']}")
+            path = f"/domains/{zone}/records/{record.original['id']}"
+            if record not in new:
+                self.request("DELETE", path)
+            elif record.ttl != new[0].ttl:
+                self.request("PATCH", path, {"type": record.type, "ttl": new[0].ttl})

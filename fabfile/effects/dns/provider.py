@@ -1,10 +1,18 @@
 """The interface of a DNS provider.  Names are absolute, in lower case, and have no final dot."""
 
-from collections.abc import Collection, Sequence
+import time
+from abc import ABC, abstractmethod
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, field
-from typing import Any, Protocol
+from typing import Any, TypeVar
 
-TIMEOUT = 8  # seconds for each request
+# All in seconds.
+TIMEOUT = 8  # for each request
+PATIENCE = 90  # for a request that is throttled; DigitalOcean counts by the minute
+_FIRST_PAUSE = 0.25
+_LAST_PAUSE = 4
+
+T = TypeVar("T")
 
 
 class DnsError(Exception):
@@ -13,6 +21,18 @@ class DnsError(Exception):
     def __init__(self, text: str, pause: float = 0) -> None:
         super().__init__(" ".join(text.split())[:400])
         self.pause = pause
+
+
+class Throttled(DnsError):
+    """The provider has turned a request away for now, and has changed nothing."""
+
+
+class Unpublished(DnsError):
+    """The provider has accepted a change of `name`, but it may not have reached the name servers."""
+
+    def __init__(self, text: str, name: str) -> None:
+        super().__init__(text)
+        self.name = name
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -51,17 +71,50 @@ class Record:
         return f"{self.value}." if self.type == "CNAME" else self.value
 
 
-class Provider(Protocol):
-    """Methods raise DnsError."""
+class Provider(ABC):
+    """Methods raise DnsError.
 
+    lag  the seconds that a change may need to reach all name servers
+    """
+
+    lag: int
+
+    def __init__(self, patience: float) -> None:
+        self._patience = patience
+
+    @abstractmethod
     def zone_of(self, name: str) -> str:
         """The closest zone that contains a name; empty if the provider has none."""
 
+    @abstractmethod
     def read(self, zone: str, name: str, types: Collection[str]) -> list[Record]:
         """The records of exactly that name, without those of a wildcard that covers it."""
 
+    @abstractmethod
     def replace(self, zone: str, name: str, old: Sequence[Record], new: Sequence[Record]) -> None:
-        """Turn the result of read() into other records."""
+        """Turn the result of read() into other records.  Returns when the provider has accepted that."""
+
+    def is_publishing(self) -> bool:
+        """Whether the provider says that it still works on a change.  Raises Unpublished."""
+        return False
+
+    def name_servers(self, zone: str) -> list[str]:
+        return [record.value for record in self.read(zone, zone, ["NS"])]
+
+    def patiently(self, request: Callable[[], T]) -> T:
+        """Repeat a request while it is throttled, for at most `patience` seconds."""
+        waited = 0.0
+        backoff = _FIRST_PAUSE
+        while True:
+            try:
+                return request()
+            except Throttled as error:
+                pause = max(error.pause, backoff)
+                if waited + pause > self._patience:
+                    raise
+            time.sleep(pause)
+            waited += pause
+            backoff = min(2 * backoff, _LAST_PAUSE)
 
 
 def plain(text: str) -> str:

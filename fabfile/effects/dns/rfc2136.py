@@ -16,7 +16,7 @@ import dns.rdatatype
 import dns.tsig
 import dns.update
 
-from .provider import TIMEOUT, Account, DnsError, Record, plain, types_of
+from .provider import TIMEOUT, Account, DnsError, Provider, Record, plain, types_of
 
 # As nsupdate(1) takes it after -y.
 _KEY = re.compile(r"(hmac-sha(?:1|224|256|384|512)):([\w.-]+):([A-Za-z0-9+/=]+)")
@@ -47,8 +47,12 @@ def _key(token: str) -> dns.tsig.Key:
         raise malformed from None
 
 
-class NameServer:
-    def __init__(self, account: Account) -> None:
+class NameServer(Provider):
+    # The primary has a change at once, and notifies its secondaries (RFC 1996).
+    lag = 0
+
+    def __init__(self, account: Account, patience: float) -> None:
+        super().__init__(patience)
         self._server = account.server
         self._key = _key(account.token)
 

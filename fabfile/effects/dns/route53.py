@@ -1,23 +1,36 @@
 """The public hosted zones of Amazon Route 53."""
 
-from collections.abc import Collection, Iterator, Sequence
-from contextlib import contextmanager
+from collections.abc import Callable, Collection, Sequence
+from functools import partial
 from typing import Any
 
 import boto3
 from botocore.config import Config
 from botocore.exceptions import BotoCoreError, ClientError
 
-from .provider import TIMEOUT, Account, DnsError, Record, closest, of_type, plain, types_of
+from .provider import (
+    TIMEOUT,
+    Account,
+    DnsError,
+    Provider,
+    Record,
+    Throttled,
+    closest,
+    of_type,
+    plain,
+    types_of,
+)
 
 _URL = "https://route53.amazonaws.com"
+_BUSY = ("Throttling", "ThrottlingException", "PriorRequestNotComplete")
 
 
-@contextmanager
-def _explaining() -> Iterator[None]:
+def _explained(call: Callable[[], Any]) -> Any:
     try:
-        yield
+        return call()
     except (BotoCoreError, ClientError) as error:
+        if isinstance(error, ClientError) and error.response.get("Error", {}).get("Code") in _BUSY:
+            raise Throttled("Route 53 throttles the requests") from error
         raise DnsError(f"a request to Route 53 has failed: {error}") from error
 
 
@@ -30,15 +43,18 @@ def _records(record_set: dict[str, Any]) -> list[Record]:
     return [Record(record_set["Type"], value, record_set.get("TTL"), record_set) for value in values]
 
 
-class Route53:
-    def __init__(self, account: Account) -> None:
+class Route53(Provider):
+    lag = 60
+
+    def __init__(self, account: Account, patience: float) -> None:
+        super().__init__(patience)
         key_id, _, secret = account.token.partition(":")
         if not (key_id and secret):
             raise DnsError("the token must have the form ACCESS_KEY_ID:SECRET_ACCESS_KEY")
-        config = Config(connect_timeout=TIMEOUT, read_timeout=TIMEOUT, retries={"max_attempts": 2})
-        with _explaining():
-            session: Any = boto3.Session(key_id, secret, region_name="us-east-1")
-            self._client = session.client("route53", endpoint_url=account.server or _URL, config=config)
+        config = Config(connect_timeout=TIMEOUT, read_timeout=TIMEOUT, retries={"total_max_attempts": 1})
+        session: Any = _explained(partial(boto3.Session, key_id, secret, region_name="us-east-1"))
+        url = account.server or _URL
+        self._client = _explained(partial(session.client, "route53", endpoint_url=url, config=config))
         self._ids: dict[str, list[str]] = {}
 
     def zone_of(self, name: str) -> str:
@@ -48,19 +64,24 @@ class Route53:
             raise DnsError(f"Route 53 has several public zones named {zone}")
         return zone
 
+    def _call(self, method: Callable[..., Any], **arguments: object) -> Any:
+        return self.patiently(lambda: _explained(partial(method, **arguments)))
+
     def _public_zones(self) -> dict[str, list[str]]:
         ids: dict[str, list[str]] = {}
-        with _explaining():
-            for zone in self._client.get_paginator("list_hosted_zones").paginate().search("HostedZones"):
+        position: dict[str, str] = {}
+        while True:
+            page = self._call(self._client.list_hosted_zones, **position)
+            for zone in page["HostedZones"]:
                 if not zone.get("Config", {}).get("PrivateZone"):
                     ids.setdefault(plain(zone["Name"]), []).append(zone["Id"])
-        return ids
+            if not page["IsTruncated"]:
+                return ids
+            position = {"Marker": page["NextMarker"]}
 
     def read(self, zone: str, name: str, types: Collection[str]) -> list[Record]:
-        with _explaining():
-            page = self._client.list_resource_record_sets(
-                HostedZoneId=self._ids[zone][0], StartRecordName=_escaped(name)
-            )
+        listing = self._client.list_resource_record_sets
+        page = self._call(listing, HostedZoneId=self._ids[zone][0], StartRecordName=_escaped(name))
         records = []
         for record_set in page["ResourceRecordSets"]:
             if _escaped(plain(record_set["Name"])) == _escaped(name) and record_set["Type"] in types:
@@ -69,24 +90,29 @@ class Route53:
 
     def replace(self, zone: str, name: str, old: Sequence[Record], new: Sequence[Record]) -> None:
         """A batch is atomic, and fails if a set that it deletes has changed meanwhile."""
-        changes = []
-        for record in old:
-            deletion = {"Action": "DELETE", "ResourceRecordSet": record.original}
-            if deletion not in changes:
-                changes.append(deletion)
-        for record_type in types_of(new):
-            values = [{"Value": record.text} for record in of_type(new, record_type)]
-            created = {
-                "Name": _escaped(name),
-                "Type": record_type,
-                "TTL": new[0].ttl,
-                "ResourceRecords": values,
-            }
-            changes.append({"Action": "CREATE", "ResourceRecordSet": created})
-        with _explaining():
-            self._client.change_resource_record_sets(
-                HostedZoneId=self._ids[zone][0], ChangeBatch={"Changes": changes}
-            )
+        before = [{**one, "Name": _escaped(name)} for one in _listed_sets(old)]
+        after = [{**one, "Name": _escaped(name)} for one in _listed_sets(new) or _new_sets(new)]
+        changes = [{"Action": "DELETE", "ResourceRecordSet": one} for one in before if one not in after]
+        changes += [{"Action": "CREATE", "ResourceRecordSet": one} for one in after if one not in before]
+        change = self._client.change_resource_record_sets
+        self._call(change, HostedZoneId=self._ids[zone][0], ChangeBatch={"Changes": changes})
+
+
+def _listed_sets(records: Sequence[Record]) -> list[dict[str, Any]]:
+    """The sets of records that were read, with their aliases and routing policies."""
+    sets = []
+    for record in records:
+        if record.original and record.original not in sets:
+            sets.append(record.original)
+    return sets
+
+
+def _new_sets(records: Sequence[Record]) -> list[dict[str, Any]]:
+    sets = []
+    for record_type in types_of(records):
+        values = [{"Value": record.text} for record in of_type(records, record_type)]
+        sets.append({"Type": record_type, "TTL": records[0].ttl, "ResourceRecords": values})
+    return sets
 
 
 def _escaped(name: str) -> str:

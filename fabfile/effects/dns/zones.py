@@ -1,50 +1,60 @@
 """Reads and writes the records of names, in whichever zone of an account they are."""
 
 import re
+import time
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import contextmanager
 
 from .domain import ADDRESS_TYPES, Domain, marker_name
-from .provider import Account, DnsError, Provider, Record
+from .provider import PATIENCE, Account, DnsError, Provider, Record
 
-AT_ONCE = 4  # names; Route 53 allows five requests in a second
+AT_ONCE = 4  # names
+_POLL = 2  # seconds
+_LONGEST_NAME = 253  # RFC 1035, 2.3.4
 
 
 class UnknownZone(DnsError):
     """The account has no zone for a name."""
 
 
-def _provider(account: Account) -> Provider:
+def _provider(account: Account, patience: float) -> Provider:
     """A node has only the library that its provider needs."""
     if account.provider == "rfc2136":
         from .rfc2136 import NameServer
 
-        return NameServer(account)
+        return NameServer(account, patience)
     if account.provider == "route53":
         from .route53 import Route53
 
-        return Route53(account)
+        return Route53(account, patience)
     from .cloudflare import Cloudflare
     from .digitalocean import DigitalOcean
     from .hetzner import Hetzner
 
     if account.provider == "cloudflare":
-        return Cloudflare(account)
-    return Hetzner(account) if account.provider == "hetzner" else DigitalOcean(account)
+        return Cloudflare(account, patience)
+    return Hetzner(account, patience) if account.provider == "hetzner" else DigitalOcean(account, patience)
 
 
 class Zones:
-    """The constructor and all methods raise DnsError."""
+    """The constructor and all methods raise DnsError.
 
-    def __init__(self, account: Account) -> None:
+    patience  the seconds for which a throttled request is repeated
+    lag       the seconds that a change may need to reach all name servers
+    """
+
+    def __init__(self, account: Account, patience: float = PATIENCE) -> None:
         # The error of an HTTP library would quote such a token.
         if not re.fullmatch(r"[!-~]+", account.token):
             raise DnsError("the token must be one word of ASCII characters")
         self.account = account
-        self._provider = _provider(account)
+        self._provider = _provider(account, patience)
+        self.lag = self._provider.lag
         self._zones: dict[str, str] = {}
 
     def zone_of(self, name: str) -> str:
+        if len(name) > _LONGEST_NAME:
+            raise DnsError(f"a name in DNS has at most {_LONGEST_NAME} characters, unlike {name}")
         if name not in self._zones:
             with self._parsing():
                 zone = self._provider.zone_of(name)
@@ -55,14 +65,19 @@ class Zones:
         return self._zones[name]
 
     def domain(self, name: str) -> Domain:
-        records = self._read(name, ADDRESS_TYPES)
+        records = self.read(name, ADDRESS_TYPES)
         return Domain(name, records, self.texts(marker_name(name)))
 
     def texts(self, name: str) -> list[Record]:
-        return self._read(name, ["TXT"])
+        return self.read(name, ["TXT"])
+
+    def name_servers(self, name: str) -> list[str]:
+        """Those of a name's zone, as the provider has them.  A resolver may know a private zone instead."""
+        with self._parsing():
+            return self._provider.name_servers(self.zone_of(name))
 
     def set_texts(self, name: str, old: Sequence[Record], texts: Collection[str]) -> None:
-        self._replace(name, old, [Record("TXT", text, self.account.ttl) for text in texts])
+        self.replace(name, old, [Record("TXT", text, self.account.ttl) for text in texts])
 
     def point(self, domain: Domain, addresses: Collection[str], own_addresses: Collection[str]) -> None:
         """Give a name exactly those addresses, and mark it and all `own_addresses` as this cluster's."""
@@ -73,19 +88,28 @@ class Zones:
         if domain.records:
             # The marker stops a former owner.
             self.set_texts(marker_name(domain.name), domain.marker, marker)
-            self._replace(domain.name, domain.records, records)
+            self.replace(domain.name, domain.records, records)
         else:
             # A marker alone would hide the name from a wildcard (RFC 4592, 2.2.2).
-            self._replace(domain.name, [], records)
+            self.replace(domain.name, [], records)
             self.set_texts(marker_name(domain.name), domain.marker, marker)
 
-    def _read(self, name: str, types: Collection[str]) -> list[Record]:
+    def is_publishing(self) -> bool:
+        """Whether the provider says that it still works on a change.  Raises Unpublished."""
+        with self._parsing():
+            return self._provider.is_publishing()
+
+    def await_publication(self) -> None:
+        while self.is_publishing():
+            time.sleep(_POLL)
+
+    def read(self, name: str, types: Collection[str]) -> list[Record]:
         with self._parsing():
             return self._provider.read(self.zone_of(name), name, types)
 
-    def _replace(self, name: str, old: Sequence[Record], new: Sequence[Record]) -> None:
-        has_ttl = all(record.ttl in (None, self.account.ttl) for record in old)
-        if set(old) != set(new) or not has_ttl:
+    def replace(self, name: str, old: Sequence[Record], new: Sequence[Record]) -> None:
+        """`old` is a result of read().  `new` may be that of another name."""
+        if set(old) != set(new) or any(record.ttl not in (None, new[0].ttl) for record in old):
             with self._parsing():
                 self._provider.replace(self.zone_of(name), name, old, new)
 

@@ -121,7 +121,8 @@ def _forecast(session: Session, wanted: Wanted) -> list[Operation]:
         session.report.warn(warnings(final, found)[0])
     if not found.domains:
         return []
-    coming = at_once([host.host for host in final.adhoc.hosts], partial(facts.ssh_address, session))
+    by_host = at_once([host.host for host in final.adhoc.hosts], partial(facts.ssh_addresses, session))
+    coming = [address for addresses in by_host for address in addresses]
     return plan(final, replace(found, addresses=[*found.addresses, *coming]))
 
 

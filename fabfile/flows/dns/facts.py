@@ -2,7 +2,8 @@
 
 from collections.abc import Sequence
 
-from ...core.dns import files, resource
+from ...core.dns import addresses as own
+from ...core.dns import files
 from ...core.errors import UsageError
 from ...core.pacemaker import dns as cib
 from ...core.spec.cluster import ClusterSpec
@@ -42,9 +43,9 @@ def domains(account: Zones, names: Sequence[str]) -> list[Domain]:
     return at_once(names, account.domain, max_workers=AT_ONCE)
 
 
-def ssh_address(session: Session, ssh_host: str) -> str:
-    """The address at which SSH reaches one of the user's hosts; empty if it has none or several."""
-    return host.only_address(destination(ssh_host, options=session.remote.access.options).host)
+def ssh_addresses(session: Session, ssh_host: str) -> list[str]:
+    """The addresses of the name at which SSH reaches one of the user's hosts."""
+    return host.only_addresses(destination(ssh_host, options=session.remote.access.options).host)
 
 
 def hosts(session: Session) -> tuple[cib.Host, ...]:
@@ -52,15 +53,21 @@ def hosts(session: Session) -> tuple[cib.Host, ...]:
     if session.spec.provider != "adhoc":
         return ()
     known = dns.cluster(session).parameters.hosts
+    floating = session.spec.addresses
+    nodes = [node for node in session.members() if node.address]
+    running = [node for node in nodes if node.running]
+    configured = {}
+    for name, found in session.answers(running, own.CONFIGURED).items():
+        configured[name] = [address for address in found if address not in floating]
 
     def located(node: Node) -> cib.Host:
-        return resource.host(node, ssh_address(session, node.ssh_host), known)
+        return own.host(node, ssh_addresses(session, node.ssh_host), configured.get(node.name), known)
 
-    return tuple(at_once([node for node in session.members() if node.address], located))
+    return tuple(at_once(nodes, located))
 
 
 def addresses(session: Session) -> list[str]:
     """The addresses for visitors of all nodes."""
     if session.spec.provider == "adhoc":
-        return [entry.public for entry in hosts(session)]
+        return [address for entry in hosts(session) for address in entry.for_visitors]
     return [node.public_address or node.address for node in session.members() if node.running]

@@ -1,16 +1,20 @@
 """The last phase of DNS: the keeper knows the names and the nodes."""
 
+from collections.abc import Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
+from typing import Any
 
 from ...core.clusterfile.wanted import Wanted
-from ...core.dns import files, resource
+from ...core.dns import addresses, files, resource
+from ...core.look import Question
 from ...core.pacemaker import dns as cib
 from ...core.pacemaker.dns import RESOURCE
 from ...core.preview import Step
 from ...core.report import listed
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.names import is_private
+from ...core.spec.node import Node
 from ..facts import dns
 from ..loop import Loop
 from ..phase import Operation, Phase
@@ -22,10 +26,20 @@ from . import claims, facts, setup, withdrawal
 class Facts:
     cluster: cib.Cluster = field(default_factory=cib.Cluster)
     hosts: tuple[cib.Host, ...] = ()
+    unreached: Sequence[str] = ()
+
+
+def questions(session: Session, node: Node) -> list[Question[Any]]:
+    return [addresses.CONFIGURED, dns.UNREACHED] if node.role == "node" and session.spec.writes_dns else []
 
 
 def gather(session: Session) -> Facts:
-    return Facts(dns.cluster(session), facts.hosts(session)) if session.spec.writes_dns else Facts()
+    if not session.spec.writes_dns:
+        return Facts()
+    running = [node for node in session.members() if node.running]
+    answers = session.answers(running, dns.UNREACHED)
+    unreached = [address for answer in answers.values() for address in answer]
+    return Facts(dns.cluster(session), facts.hosts(session), unreached)
 
 
 def plan(spec: ClusterSpec, found: Facts) -> list[Operation]:
@@ -36,8 +50,8 @@ def plan(spec: ClusterSpec, found: Facts) -> list[Operation]:
     dropped = [name for name in present.names if name not in wanted.names]
     steps = [Step(name, "no longer update its DNS records, which stay as they are") for name in dropped]
     if wanted != present:
-        addresses = tuple(f"{host.name} has {host.public}" for host in wanted.hosts)
-        steps.append(Step(RESOURCE, "get the current domains and nodes", addresses))
+        details = tuple(f"{host.name} has {' and '.join(host.for_visitors)}" for host in wanted.hosts)
+        steps.append(Step(RESOURCE, "get the current domains and nodes", details))
 
     withdrawn = sorted(found.cluster.withdrawn)
     returns = [Step(node, "return to the DNS records") for node in withdrawn]
@@ -48,13 +62,21 @@ def plan(spec: ClusterSpec, found: Facts) -> list[Operation]:
 
 
 def warnings(spec: ClusterSpec, found: Facts) -> list[str]:
-    private = [host.public for host in found.hosts if is_private(host.public)]
-    if not private:
-        return []
-    return [f"the DNS records name {listed(private)}, which only visitors in that private network can reach"]
+    sentences = []
+    private = [address for host in found.hosts for address in host.for_visitors if is_private(address)]
+    if private:
+        sentences.append(
+            f"the DNS records name {listed(private)}, which only visitors in that private network can reach"
+        )
+    if found.unreached:
+        sentences.append(
+            f"visitors cannot use {listed(found.unreached)}, where port 80 does not answer. Open ports 80 and"
+            " 443 in your provider's firewall, for both IPv4 and IPv6"
+        )
+    return sentences
 
 
-PHASE = Phase(gather=gather, plan=plan, warnings=warnings)
+PHASE = Phase(questions=questions, gather=gather, plan=plan, warnings=warnings)
 
 
 def follow(session: Session) -> None:

@@ -14,11 +14,11 @@ from . import facts
 
 
 def begin(session: Session, node: Node) -> None:
-    """Returns one TTL after the records have lost the node.  Raises ClusterError."""
+    """Returns one TTL after the name servers have lost the node.  Raises ClusterError."""
     if not files.names(session.spec) or node.name not in dns.cluster(session).online:
         return
     try:
-        with session.report.step(f"take {node.name} out of DNS, and wait {session.spec.dns.seconds} s"):
+        with session.report.step(f"take {node.name} out of DNS, and wait until resolvers have forgotten it"):
             facts.ADMIN.call(session, node.name, "withdraw", name=node.name)
     except NodeError as error:
         end(session, [node.name])

@@ -14,6 +14,7 @@ from . import pacemaker
 
 # sirikata_node/dns/layout.py
 _PROBLEM = Question("cat /run/sirikata-dns/problem", lambda done: done.out, checked=False)
+UNREACHED = Question("cat /run/sirikata-dns/unreached", lambda done: done.out.split(), checked=False)
 
 
 def cluster(session: Session) -> Cluster:

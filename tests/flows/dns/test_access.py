@@ -12,7 +12,7 @@ from fabfile.core.report import Silent
 from fabfile.core.spec.backup import Backup, Restore
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.dns import Dns
-from fabfile.flows.dns import access
+from fabfile.flows.dns import access, facts, keeper
 from fabfile.flows.session import unsaved
 from tests.core.clusterfile.files import parsed
 from tests.nameserver import NameServer, name_server
@@ -81,6 +81,11 @@ def test_a_rehearsal_and_a_copy_need_no_token(bind: NameServer) -> None:
     assert problems(replace(real, provider="local"), "") == []
     assert problems(replace(real, restore=Restore(read_only=("/backups",))), "") == []
     assert problems(replace(real, restore=Restore()), "") != []
+
+
+def test_the_hosts_have_no_addresses_before_they_have_joined(bind: NameServer) -> None:
+    session = unsaved(described(bind), Silent())
+    assert (facts.addresses(session), keeper.gather(session).hosts) == ([], ())
 
 
 @pytest.mark.parametrize(

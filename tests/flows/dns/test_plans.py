@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from fabfile.core.dns import resource
+from fabfile.core.dns import addresses, resource
 from fabfile.core.pacemaker.dns import Host, Parameters, parse
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.node import Node
@@ -52,18 +52,35 @@ def test_a_name(record: str, marker: str, by_file: str, by_restore: str, by_comm
 
 
 @pytest.mark.parametrize(
-    ("address", "ssh_address", "public"),
+    ("address", "by_ssh", "configured", "former", "expected"),
     [
-        ("192.0.2.1", "192.0.2.2", "192.0.2.1"),
-        ("10.0.0.1", "192.0.2.2", "192.0.2.2"),
-        ("10.0.0.1", "10.0.0.1", "192.0.2.3"),
-        ("10.0.0.1", "", "192.0.2.3"),
-        ("10.0.0.2", "127.0.0.1", "10.0.0.2"),
+        ("192.0.2.1", "192.0.2.2", "192.0.2.1", "", "192.0.2.1"),
+        ("10.0.0.1", "192.0.2.2", "10.0.0.1", "192.0.2.3", "192.0.2.2"),
+        ("10.0.0.1", "10.0.0.1", "10.0.0.1", "192.0.2.3", "192.0.2.3"),
+        ("10.0.0.1", "", "10.0.0.1", "192.0.2.3", "192.0.2.3"),
+        ("10.0.0.1", "127.0.0.1", "10.0.0.1", "", "10.0.0.1"),
+        # Whichever family SSH and the cluster use.
+        ("192.0.2.1", "192.0.2.1", "192.0.2.1 2001:db8::1", "192.0.2.1", "192.0.2.1 2001:db8::1"),
+        ("2001:db8::1", "2001:db8::1", "172.17.0.1 192.0.2.1 2001:db8::1", "", "192.0.2.1 2001:db8::1"),
+        ("2001:db8::1", "192.0.2.1 2001:db8::1", "10.0.0.1 2001:db8::1", "", "192.0.2.1 2001:db8::1"),
+        ("10.0.0.1", "10.0.0.1", "10.0.0.1 192.0.2.1 fd00::1 2001:db8::1", "", "192.0.2.1 2001:db8::1"),
+        # A private network beside IPv6.
+        ("10.0.0.1", "2001:db8::1", "10.0.0.1 2001:db8::1", "", "2001:db8::1"),
+        ("10.0.0.1", "10.0.0.1", "10.0.0.1 2001:db8::1", "2001:db8::1", "2001:db8::1"),
+        ("10.0.0.1", "10.0.0.1", "10.0.0.1 2001:db8::1", "10.0.0.1", "10.0.0.1 2001:db8::1"),
+        # An address that the host no longer has, one of several, and a host that is down.
+        ("192.0.2.1", "192.0.2.1 2001:db8::9", "192.0.2.1", "192.0.2.1 2001:db8::9", "192.0.2.1"),
+        ("192.0.2.1", "", "2001:db8::2 2001:db8::1", "192.0.2.1 2001:db8::1", "192.0.2.1 2001:db8::1"),
+        ("192.0.2.1", "192.0.2.1", None, "192.0.2.1 2001:db8::1", "192.0.2.1 2001:db8::1"),
     ],
 )
-def test_visitors_get_a_public_address(address: str, ssh_address: str, public: str) -> None:
+def test_visitors_get_a_public_address_of_each_family(
+    address: str, by_ssh: str, configured: str | None, former: str, expected: str
+) -> None:
     node = Node(index=0, name="node0", address=address, ssh_host="one", state="running", id="")
-    assert resource.host(node, ssh_address, [Host("node0", "10.0.0.1", "192.0.2.3")]).public == public
+    known = [Host("node0", address, *former.split())] if former else []
+    host = addresses.host(node, by_ssh.split(), configured and configured.split(), known)
+    assert host.for_visitors == tuple(expected.split())
 
 
 def test_the_cib_has_the_parameters_and_the_members_of_both_versions_of_pacemaker() -> None:
@@ -73,9 +90,8 @@ def test_the_cib_has_the_parameters_and_the_members_of_both_versions_of_pacemake
         <node_state uname="c" in_ccm="1798" crmd="1799"/>
         <node_state uname="d" in_ccm="1798" crmd="0"/>
     </status></cib>""")
-    parameters = Parameters(
-        account="12ab", names=("*.example.org",), hosts=(Host("a", "10.0.0.1", "2001:db8::1"),)
-    )
+    hosts = (Host("a", "10.0.0.1", "2001:db8::1"), Host("c", "10.0.0.3", "192.0.2.3", "2001:db8::3"))
+    parameters = Parameters(account="12ab", names=("*.example.org",), hosts=hosts)
     resource.put(cib, Parameters(account="former"))
     resource.put(cib, parameters)
     assert (parse(cib).parameters, parse(cib).online) == (parameters, {"a", "c"})

@@ -6,36 +6,40 @@ from dataclasses import replace
 import pytest
 
 from sirikata_node.actions import Failure
-from sirikata_node.dns import keeper
+from sirikata_node.dns import keeper, rules
 from sirikata_node.dns.cib import Cluster, Parameters
 from sirikata_node.dns.provider import Account
 from sirikata_node.dns.zones import Zones
-from tests.dns_apis import Api, stand_in
+from tests.dns_apis import Api, Clock, stand_in
 
-from .conftest import account
+from .conftest import STAND_INS, account
 
 NAME = "example.org"
 ADDRESSES = {"a": "192.0.2.1", "b": "192.0.2.2", "c": "192.0.2.3"}
+IPV6 = {"A": "2001:db8::1", "B": "2001:db8::2", "C": "2001:db8::3"}
 
 
 class Scene:
-    """Nodes are letters."""
+    """Nodes are letters, and so are their IPv4 addresses.  Capitals are IPv6.  The keeper runs on `a`."""
 
     def __init__(self, api: Api, monkeypatch: pytest.MonkeyPatch) -> None:
         self.api = api
-        self.zones = Zones(account("cloudflare", api.url))
-        self.zones.point(self.zones.domain(NAME), ADDRESSES.values(), ADDRESSES.values())
+        self.zones = Zones(account(api.provider, api.url))
         self.addresses = dict(ADDRESSES)
         self.online = self.proxies = "abc"
         self.withdrawn = ""
-        self.names: tuple[str, ...] = (NAME,)
-        self.now = 1000.0
-        for module in ("node", "health", "time"):
+        self.claim(NAME)
+        for module in ("node", "health"):
             monkeypatch.setattr(keeper, module, self)
         self.keeper = keeper.Keeper()
 
-    def monotonic(self) -> float:
-        return self.now
+    def claim(self, *names: str) -> None:
+        self.names = names
+        for name in names:
+            self.zones.point(self.zones.domain(name), self.addresses.values(), self.addresses.values())
+
+    def name(self) -> str:
+        return "a"
 
     def answering(self, addresses: set[str]) -> set[str]:
         return {self.addresses[node] for node in self.proxies}
@@ -48,27 +52,35 @@ class Scene:
             raise Failure("no quorum")
 
     def cluster(self) -> Cluster:
+        pairs = self.addresses.items()
         return Cluster(
             parameters=Parameters(names=self.names),
             size=3,
-            addresses=self.addresses,
+            addresses={node: tuple(ip for key, ip in pairs if key.lower() == node) for node in "abc"},
             online=frozenset(self.online),
             withdrawn=frozenset(self.withdrawn),
         )
 
-    def after(self, seconds: int) -> str:
-        """The nodes in the records, with `?` for another address."""
-        for _ in range(seconds // 2):
-            self.now += 2
+    def after(self, seconds: int, name: str = NAME) -> str:
+        """The addresses in the records, with `?` for another one."""
+        clock = self.api.clock
+        end = clock.now // 2 * 2 + seconds
+        while clock.now < end:
+            clock.now = clock.now // 2 * 2 + 2
             self.keeper.take_round()
         nodes = {address: node for node, address in self.addresses.items()}
-        return "".join(sorted(nodes.get(row["value"], "?") for row in self.api.named(NAME)))
+        rows = [row for row in self.api.named(name) if row["type"] != "NS"]
+        return "".join(sorted(nodes.get(row["value"], "?") for row in rows))
 
 
 @pytest.fixture
-def scene(monkeypatch: pytest.MonkeyPatch) -> Iterator[Scene]:
-    with stand_in("cloudflare") as api:
+def scene(request: pytest.FixtureRequest, monkeypatch: pytest.MonkeyPatch, clock: Clock) -> Iterator[Scene]:
+    with stand_in(getattr(request, "param", "cloudflare"), clock) as api:
         yield Scene(api, monkeypatch)
+
+
+def many(count: int) -> list[str]:
+    return [f"shop{number}.{NAME}" for number in range(count)]
 
 
 # Each stage has the members, the proxies that answer, its seconds, and the records at its end.
@@ -101,7 +113,7 @@ def test_a_minority_changes_nothing_before_or_after_it_knows(scene: Scene) -> No
 def test_a_keeper_that_was_frozen_does_not_put_its_node_back(scene: Scene) -> None:
     scene.after(40)
     scene.zones.point(scene.zones.domain(NAME), [ADDRESSES["b"], ADDRESSES["c"]], ADDRESSES.values())
-    scene.now += 300
+    scene.api.clock.sleep(300)
     assert scene.after(4) == "bc"
 
 
@@ -161,3 +173,113 @@ def test_an_idle_keeper_only_reads_and_does_so_once_a_minute(scene: Scene) -> No
     scene.after(600)
     # The addresses and the marker have two pages each.
     assert (scene.api.requests, scene.api.writes_left) == (10 * 4, 0)
+
+
+# The IPv6 addresses that the nodes get, and stages as above.
+FAMILIES = {
+    "a lost node": ("ABC", [("abc", "abcABC", 2, "ABCabc"), ("ab", "abAB", 2, "ABab")]),
+    "one address fails": ("ABC", [("abc", "abcABC", 2, "ABCabc"), ("abc", "abcAB", 8, "ABabc")]),
+    "a firewall closes IPv6": ("ABC", [("abc", "abcA", 100, "abc"), ("abc", "abcABC", 2, "ABCabc")]),
+    "the keeper loses its route": (
+        "ABC",
+        [("abc", "abcABC", 2, "ABCabc"), ("abc", "abcA", 100, "ABCabc"), ("ab", "abA", 2, "ABab")],
+    ),
+    "the keeper has no IPv6": ("BC", [("abc", "abc", 2, "BCabc"), ("abc", "ab", 8, "Bab")]),
+    "the only node with IPv6 is lost": ("C", [("abc", "abc", 2, "Cabc"), ("ab", "ab", 2, "ab")]),
+}
+
+
+@pytest.mark.parametrize("story", FAMILIES)
+def test_a_running_cluster_gets_the_ipv6_addresses_that_answer(scene: Scene, story: str) -> None:
+    letters, stages = FAMILIES[story]
+    scene.addresses.update({letter: IPV6[letter] for letter in letters})
+    for scene.online, scene.proxies, seconds, expected in stages:
+        assert scene.after(seconds) == expected
+
+
+def test_a_silent_address_is_a_problem_only_while_visitors_get_it(scene: Scene) -> None:
+    scene.addresses.update(IPV6)
+    scene.proxies = "abcA"
+    scene.after(10)
+    assert (scene.keeper.unreached, scene.keeper.problem) == ([IPV6["B"], IPV6["C"]], "")
+    scene.proxies = "abcABC"
+    scene.after(2)
+    scene.proxies = "abcA"
+    scene.after(10)
+    assert "port 80 of 2001:db8::2 does not answer" in scene.keeper.problem
+
+
+@pytest.mark.parametrize(
+    ("nodes", "answering", "expected"),
+    [
+        ("abcABC", "abcABC", "abcABC"),
+        ("abcABC", "abcA", "abc"),
+        ("abcA", "abcA", "abcA"),
+        ("abAB", "aA", "aA"),
+    ],
+)
+def test_a_new_name_gets_no_family_in_which_a_node_reaches_only_itself(
+    nodes: str, answering: str, expected: str
+) -> None:
+    def addresses(letters: str) -> set[str]:
+        return {(ADDRESSES | IPV6)[letter] for letter in letters}
+
+    assert rules.confirmed(addresses(nodes), addresses(answering)) == addresses(expected)
+
+
+@pytest.mark.parametrize("scene", STAND_INS, indirect=True)
+def test_a_lost_node_leaves_16_names_within_seconds(scene: Scene) -> None:
+    scene.claim(*many(16))
+    scene.after(120)
+    scene.online = scene.proxies = "ab"
+    scene.after(8)
+    assert {scene.after(0, name) for name in scene.names} == {"ab"}
+    scene.after(22)
+    assert scene.api.served(scene.names[-1]) == {ADDRESSES["a"], ADDRESSES["b"]}
+    assert scene.keeper.problem == ""
+
+
+@pytest.mark.parametrize("scene", ["hetzner"], indirect=True)
+def test_an_action_that_keeps_failing_is_a_lasting_problem(scene: Scene) -> None:
+    scene.api.outcome = "error"
+    scene.online = scene.proxies = "ab"
+    scene.after(24)
+    for _ in range(20):
+        scene.after(2)
+        assert scene.keeper.problem.endswith("has not confirmed the change of example.org: Action failed")
+
+
+@pytest.mark.parametrize("scene", ["hetzner"], indirect=True)
+@pytest.mark.parametrize("failing", [1, 24])
+def test_failing_names_take_half_of_the_requests_at_most_and_recover(scene: Scene, failing: int) -> None:
+    scene.claim(*many(24))
+    scene.api.protected = set(scene.names[:failing])
+    scene.online = scene.proxies = "ab"
+    scene.after(60)
+    scene.api.requests = 0
+    scene.after(240)
+    assert scene.api.requests * 3600 / 240 < 1800
+    assert "status 423" in scene.keeper.problem
+
+    scene.api.protected = set()
+    scene.after(44)
+    assert ({scene.after(0, name) for name in scene.names}, scene.keeper.problem) == ({"ab"}, "")
+
+
+def test_a_short_outage_of_the_provider_delays_many_names_only_briefly(scene: Scene) -> None:
+    scene.claim(*many(8))
+    scene.api.status = 502
+    scene.online = scene.proxies = "ab"
+    scene.after(4)
+    scene.api.status = 0
+    scene.after(8)
+    assert {scene.after(0, name) for name in scene.names} == {"ab"}
+
+
+def test_a_flapping_proxy_that_is_not_in_the_records_costs_no_request(scene: Scene) -> None:
+    scene.proxies = "ab"
+    scene.after(8)
+    scene.api.requests = 0
+    for scene.proxies in ("abc", "ab") * 3:
+        scene.after(8)
+    assert scene.api.requests == 0

@@ -1,47 +1,25 @@
 """The same changes at BIND, at moto's Route 53, and at the stand-ins for the other providers."""
 
-from collections.abc import Iterator
-from dataclasses import replace
+from concurrent.futures import ThreadPoolExecutor
+from itertools import pairwise
 
 import pytest
 
-from sirikata_node.dns import challenge, hetzner
 from sirikata_node.dns.provider import DnsError, Record
-from sirikata_node.dns.zones import UnknownZone, Zones, _provider
-from tests.dns_apis import route53, stand_in
+from sirikata_node.dns.zones import AT_ONCE, UnknownZone, Zones
+from tests.dns_apis import Clock, route53, stand_in
 from tests.nameserver import ZONE, NameServer
 
-from .conftest import account
+from .conftest import STAND_INS, account, create
 
-STAND_INS = ["cloudflare", "digitalocean", "hetzner"]
 NODES = ["192.0.2.1", "192.0.2.2", "192.0.2.3"]
 NAME = f"shop.{ZONE}"
-
-
-@pytest.fixture(autouse=True)
-def _fast_actions(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(hetzner, "_POLL", 0)
-
-
-@pytest.fixture(params=["rfc2136", "route53", *STAND_INS])
-def zones(request: pytest.FixtureRequest) -> Iterator[Zones]:
-    if request.param == "rfc2136":
-        bind = request.getfixturevalue("bind")
-        yield Zones(account("rfc2136", bind.server, bind.token()))
-    else:
-        with route53() if request.param == "route53" else stand_in(request.param) as api:
-            yield Zones(account(request.param, api.url))
-
-
-def create(zones: Zones, name: str, *records: str) -> None:
-    provider = _provider(zones.account)
-    provider.replace(provider.zone_of(name), name, [], [Record(*text.split(), 3600) for text in records])
 
 
 def test_the_apex_a_wildcard_and_a_name_follow_the_nodes(zones: Zones) -> None:
     for name in (ZONE, f"*.{ZONE}", NAME):
         assert zones.domain(name).records == []
-        for addresses in (NODES, NODES[1:], ["2001:db8::1"], NODES[:1]):
+        for addresses in (NODES, NODES[1:], ["2001:db8::1"], [*NODES, "2001:db8::2"], NODES[:1]):
             zones.point(zones.domain(name), addresses, addresses)
             domain = zones.domain(name)
             assert (domain.addresses, domain.owner, domain.foreign([])) == (set(addresses), "shop-1111", [])
@@ -76,25 +54,6 @@ def test_a_name_outside_of_all_zones_is_refused(zones: Zones) -> None:
         zones.domain("myexample.org")
 
 
-def test_a_challenge_is_removed_alone(zones: Zones) -> None:
-    create(zones, f"_acme-challenge.{ZONE}", "TXT first", "TXT second")
-    for value, remaining in (("first", ["second"]), ("first", ["second"]), ("second", [])):
-        challenge.remove(zones, ZONE, value)
-        assert [record.value for record in zones.texts(f"_acme-challenge.{ZONE}")] == remaining
-
-
-def test_challenges_are_served_until_a_successor_has_the_name(bind: NameServer) -> None:
-    zones = Zones(account("rfc2136", bind.server, bind.token()))
-    zones.point(zones.domain(f"*.{ZONE}"), NODES, NODES)
-    challenge.add(zones, ZONE, "first")
-    challenge.add(zones, ZONE, "-second")
-    successor = Zones(replace(zones.account, cluster="shop-2222"))
-    successor.point(zones.domain(f"*.{ZONE}"), NODES, NODES)
-    with pytest.raises(DnsError, match="shop-2222 has taken over"):
-        challenge.add(zones, ZONE, "third")
-    assert bind.values(f"_acme-challenge.{ZONE}", "TXT") == {"first", "-second"}
-
-
 def test_a_delegated_name_is_not_in_the_zone(bind: NameServer) -> None:
     bind.put(NAME, "NS", "ns.example.net.")
     with pytest.raises(UnknownZone):
@@ -103,8 +62,8 @@ def test_a_delegated_name_is_not_in_the_zone(bind: NameServer) -> None:
 
 @pytest.mark.parametrize("provider", STAND_INS)
 @pytest.mark.parametrize("former", ["A 192.0.2.9", "CNAME old.example.net"])
-def test_whichever_request_fails_the_name_still_resolves(provider: str, former: str) -> None:
-    with stand_in(provider) as api:
+def test_whichever_request_fails_the_name_still_resolves(provider: str, former: str, clock: Clock) -> None:
+    with stand_in(provider, clock) as api:
         zones = Zones(account(provider, api.url))
         for writes in range(20):
             api.rows.clear()
@@ -116,7 +75,7 @@ def test_whichever_request_fails_the_name_still_resolves(provider: str, former: 
                 assert api.named(NAME)
             else:
                 break
-        assert writes >= 3
+        assert writes >= 2
         assert zones.domain(NAME).addresses == set(NODES)
 
 
@@ -124,21 +83,21 @@ def test_whichever_request_fails_the_name_still_resolves(provider: str, former: 
     ("status", "words"),
     [(429, "throttles"), (502, "status 502: <html> not now"), (200, "unexpected response")],
 )
-def test_a_failure_is_one_sentence(status: int, words: str) -> None:
-    with stand_in("cloudflare") as api:
+def test_a_failure_is_one_sentence(status: int, words: str, clock: Clock) -> None:
+    with stand_in("cloudflare", clock) as api:
         api.status = status
         with pytest.raises(DnsError, match=words):
             Zones(account("cloudflare", api.url)).domain(NAME)
 
 
-def test_a_refused_token_is_not_quoted() -> None:
-    with stand_in("hetzner") as api, pytest.raises(DnsError, match="refuses the token") as refusal:
+def test_a_refused_token_is_not_quoted(clock: Clock) -> None:
+    with stand_in("hetzner", clock) as api, pytest.raises(DnsError, match="refuses the token") as refusal:
         Zones(account("hetzner", api.url, "mistyped")).domain(NAME)
     assert "mistyped" not in str(refusal.value)
 
 
-def test_a_name_stays_behind_the_proxy_of_cloudflare() -> None:
-    with stand_in("cloudflare") as api:
+def test_a_name_stays_behind_the_proxy_of_cloudflare(clock: Clock) -> None:
+    with stand_in("cloudflare", clock) as api:
         api.add(NAME, "A", "192.0.2.9", 1, proxied=True)
         zones = Zones(account("cloudflare", api.url))
         zones.point(zones.domain(NAME), NODES, NODES)
@@ -147,8 +106,8 @@ def test_a_name_stays_behind_the_proxy_of_cloudflare() -> None:
         zones.point(zones.domain(NAME), NODES, NODES)
 
 
-def test_an_alias_of_route_53_points_elsewhere() -> None:
-    with route53() as hosted:
+def test_an_alias_of_route_53_points_elsewhere(clock: Clock) -> None:
+    with route53(clock=clock) as hosted:
         target = {"HostedZoneId": "Z1", "DNSName": "balancer.example.net.", "EvaluateTargetHealth": False}
         change = {"Action": "CREATE", "ResourceRecordSet": {"Name": NAME, "Type": "A", "AliasTarget": target}}
         hosted.client.change_resource_record_sets(HostedZoneId=hosted.id, ChangeBatch={"Changes": [change]})
@@ -156,3 +115,83 @@ def test_an_alias_of_route_53_points_elsewhere() -> None:
         assert zones.domain(NAME).foreign(NODES) == [Record("A", "alias of balancer.example.net")]
         zones.point(zones.domain(NAME), NODES, NODES)
         assert hosted.addresses(NAME) == set(NODES)
+
+
+def test_a_name_that_is_too_long_for_its_marker_is_a_sentence(zones: Zones) -> None:
+    with pytest.raises(DnsError, match="at most 253 characters"):
+        zones.domain(f"{'a' * 57}." * 4 + ZONE)
+
+
+@pytest.mark.parametrize("provider", STAND_INS)
+def test_an_alias_is_replaced_within_a_second(provider: str, clock: Clock) -> None:
+    with stand_in(provider, clock) as api:
+        zones = Zones(account(provider, api.url))
+        create(zones, NAME, "CNAME old.example.net")
+        zones.point(zones.domain(NAME), NODES, NODES)
+        zones.await_publication()
+        assert zones.domain(NAME).addresses == set(NODES)
+    for (start, rows), (end, _) in pairwise(api.history):
+        assert any(row["name"] == NAME for row in rows) or end - start < 1
+
+
+def test_a_change_waits_if_hetzner_has_locked_the_name(clock: Clock) -> None:
+    with stand_in("hetzner", clock) as api:
+        api.add(NAME, "CNAME", "old.example.net.", 60)
+        api.locks = True
+        zones = Zones(account("hetzner", api.url))
+        zones.point(zones.domain(NAME), [*NODES, "2001:db8::1"], NODES)
+        zones.await_publication()
+        assert api.served(NAME) == {*NODES, "2001:db8::1"}
+
+
+@pytest.mark.parametrize(("outcome", "words"), [("error", "Action failed"), ("running", "takes too long")])
+def test_a_change_that_hetzner_accepts_can_still_fail(outcome: str, words: str, clock: Clock) -> None:
+    with stand_in("hetzner", clock) as api:
+        api.outcome = outcome
+        zones = Zones(account("hetzner", api.url))
+        zones.point(zones.domain(NAME), NODES, NODES)
+        with pytest.raises(DnsError, match=f"not confirmed the change of {NAME}: .*{words}"):
+            zones.await_publication()
+
+
+def test_a_secondary_zone_of_hetzner_does_not_count(clock: Clock) -> None:
+    with stand_in("hetzner", clock) as api:
+        api.zones = [{"name": "example.net", "mode": "secondary"}]
+        with pytest.raises(UnknownZone):
+            Zones(account("hetzner", api.url)).domain("example.net")
+
+
+@pytest.mark.parametrize(("zones", "count"), [("route53", 12), ("digitalocean", 48)], indirect=["zones"])
+def test_a_command_takes_many_names_although_the_provider_throttles_it(zones: Zones, count: int) -> None:
+    names = [f"shop{number}.{ZONE}" for number in range(count)]
+    with ThreadPoolExecutor(AT_ONCE) as pool:
+        list(pool.map(lambda name: zones.point(zones.domain(name), NODES[:1], NODES[:1]), names))
+        assert [domain.addresses for domain in pool.map(zones.domain, names)] == [{NODES[0]}] * count
+
+
+@pytest.mark.parametrize("status", ["moved", "pending", "initializing"])
+def test_the_active_zone_of_cloudflare_wins(status: str, clock: Clock) -> None:
+    with stand_in("cloudflare", clock) as api:
+        api.zones = [{"id": "other", "name": ZONE, "status": status}]
+        api.add(NAME, "A", NODES[0], 60)
+        assert Zones(account("cloudflare", api.url)).domain(NAME).addresses == {NODES[0]}
+
+
+@pytest.mark.parametrize(
+    ("statuses", "words"), [(["moved"], "has no zone"), (["pending", "pending"], "several pending zones")]
+)
+def test_cloudflare_has_no_zone_to_choose(statuses: list[str], words: str, clock: Clock) -> None:
+    with stand_in("cloudflare", clock) as api:
+        api.zones = [{"id": "other", "name": "example.net", "status": status} for status in statuses]
+        with pytest.raises(DnsError, match=words):
+            Zones(account("cloudflare", api.url)).domain("example.net")
+
+
+@pytest.mark.parametrize(("provider", "ttl", "seconds"), [("cloudflare", 1, 300), ("hetzner", None, 3600)])
+def test_a_default_ttl_is_read_in_seconds(provider: str, ttl: int | None, seconds: int, clock: Clock) -> None:
+    with stand_in(provider, clock) as api:
+        api.add(NAME, "A", NODES[0], ttl)
+        zones = Zones(account(provider, api.url))
+        assert [record.ttl for record in zones.domain(NAME).records] == [seconds]
+        zones.point(zones.domain(NAME), NODES, NODES)
+        assert [row["ttl"] for row in api.named(NAME)] == [60] * 3

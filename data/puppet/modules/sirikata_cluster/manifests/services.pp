@@ -58,7 +58,7 @@ class sirikata_cluster::services {
   # Others start these units, and no client notices their restart.  The copy of the launcher records it, so the next run
   # completes an interrupted one.  The monitors of Redis take turns: fabfile/flows/redis/servers.py.
   $launcher = '/usr/lib/sirikata-cluster/launch'
-  $monitors = "'sirikata-proxy-watch*' 'sirikata-patroni-monitor@*' 'sirikata-volumes-heal*'"
+  $monitors = "'sirikata-proxy-watch*' 'sirikata-patroni-monitor@*' 'sirikata-volumes-heal*' 'sirikata-dns*'"
   exec { 'sirikata_cluster: restart the monitors':
     command  => "systemctl try-restart --no-block ${monitors} && cp ${launcher} ${launcher}.loaded",
     unless   => "cmp -s ${launcher} ${launcher}.loaded",
