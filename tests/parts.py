@@ -113,6 +113,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     "upkeep": ("test_upkeep.py",),
     "dns": ("test_dns.py",),
     "dns-ec2": ("test_dns_ec2.py",),
+    "dns-families": ("test_families.py",),
     "lost-hosts": ("test_lost_hosts.py",),
     "outages": ("test_outages.py",),
     "small-hosts": ("test_small_hosts.py",),

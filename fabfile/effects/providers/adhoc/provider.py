@@ -65,7 +65,7 @@ class AdhocProvider(Provider):
         state = self._store.state()
         server = state.master_certname or self.spec.puppet_master
         advice = {node.index: f"; {self.explain(node)}" for node in nodes} if state.taken else {}
-        self._checked = survey.check(self._remote(), self.spec, nodes, server, advice)
+        self._checked = survey.check(self._remote(), self.spec, nodes, server, advice, state.taken)
         return [*problems, *self._checked.problems]
 
     def warnings(self) -> Sequence[str]:

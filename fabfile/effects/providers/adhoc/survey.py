@@ -5,6 +5,7 @@ import time
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 
+from ....core.adhoc import family
 from ....core.adhoc.connectivity import (
     TCP_PORT,
     UDP_PORT,
@@ -28,8 +29,9 @@ from ....core.errors import NodeError, Problem
 from ....core.spec.cluster import ClusterSpec
 from ....core.spec.names import is_address, is_private
 from ....core.spec.node import Node, Role
-from ...ssh.config import of_node
-from ...ssh.fan_out import fan_out
+from ...host import only_addresses
+from ...ssh.config import destination, of_node
+from ...ssh.fan_out import at_once, fan_out
 from ...ssh.known_hosts import how_to_know
 from ...ssh.reasons import Unreachable
 from ...ssh.runner import Remote
@@ -130,12 +132,17 @@ class Checked:
 
 
 def check(
-    remote: Remote, spec: ClusterSpec, nodes: Sequence[Node], server: str, advice: Mapping[int, str]
+    remote: Remote,
+    spec: ClusterSpec,
+    nodes: Sequence[Node],
+    server: str,
+    advice: Mapping[int, str],
+    taken: Mapping[str, str],
 ) -> Checked:
     """Survey every host, all at the same time, and judge them by themselves and together.
 
     `server` is the name of the Puppet server, as far as it is known; `advice`, by index, is added to the
-    problem of a host that cannot be surveyed.
+    problem of a host that cannot be surveyed.  `taken` has the addresses of the members.
     """
     # The names by which the others reach a host, by its index; and the master's, if that is not a node.
     given = {
@@ -152,7 +159,8 @@ def check(
     found = [result for result in results.values() if isinstance(result, Surveyed)]
 
     # Each host by itself.
-    addresses = {host.node.index: _address(spec, host, found) for host in found}
+    choices = at_once(found, lambda host: _choice(remote, spec, host, found, taken))
+    addresses = family.unified({host.node.index: one for host, one in zip(found, choices, strict=True)})
     for host in found:
         problems += _host_problems(spec, host, addresses[host.node.index], server, master)
     problems += definition_problems(remote, spec, [host.node for host in found])
@@ -182,6 +190,18 @@ def check(
     members = frozenset(host.node.index for host in found if host.survey.member)
     is_public = any(not is_private(address) for host in found for address in host.survey.addresses)
     return Checked(problems, addresses, members, is_public, warnings)
+
+
+def _choice(
+    remote: Remote, spec: ClusterSpec, host: Surveyed, found: Sequence[Surveyed], taken: Mapping[str, str]
+) -> family.Choice:
+    return family.Choice(
+        preferred=_address(spec, host, found),
+        is_stated=bool(spec.hosts[host.node.index].address),
+        present=taken.get(str(host.node.index), ""),
+        named=only_addresses(destination(host.node.ssh_host, options=remote.access.options).host),
+        configured=host.survey.addresses,
+    )
 
 
 def _address(spec: ClusterSpec, host: Surveyed, found: Sequence[Surveyed]) -> str:
