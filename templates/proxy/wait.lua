@@ -5,7 +5,7 @@ local copies = Map.new(os.getenv("SIRIKATA_COPIES"), Map._str)
 -- `databases` has the ids that need a primary, between commas.
 local function can_serve(txn, service, databases)
   for database in databases:gmatch("[^,]+") do
-    if txn.f:nbsrv("ready:" .. database) == 0 then return false end
+    if txn.f:nbsrv("ready:" .. database) == 0 or copies:lookup(database .. ".refused") then return false end
   end
   return txn.f:nbsrv("waiting:" .. service) > 0
 end

@@ -6,6 +6,7 @@ ID.tls       present if its port expects HTTPS
 ID.closed    present while a container without a probe listens on no port, so that no proxy chooses it
 ID.ready     present while the proxies of all nodes are to choose that copy
 ID.unready   present while they are to choose it only if no copy is ready
+ID.refused   present while the containers of this node may be unable to connect to it
 ID.stopped   present while the service is stopped on purpose, on all nodes
 
 proxy.copies load      after HAProxy has started: gives it what has changed meanwhile
@@ -40,8 +41,17 @@ def set_closed(service: str, *, is_closed: bool) -> None:
 
 def set_stopped(services: Iterable[str]) -> None:
     """Say which services are stopped on purpose."""
-    before = [key for key in _read() if key.endswith(".stopped")]
-    _update(dict.fromkeys(before, "") | {f"{service}.stopped": "1" for service in services})
+    _mark_only(services, "stopped")
+
+
+def set_refused(ids: Iterable[str]) -> None:
+    """Say to which services and servers the containers of this node may be unable to connect."""
+    _mark_only(ids, "refused")
+
+
+def _mark_only(ids: Iterable[str], mark: str) -> None:
+    before = [key for key in _read() if key.endswith(f".{mark}")]
+    _update(dict.fromkeys(before, "") | {f"{marked}.{mark}": "1" for marked in ids})
 
 
 def is_closed(service: str) -> bool:

@@ -7,7 +7,7 @@ It also lists the services that accept no connections, so that containers are re
 """
 
 import time
-from collections import Counter
+from collections import Counter, deque
 from collections.abc import Collection, Iterable, Sequence
 
 from .. import files
@@ -21,6 +21,8 @@ INTERVAL = 0.5  # seconds between two looks
 # this node does not count against another one.  The kernel of a busy node still accepts connections.
 LOOKS_UNREACHABLE = 4
 LOOKS_SILENT = 30
+# Looks in which each container learns that an id is open again: containers/peers.py.
+LOOKS_REFUSED = 4
 _FROZEN = 10  # seconds for one look
 
 # Values of `check_status`: HAProxy's management guide, "CSV format".
@@ -60,6 +62,17 @@ class Silence:
     def ends_by_itself(self, server: Server) -> bool:
         """Whether the kernel is about to end its connections, after which HAProxy repeats their requests."""
         return server.backend.startswith(_REPEATABLE) and self._silent[server.node] < LOOKS_SILENT
+
+
+class Refusals:
+    """Keeps requests waiting until the containers can connect to their database again."""
+
+    def __init__(self) -> None:
+        self._closed: deque[list[str]] = deque(maxlen=LOOKS_REFUSED)
+
+    def look(self) -> None:
+        self._closed.append(files.read_text(layout.CLOSED).split())
+        copies.set_refused({closed_id for ids in self._closed for closed_id in ids})
 
 
 def non_primaries(servers: Sequence[Server]) -> set[str]:
@@ -106,12 +119,14 @@ def look(silence: Silence) -> set[str]:
 def main(_arguments: list[str]) -> int:
     silence = Silence()
     stopped_services = stopped.Follower()
+    refusals = Refusals()
     lost: set[str] = set()
     while True:
         stopped_services.look()
         began = time.monotonic()
         formerly_lost = lost
         lost = look(silence)
+        refusals.look()
         time.sleep(INTERVAL)
         # This node may have been cut off or frozen during a deployment.
         if formerly_lost - lost or time.monotonic() - began > _FROZEN:

@@ -14,7 +14,7 @@ import pytest
 from fabfile.core.proxy import bundle
 from fabfile.core.services import change
 from fabfile.core.spec.database import Database
-from sirikata_node.proxy import control, copies, stopped
+from sirikata_node.proxy import control, copies, stopped, watch
 
 from .rig import until
 from .shop import Shop, running_shop
@@ -172,6 +172,29 @@ def test_visitors_wait_for_the_primary_of_the_database(tmp_path: Path, relation:
             assert [copy.posts for copy in shop.copies] == [0, 0]
             with shop.proxies[1].here():
                 copies.serve("db", "5432")
+            assert answer.result().status == 200
+
+
+def test_visitors_wait_until_containers_can_connect_to_the_new_primary(tmp_path: Path) -> None:
+    silence = watch.Silence()
+    refusals = watch.Refusals()
+    with running_shop(tmp_path, {"databases": (Database(id="db", address="none"),)}, database="db") as shop:
+        near, far = shop.proxies
+
+        def is_closed() -> bool:
+            with near.here():
+                watch.look(silence)
+                refusals.look()
+            return "db" in (near.folder / "closed").read_text().split()
+
+        until(is_closed)
+        with far.here():
+            copies.serve("db", "5432")
+        until(lambda: not is_closed())
+        with visitors(shop, ("POST", b"an order")) as [answer]:
+            assert [copy.posts for copy in shop.copies] == [0, 0]
+            for _ in range(watch.LOOKS_REFUSED):
+                is_closed()
             assert answer.result().status == 200
 
 
