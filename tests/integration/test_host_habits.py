@@ -58,7 +58,7 @@ def test_strangers_reach_the_port_of_the_application_only_on_request_and_with_a_
     assert not any(reaches(address, 8000) for address in addresses)
 
     opened = rented.owner.cluster.ok("up", "--no-close-ports")
-    assert "strangers can connect to web at TCP 8000 of node0, node1 and node2" in opened.err
+    assert "strangers can connect to web at TCP 8000 of node0, node1, node2" in opened.err
     assert all(reaches(address, 8000) for address in addresses)
 
     assert "strangers" not in rented.owner.cluster.ok("up", "--close-ports").err
