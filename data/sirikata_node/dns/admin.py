@@ -75,7 +75,7 @@ def withdraw(name: str) -> None:
             if time.monotonic() > deadline:
                 raise Failure(f"{domain_name} still has an address of {name}")
             time.sleep(_POLL)
-    time.sleep(zones.lag + zones.account.ttl)
+    time.sleep(zones.cached_for(zones.account.ttl))
 
 
 def main(arguments: list[str]) -> int:

@@ -75,7 +75,8 @@ def _await_authority(zones: Zones, record_name: str, value: str) -> None:
     from . import servers  # a node without the account may also lack dnspython
 
     written = time.monotonic()
-    is_repeated = time.time() - _removal_time(record_name) < zones.lag + _ttl(zones)
+    cached = zones.cached_for(_ttl(zones))
+    is_repeated = time.time() - _removal_time(record_name) < cached
     zones.await_publication()
     name_servers = servers.of_zone(zones, zones.zone_of(record_name))
     while True:
@@ -86,7 +87,7 @@ def _await_authority(zones: Zones, record_name: str, value: str) -> None:
 
     if is_repeated:
         # The authority's resolver may cache what any name server had before this change.
-        ready = written + zones.lag + _ttl(zones)
+        ready = written + cached
     elif results:
         ready = time.monotonic() + min(zones.lag, _ANYCAST_MARGIN)
     else:
@@ -106,14 +107,14 @@ def remove(zones: Zones, name: str, value: str) -> None:
     record_name = _record_name(zones, name)
     old = zones.texts(record_name)
     texts = {record.value for record in old}
-    if value not in texts:
-        return
-    # While another value remains, the copies are needed.
-    has_spare_copies = texts == {value, _COPIED}
-    _write(zones, record_name, old, () if has_spare_copies else texts - {value})
-    if has_spare_copies:
-        wildcards.remove_copies(zones, name)
+    if value in texts:
+        # While another value remains, the copies are needed.
+        has_spare_copies = texts == {value, _COPIED}
+        _write(zones, record_name, old, () if has_spare_copies else texts - {value})
+        if has_spare_copies:
+            wildcards.remove_copies(zones, name)
 
+    # The authority has asked, and its resolver caches the answer, even one without the value.
     os.makedirs(layout.CHALLENGES, mode=0o700, exist_ok=True)
     Path(layout.CHALLENGES, record_name).touch()
 

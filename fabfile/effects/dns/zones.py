@@ -10,6 +10,8 @@ from .provider import PATIENCE, Account, DnsError, Provider, Record
 
 AT_ONCE = 4  # names
 _POLL = 2  # seconds
+# Resolvers count in whole seconds, so Unbound serves a record for up to a second longer than its TTL.
+_ROUNDING = 1
 _LONGEST_NAME = 253  # RFC 1035, 2.3.4
 
 
@@ -93,6 +95,10 @@ class Zones:
             # A marker alone would hide the name from a wildcard (RFC 4592, 2.2.2).
             self.replace(domain.name, [], records)
             self.set_texts(marker_name(domain.name), domain.marker, marker)
+
+    def cached_for(self, ttl: int) -> int:
+        """The seconds after a change for which a resolver may still serve the former record."""
+        return self.lag + ttl + _ROUNDING
 
     def is_publishing(self) -> bool:
         """Whether the provider says that it still works on a change.  Raises Unpublished."""

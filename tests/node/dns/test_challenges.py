@@ -74,16 +74,18 @@ def test_an_alias_of_route_53_is_copied_as_an_alias(clock: Clock) -> None:
         assert [record.original["AliasTarget"] for record in zones.domain(NAME).records] == [target]
 
 
+@pytest.mark.parametrize("seen", ["first", "another"])
 def test_a_second_challenge_waits_until_resolvers_have_forgotten_the_first(
-    bind: NameServer, clock: Clock
+    bind: NameServer, clock: Clock, seen: str
 ) -> None:
     zones = Zones(account("rfc2136", bind.server, bind.token()))
     started = clock.now
-    challenge.add(zones, NAME, "first")
+    challenge.add(zones, NAME, seen)
     challenge.remove(zones, NAME, "first")
     assert clock.now == started
     challenge.add(zones, NAME, "second")
-    assert clock.now == started + zones.account.ttl
+    # A resolver that counts in whole seconds keeps a record for up to one more.
+    assert clock.now == started + zones.account.ttl + 1
 
 
 def test_a_delegated_challenge_is_written_at_its_target(zones: Zones) -> None:
