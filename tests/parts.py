@@ -108,6 +108,7 @@ PARTS: dict[str, tuple[str, ...]] = {
         "test_stock.py",
     ),
     "production": ("production/test_story.py",),
+    "production-faults": ("production/test_faults.py",),
     "rented-hosts": ("test_rented.py",),
     "host-habits": ("test_host_habits.py",),
     "upkeep": ("test_upkeep.py",),
@@ -173,6 +174,7 @@ ON_EACH_RELEASE = (
     "volume-upgrade",
     "replicated-disks",
     "redis",
+    "production-faults",
 )
 # These follow `--debian` too, and run on Debian 12 only on request.
 ON_ANY_RELEASE = (
@@ -190,6 +192,7 @@ ON_ANY_RELEASE = (
     "rotation",
     "disaster",
     "upgrade-state",
+    "production",
 )
 IN_CI = (SLOW, "ec2-api")
 WITHOUT_MACHINES = ("ec2-api", "compose", SLOW)

@@ -30,9 +30,10 @@ LOSE_REPLICA = (
 WINDOW = (2, 3)
 
 _LOGS = "/var/lib/sirikata-cluster/work"
-_LEDGERS = {"source": "./ledgers", "user": "shop", "copies": "all"}
-FILES = {**_LEDGERS, "command": "/usr/bin/python3 files.py NODE media WORKDIR", "volumes": ["media:./media"]}
-KEYS = {**_LEDGERS, "command": "/usr/bin/python3 keys.py WORKDIR", "redis": "queue"}
+LEDGERS = Path(__file__).with_name("ledgers")
+_LEDGER = {"source": "./ledgers", "user": "shop", "copies": "all"}
+FILES = {**_LEDGER, "command": "/usr/bin/python3 files.py NODE media WORKDIR", "volumes": ["media:./media"]}
+KEYS = {**_LEDGER, "command": "/usr/bin/python3 keys.py WORKDIR", "redis": "queue"}
 
 
 @dataclass
@@ -195,7 +196,7 @@ def described(
     home: Home, folder: Path, *, volume: bool = False, redis: bool = False, rounds: int = 20, **keys: Any
 ) -> Stores:
     """The file of such a cluster, with more `keys`.  Each node makes a new file in that many `rounds`."""
-    shutil.copytree(Path(__file__).with_name("ledgers"), folder / "ledgers")
+    shutil.copytree(LEDGERS, folder / "ledgers")
     name = f"stores-{os.getpid()}"
     document: dict[str, Any] = {
         "name": name,

@@ -102,28 +102,6 @@ def test_a_command_of_some_seconds_causes_no_failover(site: Stores, seconds: int
     assert site.lost_keys(began) == []
 
 
-@pytest.mark.parametrize("fault", FAULTS)
-def test_a_lost_primary_is_replaced_and_only_its_last_writes_are_lost(site: Stores, fault: str) -> None:
-    former = site.primary()
-    began = time.time()
-    assert FAULTS[fault].make(site.victim(former))
-    site.await_writes(site.others(former))
-    pause = site.pause("keys", site.others(former), began)
-    if fault == "cable pulled":
-        assert "NOREPLICAS" in site.redis_cli(former, "set", "cut", "off").out
-    assert f"queue lacks its replica on {former}" in problems(site)
-    failover = "queue has failed over to node"
-    eventually(
-        lambda: failover in site.cluster.ok("cluster.timeline").out, within=30, what="an alert is raised"
-    )
-
-    moments = [began, time.time()] if fault == "machine frozen" else [began]
-    FAULTS[fault].lift(site.victim(former))
-    assert site.primary() != former
-    lost = site.require_keys_outside_window(began - 3, *moments)
-    print(f"{fault}: writes paused for {pause:.1f} s; {len(lost)} lost, until {max(lost, default=0):.1f} s")
-
-
 def test_a_primary_that_is_lost_just_after_another_node_was_frozen_is_replaced(site: Stores) -> None:
     former = site.primary()
     woken = site.others(former)[0]

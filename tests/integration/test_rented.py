@@ -4,13 +4,9 @@ import os
 import re
 import socket
 import ssl
-import threading
-import time
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
-from http.client import HTTPException
-from itertools import pairwise
 
 import psycopg
 import pytest
@@ -20,7 +16,7 @@ from tests.campaign.faults import KINDS, Victim
 from tests.pages import DOCS
 
 from .checkout import Checkout, checkout
-from .lab import BUSY, eventually
+from .lab import eventually
 from .rig import Rig, rig
 from .web import Site, own_authority
 
@@ -39,6 +35,12 @@ def documented_ports() -> list[tuple[str, int]]:
     return ports
 
 
+def open_ports(address: str) -> set[int]:
+    """The TCP ports of the page's table to which this machine, which is no node, can connect."""
+    ports = [port for protocol, port in documented_ports() if protocol == "tcp"]
+    return {port for port in ports if reaches(address, port)}
+
+
 @dataclass
 class Rented:
     rig: Rig
@@ -48,10 +50,7 @@ class Rented:
         return Site("guestbook.example.org", self.rig.hosts[host].address, own_authority(self.owner.cluster))
 
     def open_ports(self, host: str) -> set[int]:
-        """The TCP ports of the page's table to which this machine, which is no node, can connect."""
-        address = self.rig.hosts[host].address
-        ports = [port for protocol, port in documented_ports() if protocol == "tcp"]
-        return {port for port in ports if reaches(address, port)}
+        return open_ports(self.rig.hosts[host].address)
 
     @contextmanager
     def edited(self, before: str, after: str) -> Iterator[None]:
@@ -71,11 +70,6 @@ class Rented:
 
     def query(self, host: str, sql: str) -> list[str]:
         return self.rig[host].sudo(f'cd /; runuser -u postgres -- psql -At db -c "{sql}"').out.split()
-
-    def elections(self) -> str:
-        """What the servers have logged in the last minutes."""
-        journal = "journalctl -q --since=-4min -o short-precise -u 'sirikata-patroni*' | grep -v ']:   '"
-        return "\n".join(sorted(line for host in HOSTS for line in self.rig[host].said(journal).splitlines()))
 
     def await_whole(self) -> None:
         def is_whole() -> bool:
@@ -103,36 +97,6 @@ def rented(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Rented]:
         owner.edit("size: 3\n", "metrics: true\n")
         print(owner.up().out)
         yield Rented(hosts, owner)
-
-
-@contextmanager
-def writing(site: Site) -> Iterator[dict[str, float]]:
-    """Sign the guestbook five times a second.  Yields the time of each entry that was acknowledged."""
-    acknowledged: dict[str, float] = {}
-    ended = threading.Event()
-
-    def write() -> None:
-        while not ended.wait(0.2):
-            entry = os.urandom(8).hex()
-            try:
-                status, _ = site.request("/", entry.encode())
-            except (OSError, HTTPException):
-                continue
-            if status == 201:
-                acknowledged[entry] = time.monotonic()
-
-    writer = threading.Thread(target=write)
-    writer.start()
-    try:
-        yield acknowledged
-    finally:
-        ended.set()
-        writer.join()
-
-
-def await_writes(acknowledged: dict[str, float]) -> None:
-    before = len(acknowledged)
-    eventually(lambda: len(acknowledged) > before + 3, within=60, what="the guestbook takes entries")
 
 
 def test_every_host_serves_the_application_and_the_plan_is_empty(rented: Rented) -> None:
@@ -228,43 +192,6 @@ def test_clients_of_the_metrics_are_refused_where_systemd_would_ignore_them(rent
     finally:
         rented.owner.edit(restricted, "metrics: true\n")
         rented.owner.up()
-
-
-@pytest.mark.parametrize(
-    ("fault", "role"),
-    [
-        ("power cut", "primary"),
-        ("cable pulled", "primary"),
-        ("machine frozen", "primary"),
-        ("cable pulled", "standby"),
-    ],
-)
-def test_no_acknowledged_entry_is_lost(rented: Rented, fault: str, role: str) -> None:
-    rented.await_whole()
-    primary = rented.primary()
-    standby, witness = [host for host in HOSTS if host != primary]
-    lost = primary if role == "primary" else standby
-    victim = Victim(rented.rig.hosts[lost].cluster, lost, ())
-
-    with writing(rented.site(witness)) as acknowledged:
-        await_writes(acknowledged)
-        assert FAULTS[fault].make(victim)
-        try:
-            await_writes(acknowledged)
-        finally:
-            FAULTS[fault].lift(victim)
-        rented.await_whole()
-        await_writes(acknowledged)
-
-    silence = max(later - earlier for earlier, later in pairwise(acknowledged.values()))
-    print(f"{fault}, {role}: {silence:.1f} s without a write")
-    stored = set(rented.query(rented.primary(), "select text from entries"))
-    missing = [number for number, entry in enumerate(acknowledged) if entry not in stored]
-    assert not missing, f"of {len(acknowledged)} entries, {lost} lost {missing}:\n{rented.elections()}"
-    assert silence < 40 * BUSY
-    assert rented.site(lost).request("/", b"back")[0] == 201
-    assert rented.rig[lost].said("getent hosts node0 node1 node2 | wc -l") == "3"
-    assert rented.open_ports(lost) == {22, 80, 443}
 
 
 def test_a_frozen_coordinator_returns_without_erasing_the_primary(rented: Rented) -> None:

@@ -3,7 +3,6 @@
 import json
 import re
 import shlex
-import time
 import uuid
 from collections.abc import Iterator
 from pathlib import Path
@@ -130,34 +129,6 @@ def test_the_node_exporter_has_the_size_and_the_replicas(site: Stores) -> None:
     url = f"http://{site.await_whole()['nodes'][0]['address']}:9100/metrics"
     wanted = ('sirikata_volume_size_bytes{volume="media"} ', "sirikata_volumes_connected_replicas 3")
     eventually(lambda: all(line in fetch(url) for line in wanted), within=30, what="the metrics are there")
-
-
-@pytest.mark.parametrize(("fault", "lost"), list(zip(FAULTS, ("node0", "node1", "node2"), strict=True)))
-def test_a_lost_node_costs_no_file_keeps_no_lock_and_serves_no_stale_file(
-    site: Stores, fault: str, lost: str
-) -> None:
-    site.await_whole()
-    survivor = site.machine(site.others(lost)[0])
-    lock = f"{MEDIA}/lock-of-{lost}"
-    site.machine(lost).said(f"systemd-run flock {lock} sleep infinity")
-
-    def is_locked() -> bool:
-        return survivor.sudo(f"flock --nonblock --conflict-exit-code=9 {lock} true").exit == 9
-
-    eventually(is_locked, within=10, what="the node holds a lock")
-    began = time.time()
-    assert FAULTS[fault].make(site.victim(lost))
-    eventually(lambda: survivor.sudo(f"flock --nonblock {lock} true").exit == 0, within=20, what="it is free")
-    print(f"{fault}: its lock was free after {time.time() - began:.1f} s")
-    site.await_writes(site.others(lost))
-    print(f"{fault}: writes paused for {site.pause('counts', site.others(lost), began):.1f} s")
-    if fault == "cable pulled":
-        eventually(lambda: site.machine(lost).sudo(f"ls {MEDIA}").exit, within=10, what="it gets errors")
-    assert f"the volumes lack their replica on {lost}" in problems(site)
-
-    FAULTS[fault].lift(site.victim(lost))
-    site.require_all_files()
-    site.require_no_stale_read()
 
 
 def test_a_synced_write_is_read_on_the_node_whose_replica_its_writer_does_not_reach(site: Stores) -> None:

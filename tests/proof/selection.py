@@ -19,7 +19,7 @@ ALWAYS = ("services", "faults", "postgresql", "upgrade")
 # The parts for each name of a folder or a file, such as fabfile/flows/redis/.  The most telling is the first.
 SUBJECTS = {
     "acme": ("certificates", "dns"),
-    "adhoc": ("rented-hosts", "own-hosts", "lost-hosts"),
+    "adhoc": ("rented-hosts", "own-hosts", "host-habits", "lost-hosts"),
     "alerts": ("alerts", "incidents"),
     "backups": ("backups", "disaster", "data-backups"),
     "cloud-init": ("lifecycle", "own-hosts", "ec2"),
@@ -30,8 +30,8 @@ SUBJECTS = {
     "dashboard": ("dashboard",),
     "data": ("data", "data-backups"),
     "depot": ("deploy", "outages"),
-    "disks": ("replicated-disks", "disk-hosts"),
-    "dns": ("dns", "dns-ec2"),
+    "disks": ("replicated-disks", "production-faults", "disk-hosts"),
+    "dns": ("dns", "dns-ec2", "dns-families", "production-faults"),
     "ec2": ("ec2", "ec2-file"),
     "etcd": ("postgresql-troubles", "postgresql-membership", "rotation"),
     "events": ("alerts", "incidents"),
@@ -47,11 +47,11 @@ SUBJECTS = {
     "metrics": ("metrics", "debian-12"),
     "nodes": ("nodes", "lifecycle", "upkeep"),
     "pacemaker": ("starts", "neighbours"),
-    "patroni": ("postgresql", "postgresql-returns", "postgresql-troubles"),
+    "patroni": ("postgresql", "production-faults", "postgresql-returns", "postgresql-troubles"),
     "postgresql": ("postgresql", "postgresql-returns", "backups", "restore", "postgresql-settings"),
     "proxy": ("proxy", "handovers", "certificates"),
     "puppet": ("nodes", "own-hosts", "upkeep", "debian-12"),
-    "redis": ("redis", "storage-nodes"),
+    "redis": ("redis", "production-faults", "storage-nodes"),
     "releases": ("deploy", "outages", "power-cuts"),
     "replicas": ("volumes", "redis", "storage-nodes"),
     "rotation": ("rotation",),
@@ -66,7 +66,14 @@ SUBJECTS = {
     "store": ("teams", "upgrade-state"),
     "survival": ("cluster-file",),
     "team": ("teams", "data"),
-    "volumes": ("volumes", "volume-replicas", "replicated-disks", "volume-losses", "volume-direct"),
+    "volumes": (
+        "volumes",
+        "production-faults",
+        "volume-replicas",
+        "replicated-disks",
+        "volume-losses",
+        "volume-direct",
+    ),
 }
 PRODUCT = ("fabfile", "data", "templates")
 

@@ -33,17 +33,22 @@ class Order:
         return self.done.exit == 0 and self.done.out == self.id
 
 
+def _entrance(address: str) -> list[str]:
+    """The options by which curl goes to that address.  Without one, it asks DNS."""
+    return ["--resolve", f"{DOMAIN}:443:{address}"] if address else []
+
+
 @dataclass
 class Customer:
     visitor: Visitor
     orders: list[Order] = field(default_factory=list)
 
-    def get(self, path: str) -> Done:
-        return self.visitor.curl(f"{URL}{path}").done
+    def get(self, path: str, *, at: str = "") -> Done:
+        return self.visitor.curl(f"{URL}{path}", *_entrance(at)).done
 
-    def place_order(self, store: str) -> Order:
+    def place_order(self, store: str, *, at: str = "") -> Order:
         name = os.urandom(8).hex()
-        visit = self.visitor.curl(f"{URL}{store}/{name}", "--data", "")
+        visit = self.visitor.curl(f"{URL}{store}/{name}", "--data", "", *_entrance(at))
         order = Order(name, store, time.monotonic(), visit.done)
         self.orders.append(order)
         return order

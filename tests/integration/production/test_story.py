@@ -19,8 +19,8 @@ FAILOVER_PAUSE = 60
 
 
 @pytest.fixture(scope="module")
-def production(tmp_path_factory: pytest.TempPathFactory) -> Iterator[World]:
-    with world(tmp_path_factory.mktemp("production")) as made:
+def production(tmp_path_factory: pytest.TempPathFactory, suite: str) -> Iterator[World]:
+    with world(tmp_path_factory.mktemp("production"), suite) as made:
         yield made
 
 

@@ -61,11 +61,14 @@ class World:
             raise AssertionError(f"{error}\n{cluster.fab('cluster.status')}") from error
         return cluster.status()
 
+    def database_primary(self) -> str:
+        return json.loads(self.site.cluster.ok("postgresql.status", "db", "--json").out)["primary"]
+
     def gather_on(self, node: str) -> None:
         """Make a node PostgreSQL's primary, and the holder of the disk."""
         cluster = self.site.cluster
         index = node.removeprefix("node")
-        if json.loads(cluster.ok("postgresql.status", "db", "--json").out)["primary"] != node:
+        if self.database_primary() != node:
             cluster.ok("postgresql.switch", "db", f"--index={index}")
         cluster.ok("service.move", "archive", index)
         self.await_whole()
@@ -123,7 +126,7 @@ def _converted(hosts: Rig, folder: Path, images: Registry) -> Stores:
 
 
 @contextmanager
-def world(folder: Path) -> Iterator[World]:
+def world(folder: Path, suite: str) -> Iterator[World]:
     """All of them, after the first `up`."""
     install_servers()
     with ExitStack() as stack:
@@ -131,7 +134,7 @@ def world(folder: Path) -> Iterator[World]:
         images = stack.enter_context(registry(folder / "registry"))
         with ThreadPoolExecutor() as pool:
             pushed = pool.submit(push, images, "first")
-            wanted = [{"name": host, "rented": True} for host in HOSTS]
+            wanted = [{"name": host, "rented": True, "suite": suite} for host in HOSTS]
             hosts = stack.enter_context(rig(f"production-{os.getpid()}", folder / "person", *wanted))
             pushed.result()
 
