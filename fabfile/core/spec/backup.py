@@ -1,6 +1,6 @@
 """The backups of a whole cluster (Backup), and the restore from which a cluster comes (Restore)."""
 
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from datetime import datetime
 from typing import Final
 
@@ -25,12 +25,14 @@ class Backup:
         unset="none, and secrets are left out",
         pattern=SECRET_NAME,
         expected="the name of a secret, such as BACKUP_KEY",
+        secret=True,
     )
     ca: str = option(
         "",
         "the secret with the certificate that verifies a private S3 server",
         pattern=SECRET_NAME,
         expected="the name of a secret, such as S3_CA",
+        secret=True,
     )
     access_key: str = option(
         "",
@@ -38,6 +40,7 @@ class Backup:
         unset="AWS_ACCESS_KEY_ID",
         pattern=SECRET_NAME,
         expected="the name of a variable, such as BACKUP_ACCESS_KEY",
+        secret=True,
     )
     secret_key: str = option(
         "",
@@ -45,6 +48,7 @@ class Backup:
         unset="AWS_SECRET_ACCESS_KEY",
         pattern=SECRET_NAME,
         expected="the name of a variable, such as BACKUP_SECRET_KEY",
+        secret=True,
     )
     every: str = option(
         "",
@@ -117,11 +121,7 @@ class RestoreRequest:
 
 
 def problems(backup: Backup) -> list[Problem]:
-    found = []
-    for problem in value_problems(backup, BACKUP_OPTIONS):
-        # The user may have written the key itself.
-        is_secret = problem.field not in ("to", "every", "keep")
-        found.append(replace(problem, text=problem.text.partition(", got ")[0]) if is_secret else problem)
+    found = value_problems(backup, BACKUP_OPTIONS)
     if (backup.key or backup.ca or backup.every or backup.keep) and not backup.to:
         found.append(
             Problem("", "to", f"it needs a repository: add {named('to')}, such as s3://BUCKET/FOLDER")

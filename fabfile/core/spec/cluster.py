@@ -255,6 +255,7 @@ class Specification:
         in_place=True,
         pattern=proxy.SECRET_NAME,
         expected="the name of a secret, such as ACME_ROOT",
+        secret=True,
     )
     acme_check: bool = option(
         True,
@@ -269,6 +270,7 @@ class Specification:
         in_place=True,
         pattern=proxy.SECRET_NAME,
         expected="the name of a secret, such as SHOP_CERTIFICATE",
+        secret=True,
     )
     ec2: Ec2Options = field(default_factory=Ec2Options)
     adhoc: AdhocOptions = field(default_factory=AdhocOptions)

@@ -1,7 +1,7 @@
 """The DNS provider at which a cluster keeps the records of its domains."""
 
 import re
-from dataclasses import dataclass, replace
+from dataclasses import dataclass
 from typing import Final
 
 from ..errors import Problem, named, shown
@@ -26,6 +26,7 @@ class Dns:
         "the secret that may change the zone",
         pattern=SECRET_NAME,
         expected="the name of a secret, such as DNS_TOKEN",
+        secret=True,
     )
     zone: str = option(
         "",
@@ -65,11 +66,7 @@ DNS_OPTIONS: Final = tuple(declared(Dns))
 def problems(dns: Dns) -> list[Problem]:
     if dns == Dns():
         return []
-    found = []
-    for problem in value_problems(dns, DNS_OPTIONS):
-        # The user may have written the token itself.
-        is_secret = problem.field == "token"
-        found.append(replace(problem, text=problem.text.partition(", got ")[0]) if is_secret else problem)
+    found = value_problems(dns, DNS_OPTIONS)
     if not dns.provider:
         found.append(
             Problem("", "provider", f"add {named('provider')}. There are {listed(list(_LEAST_TTL))}")

@@ -50,6 +50,7 @@ class Option:
     valid     a function that accepts the value
     expected  the valid values in words, for the error of `pattern` and `valid`
     hint      returns the end of that error, for a value that is a common mistake
+    secret    whether it names a secret.  That error then omits the value, which may be the secret itself
     """
 
     name: str
@@ -77,6 +78,7 @@ class Option:
     valid: Callable[[Any], bool] | None = None
     expected: str = ""
     hint: Callable[[Any], str] | None = None
+    secret: bool = False
 
     @property
     def key(self) -> str:
@@ -145,7 +147,9 @@ def value_problems(owner: object, options: Iterable[Option], verb: str = "must b
 def _invalid(declaration: Option, value: object, verb: str) -> Problem:
     expected = declaration.expected or f"one of {', '.join(declaration.choices)}"
     name = declaration.flag or declaration.name
-    text = f"{named(name)} {verb} {expected}, got {shown(value)}"
+    text = f"{named(name)} {verb} {expected}"
+    if not declaration.secret:
+        text += f", got {shown(value)}"
     if declaration.hint:
         text += declaration.hint(value)
     return Problem("", name, text)

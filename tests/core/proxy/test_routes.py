@@ -91,6 +91,13 @@ def test_a_wrong_option_of_the_proxy_is_refused(keys: dict[str, Any], sentence: 
     assert sentence in refused({"web": WEB}, **keys)
 
 
+@pytest.mark.parametrize("keys", [{"certificates": ["a private key"]}, {"acme-root": "a private key"}])
+def test_a_secret_that_was_written_in_place_of_its_name_is_not_repeated(keys: dict[str, Any]) -> None:
+    refusal = refused({"web": WEB}, **keys)
+    assert "must be the name of a secret" in refusal
+    assert "private key" not in refusal
+
+
 def test_a_service_with_domains_returns_from_pacemakers_configuration() -> None:
     entry = WEB | {"domain": "a.org, b.org/x, *.c.org", "redirect-from": "www.a.org", "sticky": True}
     [web] = parsed({"name": "demo", "services": {"web": entry}}).spec.services
