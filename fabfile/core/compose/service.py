@@ -12,6 +12,7 @@ from .project import Project
 
 # Seconds.  Many images migrate their database or copy their files at their first start.
 _START_TIMEOUT = 300
+_DOCKER_STOP_TIMEOUT = 10
 _RENAMED = {
     "working_dir": "cwd",
     "stop_signal": "stop-signal",
@@ -83,6 +84,7 @@ def _docker_defaults(draft: Draft, name: str, entry: Mapping[str, Any]) -> dict[
         "hostname": service.get("hostname") or ("" if entry.get("copies") else draft.ids[name]),
         "local-volumes": True,
         "start-timeout": _START_TIMEOUT,
+        "stop-timeout": entry.get("stop-timeout", _DOCKER_STOP_TIMEOUT),
     }
 
 

@@ -131,3 +131,9 @@ def test_no_file_is_overwritten(name: str) -> None:
 def test_a_value_of_a_wrong_form_is_refused_with_its_line(key: str) -> None:
     with pytest.raises(UsageError, match=r"compose\.yaml:[0-9]: web"):
         converted(compose(web={"image": "a", key: [[{"a": "b"}]]}))
+
+
+def test_a_container_gets_as_long_to_stop_as_under_docker() -> None:
+    files = compose(web={"image": "shop"}, worker={"image": "shop", "stop_grace_period": "1m"})
+    services = converted(files)[0].spec.services
+    assert {service.id: service.stop_timeout for service in services} == {"web": 10, "worker": 60}
