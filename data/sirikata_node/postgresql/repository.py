@@ -22,6 +22,7 @@ _DUPLICATE = 45
 _ABSENT = 1
 # The status of a repository that pgBackRest cannot read.
 _UNREADABLE = 99
+_HALF_CREATED = "archive.info exists but backup.info is missing"
 
 
 @dataclass(frozen=True)
@@ -130,9 +131,33 @@ def create(repository: Repository, is_new: bool = False) -> None:
             make_folder(folder)
         except OSError:  # a file server may not let root do this
             output("mkdir", "-p", str(folder))
-    repository.call("stanza-create")
+    try:
+        repository.call("stanza-create")
+    except Failure as error:
+        if _HALF_CREATED not in str(error) or _has_data(repository):
+            raise
+        _delete_stanza(repository)
+        repository.call("stanza-create")
     if is_new:
         _require_same_history(repository)
+
+
+def _has_data(repository: Repository) -> bool:
+    """Whether it has any other file than those that `stanza-create` writes first."""
+    files: set[str] = set()
+    for kind in ("archive", "backup"):
+        listing = repository.call("repo-ls", "--recurse", "--output=json", f"{kind}/{repository.server.id}")
+        files.update(name for name, entry in json.loads(listing).items() if entry["type"] != "path")
+    return not files <= {"archive.info", "archive.info.copy"}
+
+
+def _delete_stanza(repository: Repository) -> None:
+    """pgBackRest insists on a `stop` before, and on `--force` while the server runs."""
+    repository.call("stop")
+    try:
+        repository.call("stanza-delete", "--force")
+    finally:
+        repository.call("start")
 
 
 def upgrade(repository: Repository) -> None:
