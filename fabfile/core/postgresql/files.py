@@ -92,7 +92,7 @@ def _container_privileges(database: Database) -> list[str]:
     """The first login takes the place of the image's superuser: it has the rights of all other roles."""
     if not database.container_roles:
         return []
-    lines = [f'alter role "{role}" nosuperuser createdb;' for role in database.container_roles]
+    lines = [f'alter role "{role}" nosuperuser nocreaterole createdb;' for role in database.container_roles]
     first = database.container_roles[0]
     for other in database.logins:
         # A membership cannot be mutual, and every role is a member of itself.

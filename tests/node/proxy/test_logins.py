@@ -95,7 +95,8 @@ def postgresql(database: Database, passwords: dict[str, str]) -> Iterator[None]:
         run("pg_ctl", data, "start", f"--log={folder}/log", f"--options=-F -k {folder} -p {database.port}")
         try:
             verifiers = {role: files.verifier(password, b"salt") for role, password in passwords.items()}
-            sql = 2 * files.statements(database, verifiers) + extensions.init_statements(database)
+            sql = "create role reports login createrole;"  # as a dump may have restored it
+            sql += 2 * files.statements(database, verifiers) + extensions.init_statements(database)
             run("psql", f"--host={folder}", f"--port={database.port}", "--set=ON_ERROR_STOP=1", stdin=sql)
             yield
         finally:
@@ -191,6 +192,10 @@ def test_the_first_login_has_the_rights_of_the_others_and_creates_databases(netw
     assert "ERROR" in first("copy first from program 'id'")
     assert "ERROR" in first("set role postgres")
     assert 'database "absent" does not exist' in first("select 1", "absent")
+
+
+def test_a_restored_login_cannot_create_roles(network: Network) -> None:
+    assert "permission denied" in network.psql("reports", "report", "create role helper")
 
 
 def test_the_options_of_a_connection_reach_the_server(network: Network) -> None:
