@@ -17,6 +17,7 @@ _HELD = ("standby", "maintenance")
 _IN_THE_STATUS = (
     *("agent", "proxy", "certificate", "dns", "job", "redis", "memory", "persistence"),
     *("mount", "replica", "healing", "split-brain", "volume-space", "volume-backup", "updates"),
+    "suspended",
 )
 
 

@@ -16,6 +16,7 @@ from ..core.pacemaker.foreign import foreign
 from ..core.pacemaker.reasons import holds, sentences
 from ..core.pacemaker.views import NodeView, ServiceView
 from ..core.redis.state import RedisView
+from ..core.services import suspension
 from ..core.spec.absence import absent_master, described
 from ..core.spec.node import Node, master, members
 from ..core.survival import present
@@ -217,6 +218,7 @@ def status(session: Session) -> Status:
         if view.last_result == "failed":
             problems.append(f"{view.id}: {view.runs}. To see why: fab service.logs {spec.name} {view.id}")
     problems += reasons.problems(spec, cluster)
+    problems += suspension.problems(spec.name, cib)
     of_other_tools = foreign(cib)
     facts = present.Facts(
         cluster=cluster,

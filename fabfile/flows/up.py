@@ -1,5 +1,6 @@
 """Create, change or repair a whole cluster: the list of its phases, and the course of `up`."""
 
+from collections.abc import Sequence
 from contextlib import suppress
 
 from ..core.clusterfile.wanted import Wanted
@@ -7,6 +8,8 @@ from ..core.consent import Consent
 from ..core.errors import ClusterError, UsageError
 from ..core.preview import summary
 from ..core.printable import plural
+from ..core.report import listed
+from ..core.services.steps import Add, Switch
 from ..effects import changes
 from . import account, rotation, settings
 from .alerts import phase as alerts
@@ -29,7 +32,7 @@ from .proxy import routing
 from .puppet import phase as puppet
 from .releases import phase as releases
 from .replicas.kind import Added
-from .services import network
+from .services import failures, network, views
 from .services import phase as services
 from .session import Session
 from .software import phase as software
@@ -120,19 +123,31 @@ def bring_up(loop: Loop) -> None:
     loop.warn()
     exposure.warn(loop.session)
     exposure.warn_of_closed_ports(loop.session)
-    _report(loop, is_new=is_new)
+    failed = _failed_services(loop.session)
+    deployed = {step.subject for step in loop.steps if isinstance(step, Add | Switch)}
+    if broken := [service_id for service_id in failed if service_id in deployed]:
+        raise failures.not_running(loop.session, broken)
+    _report(loop, failed, is_new=is_new)
 
 
-def _report(loop: Loop, *, is_new: bool) -> None:
+def _failed_services(session: Session) -> list[str]:
+    """The ids of those that do not run after a failure.  It may have come after their start."""
+    if not session.spec.services:
+        return []
+    return [view.id for view in views.overview(session) if view.state == "failed"]
+
+
+def _report(loop: Loop, failed: Sequence[str], *, is_new: bool) -> None:
     """The setup of new machines is always the same, so only the timeline lists it."""
     spec = loop.session.spec
     report = loop.session.report
+    state = f"{spec.name} runs without {listed(failed)}" if failed else f"{spec.name} is up"
     if not loop.steps:
-        report.note(f"{spec.name} is up: no changes")
+        report.note(f"{state}: no changes")
         return
     if is_new:
-        report.note(f"{spec.name} is up, on {plural(spec.size, 'new node')}")
+        report.note(f"{state}, on {plural(spec.size, 'new node')}")
     else:
-        report.note(f"{spec.name} is up, after these steps:")
+        report.note(f"{state}, after these steps:")
     for line in summary(loop.edits if is_new else loop.steps):
         report.note(f"  {line}")

@@ -12,11 +12,12 @@ from typing import Any, cast
 from fabfile.core.errors import NodeError
 from fabfile.core.fencing.device import Fencing
 from fabfile.core.pacemaker import edit, influence, stickiness
-from fabfile.core.pacemaker.cib import QUERY, parse_services, services_xml
+from fabfile.core.pacemaker.cib import QUERY, SUSPENDED, parse_services, services_xml
 from fabfile.core.pacemaker.formation import UNTIL as UNTIL_FILE
 from fabfile.core.pacemaker.status import STATUS_COMMAND
 from fabfile.core.report import Silent
 from fabfile.core.result import Result
+from fabfile.core.services import suspension
 from fabfile.core.services.change import halted
 from fabfile.core.spec.agents import agent_of
 from fabfile.core.spec.cluster import ClusterSpec
@@ -72,6 +73,7 @@ class Cluster:
     agent        what a node prints about a resource agent
     constraints  XML of constraints that other tools have made; group: one of theirs with all services
     ran          the scripts that changed something or waited, by file, with the node
+    suspended    those of the stopped services that a command was going to start again
     stubborn     services that do not stop
     refuses      the file of a script that fails; loses: of one that succeeds, and whose answer is lost
     heard        how many answers of it arrive before
@@ -87,6 +89,7 @@ class Cluster:
     places: dict[str, str] = field(default_factory=dict)
     broken: set[str] = field(default_factory=set)
     stopped: set[str] = field(default_factory=set)
+    suspended: set[str] = field(default_factory=set)
     unreachable: set[str] = field(default_factory=set)
     idle: set[str] = field(default_factory=set)
     lacks: dict[str, str] = field(default_factory=dict)
@@ -238,7 +241,9 @@ class Cluster:
 
     def _configure(self, cib: str) -> None:
         """Have another configuration, and act on it."""
-        self.present, self.stopped = parse_services(cib, self.machines), halted(cib)
+        self.present = parse_services(cib, self.machines)
+        self.suspended = set(suspension.suspended(ET.fromstring(cib)))
+        self.stopped = halted(cib) | self.suspended
         options = {
             pair.get("name"): pair.get("value")
             for pair in ET.fromstring(cib).iterfind(".//crm_config//nvpair")
@@ -292,6 +297,8 @@ class Cluster:
         for primitive in configuration.iter("primitive"):
             if primitive.get("id") in self.stopped:
                 edit.set_meta(primitive, "target-role", "Stopped")
+            if primitive.get("id") in self.suspended:
+                edit.set_meta(primitive, SUSPENDED, "true")
             if primitive.get("id") in self.unmanaged:
                 edit.set_meta(primitive, "maintenance", "true")
         configuration.find("constraints").extend(ET.fromstring(f"<all>{self.constraints}</all>"))  # type: ignore[union-attr]

@@ -18,7 +18,7 @@ from .guestbook import Guestbook, ask
 from .lab import FAB, Home, call, eventually, machine
 from .unfenced import sql
 
-PREVIOUS_RELEASE = "bf526a7f"
+PREVIOUS_RELEASE = "1d44d6f5"
 
 
 @dataclass

@@ -64,6 +64,7 @@ SUBJECTS = {
     "spec": ("cluster-file",),
     "ssh": ("nodes", "own-hosts"),
     "store": ("teams", "upgrade-state"),
+    "suspension": ("interruptions",),
     "survival": ("cluster-file",),
     "team": ("teams", "data"),
     "volumes": (

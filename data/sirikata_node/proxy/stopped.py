@@ -6,24 +6,32 @@ from xml.etree import ElementTree
 from . import copies
 
 CONFIGURATION = "/var/lib/pacemaker/cib/cib.xml"
+_MARKS = {"sirikata-paused", "sirikata-suspended"}
 
 
 def stopped_ids(cib: ElementTree.Element) -> set[str]:
-    """Not those that are stopped for a deployment or a restart.
+    """Not those that are stopped for a while, such as for a deployment or a restart."""
+    ids = {primitive.get("id", "") for primitive in cib.iter("primitive") if _is_stopped(primitive)}
+    return ids - suspended_ids(cib)
 
-    fabfile/core/services/change.py and templates/services/restart.sh mark these.
+
+def suspended_ids(cib: ElementTree.Element) -> set[str]:
+    """Those that a command has stopped, and has yet to start again.
+
+    fabfile/core/services/change.py and suspension.py, and templates/services/restart.sh mark these.
     """
     ids = set()
     for primitive in cib.iter("primitive"):
         service = primitive.get("id", "")
-        is_stopped = (
-            primitive.find("meta_attributes/nvpair[@name='target-role'][@value='Stopped']") is not None
-        )
-        is_paused = primitive.find("meta_attributes/nvpair[@name='sirikata-paused']") is not None
+        marks = {pair.get("name") for pair in primitive.iterfind("meta_attributes/nvpair")} & _MARKS
         is_restarting = primitive.find(f"meta_attributes[@id='{service}.restarting']/nvpair") is not None
-        if is_stopped and not (is_paused or is_restarting):
+        if _is_stopped(primitive) and (marks or is_restarting):
             ids.add(service)
     return ids
+
+
+def _is_stopped(primitive: ElementTree.Element) -> bool:
+    return primitive.find("meta_attributes/nvpair[@name='target-role'][@value='Stopped']") is not None
 
 
 class Follower:

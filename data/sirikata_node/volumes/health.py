@@ -28,6 +28,7 @@ class VolumeState:
     locked: list[int] = field(default_factory=list)
     free: int | None = None
     paused: float = 0
+    is_claimed: bool = False
 
     def lacks(self, replica: int) -> bool:
         """Whether this node writes to it as a disk, but not to that replica."""

@@ -112,7 +112,10 @@ def _disk(name: str, size: int) -> VolumeState:
     if not locked:
         return VolumeState(disk=size)
     usage = shutil.disk_usage(f"{layout.DISKS}/{name}")
-    return VolumeState(disk=size, locked=json.loads(locked), size=usage.used, free=usage.free)
+    _, is_claimed = use.users(name)
+    return VolumeState(
+        disk=size, locked=json.loads(locked), size=usage.used, free=usage.free, is_claimed=is_claimed
+    )
 
 
 def _volume(name: str, repository: Repository | None, max_age: float | None) -> VolumeState:

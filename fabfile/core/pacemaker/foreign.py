@@ -26,7 +26,7 @@ _AGENT_NOTES = "_REPL_INFO"
 _OTHERS = ("fencing-topology", "acls", "alerts", "tags")
 # The meta attributes of our services that this tool sets, or that reasons.py reports.
 _OWN_META = {"target-role", "maintenance", "is-managed", "interleave", "promotable", "notify", *services.META}
-_OWN_META |= {services.ON_TRIAL}
+_OWN_META |= {services.ON_TRIAL, services.SUSPENDED}
 # The attributes of operations that this tool sets.
 _OWN_OPERATION = {"id", "name", "interval", "timeout", "role", "description"}
 

@@ -7,7 +7,17 @@ from copy import deepcopy
 from ..errors import Problem
 from ..pacemaker import dns, edit, influence, orders, stickiness
 from ..pacemaker.addresses import IPADDR2, Agent, is_address
-from ..pacemaker.cib import ADVISED, AGENT, META, ON_TRIAL, PREVIOUS, is_own, service_resource, services_xml
+from ..pacemaker.cib import (
+    ADVISED,
+    AGENT,
+    META,
+    ON_TRIAL,
+    PREVIOUS,
+    SUSPENDED,
+    is_own,
+    service_resource,
+    services_xml,
+)
 from ..pacemaker.constraints import (
     BEFORE,
     PROXY_GUARD,
@@ -32,10 +42,11 @@ _PLACES, _PLACE = "sirikata.places", "sirikata-place-"
 
 
 def halted(cib: str) -> set[str]:
-    """The ids of our services that a command has stopped."""
+    """The ids of our services that a command has stopped until another one starts them."""
     ids = set()
     for primitive in ET.fromstring(cib).iter("primitive"):
-        if is_own(primitive) and edit.meta(primitive, ROLE) == "Stopped" and not edit.meta(primitive, PAUSED):
+        is_temporary = edit.meta(primitive, PAUSED) or edit.meta(primitive, SUSPENDED)
+        if is_own(primitive) and edit.meta(primitive, ROLE) == "Stopped" and not is_temporary:
             ids.add(primitive.get("id", ""))
     return ids
 
@@ -90,6 +101,7 @@ def put(cib: ET.Element, services: Sequence[Service], nodes: Sequence[Node], age
             del operation.attrib["description"]
         edit.set_meta(primitive, ROLE, None)
         edit.set_meta(primitive, PAUSED, None)
+        edit.set_meta(primitive, SUSPENDED, None)
         edit.set_meta(primitive, ON_TRIAL, None)
 
     # Constraints of an earlier resource of that name, from any tool, are removed with it.
@@ -170,6 +182,7 @@ def halt(cib: ET.Element, ids: Collection[str], before: Collection[str] = ()) ->
     clones = {service_of(clone_id): clone_id for clone_id in clone_ids}
     for primitive in edit.primitives(cib, ids):
         edit.set_meta(primitive, ROLE, "Stopped")
+        edit.set_meta(primitive, SUSPENDED, None)
         old = primitive.get("id", "")
         for new in before:
             order_id = f"{old}.{BEFORE}.{new}"

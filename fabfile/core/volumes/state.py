@@ -8,6 +8,9 @@ from ..look import Question, json_reader
 from ..spec.cluster import ClusterSpec
 from ..templates import script
 
+# The used part of a disk at which the nodes raise an alert: sirikata_node/events/thresholds.py.
+_FULL = 0.9
+
 
 @dataclass(frozen=True, kw_only=True)
 class VolumeState:
@@ -20,6 +23,7 @@ class VolumeState:
     disk          the bytes of its replicated disk, or 0; `paused`: the seconds of its last backup's pause
     locked        if this node has that disk, the replicas that get its writes.  `size` and `free` are then
                   those inside the disk
+    is_claimed    whether something else than a service keeps that disk on this node
     """
 
     size: int | None = None
@@ -32,6 +36,7 @@ class VolumeState:
     locked: tuple[int, ...] = ()
     free: int | None = None
     paused: float = 0
+    is_claimed: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -229,6 +234,16 @@ def warnings(spec: ClusterSpec, states: States) -> list[str]:
         f"a power cut can undo changes of the volumes' replica on {node}, since {state.weakness}"
         for node, state in states.items()
         if state.weakness
+    ]
+
+
+def full_disks(states: States) -> list[str]:
+    """A sentence for each replicated disk that is nearly full."""
+    return [
+        f"the disk {name} has only {volume.free >> 20} MiB left. Delete files, or give it a larger 'disk'"
+        for state in states.values()
+        for name, volume in state.volumes.items()
+        if volume.free is not None and volume.size and volume.size >= _FULL * (volume.size + volume.free)
     ]
 
 

@@ -1,5 +1,7 @@
 """What the nodes say of the volumes, and what they should have."""
 
+from collections.abc import Sequence
+
 from ...core.backups.places import Repository
 from ...core.files.contents import Files
 from ...core.spec.node import Node
@@ -22,6 +24,17 @@ def disk_nodes(session: Session, service: Service) -> set[str]:
     """The nodes that have the replicated disks of a service mounted."""
     disks = [volume.name for volume in session.spec.volumes if volume.disk and users(volume.name, [service])]
     return {state.disk_node(states(session), disk) for disk in disks} - {""}
+
+
+def claimed_disks(session: Session, services: Sequence[Service]) -> dict[str, str]:
+    """The disks of those services that a job, a command or a backup holds, each with its node."""
+    disks = [volume.name for volume in session.spec.volumes if volume.disk and users(volume.name, services)]
+    claimed = {}
+    for disk in disks:
+        node = state.disk_node(states(session), disk)
+        if node and states(session)[node].volumes[disk].is_claimed:
+            claimed[disk] = node
+    return claimed
 
 
 def wanted_files(session: Session, node: Node) -> Files:

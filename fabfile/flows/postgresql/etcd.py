@@ -1,6 +1,5 @@
 """The members of etcd follow the cluster's nodes."""
 
-import xml.etree.ElementTree as ET
 from collections.abc import Collection, Sequence
 from functools import partial
 
@@ -9,12 +8,12 @@ from ...core.files import answers
 from ...core.files.contents import packed
 from ...core.postgresql import etcd, resources
 from ...core.report import listed
-from ...core.services import change
+from ...core.services import suspension
 from ...core.spec.database import majority
 from ...core.spec.node import Node
 from ...core.templates import script
 from ...effects import keys
-from ..facts import pacemaker, patroni, postgresql
+from ..facts import patroni, postgresql
 from ..pacemaker import configuration, quorum, settling
 from ..session import Session
 
@@ -118,11 +117,10 @@ def _create(session: Session) -> None:
 
     ids = [database.id for database in databases]
     views = [postgresql.view(session, database) for database in databases]
-    before = ET.fromstring(pacemaker.cib(session, session.running()))
     with session.report.step("start etcd"):
         if ids:
             settling.require_free(session, quorum.require(session), ids)
-            configuration.change(session, partial(change.halt, ids=ids), stopped=ids)
+            configuration.change(session, partial(suspension.suspend, ids=ids), stopped=ids)
             # No Patroni may see the empty etcd, even where Pacemaker does not run.
             _run(session, states, "systemctl stop 'sirikata-patroni@*.service'")
         _run(session, states, script(*_WIPE))
@@ -130,7 +128,7 @@ def _create(session: Session) -> None:
         for database, view in zip(databases, views, strict=True):
             patroni.configure(session, database, view.primary if view.state == "running" else "")
         if ids:
-            configuration.change(session, partial(change.resume, before=before, ids=ids), seconds=0)
+            configuration.change(session, partial(suspension.resume, ids=ids), seconds=0)
 
 
 def _join(session: Session, names: Sequence[str], members: Sequence[str], state: str) -> None:

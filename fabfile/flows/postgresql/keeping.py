@@ -9,7 +9,7 @@ from ...core.errors import ClusterError, Problem, named
 from ...core.postgresql import settings, timelines
 from ...core.postgresql.resources import present
 from ...core.postgresql.timelines import End
-from ...core.services import change
+from ...core.services import suspension
 from ...core.spec.database import Database
 from ...core.spec.node import Node
 from ..facts import backups, pacemaker, postgresql
@@ -114,8 +114,8 @@ def stop(session: Session, database: Database) -> Stopped:
     ids = [database.id]
     primary = postgresql.view(session, database).primary
     with session.report.step(f"complete the backups of {database.id}"):
-        halt = partial(change.halt, ids=ids)
-        status = configuration.change(session, halt, stopped=ids, seconds=_STOP_TIMEOUT)
+        suspend = partial(suspension.suspend, ids=ids)
+        status = configuration.change(session, suspend, stopped=ids, seconds=_STOP_TIMEOUT)
         if any(resource.active for resource in status.resources if resource.id == database.id):
             raise ClusterError(f"{database.id} does not stop: fab cluster.status {session.spec.name}")
         finish = partial(backups.administer, session, database, action="finish")

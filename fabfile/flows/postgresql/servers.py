@@ -9,7 +9,7 @@ from ...core.files.contents import packed
 from ...core.look import Question
 from ...core.postgresql import etcd, patroni, status
 from ...core.report import listed
-from ...core.services import change
+from ...core.services import suspension
 from ...core.spec.database import VERSIONS, Database
 from ...core.spec.node import Node
 from ...core.templates import script
@@ -158,7 +158,8 @@ def configure(session: Session, database: Database) -> list[str]:
         return []
     with session.report.step(f"configure the servers of {database.id}"):
         if any(server.port not in (0, database.port) for server in servers):
-            configuration.change(session, partial(change.halt, ids=[database.id]), stopped=[database.id])
+            suspend = partial(suspension.suspend, ids=[database.id])
+            configuration.change(session, suspend, stopped=[database.id])
         write_files(session, database, nodes)
     return [f"configured {database.id} on {node.name}" for node in nodes]
 

@@ -21,17 +21,20 @@ from ...core.spec.relations import groups, in_start_order, move_problems, needed
 from ...core.spec.service import Service, is_proxied
 from ...core.templates import script
 from ...effects import changes
-from ..facts import failures, pacemaker
+from ..facts import failures, pacemaker, volumes
 from ..pacemaker import configuration, member, quorum, settling
 from ..session import Session
 from . import running, views
+
+# Seconds for which a move waits for other users of a disk.
+_DISK_PATIENCE = 60
 
 
 def move(session: Session, service_id: str, index: int) -> ServiceView:
     """Move a service, and those that share its node, to a node, without leaving a constraint behind.
 
     Raises NotFound; UsageError if the place or a relation of one of them forbids that; ClusterError if a
-    constraint of another tool does.
+    constraint of another tool does, or if their disk is in use.
     """
     node = session.node(index)
     service = views.definition(session, service_id)
@@ -51,6 +54,8 @@ def move(session: Session, service_id: str, index: int) -> ServiceView:
     steps = [] if service.id in ids_on_node else [Step(service.id, f"move to {node.name}")]
     changes.begin(*steps)
     with session.report.step(f"move {service_id} to {node.name}"):
+        if steps:
+            _await_free_disks(session, service)
         affected = _affected(session, service)
         moving = move_script(service_id, node.name, leaders=leaders, affected=affected, seconds=seconds)
         try:
@@ -67,6 +72,18 @@ def move(session: Session, service_id: str, index: int) -> ServiceView:
     if failure:
         raise ClusterError(failure)
     return running.require_running(session, status, service_id)
+
+
+def _await_free_disks(session: Session, service: Service) -> None:
+    """Raises ClusterError.  The service would stop, and then fail to get its disk on the other node."""
+    known = {other.id: other for other in session.spec.services}
+    moving = [known[member_id] for member_id in groups(known).get(service.id, [service.id])]
+    session.wait_until(lambda: not volumes.claimed_disks(session, moving), timeout=_DISK_PATIENCE, poll=2)
+    for disk, node in volumes.claimed_disks(session, moving).items():
+        raise ClusterError(
+            f"{service.id} stays on {node}, where a job, a command or a backup still uses the disk {disk}."
+            " Try again when that has ended"
+        )
 
 
 def _leaders(session: Session, service: Service) -> list[str]:

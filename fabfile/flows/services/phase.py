@@ -13,7 +13,8 @@ from ...core.pacemaker import edit, influence, orders, readiness, stickiness
 from ...core.pacemaker.constraints import follow_promotions
 from ...core.postgresql.resources import configured
 from ...core.preview import Step, of_kind
-from ...core.services import advice, change
+from ...core.report import listed
+from ...core.services import advice, change, suspension
 from ...core.services import plan as planner
 from ...core.services.attempts import failed_first
 from ...core.services.plan import Goal
@@ -41,6 +42,7 @@ class Facts:
     restart_with_copies the ids of the single instances that would restart with one of several copies
     move_at_restarts    the ids of the single instances that a restart could take to another node
     await_dependencies  the ids of those that run, but could not start again without their dependencies
+    suspended           the ids of those that an interrupted command has left stopped
     """
 
     goal: Goal
@@ -50,6 +52,7 @@ class Facts:
     restart_with_copies: Sequence[str] = ()
     move_at_restarts: Sequence[str] = ()
     await_dependencies: Sequence[str] = ()
+    suspended: Sequence[str] = ()
 
 
 def questions(session: Session, node: Node) -> list[Question[Any]]:
@@ -76,6 +79,7 @@ def _facts(session: Session, goal: Goal, cib: str) -> Facts:
         restart_with_copies=sorted(orders.spare_clients(root)),
         move_at_restarts=sorted(stickiness.keep_restarts_in_place(root)),
         await_dependencies=sorted(orders.awaiting(root).intersection(services.running)),
+        suspended=[name for name in suspension.suspended(root) if session.spec.service(name)],
     )
 
 
@@ -146,6 +150,8 @@ def plan(
     kept = [Step(service_id, "keep it on its node when it restarts") for service_id in facts.move_at_restarts]
     action = "let it start again without waiting for its dependencies"
     released = [Step(service_id, action) for service_id in facts.await_dependencies]
+    action = "start it, since an interrupted command has left it stopped"
+    resumed = [Step(service_id, action) for service_id in facts.suspended]
     batch = planner.plan(spec, facts.goal, facts.services)
     return [
         Operation(relations, _follow_promotions),
@@ -153,6 +159,7 @@ def plan(
         Operation(spared, _spare_clients),
         Operation(kept, _keep_restarts_in_place),
         Operation(released, partial(_release_dependents, ids=facts.await_dependencies)),
+        Operation(resumed, partial(_resume, ids=facts.suspended)),
         Operation(batch, lambda session: execute(session, facts.goal, batch)),
     ]
 
@@ -175,6 +182,12 @@ def _keep_restarts_in_place(session: Session) -> None:
 
 def _release_dependents(session: Session, ids: Sequence[str]) -> None:
     configuration.change(session, partial(orders.release, ids=ids), seconds=0)
+
+
+def _resume(session: Session, ids: Sequence[str]) -> None:
+    seconds = settling.seconds_for(session.spec.services)
+    with session.report.step(f"start {listed(ids)}"):
+        configuration.change(session, partial(suspension.resume, ids=ids), running=ids, seconds=seconds)
 
 
 def _restore(session: Session, goal: Goal, steps: Sequence[Step]) -> None:

@@ -16,8 +16,9 @@ from ..facts import volumes as facts
 from ..pacemaker import quorum, settling
 from ..phase import UNSTATED, Operation, Phase
 from ..replicas.actions import VOLUMES
+from ..services.suspension import suspended
 from ..session import Session
-from . import replicas, restore
+from . import replicas
 
 
 def changes(entries: Sequence[Volume] | None) -> Phase[Any]:
@@ -82,7 +83,7 @@ def _convert(session: Session, entry: Volume) -> None:
     _require_room(session, entry)
     node = replicas.working_node(session, entry.name)
     reached = list(facts.states(session))
-    with restore.halted(session, ids), session.report.step(f"copy the files of the {entry.subject}"):
+    with suspended(session, ids), session.report.step(f"copy the files of the {entry.subject}"):
         VOLUMES.call(session, node, "begin_copy", volume=entry.name)
         _require_unused(session, entry, reached)
         VOLUMES.call(session, node, "copy", **files.arguments(entry))

@@ -38,6 +38,7 @@ class Volumes(Kind):
         states = facts.states(session)
         problems = [text for of_node in states.values() for text in of_node.problems]
         problems += state.misnumbered(spec.name, states)
+        problems += state.full_disks(states)
         warnings = unprotected(spec, [f"the {volume.subject}" for volume in spec.volumes])
         warnings += state.warnings(spec, states)
         return Condition(state.views(spec, states), problems, warnings)

@@ -1,28 +1,23 @@
 """Give a volume the files of a backup, or of this home's archive."""
 
 import posixpath
-import xml.etree.ElementTree as ET
-from collections.abc import Iterator
-from contextlib import contextmanager
 from dataclasses import replace
 from datetime import datetime
-from functools import partial
 
 from ...core.backups.places import Repository
 from ...core.errors import ClusterError, Problem, UsageError, named, shown
 from ...core.preview import Step
-from ...core.services import change
 from ...core.spec import volume as volumes
 from ...core.spec.volume import Volume
 from ...core.volumes import files
 from ...core.volumes.backups import BEFORE_RESTORE, VolumeBackup
 from ...effects import changes
-from ..facts import pacemaker
 from ..facts import volumes as facts
-from ..pacemaker import configuration, quorum, settling
+from ..pacemaker import quorum, settling
 from ..replicas import places, snapshots
 from ..replicas.actions import VOLUMES
 from ..replicas.archives import Archive
+from ..services.suspension import suspended
 from ..session import Session
 from . import backups, replicas
 
@@ -66,7 +61,7 @@ def restore(
         raise UsageError(Problem(volume.subject, "delete_data", text))
 
     _fetch(session, volume, repository, backup, path)
-    with halted(session, users):
+    with suspended(session, users):
         if is_occupied and volume.backup:
             _back_up_first(session, volume, may_fail=delete_data and bool(volume.disk))
         _commit(session, volume, path)
@@ -123,23 +118,6 @@ def _commit(session: Session, volume: Volume, path: str = "") -> None:
     user = next(iter(volumes.writers(volume.name, programs)), "")
     node = replicas.working_node(session, volume.name)
     VOLUMES.call(session, node, "commit", volume=volume.name, user=user, path=path)
-
-
-@contextmanager
-def halted(session: Session, ids: list[str]) -> Iterator[None]:
-    """Stop services for a block, and let those run again that were supposed to."""
-    if not ids:
-        yield
-        return
-    before = ET.fromstring(pacemaker.cib(session, session.running()))
-    seconds = settling.seconds_for(session.spec.services)
-    try:
-        with session.report.step(f"stop {', '.join(ids)}"):
-            configuration.change(session, partial(change.halt, ids=ids), stopped=ids, seconds=seconds)
-        yield
-    finally:
-        with session.report.step(f"start {', '.join(ids)}"):
-            configuration.change(session, partial(change.resume, before=before, ids=ids), seconds=seconds)
 
 
 def from_last_backup(session: Session, volume: Volume) -> None:

@@ -70,3 +70,9 @@ def test_a_service_in_maintenance_is_not_changed() -> None:
     with pytest.raises(ClusterError, match="maintenance"):
         loop.take(cluster.session, PHASE)
     assert cluster.ran == []
+
+
+def test_a_service_that_an_interrupted_command_has_left_stopped_is_started() -> None:
+    cluster = Cluster(stopped={"web"}, suspended={"web"}).with_services(service())
+    assert taken(cluster) == ["web: start it, since an interrupted command has left it stopped"]
+    assert "web" in cluster.places

@@ -119,3 +119,11 @@ def test_a_container_keeps_its_data_key_until_a_volume_has_got_the_files() -> No
         True,
         True,
     )
+
+
+@pytest.mark.parametrize(("used", "is_full"), [(89, False), (90, True)])
+def test_only_the_disk_that_is_nearly_full_is_a_problem(used: int, is_full: bool) -> None:
+    rows = VolumeState(disk=GIB, locked=(0, 1, 2), size=used << 20, free=(100 - used) << 20)
+    holder = replace(CURRENT, volumes={"rows": rows, "media": VolumeState(size=GIB)})
+    problems = [problem.partition(".")[0] for problem in state.full_disks(by_node(holder))]
+    assert problems == ["the disk rows has only 10 MiB left"] * is_full

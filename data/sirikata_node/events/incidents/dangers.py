@@ -21,6 +21,7 @@ _GRACE = {
     "replica": 120,
     "split-brain": 30,
     "redis": 30,  # an election takes seconds
+    "suspended": 60,  # a node may start it
 }
 # The other kinds are those of a resource: a database or a job.
 _OF_A_NODE = (
@@ -36,10 +37,10 @@ _OF_A_NODE = (
     "split-brain",
 )
 _OF_THE_CLUSTER = (
-    *("master", "certificate", "dns", "replica", "volume-backup", "hourly-backup", "updates"),
+    *("master", "certificate", "dns", "replica", "volume-backup", "hourly-backup", "updates", "suspended"),
     *("redis", "redis-failover", "memory", "persistence"),
 )
-_CRITICAL = ("split-brain", "redis")
+_CRITICAL = ("split-brain", "redis", "suspended")
 # The seconds for which it has to be gone, longer than the pause between two checks.
 _CALM = 30
 _RESOLUTIONS = {
@@ -72,6 +73,7 @@ _RESOLUTIONS = {
     "memory": "{0} has free memory again",
     "persistence": "{0} saves its data on {1} again",
     "updates": "no update is overdue any more",
+    "suspended": "{0} is no longer stopped by a command",
 }
 
 

@@ -23,7 +23,7 @@ from ...postgresql.repository import Repository
 from ...postgresql.server import Failure, Server, installed
 from ..review import Danger, listed
 from ..thresholds import BACKUP_OVERDUE, FULL
-from . import filesystems, proxy, puppet, storage, updates
+from . import filesystems, proxy, puppet, storage, suspensions, updates
 from .databases import SlowChecks, etcd_dangers
 from .filesystems import Usage
 from .jobs import Jobs
@@ -130,7 +130,7 @@ class Probes:
         ]
         if reason := read_text(dns.PROBLEM):
             dangers.append(Danger("dns", "records", node, f"the DNS records are not updated: {reason}"))
-        dangers += updates.dangers(node)
+        dangers += updates.dangers(node) + suspensions.dangers(node)
         dangers += kill_dangers(node, kills.recent())
         if memory.is_stalling():
             dangers.append(stall_danger(node, memory.sample().sizes))

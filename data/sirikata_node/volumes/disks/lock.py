@@ -127,9 +127,10 @@ def _client(disk: str, replicas: Sequence[int]) -> Iterator[str]:
     options = ["--secure-mgmt", "--no-daemon", "--log-file=-", "--log-level=CRITICAL"]
     options += ["--attribute-timeout=0", "--entry-timeout=0", f"--volfile={folder}.vol"]
     with subprocess.Popen(["unshare", "--mount", "sh", "-c", script, "sh", *options, folder]) as client:
+        deadline = time.monotonic() + _PATIENCE
         try:
             while folder not in mount.devices(str(client.pid)):
-                if client.poll() is not None:
+                if client.poll() is not None or time.monotonic() > deadline:
                     raise Failure("GlusterFS does not start")
                 time.sleep(_POLL_INTERVAL / 4)
             yield f"/proc/{client.pid}/root{folder}"

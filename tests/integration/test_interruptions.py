@@ -1,0 +1,135 @@
+"""Commands that end without cleaning up, or that would stop a service in vain, and what the status says."""
+
+import signal
+import subprocess
+from collections.abc import Iterator
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import contextmanager
+
+import pytest
+
+from .lab import Home, eventually
+from .stores import Stores, described
+
+pytestmark = pytest.mark.usefixtures("real_machines")
+
+SLEEP = "/bin/sleep infinity"
+SUSPENDED = "a command has stopped notes for a while"
+
+
+@pytest.fixture(scope="module")
+def site(home: Home, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stores]:
+    made = described(home, tmp_path_factory.mktemp("interruptions"), fencing=False)
+    del made.document["packages"]
+    made.document["volumes"] = {"notes": {}, "rows": {"disk": "100M"}}
+    for name in made.document["volumes"]:
+        made.document["services"][name] = {"command": SLEEP, "volumes": [f"{name}:/srv/{name}"]}
+    made.up()
+    yield made
+    made.cluster.ok("down", "--delete-data")
+
+
+def problems(site: Stores) -> str:
+    return "\n".join(site.cluster.status()["problems"])
+
+
+def places(site: Stores, service: str) -> list[str]:
+    unit = f"sirikata-service-{service}"
+    return [node for node in site.nodes if site.machine(node).sudo(f"systemctl is-active {unit}").exit == 0]
+
+
+@contextmanager
+def used_by_a_command(site: Stores, service: str) -> Iterator[None]:
+    def run_everywhere(command: str) -> str:
+        return "".join(site.machine(node).sudo(f"{command} -fx 'sleep 7777'").out for node in site.nodes)
+
+    with ThreadPoolExecutor() as pool:
+        pool.submit(site.cluster.fab, "service.run", service, "sleep 7777", timeout=900)
+        try:
+            eventually(lambda: run_everywhere("pgrep"), within=30, what="the command runs")
+            yield
+        finally:
+            run_everywhere("pkill")
+
+
+@contextmanager
+def copying(site: Stores) -> Iterator[subprocess.Popen[str]]:
+    """An `up` that has stopped `notes` to give it a disk, and waits for another user of its files."""
+    site.document["volumes"]["notes"] = {"disk": "100M"}
+    assert site.steps()
+    site.document["volumes"]["notes"] = {}
+    with used_by_a_command(site, "notes"):
+        command = site.cluster.home.start("up", f"--file={site.folder}/cluster.yaml")
+        try:
+            eventually(lambda: not places(site, "notes"), within=60, what="the service is stopped")
+            yield command
+        finally:
+            command.kill()
+            command.communicate()
+
+
+# A stopped process is what the nodes see of a computer that has lost its connection.
+@pytest.mark.parametrize("ending", [signal.SIGHUP, signal.SIGTERM, signal.SIGKILL, signal.SIGSTOP])
+def test_a_service_returns_by_itself_when_the_command_that_has_stopped_it_is_gone(
+    site: Stores, ending: signal.Signals
+) -> None:
+    with copying(site) as command:
+        command.send_signal(ending)
+        seconds = eventually(lambda: places(site, "notes"), within=70, what="the service returns")
+    print(f"{ending.name}: it has returned after {seconds:.0f} s")
+    assert SUSPENDED not in problems(site)
+    assert site.steps() == []
+
+
+def test_without_that_return_the_status_and_an_alert_name_the_command_that_starts_it(site: Stores) -> None:
+    with copying(site):
+        # As if that node had restarted.
+        for node in site.nodes:
+            site.machine(node).said("systemctl stop 'sirikata-suspension-*'")
+
+    remedy = f"start notes: fab up {site.cluster.name}"
+    assert SUSPENDED in problems(site)
+    assert remedy in problems(site)
+    eventually(lambda: remedy in site.cluster.ok("cluster.timeline").out, within=100, what="an alert")
+    assert "an interrupted command has left it stopped" in site.cluster.ok("up").err
+    assert places(site, "notes")
+    assert SUSPENDED not in problems(site)
+
+
+def test_a_service_does_not_stop_for_a_move_while_a_command_uses_its_disk(site: Stores) -> None:
+    [holder] = places(site, "rows")
+    target = site.others(holder)[0]
+    process = "systemctl show --property=MainPID sirikata-service-rows"
+    before = site.machine(holder).said(process)
+    with used_by_a_command(site, "rows"):
+        refused = site.cluster.fab("service.move", "rows", target.removeprefix("node"))
+    assert (refused.exit, "still uses the disk rows" in refused.err) == (1, True), refused
+    assert site.machine(holder).said(process) == before
+
+    site.cluster.ok("service.move", "rows", target.removeprefix("node"))
+    assert places(site, "rows") == [target]
+
+
+def test_a_full_disk_is_a_problem(site: Stores) -> None:
+    assert "No space left" in site.run("rows", "cat /dev/zero >/srv/rows/zeros").err
+    assert "the disk rows has only 0 MiB left" in problems(site)
+    assert site.run("rows", "rm /srv/rows/zeros").exit == 0
+    assert "the disk rows" not in problems(site)
+
+
+def test_up_does_not_call_a_cluster_up_whose_service_has_failed_on_all_nodes(site: Stores) -> None:
+    command = "/bin/sh -c 'test ! -e /run/broken && exec sleep infinity'"
+    site.document["services"]["brittle"] = {"command": command}
+    assert "is up" in site.up().err
+    for node in site.nodes:
+        site.machine(node).said("touch /run/broken; systemctl kill sirikata-service-brittle || :")
+
+    def has_failed_everywhere() -> bool:
+        failures = "\n".join(site.cluster.status()["failures"])
+        return all(node in failures for node in site.nodes)
+
+    eventually(has_failed_everywhere, within=60, what="it has failed on all nodes")
+    done = site.up()
+    del site.document["services"]["brittle"]
+    site.up("--yes")
+    assert f"{site.cluster.name} runs without brittle: no changes" in done.err
