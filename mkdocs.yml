@@ -45,6 +45,9 @@ nav:
       - operations/postgresql-failures.md
       - operations/volume-failures.md
       - operations/backups.md
+      - operations/restore.md
+      - operations/restore-data.md
+      - operations/move-data.md
       - operations/alerts.md
       - operations/monitoring.md
       - operations/nodes.md
@@ -60,6 +63,7 @@ nav:
       - reference/file-format.md
       - reference/services.md
       - reference/software.md
+      - reference/backup-repositories.md
       - reference/cli.md
       - reference/tasks.md
       - reference/library.md

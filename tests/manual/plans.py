@@ -20,6 +20,7 @@ class Plan:
     before   a command that brings about what the text before the first such example describes
     skipped  the reason why such examples do not run
     undo     a command after which the next page can use `demo`; without one, the cluster is removed
+    then     pages that continue this one: their examples follow in the same shell, in this order
     """
 
     page: str
@@ -28,11 +29,19 @@ class Plan:
     before: Mapping[str, str] = field(default_factory=dict)
     skipped: Mapping[str, str] = field(default_factory=dict)
     undo: str = ""
+    then: tuple[str, ...] = ()
+
+    @property
+    def pages(self) -> tuple[str, ...]:
+        return (self.page, *self.then)
 
     def examples(self) -> list[Example]:
-        """All examples, as they stand on the page."""
-        [path] = DOCS.glob(f"*/{self.page}.md")
-        return examples(path.read_text())
+        """All examples, as they stand on the pages."""
+        result = []
+        for page in self.pages:
+            [path] = DOCS.glob(f"*/{page}.md")
+            result += examples(path.read_text())
+        return result
 
     def steps(self) -> list[Example]:
         """Everything that the reader types, in order."""
@@ -152,6 +161,7 @@ DATABASES_PAGES = (Plan("postgresql", undo=_EMPTY_CLUSTER), Plan("postgresql-fai
 BACKUPS_PAGES = (
     Plan(
         "backups",
+        then=("restore", "restore-data", "move-data"),
         needs="nothing",
         before={
             "Rehearse a restore": _BACK_UP_ORDERS,

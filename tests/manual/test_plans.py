@@ -18,7 +18,7 @@ each_plan = pytest.mark.parametrize("plan", PLANS, ids=lambda plan: plan.page)
 
 def test_every_page_with_examples_runs_or_is_listed_with_its_reason() -> None:
     with_examples = {page.stem for page in PAGES if examples(page.read_text())}
-    planned = {plan.page for plan in PLANS}
+    planned = {page for plan in PLANS for page in plan.pages}
     assert with_examples - {*SKIPPED_PAGES, *TYPED_ELSEWHERE} == planned, "update tests/manual/plans.py"
 
 
