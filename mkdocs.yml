@@ -62,6 +62,13 @@ nav:
       - reference/glossary.md
       - reference/file-format.md
       - reference/services.md
+      - reference/service-health.md
+      - reference/service-configuration.md
+      - reference/service-logs.md
+      - reference/service-network.md
+      - reference/service-data.md
+      - reference/service-limits.md
+      - reference/service-daemons.md
       - reference/software.md
       - reference/backup-repositories.md
       - reference/cli.md

@@ -125,6 +125,7 @@ OPERATIONS_PAGES = (
 SERVICES_PAGES = (
     Plan(
         "services",
+        then=("service-configuration", "service-network", "service-data", "service-daemons"),
         values={"read -rs PASSWORD": "read -rs PASSWORD <<<secret"},
         skipped={
             "device=/dev/vdb": "local nodes have no shared disk",
