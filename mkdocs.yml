@@ -71,6 +71,8 @@ nav:
       - reference/service-daemons.md
       - reference/software.md
       - reference/backup-repositories.md
+      - reference/incidents.md
+      - reference/alert-messages.md
       - reference/cli.md
       - reference/tasks.md
       - reference/library.md
