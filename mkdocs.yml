@@ -73,6 +73,7 @@ nav:
       - reference/backup-repositories.md
       - reference/incidents.md
       - reference/alert-messages.md
+      - reference/ec2-options.md
       - reference/cli.md
       - reference/tasks.md
       - reference/library.md

@@ -225,6 +225,7 @@ EC2_PAGES = (
     EC2_ACCOUNT,
     Plan(
         "ec2",
+        then=("ec2-options",),
         needs="ec2",
         values={"my_key_pair": "lab-key"},
         before={
