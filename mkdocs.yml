@@ -56,6 +56,7 @@ nav:
       - operations/own-hosts.md
       - operations/firewall.md
       - operations/fencing.md
+      - operations/fence-devices.md
       - operations/ec2.md
       - operations/ec2-account.md
   - Reference:
@@ -73,6 +74,7 @@ nav:
       - reference/backup-repositories.md
       - reference/incidents.md
       - reference/alert-messages.md
+      - reference/hosts.md
       - reference/ec2-options.md
       - reference/cli.md
       - reference/tasks.md

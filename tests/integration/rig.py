@@ -34,7 +34,7 @@ _AT_REST = """\
   - [systemctl, disable, --quiet, apt-daily.timer, apt-daily-upgrade.timer]
   - [systemctl, stop, apt-daily.timer, apt-daily-upgrade.timer, apt-daily.service, apt-daily-upgrade.service]
 """
-# The habits of a provider's Debian: docs/operations/own-hosts.md lists them.  Each host has single addresses
+# The habits of a provider's Debian: docs/reference/hosts.md lists them.  Each host has single addresses
 # behind a router, and only the owner's machine is a neighbour.
 _RENTED = """\
 hostname: {hostname}

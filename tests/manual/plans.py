@@ -211,6 +211,7 @@ HOSTS_PAGES = (
     ),
     Plan(
         "own-hosts",
+        then=("fence-devices", "hosts"),
         needs="hosts",
         before={"Replace a host": f"{MACHINE} remove {HOSTS} db3"},
         skipped={

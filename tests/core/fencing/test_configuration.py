@@ -165,7 +165,7 @@ def test_how_nodes_are_fenced_is_shown_without_secrets() -> None:
 
 def test_the_watchdog_that_the_page_configures_is_a_device_of_another_tool() -> None:
     (primitive,) = re.findall(
-        r"--xml-text '(<primitive .*>)'", (DOCS / "operations/own-hosts.md").read_text()
+        r"--xml-text '(<primitive .*>)'", (DOCS / "operations/fence-devices.md").read_text()
     )
     found = configured(f"<cib><resources>{primitive}</resources></cib>")
     assert (found.others, found.devices) == (("watchdog",), {})
