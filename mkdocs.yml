@@ -52,6 +52,7 @@ nav:
       - operations/monitoring.md
       - operations/nodes.md
       - operations/upgrades.md
+      - operations/debian-upgrade.md
       - operations/teams.md
       - operations/own-hosts.md
       - operations/firewall.md
@@ -83,6 +84,7 @@ nav:
       - reference/local-network.md
       - reference/sirikata.md
       - reference/migrating.md
+      - reference/old-databases.md
       - CHANGELOG.md
   - Design:
       - design/performance.md

@@ -177,7 +177,7 @@ def test_the_manual_converts_a_database_from_sql_ascii(db: Running) -> None:
     assert "SQL_ASCII" in " ".join(db.status()["warnings"])
 
     place = f"{db.cluster.name} {primary.name.removeprefix('node')}"
-    for example in pages.examples((ROOT / "docs/operations/upgrades.md").read_text()):
+    for example in pages.examples((ROOT / "docs/reference/old-databases.md").read_text()):
         if "SQL_ASCII" in example.heading:
             done = type_in(db.cluster.home, example.text.replace("demo 0", place))
             assert done.exit == 0, done

@@ -201,6 +201,7 @@ IMAGES_PAGES = (
 HOSTS_PAGES = (
     Plan(
         "upgrades",
+        then=("debian-upgrade", "old-databases"),
         needs="nothing",
         before={"Restart and update nodes": "fab up demo --suite=bookworm"},
         skipped={

@@ -340,5 +340,5 @@ def _warnings(arguments: str, primary: Mapping[str, Any], sights: Mapping[str, S
     for name in primary.get("ascii", ()):
         yield (
             f"the database {name} has the encoding SQL_ASCII, so it treats each byte as a character. See"
-            ' "Convert SQL_ASCII to UTF8" in docs/operations/upgrades.md'
+            ' "Convert SQL_ASCII to UTF8" in docs/reference/old-databases.md'
         )
