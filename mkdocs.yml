@@ -75,6 +75,7 @@ nav:
       - reference/backup-repositories.md
       - reference/incidents.md
       - reference/alert-messages.md
+      - reference/metrics.md
       - reference/hosts.md
       - reference/ec2-options.md
       - reference/cli.md
