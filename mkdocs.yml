@@ -84,6 +84,7 @@ nav:
       - reference/corosync.md
       - reference/local-network.md
       - reference/sirikata.md
+      - reference/predefined-types.md
       - reference/migrating.md
       - reference/old-databases.md
       - CHANGELOG.md

@@ -141,7 +141,11 @@ SERVICES_PAGES = (
     Plan("sirikata", before={"BUILD": _BUILD_STAND_IN}, undo=_REMOVE_SERVICES),
     Plan("https", undo=_EMPTY_CLUSTER),
     Plan("jobs", undo=_EMPTY_CLUSTER),
-    Plan("nodes", skipped={" shop ": "tests/integration/test_lifecycle.py types it"}),
+    Plan(
+        "nodes",
+        then=("predefined-types",),
+        skipped={" shop ": "tests/integration/test_lifecycle.py types it"},
+    ),
     Plan("software", undo=_EMPTY_CLUSTER),
     Plan(
         "deploy",
