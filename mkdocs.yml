@@ -45,28 +45,48 @@ nav:
       - operations/postgresql-failures.md
       - operations/volume-failures.md
       - operations/backups.md
+      - operations/restore.md
+      - operations/restore-data.md
+      - operations/move-data.md
       - operations/alerts.md
       - operations/monitoring.md
       - operations/nodes.md
       - operations/upgrades.md
+      - operations/debian-upgrade.md
       - operations/teams.md
       - operations/own-hosts.md
       - operations/firewall.md
       - operations/fencing.md
+      - operations/fence-devices.md
       - operations/ec2.md
       - operations/ec2-account.md
   - Reference:
       - reference/glossary.md
       - reference/file-format.md
       - reference/services.md
+      - reference/service-health.md
+      - reference/service-configuration.md
+      - reference/service-logs.md
+      - reference/service-network.md
+      - reference/service-data.md
+      - reference/service-limits.md
+      - reference/service-daemons.md
       - reference/software.md
+      - reference/backup-repositories.md
+      - reference/incidents.md
+      - reference/alert-messages.md
+      - reference/metrics.md
+      - reference/hosts.md
+      - reference/ec2-options.md
       - reference/cli.md
       - reference/tasks.md
       - reference/library.md
       - reference/corosync.md
       - reference/local-network.md
       - reference/sirikata.md
+      - reference/predefined-types.md
       - reference/migrating.md
+      - reference/old-databases.md
       - CHANGELOG.md
   - Design:
       - design/performance.md

@@ -20,6 +20,7 @@ class Plan:
     before   a command that brings about what the text before the first such example describes
     skipped  the reason why such examples do not run
     undo     a command after which the next page can use `demo`; without one, the cluster is removed
+    then     pages that continue this one: their examples follow in the same shell, in this order
     """
 
     page: str
@@ -28,11 +29,19 @@ class Plan:
     before: Mapping[str, str] = field(default_factory=dict)
     skipped: Mapping[str, str] = field(default_factory=dict)
     undo: str = ""
+    then: tuple[str, ...] = ()
+
+    @property
+    def pages(self) -> tuple[str, ...]:
+        return (self.page, *self.then)
 
     def examples(self) -> list[Example]:
-        """All examples, as they stand on the page."""
-        [path] = DOCS.glob(f"*/{self.page}.md")
-        return examples(path.read_text())
+        """All examples, as they stand on the pages."""
+        result = []
+        for page in self.pages:
+            [path] = DOCS.glob(f"*/{page}.md")
+            result += examples(path.read_text())
+        return result
 
     def steps(self) -> list[Example]:
         """Everything that the reader types, in order."""
@@ -116,6 +125,7 @@ OPERATIONS_PAGES = (
 SERVICES_PAGES = (
     Plan(
         "services",
+        then=("service-configuration", "service-network", "service-data", "service-daemons"),
         values={"read -rs PASSWORD": "read -rs PASSWORD <<<secret"},
         skipped={
             "device=/dev/vdb": "local nodes have no shared disk",
@@ -131,7 +141,11 @@ SERVICES_PAGES = (
     Plan("sirikata", before={"BUILD": _BUILD_STAND_IN}, undo=_REMOVE_SERVICES),
     Plan("https", undo=_EMPTY_CLUSTER),
     Plan("jobs", undo=_EMPTY_CLUSTER),
-    Plan("nodes", skipped={" shop ": "tests/integration/test_lifecycle.py types it"}),
+    Plan(
+        "nodes",
+        then=("predefined-types",),
+        skipped={" shop ": "tests/integration/test_lifecycle.py types it"},
+    ),
     Plan("software", undo=_EMPTY_CLUSTER),
     Plan(
         "deploy",
@@ -152,6 +166,7 @@ DATABASES_PAGES = (Plan("postgresql", undo=_EMPTY_CLUSTER), Plan("postgresql-fai
 BACKUPS_PAGES = (
     Plan(
         "backups",
+        then=("restore", "restore-data", "move-data"),
         needs="nothing",
         before={
             "Rehearse a restore": _BACK_UP_ORDERS,
@@ -190,6 +205,7 @@ IMAGES_PAGES = (
 HOSTS_PAGES = (
     Plan(
         "upgrades",
+        then=("debian-upgrade", "old-databases"),
         needs="nothing",
         before={"Restart and update nodes": "fab up demo --suite=bookworm"},
         skipped={
@@ -200,6 +216,7 @@ HOSTS_PAGES = (
     ),
     Plan(
         "own-hosts",
+        then=("fence-devices", "hosts"),
         needs="hosts",
         before={"Replace a host": f"{MACHINE} remove {HOSTS} db3"},
         skipped={
@@ -214,6 +231,7 @@ EC2_PAGES = (
     EC2_ACCOUNT,
     Plan(
         "ec2",
+        then=("ec2-options",),
         needs="ec2",
         values={"my_key_pair": "lab-key"},
         before={
