@@ -60,6 +60,21 @@ nav:
       - reference/file-format.md
       - reference/services.md
       - reference/software.md
+      - reference/plans.md
+      - reference/survival.md
+      - reference/releases.md
+      - reference/containers.md
+      - reference/image-storage.md
+      - reference/compose-conversion.md
+      - reference/proxy.md
+      - reference/certificates.md
+      - reference/dns-records.md
+      - reference/postgresql-options.md
+      - reference/postgresql-connections.md
+      - reference/postgresql-replication.md
+      - reference/volume-management.md
+      - reference/volume-consistency.md
+      - reference/redis-servers.md
       - reference/cli.md
       - reference/tasks.md
       - reference/library.md

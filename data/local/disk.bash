@@ -30,7 +30,7 @@ disk_mount() {
   # What has reached the image is kept in a cut.  A barrier would make all machines wait for this host's one disk.
   local options=noinit_itable,barrier=0
   if ! disk_exists "$1" || mountpoint -q "$1/disk"; then return; fi
-  # What docs/guides/volumes.md demands of XFS.
+  # What docs/reference/volume-management.md demands of XFS.
   if [[ $(head -c 4 "$1/disk.img" | tr -d '\0') == XFSB ]]; then options=wsync; fi
   retry disk_is_detached "$1" || die "a process still uses the disk $1/disk.img"
   mkdir -p "$1/disk"

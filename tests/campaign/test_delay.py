@@ -134,7 +134,7 @@ def test_busy_minutes_with_loss_cause_no_failover_and_no_alert(workshop: Worksho
     assert [event for event in events if event["kind"] != "resolved"] == []
     log = workshop.site.machine("node0").said(f"journalctl --quiet --unit=corosync --since=@{since:.0f}")
     assert log.count("link: 0 is down") <= 1, "a single lost ping takes no link down"
-    # The clients move folders on all nodes at once, for which docs/guides/volumes.md names this error.
+    # The clients move folders on all nodes at once: docs/reference/volume-consistency.md names this error.
     assert [text for _, text in customers.errors if "Stale file handle" not in text] == []
     workshop.await_git()
     assert primary(workshop) == before

@@ -26,7 +26,7 @@ BRICK = "/var/lib/sirikata-volumes/brick"
 LOSE_REPLICA = (
     f"systemctl stop sirikata-volumes-brick; mv {BRICK} {BRICK}.lost; mkdir {BRICK}; rm -r {BRICK}.lost"
 )
-# The seconds before and after a failure of the primary in which docs/guides/redis.md allows a lost write.
+# The seconds around a failure of the primary in which docs/reference/redis-servers.md allows a lost write.
 WINDOW = (2, 3)
 
 _LOGS = "/var/lib/sirikata-cluster/work"

@@ -93,7 +93,10 @@ def _founding_step(redis: Redis, found: RedisFacts) -> Step:
         return Step(redis.id, "restore its data")
     hint = "if another operator's `down` has saved it, let that operator run `up`"
     if damaged := [name for name, node in found.states.items() if node.damaged]:
-        hint = f'its files on {listed(damaged)} are damaged: see "Damaged files" in docs/guides/redis.md'
+        hint = (
+            f"its files on {listed(damaged)} are damaged:"
+            ' see "Damaged files" in docs/reference/redis-servers.md'
+        )
     if found.source and damaged:
         return Step(redis.id, f"restore its last backup: {found.source}", (hint,), consent="delete_data")
     if found.source:
