@@ -59,6 +59,7 @@ class NodeReport:
     corosync     whether corosync runs; `pacemaker` likewise
     resources    the number of resources in the configuration on its disk
     version      Pacemaker's; `feature_set` that of its configuration files, for example 3.20.0
+    node_id      the member that its Corosync takes itself for; 0 if it does not say
     """
 
     formed: bool
@@ -67,6 +68,11 @@ class NodeReport:
     resources: int
     version: str
     feature_set: tuple[int, ...]
+    node_id: int = 0
+
+    @property
+    def is_running(self) -> bool:
+        return self.corosync and self.pacemaker
 
 
 def report_script() -> str:
@@ -85,6 +91,7 @@ def parse_report(text: str) -> NodeReport:
             resources=int(values["resources"]),
             version=values.get("version", ""),
             feature_set=tuple(map(int, values.get("feature_set", "0").split("."))),
+            node_id=int(values.get("node_id", 0)),
         )
     except (KeyError, ValueError) as error:
         raise ClusterError(f"cannot read the report on Pacemaker: {text.strip()!r}") from error

@@ -32,12 +32,15 @@ def form(session: Session, nodes: Sequence[Node]) -> list[str]:
         "check Pacemaker",
         lambda node: formation.parse_report(session.remote.sudo(node, formation.report_script()).out),
     )
-    idle = [node for node in nodes if not (reports[node.name].corosync and reports[node.name].pacemaker)]
+    impostors = mistaken(nodes, reports)
+    idle = [node for node in nodes if node in impostors or not reports[node.name].is_running]
     changed: list[str] = []
     if problem := version_problem(session.spec.name, reports, [node.name for node in idle]):
         raise ClusterError(problem)
     formed = any(report.formed for report in reports.values())
     with session.report.step("form the cluster"):
+        if impostors:
+            stop(session, impostors)
         if not formed:
             # All of them understand the configuration of the oldest Pacemaker.
             oldest = min(nodes, key=lambda node: reports[node.name].feature_set)
@@ -54,6 +57,14 @@ def form(session: Session, nodes: Sequence[Node]) -> list[str]:
             # Otherwise the status would still show services that are starting.
             configuration.until(session, seconds=SETTLE_TIMEOUT)
     return changed
+
+
+def mistaken(nodes: Sequence[Node], reports: Mapping[str, formation.NodeReport]) -> list[Node]:
+    """The nodes whose Corosync takes itself for another member, and so reaches nobody.
+
+    That happens if it was started without `start-corosync` on a host that is named like that member.
+    """
+    return [node for node in nodes if reports[node.name].node_id not in (0, node.node_id)]
 
 
 def version_problem(cluster: str, reports: Mapping[str, formation.NodeReport], idle: Collection[str]) -> str:

@@ -1,10 +1,12 @@
 """What a cluster needs to form, and what one of several releases cannot do."""
 
+from dataclasses import replace
+
 import pytest
 
 from fabfile.core.errors import NodeError
 from fabfile.core.pacemaker.formation import NodeReport
-from fabfile.flows.corosync.form import version_problem, wait_for_members
+from fabfile.flows.corosync.form import mistaken, version_problem, wait_for_members
 from tests.flows.simulated import Cluster
 
 
@@ -31,6 +33,11 @@ def test_those_that_run_together_already_are_left_alone() -> None:
 
 def test_patch_releases_of_one_version_start_together() -> None:
     assert version_problem("own", {"node0": NEW, "node1": NEWER}, ["node1"]) == ""
+
+
+def test_only_a_node_whose_corosync_runs_as_another_member_is_mistaken() -> None:
+    reports = {f"node{index}": replace(NEW, node_id=node_id) for index, node_id in enumerate((2, 0, 3))}
+    assert [node.name for node in mistaken(Cluster().machines, reports)] == ["node0"]
 
 
 def test_a_whole_cluster_is_waited_for_no_longer_also_with_a_node_in_standby() -> None:
