@@ -8,7 +8,6 @@ from collections.abc import Collection
 
 from ..pacemaker import edit
 from ..pacemaker.cib import SUSPENDED
-from ..team import lock
 from ..templates import Script, script
 from .change import ROLE
 
@@ -49,6 +48,6 @@ def problems(cluster: str, cib: str) -> list[str]:
     ]
 
 
-def guard_script(mark: str) -> Script:
+def guard_script(mark: str, lock_folder: str) -> Script:
     """Have a node start the services with that mark, should the command that holds its lock vanish."""
-    return script("services/guard-suspension.sh", folder=lock.FOLDER, name=SUSPENDED, mark=mark, grace=GRACE)
+    return script("services/guard-suspension.sh", folder=lock_folder, name=SUSPENDED, mark=mark, grace=GRACE)

@@ -14,9 +14,9 @@ from ...core.volumes.state import States
 from ..facts import pacemaker
 from ..facts import volumes as facts
 from ..pacemaker import quorum, settling
+from ..pacemaker.suspension import suspended
 from ..phase import UNSTATED, Operation, Phase
 from ..replicas.actions import VOLUMES
-from ..services.suspension import suspended
 from ..session import Session
 from . import replicas
 

@@ -14,10 +14,10 @@ from ...core.volumes.backups import BEFORE_RESTORE, VolumeBackup
 from ...effects import changes
 from ..facts import volumes as facts
 from ..pacemaker import quorum, settling
+from ..pacemaker.suspension import suspended
 from ..replicas import places, snapshots
 from ..replicas.actions import VOLUMES
 from ..replicas.archives import Archive
-from ..services.suspension import suspended
 from ..session import Session
 from . import backups, replicas
 

@@ -5,9 +5,10 @@ from contextlib import contextmanager
 from functools import partial
 
 from ...core.services import suspension
+from ...core.team import lock
 from ...effects import keys
-from ..pacemaker import configuration, member, settling
 from ..session import Session
+from . import configuration, member, settling
 
 
 @contextmanager
@@ -23,7 +24,7 @@ def suspended(session: Session, ids: Sequence[str]) -> Iterator[None]:
     seconds = settling.seconds_for(session.spec.services)
     try:
         with session.report.step(f"stop {', '.join(ids)}"):
-            member.run(session, session.running(), suspension.guard_script(mark))
+            member.run(session, session.running(), suspension.guard_script(mark, lock.FOLDER))
             suspend = partial(suspension.suspend, ids=ids, mark=mark)
             configuration.change(session, suspend, stopped=ids, seconds=seconds)
         yield
