@@ -373,3 +373,27 @@ def test_a_queue_keeps_the_latest_messages(scene: Scene) -> None:
     scene.state.outbox = [replace(scene.state.outbox[0], id=str(number)) for number in range(500)]
     outbox = rules.with_outbox(scene.state, ["hook"], (), {}).outbox
     assert (len(outbox), outbox[-1].id) == (rules.WAITING, "499")
+
+
+def cut_off_node0(scene: Scene) -> None:
+    """Then Corosync has quorum again, while the rest of the status is still that of the minority."""
+    scene.lose("node1")
+    scene.lose("node2")
+    scene.change(quorate=False, fencing=False)
+    scene.wait(75)
+    scene.change(quorate=True)
+
+
+def test_a_node_that_returns_does_not_report_the_others_as_lost(scene: Scene) -> None:
+    cut_off_node0(scene)
+    scene.wait(5)
+    assert scene.messages == [
+        "firing: the cluster has no quorum without node1, node2, so it runs no services"
+    ]
+    assert not scene.state.quorate, "its state would outrank that of the majority"
+
+
+def test_a_quorum_that_is_forced_counts_after_a_moment(scene: Scene) -> None:
+    cut_off_node0(scene)
+    scene.wait(20)
+    assert "resolved: the cluster has quorum again" in scene.messages

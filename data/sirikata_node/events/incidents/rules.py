@@ -13,6 +13,8 @@ from . import dangers, nodes, readiness, resources, world
 _NO_QUORUM = 8
 _NO_QUORUM_AFTER_SHUTDOWNS = 120
 _NO_COORDINATOR = 60
+# Seconds after which a quorum counts although no lost node has returned, as when an operator forces it.
+_REJOINING = 15
 # The messages that wait for one receiver; older ones are dropped.
 WAITING = 200
 # Seconds between two reviews.  Pacemaker's alert agent causes further ones.
@@ -26,7 +28,7 @@ def advance(
 ) -> tuple[State, list[Event]]:
     """The next state, and the events that have led to it."""
     review = Review(deepcopy(state), _without_vanished(status, reports), now, reports, notices)
-    review.state.quorate = bool(status.coordinator) and status.quorate
+    review.state.quorate = bool(status.coordinator) and status.quorate and not _is_rejoining(review)
     if review.state.quorate:
         _with_quorum(review)
     elif state.members:  # a cluster that has never been formed has lost nothing
@@ -47,6 +49,15 @@ def _without_vanished(status: Status, reports: Mapping[str, Report]) -> Status:
             unready = {node: reason for node, reason in resource.unready.items() if node in places}
             checked[name] = replace(resource, nodes=places, unready=unready)
     return replace(status, resources=status.resources | checked)
+
+
+def _is_rejoining(review: Review) -> bool:
+    """Whether a minority has quorum again, but has yet to hear what has happened in the majority."""
+    lost = {name for name, member in review.state.members.items() if member.status == "lost"}
+    if not lost or not review.is_open("quorum", "cluster"):
+        return False
+    heard = {name for name, node in review.status.nodes.items() if node.online and name in review.reports}
+    return lost.isdisjoint(heard) and not review.persists("rejoining", _REJOINING)
 
 
 def _with_quorum(review: Review) -> None:
