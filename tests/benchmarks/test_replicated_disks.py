@@ -46,21 +46,19 @@ def test_wordpress_beside_the_local_disk(opened: Bank, table: list[Row]) -> None
         table.append((measure, seconds, f"local disk: {peer:.2f} s"))
 
 
-def test_a_power_cut_in_the_middle_of_a_write_with_2_gb(bank: Bank, table: list[Row]) -> None:
-    bank.document["volumes"]["rows"]["disk"] = "2200M"
+@pytest.mark.parametrize("megabytes", [200, 4000])
+def test_a_power_cut_in_the_middle_of_a_write_to_8_gib(bank: Bank, megabytes: int, table: list[Row]) -> None:
+    bank.document["volumes"]["rows"]["disk"] = "8G"
     bank.up()
-    fill = "dd if=/dev/urandom of=/srv/bank/filler bs=1MB count=2000 conv=fsync"
+    fill = f"dd if=/dev/urandom of=/srv/bank/filler bs=1MB count={megabytes} conv=fsync"
     assert bank.run("bank", fill).exit == 0
 
     holder = bank.await_commit()
-    filler = "/var/lib/sirikata-volumes/disks/rows/files/filler"
-    bank.machine(holder).said(f"systemd-run dd if=/dev/zero of={filler} bs=1M oflag=direct conv=notrunc")
-    bank.await_commit()
     began = time.monotonic()
-    with bank.lost(holder, "power cut"):
-        table.append(("the next commit after a power cut", time.monotonic() - began, ""))
+    with bank.lost(holder, "power cut", amid_write=True):
+        table.append((f"{megabytes} MB: the next commit after a power cut", time.monotonic() - began, ""))
         bank.require_all_commits()
 
     began = time.monotonic()
     bank.await_protected()
-    table.append(("from the node's boot until its replica has healed", time.monotonic() - began, ""))
+    table.append((f"{megabytes} MB: from the node's boot until it has healed", time.monotonic() - began, ""))

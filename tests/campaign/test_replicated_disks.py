@@ -4,6 +4,7 @@ import os
 import random
 from collections.abc import Iterator
 from contextlib import contextmanager
+from itertools import cycle, islice
 
 import pytest
 
@@ -49,3 +50,15 @@ def test_no_commit_is_lost_when_the_next_fault_comes_before_the_healing(bank: Ba
                 bank.require_all_commits()
     bank.await_protected()
     bank.require_all_commits()
+    bank.require_equal_replicas(bank.nodes)
+
+
+def test_the_replicas_agree_on_a_write_that_has_reached_only_one_survivor(bank: Bank) -> None:
+    for fault in islice(cycle(FAULTS), ROUNDS):
+        holder = bank.await_commit()
+        with bank.lost(holder, fault, amid_write=True):
+            bank.require_all_commits()
+            bank.require_equal_replicas(bank.others(holder))
+        bank.await_protected()
+    bank.require_all_commits()
+    bank.require_equal_replicas(bank.nodes)

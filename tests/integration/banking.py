@@ -16,6 +16,8 @@ from .lab import Cluster, Home, eventually
 from .stores import FAULTS, Stores
 from .web import node_addresses
 
+IMAGE = "/var/lib/sirikata-volumes/brick/volumes/rows/disk"
+
 
 def request(address: str, method: str, path: str, timeout: float = 10) -> Any:
     """None if it fails."""
@@ -85,13 +87,40 @@ class Bank(Stores):
 
         eventually(is_protected, within=90, what="the disk has all its replicas")
 
+    def leave_unfinished_write(self, holder: str) -> None:
+        """Give the other replicas the mark of a write that has begun, and only one of them its bytes.
+
+        A real fault leaves that only now and then.  ext4 does not use the second sector.
+        """
+        survivors = self.others(holder)
+        write = f"dd if=/dev/urandom of={IMAGE} bs=512 seek=1 count=1 conv=notrunc,fsync"
+        self.machine(survivors[0]).said(write)
+        for node in survivors:
+            self.machine(node).said(f"setfattr -n trusted.afr.dirty -v 0x000000010000000000000000 {IMAGE}")
+
+    def require_equal_replicas(self, nodes: list[str]) -> None:
+        self.cluster.ok("service.stop", "bank")
+        self.machine(nodes[0]).said("flock /var/lib/sirikata-volumes/mount/volumes/rows/disk true")
+        checksums = {node: self.machine(node).said(f"sha256sum <{IMAGE}") for node in nodes}
+        self.cluster.ok("service.start", "bank")
+        assert len(set(checksums.values())) == 1, checksums
+
+    def await_allocated(self) -> None:
+        def is_allocated(node: str) -> bool:
+            sectors, size = self.machine(node).said(f"stat --format='%b %s' {IMAGE}").split()
+            return int(sectors) * 512 >= int(size)
+
+        eventually(lambda: all(map(is_allocated, self.nodes)), within=15, what="no image is sparse")
+
     @contextmanager
-    def lost(self, node: str, fault: str) -> Iterator[None]:
+    def lost(self, node: str, fault: str, *, amid_write: bool = False) -> Iterator[None]:
         """The block begins once another node commits."""
         victim = self.victim(node)
         began = time.monotonic()
         assert FAULTS[fault].make(victim)
         try:
+            if amid_write:
+                self.leave_unfinished_write(node)
             self.await_commit(not_on=node)
             print(f"{fault} on {node}: the next commit came after {time.monotonic() - began:.1f} s")
             yield

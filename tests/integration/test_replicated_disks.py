@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 
 from ..campaign.faults import black_out
-from .banking import Bank, described
+from .banking import IMAGE, Bank, described
 from .lab import Home, eventually
 from .stores import FAULTS, LOSE_REPLICA
 from .wiki import search
@@ -79,6 +79,41 @@ def test_no_commit_is_lost_with_the_holder_or_at_its_return(bank: Bank, fault: s
     bank.require_all_commits()
 
 
+def test_an_unfinished_write_is_settled_without_rewriting_the_empty_space(bank: Bank) -> None:
+    holder = bank.await_commit()
+    with bank.lost(holder, "power cut", amid_write=True):
+        bank.require_equal_replicas(bank.others(holder))
+    bank.await_protected()
+    bank.require_all_commits()
+    bank.require_equal_replicas(bank.nodes)
+    for node in bank.nodes:
+        assert "unwritten" in bank.machine(node).said(f"filefrag -v {IMAGE}")
+
+
+def test_a_disk_fails_over_while_the_nodes_have_no_room_for_volumes(bank: Bank) -> None:
+    holder = bank.await_commit()
+    survivors = [bank.machine(node) for node in bank.others(holder)]
+    filler = "/var/lib/sirikata-volumes/filler"
+    try:
+        for machine in survivors:
+            free, total = machine.said(f"df -B1 --output=avail,size {IMAGE} | tail -n 1").split()
+            machine.said(f"fallocate --length={int(free) - int(total) * 7 // 100} {filler}")
+        probe = f"fallocate --keep-size --length=1 {HOME}/rows/owner"
+        eventually(lambda: survivors[0].sudo(probe).exit, within=15, what="the replicas are full")
+        with bank.lost(holder, "power cut", amid_write=True):
+            bank.require_all_commits()
+    finally:
+        for machine in survivors:
+            machine.said(f"rm -f {filler}")
+
+
+def test_a_trimmed_disk_gets_its_space_back(bank: Bank) -> None:
+    trimmed = bank.machine(bank.await_commit()).said("fstrim -v /var/lib/sirikata-volumes/disks/rows")
+    assert "MiB" in trimmed
+    bank.await_allocated()
+    bank.require_all_commits()
+
+
 def test_two_nodes_have_every_commit_after_a_blackout(bank: Bank) -> None:
     holder = bank.await_commit()
     black_out([bank.victim(node) for node in bank.nodes])
@@ -111,6 +146,7 @@ def test_an_empty_replica_is_filled_under_writes_and_then_counts(bank: Bank) -> 
     bank.machine(emptied).said(LOSE_REPLICA)
     bank.up()
     bank.await_protected()
+    bank.await_allocated()
     with bank.lost(bank.others(emptied)[0], "cable pulled"):
         eventually(lambda: bank.view()["state"] == "degraded", within=20, what="the status notices it")
         bank.require_all_commits()

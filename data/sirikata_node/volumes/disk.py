@@ -94,6 +94,15 @@ def free(brick: str, reserve: int) -> int:
     return max(usage.f_bavail - usage.f_blocks * reserve // 100, 0) * usage.f_frsize
 
 
+def allocate(path: str, *, most: int) -> None:
+    """Give a sparse file its blocks, unless it lacks more than `most` bytes.  Raises OSError."""
+    status = os.stat(path)
+    missing = status.st_size - status.st_blocks * 512
+    if 0 < missing <= most:
+        # With this option, fallocate(1) neither creates a file nor writes to it.
+        run("fallocate", "--keep-size", f"--length={status.st_size}", "--", path)
+
+
 def gross_reserve(brick: str, reserve: int) -> float:
     """That percent for GlusterFS, which counts the blocks that only root may use as free."""
     usage = os.statvfs(brick)

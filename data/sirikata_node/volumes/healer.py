@@ -8,21 +8,24 @@ import os
 import subprocess
 import time
 from collections.abc import Sequence
+from contextlib import suppress
 from threading import Thread
 from typing import NoReturn
 
 from .. import files
-from . import brick, compare, generation, layout, mount, settings, settle, verdict
+from . import brick, compare, disk, generation, layout, mount, settings, settle, verdict
 
 # -6 is GF_CLIENT_PID_SELF_HEALD, by which the replicas know this daemon.
 # On its port, a client uses TLS only with --secure-mgmt.
 _DAEMON = (
+    *("env", f"LD_PRELOAD={layout.HEALING_PRELOAD}"),
     *("glusterfs", "--secure-mgmt", "--no-daemon", "--log-file=-", "--log-level=ERROR", "--client-pid=-6"),
     f"--volfile={layout.ETC}/heal.vol",
 )
 # All in seconds.
 _INTERVAL = 1
 _LONGEST_PAUSE = 120
+_ALLOCATION_INTERVAL = 10
 # A node that has stood still for so long has been given up by the clients: their `ping-timeout`.
 _ABSENCE = 4
 
@@ -63,6 +66,19 @@ class Child:
             self._process = None
 
 
+def _keep_images_allocated(reserve: int) -> NoReturn:
+    """A new replica lacks the empty blocks of a disk, and fstrim(8) frees them.
+
+    The disk could then run out of space early, and GlusterFS heals a sparse file in small steps.
+    """
+    while True:
+        for gfid in brick.images():
+            # A restore may have replaced the image.
+            with suppress(OSError):
+                disk.allocate(brick.handle_of(gfid), most=disk.free(layout.BRICK, reserve))
+        time.sleep(_ALLOCATION_INTERVAL)
+
+
 def main(_arguments: list[str]) -> NoReturn:
     known = settings.read()
     if known is None:
@@ -75,6 +91,7 @@ def main(_arguments: list[str]) -> NoReturn:
     if count > 1:
         # The mount can hang for some seconds.
         Thread(target=generation.keep, args=[known], daemon=True).start()
+    Thread(target=_keep_images_allocated, args=[known["reserve"]], daemon=True).start()
 
     looked = time.monotonic()
     while True:

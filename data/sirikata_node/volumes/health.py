@@ -29,6 +29,7 @@ class VolumeState:
     free: int | None = None
     paused: float = 0
     is_claimed: bool = False
+    is_settling: bool = False
 
     def lacks(self, replica: int) -> bool:
         """Whether this node writes to it as a disk, but not to that replica."""

@@ -36,6 +36,8 @@ INCOMPLETE = "trusted.afr.incomplete"
 GENERATION = f"{BRICK}/.glusterfs/generation"
 RUNTIME = "/run/sirikata-volumes"
 PRELOAD = "/usr/local/lib/sirikata-cluster/gluster-handles.so"
+# For clients that heal.  gluster-zeros.c explains it.
+HEALING_PRELOAD = "/usr/local/lib/sirikata-cluster/gluster-zeros.so"
 
 BRICK_UNIT = "sirikata-volumes-brick.service"
 HEAL_UNIT = "sirikata-volumes-heal.service"
@@ -82,6 +84,11 @@ def disk_unit(disk: str) -> str:
 def locks_file(disk: str) -> str:
     """While this node has a disk mounted, it lists the replicas that get the writes."""
     return f"{DISK_RUNTIME}/{disk}/locks.json"
+
+
+def settling_file(disk: str) -> str:
+    """It exists while this node compares the replicas of a disk before its mount."""
+    return f"{DISK_RUNTIME}/{disk}/settling"
 
 
 def error_file(disk: str) -> str:

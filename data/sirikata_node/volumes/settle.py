@@ -11,7 +11,7 @@ import os
 import re
 import sys
 import time
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 
 from ..actions import Failure, must
 from ..commands import run
@@ -65,13 +65,16 @@ class Clients:
         self._among_all = views.mount_volfile("all", views.only(reached), 0, _BY_ID)
         self._among_reached = _mount_reached(reached)
 
-    def settle(self, path: str) -> None:
-        """Raises Failure, OSError."""
+    def settle(self, path: str, touch: Callable[[str], None]) -> None:
+        """`touch` makes a write that changes no byte, and so blames the missing replica.
+
+        Raises Failure, OSError.
+        """
         # A missing replica has a version of its own, which must not win when it returns.
-        _blame_missing(f"{self._among_all}/{path}")
+        touch(f"{self._among_all}/{path}")
         _heal(f"{self._among_reached}/{path}", self._reached)
         # That healing has taken the file off the list of those that the missing replica needs.
-        _blame_missing(f"{self._among_all}/{path}")
+        touch(f"{self._among_all}/{path}")
 
 
 def _mount_reached(reached: Sequence[int]) -> str:
@@ -83,12 +86,14 @@ def _mount_reached(reached: Sequence[int]) -> str:
     volfile = "".join([*(clients[replica] for replica in reached), replicate])
     # If the two blame each other, the missing replica has the right version.
     options = ["data-self-heal=on", "favorite-child-policy=none"]
+    # Blocks of 8 MiB: each costs three round trips, and few of them differ.
+    options.append("data-self-heal-window-size=64")
     return views.mount_volfile(
         "reached", volfile, 0, _BY_ID, *(f"--xlator-option=replicate.{option}" for option in options)
     )
 
 
-def _blame_missing(file: str) -> None:
+def _touch(file: str) -> None:
     """To GlusterFS, this is a write, although it changes no byte.  Raises Failure if the file is unusable."""
     must("fallocate", "--keep-size", "--length=1", "--", file)
 
@@ -119,7 +124,7 @@ def main(_arguments: list[str]) -> int:
     code = 0
     for gfid in brick.unfinished_writes():
         try:
-            clients.settle(f".gfid/{gfid}")
+            clients.settle(f".gfid/{gfid}", _touch)
         except (Failure, OSError) as error:
             print(f"cannot settle the file {gfid}: {error}", file=sys.stderr)
             code = 1

@@ -24,6 +24,7 @@ class VolumeState:
     locked        if this node has that disk, the replicas that get its writes.  `size` and `free` are then
                   those inside the disk
     is_claimed    whether something else than a service keeps that disk on this node
+    is_settling   whether this node compares the replicas of that disk before it mounts it
     """
 
     size: int | None = None
@@ -37,6 +38,7 @@ class VolumeState:
     free: int | None = None
     paused: float = 0
     is_claimed: bool = False
+    is_settling: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -180,7 +182,12 @@ def views(spec: ClusterSpec, states: States) -> list[VolumeView]:
             backup=volume.backup,
             backed_up=iso_time(own.backed_up) if own and own.backed_up else "",
         )
-        found.append(_as_disk(view, own, states) if own and own.disk else view)
+        if own and own.disk:
+            view = _as_disk(view, own, states)
+        elif own is None and volume.disk:
+            # The room on the nodes says nothing about the room inside a disk.
+            view = replace(view, disk=volume.disk_bytes, free=None)
+        found.append(view)
     return found
 
 
@@ -244,6 +251,17 @@ def full_disks(states: States) -> list[str]:
         for state in states.values()
         for name, volume in state.volumes.items()
         if volume.free is not None and volume.size and volume.size >= _FULL * (volume.size + volume.free)
+    ]
+
+
+def settling_disks(states: States) -> list[str]:
+    """A sentence for each replicated disk whose services wait for the comparison of its replicas."""
+    return [
+        f"the disk {name} was lost in the middle of a write. Its services start when {node} has compared the"
+        f" {volume.disk >> 20} MiB of its replicas"
+        for node, state in states.items()
+        for name, volume in state.volumes.items()
+        if volume.is_settling
     ]
 
 

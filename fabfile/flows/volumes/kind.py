@@ -39,6 +39,7 @@ class Volumes(Kind):
         problems = [text for of_node in states.values() for text in of_node.problems]
         problems += state.misnumbered(spec.name, states)
         problems += state.full_disks(states)
+        problems += state.settling_disks(states)
         warnings = unprotected(spec, [f"the {volume.subject}" for volume in spec.volumes])
         warnings += state.warnings(spec, states)
         return Condition(state.views(spec, states), problems, warnings)

@@ -127,3 +127,16 @@ def test_only_the_disk_that_is_nearly_full_is_a_problem(used: int, is_full: bool
     holder = replace(CURRENT, volumes={"rows": rows, "media": VolumeState(size=GIB)})
     problems = [problem.partition(".")[0] for problem in state.full_disks(by_node(holder))]
     assert problems == ["the disk rows has only 10 MiB left"] * is_full
+
+
+def test_the_status_says_why_the_services_of_a_disk_wait() -> None:
+    idle = replace(CURRENT, volumes={"media": VolumeState(disk=GIB)})
+    comparing = replace(CURRENT, volumes={"media": VolumeState(disk=GIB, is_settling=True)})
+    [problem] = state.settling_disks(by_node(idle, comparing, idle))
+    assert "start when node1 has compared the 1024 MiB" in problem
+
+
+def test_an_unavailable_disk_does_not_show_the_room_of_the_nodes() -> None:
+    spec = replace(SPEC, volumes=(replace(MEDIA, disk="1G"),))
+    [view] = state.views(spec, by_node(replace(CURRENT, works=False, free=11 * GIB)))
+    assert (view.state, view.disk, view.free) == ("unavailable", GIB, None)

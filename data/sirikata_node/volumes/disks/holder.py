@@ -43,8 +43,7 @@ def _settle(disk: str, held: lock.Lock) -> None:
     result = run(*settle.COMMAND, disk, *map(str, held.replicas()))
     if not result.ok:
         raise Failure(result.reason)
-    # A write marks the missing replicas as outdated.  ext4 does not use the first sector.
-    os.pwrite(held.descriptor, bytes(512), 0)
+    settle.blame_missing(held.descriptor)
 
 
 def _check(device: str) -> None:
@@ -58,7 +57,7 @@ def _watch(disk: str, node: str, held: lock.Lock) -> None:
     """Return when systemd stops the unit.  Raises Failure or OSError when the disk takes no more writes."""
     stopped = Event()
     signal.signal(signal.SIGTERM, lambda *_: stopped.set())
-    schedule = renewal.Schedule(time.monotonic(), refused=held.was_refused)
+    schedule = renewal.Schedule(time.monotonic(), held.count, refused=held.was_refused)
     while not stopped.is_set():
         locked = held.replicas()
         # This fails once ext4 has met an error.

@@ -12,6 +12,9 @@ from . import use
 
 # All in seconds.
 _STEADY = 10  # for which a replica must have been back
+# A link that was gone for less than _FLAP may soon fail again, so it must be back for longer.
+_FLAP = 20
+_STEADY_AFTER_FLAP = 60
 _RETRY = 600
 _TIMEOUT = 10
 
@@ -25,16 +28,28 @@ _BAN = """<rsc_location id="{id}" rsc="{service}">
 
 
 class Schedule:
-    """When a holder asks for a new lock.  `refused`: whether a replica was there, but refused this one."""
+    """When a holder asks for a new lock on `count` replicas.
 
-    def __init__(self, now: float, *, refused: bool) -> None:
+    `refused`: whether a replica was there, but refused the present lock.
+    """
+
+    def __init__(self, now: float, count: int, *, refused: bool) -> None:
+        self._count = count
         self._earliest = now + _RETRY if refused else now
-        self._returned = math.inf
+        self._was_whole = -math.inf
+        self._due = math.inf
 
     def is_due(self, now: float, locked: Collection[int], reached: Collection[int]) -> bool:
         has_more = set(reached) > set(locked)
-        self._returned = min(self._returned, now) if has_more else math.inf
-        return now >= max(self._earliest, self._returned + _STEADY)
+        if not has_more:
+            self._due = math.inf
+        elif self._due == math.inf:
+            has_flapped = now - self._was_whole < _FLAP
+            self._due = now + (_STEADY_AFTER_FLAP if has_flapped else _STEADY)
+
+        if len(reached) == self._count:
+            self._was_whole = now
+        return now >= max(self._earliest, self._due)
 
     def postpone(self, now: float) -> None:
         self._earliest = now + _RETRY

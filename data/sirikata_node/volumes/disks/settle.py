@@ -4,10 +4,12 @@ volumes/settle.py has the reason.  GlusterFS does not know where such a write we
 image.  The caller holds the lock.
 """
 
+import os
 import sys
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 
+from ... import files
 from ...actions import Failure
 from .. import bulk, layout, settle, views
 
@@ -23,7 +25,19 @@ def _current(path: str, replicas: Sequence[int]) -> list[int]:
     ]
 
 
-def _settle(path: str, replicas: Sequence[int]) -> None:
+def blame_missing(descriptor: int) -> None:
+    """A write marks the missing replicas as outdated.  ext4 does not use the first sector."""
+    os.pwrite(descriptor, bytes(512), 0)
+
+
+def _touch(image: str) -> None:
+    """A replica whose own disk is full refuses fallocate(2), but still overwrites."""
+    with open(image, "r+b", buffering=0) as file:
+        blame_missing(file.fileno())
+
+
+def _settle(disk: str, replicas: Sequence[int]) -> None:
+    path = layout.image(disk, ".")
     views.prepare()
     with ThreadPoolExecutor() as pool:
         list(pool.map(views.mount_replica, replicas))
@@ -32,13 +46,16 @@ def _settle(path: str, replicas: Sequence[int]) -> None:
     if not current:
         raise Failure("each replica that this node reaches lacks some of its writes")
     if len(current) > 1 and any(views.marks(replica, path, "dirty").data for replica in current):
-        settle.Clients(current).settle(path)
+        files.replace(layout.settling_file(disk), b"")
+        os.environ["LD_PRELOAD"] = layout.HEALING_PRELOAD
+        settle.Clients(current).settle(path, _touch)
+        files.remove(layout.settling_file(disk))
 
 
 def main(arguments: list[str]) -> int:
     disk, *replicas = arguments
     try:
-        _settle(layout.image(disk, "."), list(map(int, replicas)))
+        _settle(disk, list(map(int, replicas)))
     except (Failure, OSError) as error:
         print(error, file=sys.stderr)
         return 1
