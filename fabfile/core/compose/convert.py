@@ -13,7 +13,21 @@ from ..errors import Problem, UsageError, shown
 from ..files.yaml import dump
 from ..services.file import with_plain_on
 from ..spec.database import NO_PASSWORD
-from . import commands, disks, names, ports, proxies, reading, roles, secrets, servers, service
+from . import (
+    commands,
+    disks,
+    images,
+    names,
+    ports,
+    proxies,
+    reading,
+    relations,
+    roles,
+    secrets,
+    servers,
+    service,
+    sources,
+)
 from .draft import Draft
 from .project import Heading, Project
 
@@ -59,11 +73,14 @@ def convert(
     _review_top(project, files[0][0])
     for caretaker in [other for other in project.services if roles.is_caretaker(project, other)]:
         project.note("left out", f"{caretaker}. The cluster looks after containers and certificates itself")
+        if images.program(project, caretaker) == "certbot":
+            _note_missing_certificates(project, caretaker)
         proxies.remove(project, caretaker)
     routes = proxies.take_routes(project)
 
     name = name or names.cluster(project)
     draft = Draft(project, name, folder, names.ids(project), servers.replace_all(project))
+    draft.clients = {server: relations.clients(draft, server) for server in draft.servers}
     disks.choose(draft)
     main = ports.main_service(draft, routes)
     for container in project.services:
@@ -83,6 +100,16 @@ def convert(
         heading: [note for kind, note in project.notes if kind == heading] for heading in get_args(Heading)
     }
     return Conversion(text, name, draft.secrets, draft.files, notes)
+
+
+def _note_missing_certificates(project: Project, certbot: str) -> None:
+    for mount in project.services[certbot].get("volumes", {}).values():
+        if mount.target.startswith("/etc/letsencrypt"):
+            for name, theirs in sources.sharers(project, certbot, mount).items():
+                text = f"{name}: nothing puts certificates into {theirs.target} any more"
+                project.note(
+                    "to-do", f"{text}. Let it serve plain HTTP, or give it a self-signed certificate"
+                )
 
 
 def _server_entry(draft: Draft, name: str) -> dict[str, Any]:

@@ -18,6 +18,7 @@ class Draft:
     name       the cluster's
     folder     the absolute path of the cluster file's folder
     ids        the id of each service, by its name in Compose
+    clients    the containers that may use each server
     volumes    the name of each volume, by what it replaces
     disks      the content of those that need a replicated disk, likewise
     files      the texts of new files, by their absolute paths
@@ -29,6 +30,7 @@ class Draft:
     ids: dict[str, str]
     servers: dict[str, Server]
     entries: dict[str, dict[str, Any]] = field(default_factory=dict)
+    clients: dict[str, set[str]] = field(default_factory=dict)
     volumes: dict[str, str] = field(default_factory=dict)
     disks: dict[str, str] = field(default_factory=dict)
     secrets: dict[str, str] = field(default_factory=dict, repr=False)

@@ -11,6 +11,7 @@ from .draft import Draft
 from .syntax import Mount
 
 _TIME_ZONE = ("/etc/localtime", "/etc/timezone")
+_RANDOM = ("/dev/random", "/dev/urandom")
 _MOST_CONFIGS = 50  # in one folder
 
 
@@ -25,6 +26,8 @@ def convert(draft: Draft, name: str) -> dict[str, Any]:
             keys["scratch"].append(mount.target)
         elif mount.source in _TIME_ZONE:
             project.note("left out", f"{name}: {mount.source}. For a time zone, set the variable TZ")
+        elif mount.source in _RANDOM:
+            project.note("left out", f"{name}: {mount.source}. Its own /dev/random does not block")
         elif problem := sources.problem(project, mount):
             project.refuse(name, "volumes", problem)
         elif server := _replaced_server(draft, name, mount):

@@ -37,7 +37,19 @@ def host_names(project: Project, name: str) -> list[str]:
         names += map(str, network.get("aliases") or ())
     for other in project.services.values():
         names += [link.partition(":")[2] for link in other.get("links", ()) if link.startswith(f"{name}:")]
+    names += _names_with_network(project, name)
     return list(dict.fromkeys(filter(None, names)))
+
+
+def _names_with_network(project: Project, name: str) -> list[str]:
+    """Docker also resolves SERVICE.NETWORK.  Only the names that a variable uses are worth a link."""
+    used = []
+    for key in project.services[name].get("networks") or ["default"]:
+        if network := project.declaration("networks", key).get("name"):
+            host = f"{name}.{network}"
+            if any(host in str(service["environment"]) for service in project.services.values()):
+                used.append(host)
+    return used
 
 
 def owner(project: Project, host: str) -> str:

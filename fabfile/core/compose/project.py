@@ -18,6 +18,7 @@ class Project:
     services     the active ones.  Their keys have the forms of syntax.py, and `environment` has all variables
     places       the file and the line of each key
     substituted  the names and values of the variables that were taken from the environment or from `.env`
+    readings     how often a Compose file has been read
     """
 
     surroundings: Surroundings
@@ -26,6 +27,7 @@ class Project:
     services: dict[str, dict[str, Any]] = field(default_factory=dict, repr=False)
     places: dict[Path, str] = field(default_factory=dict)
     substituted: set[tuple[str, str]] = field(default_factory=set, repr=False)
+    readings: int = 0
     notes: list[tuple[Heading, str]] = field(default_factory=list)
     problems: list[Problem] = field(default_factory=list)
 

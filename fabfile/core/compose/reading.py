@@ -25,6 +25,7 @@ _RESET = "!reset"
 _OVERRIDE = "!override"
 # Files that include or extend each other; more must be a circle.
 _DEEPEST = 10
+_MOST_READINGS = 1000
 
 
 @dataclass(frozen=True)
@@ -102,6 +103,10 @@ def _document(project: Project, path: str, text: str, origin: _Origin) -> Docume
         raise UsageError(Problem(f"{path}:1", "", "expected a Compose file, with the key 'services'"))
     if origin.depth > _DEEPEST:
         raise UsageError(Problem(f"{path}:1", "", "it includes or extends itself. Break that circle"))
+    project.readings += 1
+    if project.readings > _MOST_READINGS:
+        reason = f"the files include or extend each other more than {_MOST_READINGS} times"
+        raise UsageError(Problem(f"{path}:1", "", f"{reason}. Include each file once"))
 
     def lookup(name: str) -> str | None:
         if name in origin.environment:

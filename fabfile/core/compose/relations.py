@@ -8,7 +8,7 @@ from .draft import Draft
 
 def convert(draft: Draft, name: str) -> dict[str, Any]:
     """The keys of a service."""
-    used = [server for other, server in draft.servers.items() if name in _clients(draft, other)]
+    used = [server for other, server in draft.servers.items() if name in draft.clients[other]]
     databases = [server.id for server in used if server.kind == "postgresql"]
     # REDIS_URL leads to the first one.
     redis_ids = sorted((server.id for server in used if server.kind == "redis"), key=lambda id: id != "redis")
@@ -36,7 +36,7 @@ def _links(draft: Draft, target: str, hosts: list[str]) -> list[str]:
     return links
 
 
-def _clients(draft: Draft, server: str) -> set[str]:
+def clients(draft: Draft, server: str) -> set[str]:
     """The containers that may use a server.  If none names it, its name is a default in their images."""
     project = draft.project
     naming = {name for name in draft.containers if _names(draft, name, server)}

@@ -3,9 +3,11 @@
 import re
 
 from ..spec.mounts import contains
-from . import images
+from . import images, syntax
 from .project import Project
 
+# The key by which a server stays the container that it is.
+KEEP = "x-keep-container"
 POSTGRESQL = ("postgres", "postgresql", "pgvector", "postgis")
 _POSTGRESQL_FOLDERS = ("/var/lib/postgresql", "/bitnami/postgresql")
 # Words in the names of images whose extensions Debian lacks.
@@ -37,6 +39,7 @@ _STORE_VARIABLES = ("MINIO_ROOT_USER", "TYPESENSE_DATA_DIR")
 _TOOLS = re.compile(
     "mailpit|mailhog|maildev|mailcatcher|smtp4dev|inbucket|adminer|pgadmin|pgweb|phpmyadmin|mongo-express"
     "|redis-?(commander|insight)|flower|kibana|opensearch-dashboards|prometheus|jaeger"
+    "|logstash|fluentd|fluent-bit|opentelemetry-collector"
 )
 # They look after Docker, or after certificates.
 _CARETAKERS = (
@@ -53,7 +56,7 @@ _PREPARATION = re.compile(r"migrat|\binit\b|set-?up|seed|prepare|prestart|upgrad
 
 def is_postgresql(project: Project, name: str) -> bool:
     """Whether the cluster's PostgreSQL can replace a container."""
-    if _OTHER_POSTGRESQL.search(images.origin(project, name)):
+    if _is_kept(project, name) or _OTHER_POSTGRESQL.search(images.origin(project, name)):
         return False
     if images.program(project, name) in POSTGRESQL:
         return _runs(project, name, "postgres")
@@ -62,14 +65,21 @@ def is_postgresql(project: Project, name: str) -> bool:
 
 
 def is_redis(project: Project, name: str) -> bool:
+    """Whether the cluster's Redis can replace a container."""
+    if _is_kept(project, name):
+        return False
     return images.program(project, name) in _REDIS and _runs(project, name, "(redis|valkey)-server")
+
+
+def _is_kept(project: Project, name: str) -> bool:
+    return syntax.is_true(project.services[name].get(KEEP))
 
 
 def _runs(project: Project, name: str, server: str) -> bool:
     """Whether a container runs the server of its image, and not one of the clients in it."""
     service = project.services[name]
     words = [*service.get("entrypoint", ()), *service.get("command", ())]
-    if not words or words[0].startswith("-"):
+    if not words or words[0].startswith("-") or "entrypoint.sh -" in " ".join(words):
         return True
     start_of_command = r"(^|[\n;&]|\bexec|-\w*c|entrypoint\.sh)\s*(\S*/)?"
     return bool(re.search(rf"{start_of_command}({server}|run\.sh)(\s|$)", " ".join(words)))
@@ -79,17 +89,30 @@ def data_folder(project: Project, name: str) -> str:
     """Where a database that the cluster does not replace has its files; empty for any other container."""
     service = project.services[name]
     program = images.program(project, name)
-    if program in _OTHER_REDIS and _runs(project, name, r"[\w-]+-server|dragonfly"):
+    is_other_redis = program in _OTHER_REDIS or (program in _REDIS and _is_kept(project, name))
+    if is_other_redis and _runs(project, name, r"[\w-]+-server|dragonfly"):
         return "/data"
     usual = _DATA_FOLDERS.get(program, "")
     if program in POSTGRESQL or _OTHER_POSTGRESQL.search(program):
-        usual = "/var/lib/postgresql/data"
+        usual = _postgresql_folder(project, name)
     stated = re.findall(r"--(?:datadir|dbpath)[= ](\S+)", " ".join(service.get("command", ())))
     folders = (*stated, *_DATA_FOLDERS.values(), *_FURTHER_DATA_FOLDERS)
     if mounted := _written_folder(project, name, folders):
         return mounted
     is_server = _runs(project, name, "mysqld|mariadbd|mongod|postgres|influxd")
     return (stated or [usual])[0] if usual and is_server else ""
+
+
+def _postgresql_folder(project: Project, name: str) -> str:
+    """From version 18 on, the official image has its data in a folder that is named after the version."""
+    service = project.services[name]
+    if stated := service["environment"].get("PGDATA"):
+        # A mount above it has the data already.
+        mounted = [target for target in service.get("volumes", {}) if contains(target, stated)]
+        return str(max(mounted, key=len, default=stated))
+    version = re.search(r"(?::|pg)(9|[1-9][0-9])\b", images.origin(project, name))
+    is_recent = int(version[1]) >= 18 if version else images.program(project, name) == "postgres"
+    return "/var/lib/postgresql" if is_recent else "/var/lib/postgresql/data"
 
 
 def _written_folder(project: Project, name: str, folders: tuple[str, ...]) -> str:
@@ -139,13 +162,21 @@ def is_awaited_to_complete(project: Project, name: str) -> bool:
 
 
 def seems_to_run_once(project: Project, name: str) -> bool:
-    """Whether a container that Compose does not restart has the name of a preparation, and serves nothing."""
+    """Whether a container that Compose does not restart is a preparation, which serves nothing."""
     service = project.services[name]
     if is_restarted(project, name) or service.get("ports") or service.get("healthcheck"):
         return False
+    if _restart_condition(project, name) == "none":
+        return True
     return bool(_PREPARATION.search(name.lower().replace("_", "-")))
 
 
 def is_restarted(project: Project, name: str) -> bool:
     """Whether Compose starts a container again after it has succeeded."""
-    return project.services[name].get("restart") in ("always", "unless-stopped")
+    return _restart_condition(project, name) in ("always", "unless-stopped", "any")
+
+
+def _restart_condition(project: Project, name: str) -> object:
+    service = project.services[name]
+    policy = service.get("deploy", {}).get("restart_policy")
+    return policy.get("condition", "any") if isinstance(policy, dict) else service.get("restart")

@@ -10,7 +10,9 @@ from .draft import Draft
 _SECRET_NAME = re.compile(
     r"pass(w|phrase|$|_)|pwd|_pw$|secret|token|key(s?$|_)|salt|pepper|credential|dsn|auth$|webhook", re.I
 )
-_ABOUT_A_SECRET = re.compile(r"_(file|path|length|lifetime|timeout|ttl)$", re.IGNORECASE)
+_ABOUT_A_SECRET = re.compile(
+    r"_(file|path|length|lifetime|timeout|ttl|limit|prefix|expir(es|y|ation))$", re.IGNORECASE
+)
 # Frameworks hand these to every browser.
 _PUBLIC_NAME = re.compile(r"(^|_)(public|publishable)_|^(vite|react_app)_", re.IGNORECASE)
 _PLAIN_NAME = re.compile(
@@ -28,6 +30,7 @@ _INNER_SETTING = re.compile(
     """,
     re.VERBOSE,
 )
+_SWITCHES = (*TRUTH, "null")
 _SHORTEST = 4  # a shorter value would be found in any text
 
 
@@ -41,13 +44,15 @@ def _is_secret_setting(name: str, value: str) -> bool:
     has_secret_name = _SECRET_NAME.search(name) and not _ABOUT_A_SECRET.search(name)
     if _PUBLIC_NAME.search(name) and "secret" not in name.lower():
         has_secret_name = False
-    is_switch = value.lower() in TRUTH
+    is_switch = value.lower() in _SWITCHES
     return bool(value and not is_switch and (has_secret_name or _WITH_PASSWORD.search(value)))
 
 
 def may_be_private(name: str, value: str) -> bool:
     """Whether a value from a file that git may ignore is anything but an ordinary setting."""
-    is_trivial = len(value) < _SHORTEST or value.lower() in TRUTH or (value.isdecimal() and len(value) < 6)
+    is_trivial = (
+        len(value) < _SHORTEST or value.lower() in _SWITCHES or (value.isdecimal() and len(value) < 6)
+    )
     return is_secret(name, value) or not (is_trivial or _PLAIN_NAME.search(name))
 
 

@@ -110,6 +110,8 @@ def _note_losses(project: Project, name: str) -> None:
         project.note(
             "to-do", f"{name}: if its image adds extensions to PostgreSQL, list them in 'extensions'"
         )
+    remedy = f"give it '{roles.KEEP}: true' and convert again"
+    project.note("to-do", f"if you need a superuser or the very image of {name}, {remedy}")
 
 
 def _settings(project: Project, name: str) -> dict[str, str]:

@@ -1,5 +1,6 @@
 """One container of Compose as a service.  Each of its keys is converted, noted or refused."""
 
+import re
 from collections.abc import Mapping
 from typing import Any
 
@@ -13,6 +14,7 @@ from .project import Project
 # Seconds.  Many images migrate their database or copy their files at their first start.
 _START_TIMEOUT = 300
 _DOCKER_STOP_TIMEOUT = 10
+_NO_LIMIT = re.compile(r"0(\.0+)?[bkmg]{0,2}", re.IGNORECASE)
 _RENAMED = {
     "working_dir": "cwd",
     "stop_signal": "stop-signal",
@@ -30,6 +32,7 @@ _LEFT_OUT = (
     *("read_only", "security_opt", "stdin_open", "sysctls", "tty", "ulimits"),
 )
 _OF_THE_HOST = ("privileged", "devices", "gpus", "ipc", "network_mode", "pid", "runtime", "uts")
+_NO_ACCESS = "containers get no access to their node. Remove this key, or the service"
 # Every container has these.
 _CAPABILITIES = {
     *("AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "NET_BIND_SERVICE", "SETFCAP"),
@@ -60,6 +63,9 @@ def convert(draft: Draft, name: str, ports: Mapping[str, Any]) -> dict[str, Any]
             entry |= convert_key(draft, name)
         except ValueError as error:
             project.refuse(name, key, f"a part of {key} {error}")
+    for limit in ("memory", "cpu"):
+        if _NO_LIMIT.fullmatch(str(entry.get(limit))):
+            del entry[limit]
     if "shm_size" in service:
         entry["scratch"].append("/dev/shm")
     if relations.runs_once(draft, name):
@@ -90,13 +96,12 @@ def _docker_defaults(draft: Draft, name: str, entry: Mapping[str, Any]) -> dict[
 
 def _review_keys(project: Project, name: str) -> None:
     service = project.services[name]
-    remedy = "containers get no access to their node. Remove this key, or the service"
     left_out = []
     for key, value in service.items():
         is_default = value in ("", "false", "bridge", "private", "shareable", [])
         if key in _OF_THE_HOST:
             if not is_default:
-                project.refuse(name, key, f"{key} cannot work here: {remedy}")
+                project.refuse(name, key, f"{key} cannot work here: {_remedy(key, str(value))}")
         elif key in _LEFT_OUT:
             if not is_default:
                 left_out.append(key)
@@ -105,13 +110,28 @@ def _review_keys(project: Project, name: str) -> None:
 
     added = {word.upper().removeprefix("CAP_") for word in service.get("cap_add", ())} - _CAPABILITIES
     if added - _TUNING_CAPABILITIES:
-        project.refuse(name, "cap_add", f"cap_add cannot work here: {remedy}")
+        project.refuse(name, "cap_add", f"cap_add cannot work here: {_NO_ACCESS}")
     elif added:
         left_out.append("cap_add")
     if any(not label.startswith("traefik.") for label in service.get("labels", ())):
         left_out.append("labels")
     if left_out:
         project.note("left out", f"{name}: {', '.join(left_out)}")
+    if "extra_hosts" in left_out:
+        project.note(
+            "to-do", f"{name}: its extra_hosts are left out. Write their addresses where it uses them"
+        )
+
+
+def _remedy(key: str, value: str) -> str:
+    if key == "network_mode" and value == "none":
+        return "no container is cut off. Remove this key if the service may have a network"
+    if key == "network_mode" and value.startswith(("service:", "container:")):
+        return (
+            "each container has its own network. Remove this key, and let it reach the other one by its name"
+            " instead of localhost"
+        )
+    return _NO_ACCESS
 
 
 def _image(draft: Draft, name: str) -> dict[str, Any]:
@@ -178,6 +198,7 @@ def _resources(draft: Draft, name: str) -> dict[str, Any]:
     project = draft.project
     service = project.services[name]
     deploy = dict(service.get("deploy", {}))
+    deploy.pop("restart_policy", None)  # roles.py reads it
     resources = syntax.mapping(deploy.pop("resources", None))
     limits = syntax.mapping(resources.pop("limits", None))
     keys = {

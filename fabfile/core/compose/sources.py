@@ -20,7 +20,8 @@ def mounts_of(project: Project, name: str) -> list[Mount]:
     build = images.build_of(project, name)
     absolute = project.surroundings.absolute
     for source in list(mounts.values()):
-        if build and source.kind == "bind" and absolute(source.source) == absolute(build["context"]):
+        may_be_code = source.kind == "bind" and not contains("/etc", source.target)
+        if build and may_be_code and absolute(source.source) == absolute(build["context"]):
             project.note("left out", f"{name}: {source.source}, which would hide the code of each new image")
             # These only kept it from hiding a part of the image, such as node_modules.
             inner = [

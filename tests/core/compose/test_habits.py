@@ -1,0 +1,127 @@
+"""What public projects commonly write, and what has to become of it."""
+
+from typing import Any
+
+import pytest
+
+from fabfile.core.errors import UsageError
+
+from .conversion import compose, converted
+
+WEB = {"image": "example/web:1", "ports": ["80:80"]}
+LOGIN = {"POSTGRES_USER": "web", "POSTGRES_PASSWORD": "quince77"}
+ROWS = ["rows:/var/lib/postgresql/data"]
+CERTIFICATES = {"volumes": ["certs:/etc/letsencrypt"]}
+
+
+@pytest.mark.parametrize(
+    ("services", "to_do"),
+    [
+        (
+            {"web": WEB | CERTIFICATES, "renew": {"image": "certbot/certbot"} | CERTIFICATES},
+            "web: nothing puts certificates into /etc/letsencrypt any more",
+        ),
+        (
+            {"web": WEB | {"environment": {"TRUSTED_PROXIES": "172.16.0.0/12"}}},
+            "web: requests come from 10.253.0.1. Add that to TRUSTED_PROXIES",
+        ),
+        ({"web": WEB | {"extra_hosts": ["web:127.0.0.1"]}}, "web: its extra_hosts are left out"),
+        (
+            {"web": WEB, "db": {"image": "example/search:14", "environment": LOGIN, "volumes": ROWS}},
+            "x-keep-container: true",
+        ),
+    ],
+)
+def test_what_would_not_work_gets_a_to_do(services: dict[str, Any], to_do: str) -> None:
+    _, notes = converted(compose(**services))
+    assert to_do in notes["to-do"]
+
+
+@pytest.mark.parametrize(
+    ("server", "target"),
+    [
+        ({"image": "postgres:17", "environment": LOGIN}, "/var/lib/postgresql/data"),
+        ({"image": "postgres:18-alpine", "environment": LOGIN}, "/var/lib/postgresql"),
+        ({"image": "postgres", "environment": LOGIN}, "/var/lib/postgresql"),
+        ({"image": "pgvector/pgvector:pg16", "environment": LOGIN}, "/var/lib/postgresql/data"),
+        ({"image": "postgres:17", "environment": LOGIN | {"PGDATA": "/rows"}}, "/rows"),
+        ({"image": "example/search:14", "environment": LOGIN, "volumes": ROWS}, "/var/lib/postgresql/data"),
+        ({"image": "redis:7"}, "/data"),
+    ],
+)
+def test_a_server_stays_a_container_on_a_disk_on_request(server: dict[str, Any], target: str) -> None:
+    file, _ = converted(compose(web=WEB, db=server | {"x-keep-container": True}))
+    [volume] = file.spec.volumes
+    assert (file.spec.databases, file.spec.redis, volume.disk) == ((), (), "2G")
+    assert file.spec.service("db").volumes == (f"{volume.name}:{target}",)
+
+
+def test_a_collector_of_logs_does_not_become_public() -> None:
+    file, _ = converted(compose(collect={"image": "logstash:9", "ports": ["5044:5044", "9600:9600"]}))
+    [service] = file.spec.services
+    assert (service.domains, service.publish) == ((), ())
+
+
+def test_the_folder_of_a_build_may_also_be_mounted_as_settings() -> None:
+    files = {"app/Dockerfile": "FROM debian\n", "app/site.conf": "debug off\n"}
+    file, _ = converted(files | compose(web={"build": "./app", "volumes": ["./app:/etc/app"]}))
+    assert "/etc/app/site.conf" in dict(file.spec.service("web").configs)
+
+
+def test_a_host_name_may_end_in_its_network() -> None:
+    files = compose(web=WEB | {"environment": {"DB_HOST": "db.inner"}}, db={"image": "mariadb:11"})
+    files["compose.yaml"] += "networks: {default: {name: inner}}\n"
+    file, _ = converted(files)
+    assert [link for service in file.spec.services for link in service.links] == ["db:db.inner"]
+
+
+def test_the_entrypoint_of_redis_with_only_options_starts_a_server() -> None:
+    command = ["sh", "-c", "exec docker-entrypoint.sh --appendonly yes"]
+    file, _ = converted(compose(web=WEB, cache={"image": "redis:7", "command": command}))
+    assert [redis.id for redis in file.spec.redis] == ["cache"]
+
+
+@pytest.mark.parametrize(("condition", "runs_once"), [("none", True), ("any", False)])
+def test_a_restart_policy_says_whether_a_service_runs_once(condition: str, runs_once: bool) -> None:
+    tenant = {"image": "example/web:1", "deploy": {"restart_policy": {"condition": condition}}}
+    file, notes = converted(compose(web=WEB, tenant=tenant))
+    assert file.spec.service("tenant").run_once == runs_once
+    assert "restart_policy" not in notes["left out"]
+
+
+def test_settings_about_secrets_are_no_secrets() -> None:
+    settings = {"API_KEY_RATE_LIMIT": "10/second", "PASSWORD_LINK_EXPIRES": "600", "API_KEY_PREFIX": "app_"}
+    environment = settings | {"MAIL_PASSWORD": "null", "APP_KEY": "quince77"}
+    file, _ = converted(compose(web=WEB | {"environment": environment}))
+    assert list(file.secrets) == ["APP_KEY"]
+
+
+@pytest.mark.parametrize(
+    ("mode", "remedy"), [("service:web", "by its name instead of localhost"), ("none", "may have a network")]
+)
+def test_the_refusal_of_a_network_mode_names_its_own_remedy(mode: str, remedy: str) -> None:
+    with pytest.raises(UsageError, match=remedy):
+        converted(compose(web=WEB, tool={"image": "example/tool:1", "network_mode": mode}))
+
+
+def test_a_mount_of_random_numbers_is_not_needed() -> None:
+    file, notes = converted(compose(web=WEB | {"volumes": ["/dev/urandom:/dev/random:ro"]}))
+    assert file.spec.volumes == ()
+    assert "web: /dev/urandom" in notes["left out"]
+
+
+@pytest.mark.parametrize(
+    "keys",
+    [{"deploy": {"resources": {"limits": {"cpus": "0", "memory": "0"}}}}, {"cpus": 0.0, "mem_limit": "0b"}],
+)
+def test_a_limit_of_zero_is_no_limit(keys: dict[str, Any]) -> None:
+    file, _ = converted(compose(web=WEB | keys))
+    assert (file.spec.service("web").memory, file.spec.service("web").cpu) == ("", "")
+
+
+@pytest.mark.timeout(60)
+def test_files_that_include_each_other_ever_more_often_are_refused() -> None:
+    files = {f"{depth}.yaml": f"include: {[f'{depth + 1}.yaml'] * 6}\n" for depth in range(9)}
+    files |= {"compose.yaml": "include: [0.yaml]\n", "9.yaml": compose(web=WEB)["compose.yaml"]}
+    with pytest.raises(UsageError, match="more than 1000 times"):
+        converted(files)
