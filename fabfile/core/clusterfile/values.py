@@ -10,6 +10,9 @@ from ..services.typed import TRUTH
 from ..spec.options import Option
 from . import advice
 
+# Longer than any word in the name of a secret.
+_RANDOM = re.compile("[^_]{20}")
+
 
 class Values:
     """Reads values at their paths.  An empty or invalid value counts as missing."""
@@ -86,9 +89,15 @@ class Values:
             return self.texts(path, value)
         if isinstance(option.default, bool):
             return self.switch(path, value)
+
+        text = option.respelled(self.text(path, value))
         if option.type is int:
-            return self.integer(path, value)
-        return self.text(path, value)
+            return self.integer(path, text)
+        if option.secret and text in self.document.substituted and _RANDOM.search(text):
+            remedy = "Write the name of the variable without '$' and braces"
+            self.refuse(path, f"{path[-1]} must be the name of a secret, and not its value. {remedy}")
+            return "SECRET"  # a valid name, which no later problem complains of
+        return text
 
     def options(self, path: Path, value: Any, known: Mapping[str, Option], example: str) -> dict[str, Any]:
         """The values of a mapping of declared options that are not empty, by their fields."""

@@ -39,6 +39,8 @@ def substitute(document: Document, lookup: Lookup) -> list[tuple[int, str]]:
         errors: list[str] = []
         text = expand(value, lookup, errors)
         located.extend((document.line(path), error) for error in errors)
+        if text != value:
+            document.substituted.add(text.strip())
         return text
 
     document.value = walk(document.value, ())

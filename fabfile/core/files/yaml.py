@@ -59,6 +59,7 @@ class Document:
     styles    by path, of the texts that have one
     tags      by path, of the values that have one of the tags which load() was to accept
     spellings the keys as they are written, by their documented paths, where the two differ
+    substituted  the texts that have come from variables
     """
 
     value: Any = None
@@ -67,6 +68,7 @@ class Document:
     styles: dict[Path, Style] = field(default_factory=dict)
     spellings: dict[Path, str] = field(default_factory=dict)
     tags: dict[Path, str] = field(default_factory=dict)
+    substituted: set[str] = field(default_factory=set, repr=False)
 
     def line(self, path: Path) -> int:
         return line_of(self.lines, path)

@@ -5,7 +5,6 @@ already, stay as they are: service_checks.py reports the problems.
 """
 
 import difflib
-import math
 import re
 import signal
 from collections.abc import Callable, Iterable, Mapping
@@ -16,6 +15,7 @@ from typing import Any, Final
 from .. import words
 from ..errors import Problem, named, shown
 from ..files.yaml import inside
+from ..spec import amounts
 from ..spec.service import Ids, Service, Variables
 from ..spec.service_options import OPTIONS, WORDS, Field
 from ..spec.types import CAPABILITY, place
@@ -49,13 +49,6 @@ _MUST_BE = {
     Ids: "an id or a list of ids",
 }
 _PLACE = f"the index of a node, 'any' or {CAPABILITY}WORD"
-_SECONDS = {
-    **dict.fromkeys(("", "s", "sec", "second", "seconds"), 1),
-    **dict.fromkeys(("m", "min", "minute", "minutes"), 60),
-    **dict.fromkeys(("h", "hr", "hour", "hours"), 3600),
-}
-_TIME = re.compile(r"(\d+(?:\.\d+)?) ?([a-z]*) ?")
-_SIZE = re.compile(r"(\d+(?:\.\d+)?) ?([KMGT]?)(?:i?B)?", re.IGNORECASE)
 _CORES = re.compile(r"(\d*\.?\d+) ?(m|%|cores?|)")
 # The conditions of Compose; `after` waits until a service runs and is ready.
 _CONDITIONS = (None, "service_started", "service_healthy")
@@ -162,7 +155,10 @@ def _single(field: Field, given: Any) -> Any:
     if field.type is int and field.option.metavar != "SECONDS":
         return int(text)
     if field.type is not str:
-        read: Mapping[Any, Callable[[str], Any]] = {int: _seconds, bool: lambda text: TRUTH[text.lower()]}
+        read: Mapping[Any, Callable[[str], Any]] = {
+            int: amounts.seconds,
+            bool: lambda text: TRUTH[text.lower()],
+        }
         return read.get(field.type, place)(text)
     if text == field.option.unset and field.option.check(text):
         return field.default  # `the journal`, as the documentation has it
@@ -175,35 +171,17 @@ def _ids(given: Any) -> tuple[str, ...]:
     return tuple(dict.fromkeys(word for text in texts for word in re.split(r"[\s,]+", text.strip())))
 
 
-def _seconds(text: str) -> int:
-    """Whole seconds: `90`, `1m30s`, `1 min 30 s`, like systemd.time(7) and Compose.  Raises ValueError."""
-    parts = _TIME.findall(text)
-    if not re.fullmatch(f"({_TIME.pattern})+", text) or (
-        len(parts) > 1 and not all(unit for _, unit in parts)
-    ):
-        return int(text)
-    found = math.fsum(float(number) * _SECONDS.get(unit, math.inf) for number, unit in parts)
-    if not found.is_integer():
-        raise ValueError(text)
-    return int(found)
-
-
 def spelled(option: str, text: str) -> str:
     """A text as the option of that name stores it."""
-    if (
-        option in ("memory", "scratch_size")
-        and (size := _SIZE.fullmatch(text))
-        and not re.fullmatch("[0-9]+[MGT]", text)
-    ):
-        # `512m`, `512 MiB`, `1.5G`, or a number of bytes
-        count = float(size[1]) * 1024 ** " KMGT".index(size[2].upper() or " ")
-        return text if not count or count % 2**20 else f"{int(count) >> 20}M"
     if option == "cpu" and (share := _CORES.fullmatch(text)):
         # `.5`, `50 %`, `500m`
         if share[2] == "m":
             return f"{float(share[1]) / 1000:g}"
         return ("0" if share[1][0] == "." else "") + share[1] + ("%" if share[2] == "%" else "")
     with suppress(ValueError):
+        if option in ("memory", "scratch_size") and not re.fullmatch("[0-9]+[MGT]", text):
+            count = amounts.mebibytes(text)
+            return f"{count:.0f}M" if count and count.is_integer() else text
         if option == "stop_signal":
             text = text.upper()  # `term`, `15`
             return signal.Signals(int(text)).name

@@ -5,6 +5,7 @@ from datetime import datetime
 from typing import Final
 
 from ..errors import Problem, named
+from . import amounts
 from .database import BACKUP_PLACE
 from .options import declared, option, value_problems
 from .proxy import SECRET_NAME
@@ -55,6 +56,7 @@ class Backup:
         "the time between two backups of a volume, a data folder or a Redis",
         unset="24h, and 1h for Redis",
         pattern=r"(1|2|3|4|6|8|12|24)h",
+        convert=amounts.as_hours,
         expected="one of 1h, 2h, 3h, 4h, 6h, 8h, 12h and 24h",
     )
     keep: str = option(
@@ -62,6 +64,7 @@ class Backup:
         "the time for which every backup is kept",
         unset="a week or less, and some backups for five weeks",
         pattern=r"[1-9][0-9]{0,3}d",
+        convert=amounts.as_days,
         expected="a number of days, such as 30d",
     )
 

@@ -6,6 +6,7 @@ from typing import Final
 
 from ..errors import Problem, named, shown
 from ..report import listed
+from . import amounts
 from .options import declared, option, value_problems
 from .proxy import SECRET_NAME
 
@@ -43,6 +44,7 @@ class Dns:
         0,
         "the seconds for which resolvers may cache a record",
         unset=f"{_USUAL_TTL}, or the provider's minimum",
+        convert=amounts.seconds,
         valid=lambda ttl: 1 <= ttl <= _LONGEST_TTL,
         expected=f"a number of seconds from 1 to {_LONGEST_TTL}",
     )

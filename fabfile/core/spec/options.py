@@ -2,6 +2,7 @@
 
 import re
 from collections.abc import Callable, Iterable
+from contextlib import suppress
 from dataclasses import MISSING, dataclass, field, fields
 from typing import Any, Final, get_origin
 
@@ -48,6 +49,7 @@ class Option:
     choices   all valid values
     pattern   a regular expression for the whole value
     valid     a function that accepts the value
+    convert   turns another spelling in a file into its value, or raises ValueError: amounts.py
     expected  the valid values in words, for the error of `pattern` and `valid`
     hint      returns the end of that error, for a value that is a common mistake
     secret    whether it names a secret.  That error then omits the value, which may be the secret itself
@@ -76,6 +78,7 @@ class Option:
     choices: tuple[str, ...] = ()
     pattern: str = ""
     valid: Callable[[Any], bool] | None = None
+    convert: Callable[[str], str | int] | None = None
     expected: str = ""
     hint: Callable[[Any], str] | None = None
     secret: bool = False
@@ -111,6 +114,20 @@ class Option:
         if self.pattern and not re.fullmatch(self.pattern, value):
             return False
         return self.valid is None or self.valid(value)
+
+    def respelled(self, text: str) -> str:
+        """The documented spelling of a value.  An invalid text stays, so that its error can show it."""
+        if self.type is str and self.accepts(text):
+            return text
+        word = text.lower().replace(" ", "")
+        if word in self.choices:
+            return word
+        if self.convert:
+            with suppress(ValueError):
+                value = self.convert(text)
+                if self.type is int or self.accepts(value):
+                    return str(value)
+        return text
 
 
 def option(default: Any, text: str, **details: Any) -> Any:

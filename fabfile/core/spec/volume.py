@@ -6,7 +6,7 @@ from dataclasses import dataclass, replace
 from typing import Final
 
 from ..errors import Problem, named, shown
-from . import mounts
+from . import amounts, mounts
 from .database import BACKUP_PLACE
 from .options import declared, option, value_problems
 from .service import Service
@@ -32,10 +32,14 @@ class Volume:
         "the size of the replicated disk that has its files, for a database or code",
         unset="plain files, which all nodes share",
         pattern=r"[1-9][0-9]{2,5}M|[1-9][0-9]{0,2}G",
+        convert=amounts.as_size,
         expected="a size from 100M to 999G, such as 500M or 5G",
     )
     backup_pause: int = option(
-        0, "the most seconds for which a backup of its disk may pause the services", unset="20"
+        0,
+        "the most seconds for which a backup of its disk may pause the services",
+        unset="20",
+        convert=amounts.seconds,
     )
     created: bool = False
 

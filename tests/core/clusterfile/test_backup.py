@@ -52,7 +52,7 @@ def test_a_text_is_the_place() -> None:
         ({"key": "BACKUP_KEY"}, "it needs a repository"),
         ({"keep": "30d"}, "it needs a repository"),
         ({"to": "/srv/all", "every": "5h"}, "every must be one of 1h, 2h"),
-        ({"to": "/srv/all", "keep": "4w"}, "keep must be a number of days, such as 30d, got '4w'"),
+        ({"to": "/srv/all", "keep": "4 moons"}, "keep must be a number of days, such as 30d, got '4 moons'"),
         ({"to": "bucket"}, "to must be the path of a folder"),
         ({"to": "/srv/all", "key": "the key itself"}, "key must be the name of a secret"),
         ({"to": "/srv/all", "ca": "S3_CA"}, "applies only to S3"),
