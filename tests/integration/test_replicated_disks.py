@@ -161,8 +161,10 @@ def test_a_roll_waits_for_each_replica(bank: Bank) -> None:
 def test_the_disk_grows_and_stays_as_it_is_if_that_does_not_fit(bank: Bank) -> None:
     volume = bank.document["volumes"]["rows"]
     volume["disk"] = "999G"
+    planned = bank.fab("plan")
     refused = bank.fab("up")
     volume["disk"] = "250M"
+    assert "does not fit" in planned.err, planned
     assert (refused.exit, "does not fit" in refused.err) == (2, True), refused
 
     bank.up()

@@ -38,7 +38,11 @@ def setting_steps(existing: ClusterSpec, wanted: ClusterSpec, *, renew_lifetime:
             types = f"{node_type(existing, index)} -> {node_type(wanted, index)}"
             steps.append(Step(name, f"change its type: {types}"))
 
-    steps += [Step(new.subject, "add this volume") for new in wanted.volumes if not existing.volume(new.name)]
+    steps += [
+        Step(new.subject, "add this volume", new.disk_details)
+        for new in wanted.volumes
+        if not existing.volume(new.name)
+    ]
     steps += [Step(new.id, "add this Redis") for new in wanted.redis if not existing.redis_server(new.id)]
     steps += _by_name("operator", _operators(existing), _operators(wanted))
     for operator in wanted.operators:

@@ -12,6 +12,7 @@ from .options import declared, option, value_problems
 from .service import Service
 
 _LONGEST_PAUSE = 3600  # seconds
+_LARGEST_ADVISED = 16  # GiB: docs/design/performance.md has the times
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -49,6 +50,16 @@ class Volume:
         if not self.disk:
             return 0
         return int(self.disk[:-1]) << (30 if self.disk.endswith("G") else 20)
+
+    @property
+    def disk_details(self) -> tuple[str, ...]:
+        """What a plan says about the cost of its disk."""
+        if not self.disk:
+            return ()
+        space = f"its disk takes {self.disk} on each node with a replica"
+        if self.disk_bytes <= _LARGEST_ADVISED << 30:
+            return (space,)
+        return (space, f"a disk of more than {_LARGEST_ADVISED}G can take minutes to fail over and to heal")
 
     @property
     def subject(self) -> str:

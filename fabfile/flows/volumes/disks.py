@@ -43,7 +43,9 @@ def plan(spec: ClusterSpec, states: States, entries: Sequence[Volume]) -> list[O
         size = present[entry.name].disk if entry.name in present else known.disk_bytes
         predict = partial(_with_options, entry=entry)
         if size != entry.disk_bytes:
-            operations.append(Operation(_steps(spec, entry), partial(_convert, entry=entry), predict=predict))
+            convert = partial(_convert, entry=entry)
+            rehearse = partial(_warn_of_room, entry=entry)
+            operations.append(Operation(_steps(spec, entry), convert, rehearse=rehearse, predict=predict))
         elif (known.disk, known.backup_pause) != (entry.disk, entry.backup_pause):
             step = Step(entry.subject, "save the options of its disk")
             operations.append(Operation([step], partial(_finish, entry=entry), predict=predict))
@@ -63,7 +65,7 @@ def _steps(spec: ClusterSpec, entry: Volume) -> list[Step]:
     stops = [
         Step(user.id, "stop it meanwhile", effect="restart") for user in users(entry.name, spec.services)
     ]
-    return [Step(entry.subject, action), *stops]
+    return [Step(entry.subject, action, entry.disk_details), *stops]
 
 
 def _with_options(spec: ClusterSpec, entry: Volume) -> ClusterSpec:
@@ -106,13 +108,25 @@ def _require_unused(session: Session, entry: Volume, nodes: Sequence[str]) -> No
 def _require_room(session: Session, entry: Volume) -> None:
     """Before any service stops."""
     VOLUMES.call(session, replicas.working_node(session), "clean", volume=entry.name)
-    free = min(of_node.free for of_node in facts.states(session).values() if of_node.is_formatted)
-    if entry.disk_bytes > free:
-        text = (
-            f"a new disk of {entry.disk} does not fit beside the present files: {free >> 20} MiB are left for"
-            " volumes. Choose a smaller size, or free some space"
-        )
+    if text := _lack_of_room(entry, facts.states(session)):
         raise UsageError(Problem(entry.subject, "disk", text))
+
+
+def _warn_of_room(session: Session, entry: Volume) -> None:
+    """No refusal, since `up` first deletes what an interrupted copy has left."""
+    if text := _lack_of_room(entry, facts.states(session)):
+        session.report.warn(f"{entry.subject}: {text}")
+
+
+def _lack_of_room(entry: Volume, states: States) -> str:
+    """Why a new disk does not fit; empty if it does, or if no replica answers."""
+    free = min((of_node.free for of_node in states.values() if of_node.is_formatted), default=None)
+    if free is None or entry.disk_bytes <= free:
+        return ""
+    return (
+        f"a new disk of {entry.disk} does not fit beside the present files: {free >> 20} MiB are left for"
+        " volumes. Choose a smaller size, or free some space"
+    )
 
 
 def _finish(session: Session, entry: Volume) -> None:

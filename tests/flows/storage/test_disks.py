@@ -140,3 +140,9 @@ def test_an_unavailable_disk_does_not_show_the_room_of_the_nodes() -> None:
     spec = replace(SPEC, volumes=(replace(MEDIA, disk="1G"),))
     [view] = state.views(spec, by_node(replace(CURRENT, works=False, free=11 * GIB)))
     assert (view.state, view.disk, view.free) == ("unavailable", GIB, None)
+
+
+@pytest.mark.parametrize(("size", "is_slow"), [("16G", False), ("17G", True)])
+def test_the_plan_warns_of_a_disk_that_fails_over_slowly(size: str, is_slow: bool) -> None:
+    [step] = steps_of(disks.plan(SPEC, {}, [replace(MEDIA, disk=size)]))
+    assert ("minutes to fail over" in step.details[-1]) == is_slow
