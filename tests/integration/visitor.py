@@ -55,11 +55,11 @@ class Visitor:
         """Accept the certificates of that authority, given in PEM."""
         (self.folder / "authority.crt").write_text(authority)
 
-    def curl(self, url: str, *more: str) -> Visit:
+    def curl(self, url: str, *more: str, patience: int = PATIENCE) -> Visit:
         began = time.monotonic()
         # With --max-time, curl would divide that time among the addresses.
         options = ["-fsSL", "--noproxy", "*", "--cacert", str(self.folder / "authority.crt")]
-        return Visit(began, self._run("timeout", str(PATIENCE), "curl", *options, *more, url))
+        return Visit(began, self._run("timeout", str(patience), "curl", *options, *more, url))
 
     def chromium(self, url: str) -> str:
         """The page as HTML.  Only curl checks certificates."""

@@ -17,6 +17,8 @@ DOMAIN = "orders.example.org"
 URL = f"https://{DOMAIN}/"
 STORES = ("postgresql", "redis", "volume", "disk")
 _BETWEEN_ORDERS = 1  # seconds
+# Seconds: longer than the proxy holds a request.
+_PATIENCE = 90
 
 
 @dataclass(frozen=True)
@@ -72,6 +74,27 @@ class Customer:
                 ended.set()
         for thread in threads:
             thread.result()
+
+    @contextmanager
+    def reading(self, *, at: str) -> Iterator[None]:
+        """Each second, a new and patient visitor asks that address for a page.  Asserts that all get it."""
+        ended = threading.Event()
+        pending = []
+
+        def keep_arriving() -> None:
+            while not ended.wait(_BETWEEN_ORDERS):
+                pending.append(pool.submit(self.visitor.curl, URL, *_entrance(at), patience=_PATIENCE))
+
+        with ThreadPoolExecutor(_PATIENCE) as pool:
+            arrivals = pool.submit(keep_arriving)
+            try:
+                yield
+            finally:
+                ended.set()
+                arrivals.result()
+        pages = [visit.result().done for visit in pending]
+        print(f"{len(pages)} pages, the slowest after {max(page.seconds for page in pages):.1f} s")
+        assert [str(page) for page in pages if page.exit] == []
 
     def placed(self, store: str, since: float = 0) -> list[Order]:
         return [order for order in self.orders if order.store == store and order.answered > since]

@@ -45,8 +45,9 @@ def failed(production: World, node: str, fault: str) -> Iterator[None]:
     """The visitor keeps ordering.  Afterwards, the node has returned, and no confirmed order is lost."""
     customer = production.customer
     victim = production.site.victim(node)
+    survivor = production.hosts.hosts[NODES[production.site.others(node)[0]]]
     began = time.monotonic()
-    with customer.ordering():
+    with customer.ordering(), customer.reading(at=survivor.address):
         assert FAULTS[fault].make(victim)
         try:
             yield
