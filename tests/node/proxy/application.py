@@ -8,7 +8,11 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 
 class Copy(ThreadingHTTPServer):
-    """A request for /held sets `reached`, and waits for `release`.  /events sends an event for each step."""
+    """A request for /held sets `reached`, and waits for `release`.  /events sends an event for each step.
+
+    `status` is that of its responses.  With `is_impatient`, it ends each idle connection just as the next
+    request arrives.
+    """
 
     def __init__(self, node: str) -> None:
         super().__init__(("127.0.0.1", 0), _Handler)
@@ -16,6 +20,9 @@ class Copy(ThreadingHTTPServer):
         self.port = str(self.server_port)
         self.reached = threading.Event()
         self.release = threading.Event()
+        self.status = 200
+        self.is_impatient = False
+        self.gets = 0
         self.posts = 0
         self.step = threading.Semaphore(0)
 
@@ -28,6 +35,13 @@ class _Handler(BaseHTTPRequestHandler):
     disable_nagle_algorithm = True
     server: Copy
 
+    def handle(self) -> None:
+        if self.server.is_impatient:
+            self.handle_one_request()
+            self.rfile.peek()
+        else:
+            super().handle()
+
     def log_message(self, *_: object) -> None:
         pass
 
@@ -35,10 +49,11 @@ class _Handler(BaseHTTPRequestHandler):
         if self.path == "/events":
             self._stream_events()
             return
+        self.server.gets += 1
         if self.path == "/held":
             self.server.reached.set()
             self.server.release.wait(60)
-        self._respond(200)
+        self._respond(self.server.status)
 
     def do_POST(self) -> None:
         if self.path == "/too-large":
@@ -55,7 +70,7 @@ class _Handler(BaseHTTPRequestHandler):
         else:
             while self.rfile.readline() not in (b"\r\n", b""):  # the line after the last chunk
                 pass
-        self._respond(200)
+        self._respond(self.server.status)
 
     def _respond(self, status: int) -> None:
         headers = {name.lower(): value for name, value in self.headers.items()}

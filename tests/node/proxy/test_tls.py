@@ -6,6 +6,8 @@ from contextlib import closing
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
+import pytest
+
 from fabfile.core.spec.service import Service
 from fabfile.effects import certificates
 from sirikata_node.proxy import copies
@@ -21,8 +23,12 @@ class Page(BaseHTTPRequestHandler):
         self.send_response(204)
         self.end_headers()
 
+    def do_POST(self) -> None:
+        self.do_GET()
 
-def test_the_proxy_accepts_any_certificate_and_names_the_site(tmp_path: Path) -> None:
+
+@pytest.mark.parametrize("method", ["GET", "POST"])
+def test_the_proxy_accepts_any_certificate_and_names_the_site(tmp_path: Path, method: str) -> None:
     pem = tmp_path / "own.pem"
     pem.write_bytes(certificates.issue(certificates.authority("a stranger"), ["other.example"], client=False))
     context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
@@ -42,7 +48,7 @@ def test_the_proxy_accepts_any_certificate_and_names_the_site(tmp_path: Path) ->
             copies.serve("door", str(server.server_port))
         until(lambda: started[0].down("waiting:door") == {"node0", "node0.fallback"})
         with closing(started[0].connect(DOMAIN)) as connection:
-            connection.request("GET", "/")
+            connection.request(method, "/")
             assert connection.getresponse().status == 204
         server.shutdown()
     assert names == [DOMAIN]

@@ -164,6 +164,14 @@ def test_only_a_get_is_repeated_when_its_node_is_lost(
     assert sum(copy.posts for copy in shop.copies) == posts
 
 
+@pytest.mark.parametrize("method", ["GET", "POST"])
+def test_no_request_fails_when_a_copy_closes_an_idle_connection(shop: Shop, method: str) -> None:
+    for copy in shop.copies:
+        copy.is_impatient = True
+    assert [visit(shop, method).status for _ in range(20)] == [200] * 20
+    assert sum(copy.gets + copy.posts for copy in shop.copies) == 20
+
+
 @pytest.mark.parametrize("relation", [{"database": "db/shop"}, {"depends_on": ("db",)}])
 def test_visitors_wait_for_the_primary_of_the_database(tmp_path: Path, relation: dict[str, object]) -> None:
     with running_shop(tmp_path, {"databases": (Database(id="db", address="none"),)}, **relation) as shop:
@@ -173,6 +181,44 @@ def test_visitors_wait_for_the_primary_of_the_database(tmp_path: Path, relation:
             with shop.proxies[1].here():
                 copies.serve("db", "5432")
             assert answer.result().status == 200
+
+
+@contextmanager
+def shop_with_database(folder: Path) -> Iterator[Shop]:
+    """node1 has the primary, and the only copy."""
+    with running_shop(folder, {"databases": (Database(id="db", address="none"),)}, database="db") as shop:
+        end_copies(shop, 0)
+        with shop.proxies[1].here():
+            copies.serve("db", "5432")
+        until(lambda: all(proxy.passing("ready:db") == {"node1"} for proxy in shop.proxies))
+        yield shop
+
+
+@pytest.mark.parametrize(("method", "status"), [("GET", 200), ("POST", 500)])
+def test_only_a_get_is_repeated_when_it_has_met_the_loss_of_the_database(
+    tmp_path: Path, method: str, status: int
+) -> None:
+    with shop_with_database(tmp_path) as shop, ThreadPoolExecutor() as pool, shop.proxies[1].here():
+        copy = shop.copies[1]
+        answer = pool.submit(visit, shop, method, None, "/held")
+        assert copy.reached.wait(20)
+        copies.end("db")
+        until(lambda: len(shop.proxies[1].down("ready:db")) == 2)
+        copy.status = 500
+        copy.release.set()
+        until(lambda: answer.done() or control.requests_in_progress("waiting:web"))
+
+        copy.status = 200
+        copies.serve("db", "5432")
+        assert answer.result().status == status
+        assert (copy.gets, copy.posts) == ((2, 0) if method == "GET" else (0, 1))
+
+
+def test_an_error_of_the_application_is_passed_on_while_its_database_works(tmp_path: Path) -> None:
+    with shop_with_database(tmp_path) as shop:
+        shop.copies[1].status = 500
+        assert visit(shop).status == 500
+        assert shop.copies[1].gets == 1
 
 
 def test_visitors_wait_until_containers_can_connect_to_the_new_primary(tmp_path: Path) -> None:
