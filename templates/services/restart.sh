@@ -3,6 +3,8 @@
 # Whatever happens, the target role is removed in the end, and so is the constraint that brings it back to its node.
 require
 forget_role() {
+  # A service that was stopped before has a second role, and crm_resource deletes neither unless it is told which.
+  surely crm_resource --resource "$id" --meta --set-name "$id.restarting" --delete-parameter target-role
   surely crm_resource --resource "$id" --meta --delete-parameter target-role
   # What held the role, where nothing else is in it.
   cibadmin --delete-all --force --xpath "//primitive[@id='$id']/meta_attributes[not(*)]" >/dev/null 2>&1 || :

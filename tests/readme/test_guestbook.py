@@ -101,6 +101,13 @@ def test_a_good_release_is_migrated_and_served_and_a_broken_one_is_undone(
     assert alice.steps() == []
 
 
+def test_a_stopped_service_starts_again(alice: Checkout, url: str) -> None:
+    alice.cluster.ok("service.stop", "web")
+    assert not ask(url)
+    alice.cluster.ok("service.start", "web")
+    eventually(lambda: ask(url), within=10, what="the application answers")
+
+
 def test_a_row_survives_a_power_cut_of_the_primary_and_an_alert_arrives(
     alice: Checkout, url: str, receiver: Webhook
 ) -> None:

@@ -32,4 +32,5 @@ def test_a_restart_takes_no_longer_than_the_service(tmp_path: Path) -> None:
     }
     done = run_with(programs, formation.restart_script("web", seconds=60), tmp_path)
     assert (done.returncode, done.stderr) == (0, "")
-    assert (tmp_path / "asked").read_text().count("asked") == 2
+    # Its own role and a former one, before the start and in the end.
+    assert (tmp_path / "asked").read_text().count("asked") == 4
