@@ -119,9 +119,10 @@ def former(suite: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Age
 
 
 @pytest.fixture(scope="module")
-def aged(former: Aged) -> Aged:
+def aged(former: Aged, suite: str) -> Aged:
     assert f"{AGENT}/crl.pem" in expiring(former.rig["two"])
-    assert reports(former.rig["one"])
+    # Only Debian 12's Puppet stores reports by default.
+    assert bool(reports(former.rig["one"])) == (suite == "bookworm")
     former.owner.up()
     return former
 
