@@ -41,16 +41,21 @@ def production(tmp_path_factory: pytest.TempPathFactory, suite: str) -> Iterator
 
 
 @contextmanager
-def failed(production: World, node: str, fault: str) -> Iterator[None]:
-    """The visitor keeps ordering.  Afterwards, the node has returned, and no confirmed order is lost."""
+def failed(production: World, node: str, fault: str) -> Iterator[float]:
+    """The visitor keeps ordering.  Afterwards, the node has returned, and no confirmed order is lost.
+
+    Yields the time.time() of the fault.
+    """
     customer = production.customer
     victim = production.site.victim(node)
     survivor = production.hosts.hosts[NODES[production.site.others(node)[0]]]
     began = time.monotonic()
     with customer.ordering(), customer.reading(at=survivor.address):
+        # A power cut takes effect at once, but its command may need seconds to end.
+        moment = time.time()
         assert FAULTS[fault].make(victim)
         try:
-            yield
+            yield moment
         finally:
             FAULTS[fault].lift(victim)
         production.await_whole()
@@ -106,9 +111,9 @@ def test_a_host_with_every_primary_the_disk_and_a_lock_is_lost_and_returns(
     eventually(lambda: lock_is_free(site, survivors[0], lock) is False, within=10, what="it holds a lock")
     earlier_timeline = timeline(site)
 
-    with failed(production, lost, fault):
+    with failed(production, lost, fault) as moment:
         # Redis may lose the writes around these moments.
-        moments = [time.time()]
+        moments = [moment]
         production.await_records(*survivors, within=20)
         eventually(lambda: lock_is_free(site, survivors[0], lock), within=20, what="its lock is free")
         site.await_writes(survivors)
