@@ -110,6 +110,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     ),
     "production": ("production/test_story.py",),
     "production-faults": ("production/test_faults.py",),
+    "visitors": ("test_visitors.py",),
     "rented-hosts": ("test_rented.py",),
     "host-habits": ("test_host_habits.py",),
     "upkeep": ("test_upkeep.py",),
@@ -176,6 +177,8 @@ ON_EACH_RELEASE = (
     "replicated-disks",
     "redis",
     "production-faults",
+    "visitors",
+    "upkeep",
 )
 # These follow `--debian` too, and run on Debian 12 only on request.
 ON_ANY_RELEASE = (

@@ -18,16 +18,17 @@ from .lab import Cluster
 
 @dataclass(frozen=True)
 class Site:
-    """A name at one address.  `authority`: the PEM that verifies its certificate."""
+    """A name at one address.  `authority`: the PEM that verifies its certificate.  `patience`: seconds."""
 
     name: str
     address: str
     authority: str
+    patience: float = 30
 
     def open(self, *protocols: str) -> ssl.SSLSocket:
         context = ssl.create_default_context(cadata=self.authority)
         context.set_alpn_protocols(protocols or ["http/1.1"])
-        plain = socket.create_connection((self.address, 443), timeout=30)
+        plain = socket.create_connection((self.address, 443), timeout=self.patience)
         return context.wrap_socket(plain, server_hostname=self.name)
 
     def connect(self) -> HTTPConnection:

@@ -49,7 +49,7 @@ SUBJECTS = {
     "pacemaker": ("starts", "neighbours"),
     "patroni": ("postgresql", "production-faults", "postgresql-returns", "postgresql-troubles"),
     "postgresql": ("postgresql", "postgresql-returns", "backups", "restore", "postgresql-settings"),
-    "proxy": ("proxy", "handovers", "certificates"),
+    "proxy": ("proxy", "handovers", "certificates", "visitors"),
     "puppet": ("nodes", "own-hosts", "upkeep", "debian-12"),
     "redis": ("redis", "production-faults", "storage-nodes"),
     "releases": ("deploy", "outages", "power-cuts"),

@@ -22,7 +22,10 @@ def selected(*files: str) -> list[str]:
         ("tests/integration/ec2/test_ec2_cli.py", []),
         ("tests/integration/test_jobs.py", ["jobs"]),
         ("tests/integration/test_backups.py", ["backups-13", "backups-12"]),
-        ("fabfile/flows/proxy/phase.py", ["proxy", "handovers", "certificates"]),
+        (
+            "fabfile/flows/proxy/phase.py",
+            ["proxy", "handovers", "certificates", "visitors-13", "visitors-12"],
+        ),
         ("fabfile/flows/rotation.py", ["rotation"]),
         ("data/sirikata_node/guard/memory.py", ["small-hosts"]),
     ],
