@@ -133,3 +133,16 @@ def test_up_does_not_call_a_cluster_up_whose_service_has_failed_on_all_nodes(sit
     del site.document["services"]["brittle"]
     site.up("--yes")
     assert f"{site.cluster.name} runs without brittle: no changes" in done.err
+
+
+def test_up_waits_until_a_service_that_loses_its_copies_runs_once(site: Stores) -> None:
+    service = {"command": "/bin/sh -c 'trap \"\" TERM; exec sleep infinity'", "stop-timeout": 12}
+    site.document["services"]["stubborn"] = service | {"copies": "all"}
+    site.up()
+
+    site.document["services"]["stubborn"] = service
+    done = site.fab("up")
+    running = places(site, "stubborn")
+    del site.document["services"]["stubborn"]
+    site.up("--yes")
+    assert (done.exit, len(running)) == (0, 1), done

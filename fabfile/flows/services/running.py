@@ -8,6 +8,7 @@ from functools import partial
 from ...core.errors import ClusterError, NodeError, NodeFailures
 from ...core.pacemaker import orders
 from ...core.pacemaker.addresses import resource_id
+from ...core.pacemaker.constraints import copies_id
 from ...core.pacemaker.edit import Edit
 from ...core.pacemaker.formation import abort_script, forget_removed_script
 from ...core.pacemaker.reasons import sentences
@@ -89,6 +90,9 @@ def put(
                 member.run(session, session.running(), forget_removed_script(failed))
             drop = partial(change.drop, ids=leaving)
             status = configuration.change(session, drop, running=awaited, seconds=seconds, watch=watch)
+        if reduced := _losing_copies(before, started):
+            # Their former copies have passed for the new instance.
+            status = configuration.settle(session, reduced, seconds=seconds, watch=watch)
         if any(service.copies and nodes_running(status, service.id) for service in started):
             status = _await_all(session, attempts, status, seconds)
 
@@ -97,6 +101,12 @@ def put(
     _warn_of_overdue_copies(session, attempts, status)
     reach.warn_of_closed(session, started, status)
     return status
+
+
+def _losing_copies(before: ET.Element, services: Sequence[Service]) -> list[str]:
+    """The ids of the single instances that had copies in that CIB."""
+    clones = {clone.get("id") for clone in before.iter("clone")}
+    return [service.id for service in services if not service.copies and copies_id(service.id) in clones]
 
 
 def _title(ids: Sequence[str], leaving: Sequence[str]) -> str:
