@@ -90,7 +90,8 @@ def put(
                 member.run(session, session.running(), forget_removed_script(failed))
             drop = partial(change.drop, ids=leaving)
             status = configuration.change(session, drop, running=awaited, seconds=seconds, watch=watch)
-        if reduced := _losing_copies(before, started):
+        reduced = _losing_copies(before, started)
+        if reduced:
             # Their former copies have passed for the new instance.
             status = configuration.settle(session, reduced, seconds=seconds, watch=watch)
         if any(service.copies and nodes_running(status, service.id) for service in started):
