@@ -1,6 +1,12 @@
 -- Holds a request until its service can take it.  The result is in txn.outcome: ready, reloaded or unavailable.
 local INTERVAL = 100 -- milliseconds between two looks
+-- For the requests that have waited: how many are under way at once, and the seconds until they are counted
+-- again, and until one more goes on in any case.
+local AT_ONCE = 8
+local RECOUNT = 0.05
+local SPACING = 0.2
 local copies = Map.new(os.getenv("SIRIKATA_COPIES"), Map._str)
+local gates = {}
 
 -- `databases` has the ids that need a primary, between commas.
 local function can_serve(txn, service, databases)
@@ -10,22 +16,74 @@ local function can_serve(txn, service, databases)
   return txn.f:nbsrv("waiting:" .. service) > 0
 end
 
+local function now()
+  local time = core.now()
+  return time.sec + time.usec / 1e6
+end
+
+local function under_way(txn, service)
+  local backend = "waiting:" .. service
+  local count = 0
+  for server in pairs(core.backends[backend].servers) do
+    count = count + txn.f:srv_conn(backend .. "/" .. server)
+  end
+  return count
+end
+
+-- Hundreds of TLS handshakes at once would all exceed `timeout connect`, and delay the checks.  So the requests
+-- that have waited go on as others end.  Streams never end, so each thread also lets one go after SPACING.
+local function await_turn(txn, service)
+  gates[service] = gates[service] or { room = 0, counted = 0, opened = 0 }
+  local gate = gates[service]
+  while true do
+    local time = now()
+    -- Hundreds look here, and counting is slow.
+    if time > gate.counted + RECOUNT then
+      gate.room = AT_ONCE - under_way(txn, service)
+      gate.counted = time
+    end
+    if gate.room > 0 or time > gate.opened + SPACING then
+      gate.room = gate.room - 1
+      gate.opened = time
+      return
+    end
+    core.msleep(2 * INTERVAL)
+  end
+end
+
 local function wait(txn, service, databases, seconds, most)
   local deadline = core.now().sec + seconds
   local has_room = txn.f:be_conn("waiting:" .. service) <= most
-  while not can_serve(txn, service, databases) do
-    if seconds == 0 or not has_room or core.now().sec > deadline then return "unavailable" end
-    if copies:lookup(service .. ".stopped") then return "unavailable" end
-    -- A former worker runs no checks, so it would never see a copy return.
-    if txn.f:stopping() == 1 then return "reloaded" end
-    core.msleep(INTERVAL)
+  local has_turn = true
+  while true do
+    if can_serve(txn, service, databases) then
+      if has_turn then return "ready" end
+      await_turn(txn, service)
+      has_turn = true
+    else
+      if seconds == 0 or not has_room or core.now().sec > deadline then return "unavailable" end
+      if copies:lookup(service .. ".stopped") then return "unavailable" end
+      -- A former worker runs no checks, so it would never see a copy return.
+      if txn.f:stopping() == 1 then return "reloaded" end
+      has_turn = false
+      core.msleep(INTERVAL)
+    end
   end
-  return "ready"
 end
 
 core.register_action("wait", { "http-req" }, function(txn, service, databases, seconds, most)
   txn:set_var("txn.outcome", wait(txn, service, databases, tonumber(seconds), tonumber(most)))
 end, 4)
+
+-- If an upload is refused before its end, HAProxy 2.6 may close the visitor's connection without the response.
+core.register_service("refuse-upload", "http", function(applet)
+  repeat until applet:receive(16384) == ""
+  applet:set_status(503)
+  applet:add_header("Content-Type", "text/plain")
+  applet:add_header("Retry-After", "5")
+  applet:start_response()
+  applet:send("the service is not available\n")
+end)
 
 -- Leaves the checks time to notice that a copy is gone, before its request is tried again.
 core.register_action("pause", { "http-req" }, function()

@@ -14,7 +14,7 @@ from collections import Counter
 from collections.abc import Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import closing, contextmanager
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from http.client import HTTPException
 
 import pytest
@@ -34,7 +34,8 @@ pytestmark = [pytest.mark.usefixtures("real_machines"), pytest.mark.timeout(2400
 SERVICES = ("single", "copies")
 # While this file exists on its node, the single instance does not finish its start.
 GATE = "/run/gate"
-PATIENCE = 90  # seconds: longer than the proxy holds a request
+# Seconds: longer than the proxy holds a request, and than the guestbook then needs for all that have waited.
+PATIENCE = 60 + 40 * BUSY
 BETWEEN_VISITS = 0.5  # seconds
 # The seconds in which the proxies notice a lost host.  Until then, they send it requests.
 NOTICE = 2 * BUSY
@@ -45,7 +46,7 @@ class Visit:
     """`entry` is empty for a GET.  Without a response, `status` is 0.  Times are time.monotonic()."""
 
     service: str
-    entry: str
+    entry: str = field(repr=False)
     sent: float
     answered: float
     status: int
@@ -277,6 +278,7 @@ def test_a_small_host_holds_the_most_requests_and_serves_another_service(books: 
     megabytes = sum(map(int, re.findall(r"\d+", sizes))) / 1000
     slowest = max(visit.answered - visit.sent for visit in neighbours)
     print(f"the proxy has {megabytes:.0f} MB; the other service answers within {slowest:.2f} s")
+    print(Counter((visit.status, visit.retry_after, visit.error) for visit in visits))
     assert megabytes < 200
     assert entrance.said(proxy) == process
     assert failures(neighbours) == []

@@ -8,12 +8,21 @@ import time
 from collections.abc import Iterator, Sequence
 from contextlib import closing, contextmanager
 from dataclasses import dataclass, field
+from functools import cache
 from http.client import HTTPConnection, HTTPException
 from typing import Any
 
 from cryptography import x509
 
 from .lab import Cluster
+
+
+@cache
+def _context(authority: str, protocols: tuple[str, ...]) -> ssl.SSLContext:
+    """It takes longer to make than a handshake."""
+    context = ssl.create_default_context(cadata=authority)
+    context.set_alpn_protocols(protocols)
+    return context
 
 
 @dataclass(frozen=True)
@@ -26,8 +35,7 @@ class Site:
     patience: float = 30
 
     def open(self, *protocols: str) -> ssl.SSLSocket:
-        context = ssl.create_default_context(cadata=self.authority)
-        context.set_alpn_protocols(protocols or ["http/1.1"])
+        context = _context(self.authority, protocols or ("http/1.1",))
         plain = socket.create_connection((self.address, 443), timeout=self.patience)
         return context.wrap_socket(plain, server_hostname=self.name)
 

@@ -122,6 +122,21 @@ def test_beyond_the_limit_a_request_is_refused_and_health_checks_never_wait(
             assert {answer.result().status for answer in answers} == {200}
 
 
+def test_many_requests_that_have_waited_reach_the_copy_once(shop: Shop) -> None:
+    end_copies(shop, 0, 1)
+    with visitors(shop, *[("POST", UPLOAD)] * 40) as answers:
+        start_copy(shop, 1)
+        assert {answer.result().status for answer in answers} == {200}
+    assert shop.copies[1].posts == 40
+
+
+def test_an_upload_that_is_refused_gets_its_response(shop: Shop) -> None:
+    end_copies(shop, 0, 1)
+    with shop.proxies[0].here():
+        copies.set_stopped(["web"])
+    assert {visit(shop, "POST", UPLOAD * 3) for _ in range(20)} == {(503, "", "5")}
+
+
 def test_nobody_waits_for_a_service_that_was_stopped_on_purpose(shop: Shop) -> None:
     end_copies(shop, 0, 1)
     with visitors(shop, ("GET", None)) as [early], shop.proxies[0].here():
