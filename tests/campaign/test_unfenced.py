@@ -1,5 +1,7 @@
 """Without fencing, the primary fails, and returns while its successor takes writes: no row is lost.
 
+No read is stale either, except on a primary that wakes from a freeze, until it learns of its successor.
+
 `CAMPAIGN_ROUNDS` (40) and `CAMPAIGN_SEED` (a new one each time, printed) choose the rounds of each release.
 """
 
@@ -25,6 +27,7 @@ def play(db: Unfenced, number: int) -> str:
     delay = random.Random(f"{SEED} {number}").uniform(0, LATEST_RETURN)
     former = db.await_whole()
 
+    since = time.time()
     began = time.monotonic()
     assert fault.make(former.victim)
     successor = db.await_successor(former)
@@ -33,9 +36,12 @@ def play(db: Unfenced, number: int) -> str:
     fault.lift(former.victim)
 
     rows = db.require_all_rows()
+    stale = db.stale_reads(since)
+    assert set(stale) <= ({former.name} if fault.name == "machine frozen" else set()), stale
     return (
         f"{fault.name} on {former.name}; {successor.name} had ten rows after {paused:.0f} s; return"
-        f" {delay:.1f} s later; whole after {time.monotonic() - began:.0f} s; all {rows} rows on every node"
+        f" {delay:.1f} s later; whole after {time.monotonic() - began:.0f} s; all {rows} rows on every node;"
+        f" {len(stale.get(former.name, []))} stale reads"
     )
 
 

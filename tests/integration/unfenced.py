@@ -1,7 +1,9 @@
-"""A database without fencing, and a service on every node that writes to it and counts its rows."""
+"""A database without fencing, and services on every node that write its rows and count them."""
 
 import os
+import re
 import shlex
+from bisect import bisect_left
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
@@ -13,6 +15,7 @@ from .lab import Cluster, Home, eventually
 
 FAULTS = {kind.name: kind for kind in KINDS if kind.name in ("machine frozen", "cable pulled", "power cut")}
 _ACKNOWLEDGED = "/srv/acknowledged"
+_READS = "/srv/reads"
 _FILE = """\
 name: {name}
 suite: {suite}
@@ -23,6 +26,11 @@ services:
   ledger:
     source: {source}
     command: /usr/bin/python3 write.py {acknowledged}
+    database: db
+    copies: all
+  reader:
+    source: {source}
+    command: /usr/bin/python3 read.py {reads}
     database: db
     copies: all
 """
@@ -82,6 +90,21 @@ class Unfenced:
         eventually(are_replayed, within=5, what="the standbys have all rows")
         return len(rows)
 
+    def stale_reads(self, since: float) -> dict[str, list[float]]:
+        """For each node, the times of its reads that lacked rows which were acknowledged before.
+
+        Times are time.time(), which all machines share.  Nodes without such a read are left out.
+        """
+        commits = sorted(moment for server in self.servers for moment in acknowledged(server).values())
+        stale: dict[str, list[float]] = {}
+        for server in self.servers:
+            answers = reads(server, since)
+            assert answers, f"{server.name} has not read"
+            for asked, rows in answers:
+                if rows < bisect_left(commits, asked):
+                    stale.setdefault(server.name, []).append(asked)
+        return stale
+
 
 def sql(server: Server, query: str) -> list[str]:
     """The rows of an answer; none if the server does not answer."""
@@ -90,9 +113,17 @@ def sql(server: Server, query: str) -> list[str]:
     ).out.split()
 
 
-def acknowledged(server: Server) -> list[str]:
-    """The rows that the service on a node has written."""
-    return server.machine.sudo(f"cat {_ACKNOWLEDGED}").out.split()
+def acknowledged(server: Server) -> dict[str, float]:
+    """The rows that the service on a node has written, with the time of each acknowledgement."""
+    lines = re.findall(r"([0-9a-f]{32}) ([\d.]+)\n", server.machine.sudo(f"cat {_ACKNOWLEDGED}").out)
+    return {entry: float(moment) for entry, moment in lines}
+
+
+def reads(server: Server, since: float) -> list[tuple[float, int]]:
+    """When the service on a node has asked for the number of rows, and the answers."""
+    # A power cut may leave a part of a line.
+    lines = re.findall(r"(?m)^(\d{10}\.\d{3}) (\d+)\n", server.machine.said(f"cat {_READS}") + "\n")
+    return [(float(asked), int(rows)) for asked, rows in lines if float(asked) >= since]
 
 
 def await_writes(server: Server, *, count: int) -> None:
@@ -112,7 +143,8 @@ def unfenced(home: Home, suite: str, folder: Path) -> Iterator[Unfenced]:
     name = f"unfenced-{suite}-{os.getpid()}"
     source = Path(__file__).with_name("ledger")
     file = folder / "cluster.yaml"
-    file.write_text(_FILE.format(name=name, suite=suite, source=source, acknowledged=_ACKNOWLEDGED))
+    text = _FILE.format(name=name, suite=suite, source=source, acknowledged=_ACKNOWLEDGED, reads=_READS)
+    file.write_text(text)
     home.ok("up", f"--file={file}", timeout=1800)
     yield Unfenced(Cluster(home, name))
     home.ok("down", name, "--delete-data")

@@ -1,4 +1,4 @@
-"""Inserts rows through DATABASE_URL, and appends each acknowledged one to the file in the argument."""
+"""Inserts rows through DATABASE_URL, and appends `ROW TIME` to the file in the argument for each commit."""
 
 import os
 import sys
@@ -17,7 +17,7 @@ with open(sys.argv[1], "a", buffering=1) as acknowledged:
             while True:
                 entry = uuid.uuid4().hex
                 cursor.execute("insert into ledger values (%s)", [entry])
-                acknowledged.write(f"{entry}\n")
+                acknowledged.write(f"{entry} {time.time():.3f}\n")
                 os.fsync(acknowledged.fileno())
                 time.sleep(0.2)
         time.sleep(0.5)
