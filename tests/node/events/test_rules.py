@@ -164,6 +164,7 @@ def test_without_quorum_there_is_one_incident_and_then_one_for_the_node_that_sta
         "resolved: the cluster has quorum again",
         "firing: node1 was lost and fenced; web runs on node0 after 607.0 s",
     ]
+    assert [event.subject for event in scene.events if event.kind == "node-lost"] == ["node1", "node2"]
 
 
 @pytest.mark.parametrize(("was_sent", "messages"), [(True, ["resolved"]), (False, [])])
@@ -390,6 +391,7 @@ def test_a_node_that_returns_does_not_report_the_others_as_lost(scene: Scene) ->
     assert scene.messages == [
         "firing: the cluster has no quorum without node1, node2, so it runs no services"
     ]
+    assert "node-lost" not in scene.kinds
     assert not scene.state.quorate, "its state would outrank that of the majority"
 
 

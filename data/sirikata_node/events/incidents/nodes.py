@@ -115,14 +115,28 @@ def _fencing_failed(review: Review, name: str) -> bool:
 
 
 def lose(review: Review, name: str) -> None:
-    """Count a node as lost."""
+    """Count a node as lost, and have that reported."""
+    miss(review, name)
+    member = review.state.members[name]
+    member.lost_at = member.since
+    review.events.append(Event(member.since, "node-lost", name, "critical"))
+
+
+def miss(review: Review, name: str) -> None:
+    """Count a node as lost, without a word: a minority cannot tell whether it is the one that is cut off."""
     member = review.state.members[name]
     if member.status == "online":
         _go_missing(review, name)
     member.status = "lost"
     member.boot = ""
-    member.lost_at = member.since
-    review.events.append(Event(member.since, "node-lost", name, "critical"))
+    member.lost_at = 0
+
+
+def record_missed(review: Review) -> None:
+    """Call it when the quorum returns.  The losses were real, or a majority had replaced this state."""
+    for name, member in review.state.members.items():
+        if member.status == "lost" and not member.lost_at and not review.is_open("node", name):
+            review.events.append(Event(member.since, "node-lost", name, "critical"))
 
 
 def _follow_boots(review: Review) -> None:

@@ -64,6 +64,7 @@ def _with_quorum(review: Review) -> None:
     if not review.state.members:
         resources.baseline(review)
     if review.is_open("quorum", "cluster"):
+        nodes.record_missed(review)
         review.events.append(Event(review.now, "quorum-regained", "cluster"))
         review.resolve("quorum", "cluster", "the cluster has quorum again")
     nodes.follow(review)
@@ -97,8 +98,7 @@ def _without_quorum(review: Review) -> None:
     for name in lost if status.coordinator else ():
         member = review.state.members.get(name)
         if member and member.status in ("online", "missing"):
-            nodes.lose(review, name)
-            member.lost_at = 0  # this incident names it
+            nodes.miss(review, name)
     review.events.append(Event(review.state.suspicions[QUORUM], "quorum-lost", "cluster", "critical"))
     review.announce("quorum", "cluster", "critical", text)
 
