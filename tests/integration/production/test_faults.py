@@ -149,7 +149,9 @@ def test_a_deployment_reaches_every_visitor_while_the_host_of_a_standby_is_lost(
 
 @pytest.mark.last
 def test_the_hosts_are_released_clean(production: World) -> None:
-    assert production.site.steps() == []
+    # After a boot, Puppet's agent waits for up to half an hour.
+    awaits_agent = ["its agent has not run since the machine has started"]
+    assert [step for step in production.site.steps() if step["details"] != awaits_agent] == []
     production.site.cluster.ok("down", timeout=1800)
 
     # A release keeps the files that services have written in their working directory.
