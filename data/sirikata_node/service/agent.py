@@ -169,6 +169,7 @@ def stop(service: Service) -> None:
     readiness.withdraw(service)
     doubts.clear(service)
     with suppress(OSError):  # a failed stop would get the node fenced
+        pause.end(service)
         startup.note_listening(service)
         routing.drain(service, at_most=deadline.remaining() - 1)
     if not unit.stop(kill_after=deadline.remaining()):

@@ -1,20 +1,23 @@
 """Pausing services by the kernel's freezer: "Control Group v2", cgroup.freeze.
 
-service.pause ID...   ends their pause
+service.pause END GROUP=PID,...  guards a pause until END, a moment of the monotonic clock
 
 `systemctl freeze` is avoided, since systemd refuses to stop such a unit, and a failed stop fences the node.
 """
 
 import os
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 
 from .. import files
 from ..commands import run
 from .parameters import Service
 
-_POLL_INTERVAL = 0.005  # seconds
+# All in seconds.
+_POLL_INTERVAL = 0.005
+_GUARD_INTERVAL = 0.05
+_GUARD_MARGIN = 1  # after the limit, at which the guard ends a pause
 
 
 class TooLong(Exception):
@@ -26,20 +29,27 @@ def was_paused(service: Service, since: float) -> bool:
     return float(files.read_text(service.pause_file) or "-inf") >= since
 
 
+def end(service: Service) -> None:
+    """Let a paused service go on, so that it can handle its stop."""
+    if was_paused(service, time.monotonic() - _GUARD_MARGIN) and (group := _control_group(service)):
+        _switch(group, "0")
+
+
 @contextmanager
 def paused(names: Sequence[str], limit: int) -> Iterator[float]:
     """Pause those services that run, for `limit` seconds at most.  Raises TooLong, OSError.
 
-    Yields the end of that time, on the monotonic clock.
+    Yields the end of that time, on the monotonic clock.  The pause of a service ends early if that service
+    is stopped or killed, so the caller must check that no file has changed.
     """
     groups = {name: group for name in names if (group := _control_group(Service(name)))}
     deadline = time.monotonic() + limit
-    timer = _arm_timer(names, limit)
+    guard = _start_guard(groups, deadline + _GUARD_MARGIN)
     try:
         for name, group in groups.items():
             _note_end(Service(name), deadline)
             _switch(group, "1")
-        while not all(map(_is_frozen, groups.values())):
+        while not all(map(_has_settled, groups.values())):
             if time.monotonic() > deadline:
                 raise TooLong
             time.sleep(_POLL_INTERVAL)
@@ -48,20 +58,30 @@ def paused(names: Sequence[str], limit: int) -> Iterator[float]:
         for name, group in groups.items():
             _switch(group, "0")
             _note_end(Service(name), time.monotonic())
-        run("systemctl", "stop", "--no-block", timer)
+        run("systemctl", "stop", "--no-block", guard)
     if time.monotonic() > deadline:
         raise TooLong
 
 
-def _arm_timer(names: Sequence[str], limit: int) -> str:
-    """The timer that ends the pause if this process is killed.  Raises OSError."""
+def _start_guard(groups: Mapping[str, str], until: float) -> str:
+    """The unit that runs main(), and so ends the pause even if this process is killed.  Raises OSError."""
     unit = f"sirikata-pause-{os.urandom(4).hex()}"
-    options = ["--quiet", "--collect", f"--unit={unit}", f"--on-active={limit + 1}"]
-    options.append("--timer-property=AccuracySec=100ms")
-    result = run("systemd-run", *options, "/usr/lib/sirikata-cluster/launch", "service.pause", *names)
+    watched = [f"{group}={','.join(_leaders(Service(name), group))}" for name, group in groups.items()]
+    guard = ["/usr/lib/sirikata-cluster/launch", "service.pause", str(until), *watched]
+    result = run("systemd-run", "--quiet", "--collect", "--service-type=exec", f"--unit={unit}", *guard)
     if not result.ok:
         raise OSError(f"systemd-run has failed: {result.reason}")
-    return f"{unit}.timer"
+    return unit
+
+
+def _leaders(service: Service, group: str) -> set[str]:
+    """The processes with whose end systemd ends a service."""
+    main_pid = run("systemctl", "show", "--property=MainPID", "--value", "--", service.unit).out.strip()
+    return {main_pid} if int(main_pid or 0) else _processes(group)
+
+
+def _processes(group: str) -> set[str]:
+    return set(files.read_text(f"{group}/cgroup.procs").split())
 
 
 def _control_group(service: Service) -> str:
@@ -81,12 +101,25 @@ def _switch(group: str, value: str) -> None:
             file.write(value)
 
 
-def _is_frozen(group: str) -> bool:
-    return "frozen 0" not in files.read_text(f"{group}/cgroup.events")
+def _has_settled(group: str) -> bool:
+    """Whether a control group is frozen, or its pause is over already."""
+    is_freezing = files.read_text(f"{group}/cgroup.freeze").strip() == "1"
+    return not is_freezing or "frozen 0" not in files.read_text(f"{group}/cgroup.events")
 
 
-def main(names: list[str]) -> int:
-    for name in names:
-        if group := _control_group(Service(name)):
-            _switch(group, "0")
+def main(arguments: list[str]) -> int:
+    """Thaw each group at the end, and as soon as its service has ended.
+
+    systemd then starts ExecStopPost in that group, and from version 256 on, process 1 hangs until the thaw
+    (systemd/systemd#33117).  So this is no timer, and asks systemd nothing.
+    """
+    until, *watched = arguments
+    leaders = dict(word.rsplit("=", 1) for word in watched)
+    while time.monotonic() < float(until):
+        for group, pids in leaders.items():
+            if _processes(group).isdisjoint(pids.split(",")):
+                _switch(group, "0")
+        time.sleep(_GUARD_INTERVAL)
+    for group in leaders:
+        _switch(group, "0")
     return 0
