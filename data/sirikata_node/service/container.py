@@ -60,7 +60,7 @@ def _prepare(service: Service, image: Image, unit: str, script: str | None, pati
         variables=variables,
         stop_signal=stop_signal,
         mounts=mounts,
-        scratch=dict.fromkeys(folders.scratch(service), _scratch_options(owner)),
+        scratch={path: _scratch_options(owner, mode) for path, mode in folders.scratch(service).items()},
         is_run_once=script is None and parameter("run_once") == "true",
         has_probe=bool(service.port or parameter("ready") or parameter("health") or image.health_check),
         is_script=script is not None,
@@ -112,10 +112,10 @@ def _stop_signal(image: Image) -> int:
     return signal.Signals[f"SIG{match[1]}"] + int(match[2] or 0)
 
 
-def _scratch_options(owner: tuple[int, int]) -> str:
-    """Any user may write there, since many images start as root and then become another user."""
+def _scratch_options(owner: tuple[int, int], mode: str) -> str:
+    """By default any user may write there, since many images start as root and then become another user."""
     size = f"{megabytes(parameter('scratch_size')):.0f}M" if parameter("scratch_size") else "10%"
-    return f"mode=1777,uid={owner[0]},gid={owner[1]},size={size}"
+    return f"mode={mode or 1777},uid={owner[0]},gid={owner[1]},size={size}"
 
 
 def _volume_mounts(service: Service, image: Image, owner: tuple[int, int], patience: float) -> list[str]:
@@ -146,7 +146,7 @@ def _volume_mounts(service: Service, image: Image, owner: tuple[int, int], patie
 
 def _local_volume_mounts(service: Service, image: Image, others: list[str]) -> list[str]:
     """As Docker does, keep each VOLUME that has no mount in a folder that starts with the image's files."""
-    mounted = [mount.split(":")[1] for mount in others] + folders.scratch(service)
+    mounted = [mount.split(":")[1] for mount in others] + list(folders.scratch(service))
     mounts = []
     for path in map(os.path.normpath, image.volumes):
         is_mounted = any(f"{path}/".startswith(f"{folder}/") for folder in mounted)

@@ -5,6 +5,7 @@ The modules of volumes are loaded only for services that have one.
 
 import os
 import time
+from functools import cache
 from typing import NamedTuple
 
 from .. import ocf
@@ -44,8 +45,13 @@ def roots(service: Service) -> list[str]:
     return sorted({mount.root for mount in mounts(service)})
 
 
-def scratch(service: Service) -> list[str]:
-    return [absolute(service, "scratch", path) for path in parameter("scratch").split()]
+def scratch(service: Service) -> dict[str, str]:
+    """The mode of each scratch folder, by its path; empty for the default."""
+    modes = {}
+    for word in parameter("scratch").split():
+        path, _, mode = word.partition(":")
+        modes[absolute(service, "scratch", path)] = mode
+    return modes
 
 
 def covers(service: Service, path: str) -> bool:
@@ -130,6 +136,7 @@ def _cancel_copy(volume: str) -> None:
     untouched.unmark(volume)
 
 
+@cache
 def _claim_disk(volume: str) -> None:
     """If a volume is a replicated disk, have it mounted until this process ends."""
     from ..actions import Failure
@@ -187,8 +194,8 @@ def properties(service: Service) -> dict[str, str]:
     account = service.account
     owner = f",uid={account.pw_uid},gid={account.pw_gid}" if account else ""
     size = f",size={megabytes(parameter('scratch_size')):.0f}M" if parameter("scratch_size") else ""
-    for path in scratch(service):
-        words.setdefault("TemporaryFileSystem", []).append(f"{path}:mode=0700{owner}{size}")
+    for path, mode in scratch(service).items():
+        words.setdefault("TemporaryFileSystem", []).append(f"{path}:mode={mode or '0700'}{owner}{size}")
     return {setting: " ".join(values) for setting, values in words.items()}
 
 

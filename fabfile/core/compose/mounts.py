@@ -36,7 +36,7 @@ def convert(draft: Draft, name: str) -> dict[str, Any]:
             keys["configs"] |= configs
             if mount.target not in configs:
                 # A mounted folder hides the image's own files there, such as the default site of nginx.
-                keys["scratch"].append(mount.target)
+                keys["scratch"].append(f"{mount.target}:755")
         else:
             mode = ":ro" if mount.is_read_only else ""
             keys["volumes"].append(f"{_volume(draft, name, mount)}:{mount.target}{mode}")

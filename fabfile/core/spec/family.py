@@ -1,6 +1,5 @@
 """Services that extend another one, their base.  Each is saved with all that it has taken from there."""
 
-import posixpath
 from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import Any
@@ -37,7 +36,7 @@ def _inherit(service: Service, base: Service) -> Service:
     own.update(redis_variables(service).values())
     own_paths = {path for _, path in writable_paths(service)}
     volumes = [text for text in base.volumes if mounts.parse(text).path not in own_paths]
-    scratch = [path for path in base.scratch if posixpath.normpath(path) not in own_paths]
+    scratch = [text for text in base.scratch if mounts.scratch_path(text) not in own_paths]
     if not (scratch or service.scratch):
         taken["scratch_size"] = service.scratch_size
     return replace(

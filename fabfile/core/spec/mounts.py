@@ -1,4 +1,4 @@
-"""The writable folders of a service: `VOLUME:PATH[:ro][:direct]`, and the paths of `scratch`.
+"""The writable folders of a service: `VOLUME:PATH[:ro][:direct]`, and `PATH[:MODE]` of `scratch`.
 
 The checks return problems as predicates of their option, like those in service_checks.py.
 """
@@ -73,6 +73,23 @@ def _host_folder_problem(text: str, path: str, *, is_read_only: bool) -> str:
     else:
         remedy = f"Declare a volume at the top of the file, as 'volumes: {{data: }}', and write data:{path}"
     return f"must start with the name of a volume, since a service moves, got {shown(text)}. {remedy}"
+
+
+def scratch_path(text: str) -> str:
+    """The path in an item of `scratch`, which need not be valid."""
+    return posixpath.normpath(text.partition(":")[0])
+
+
+def scratch_problems(texts: tuple[str, ...], *, in_container: bool = False) -> list[str]:
+    """The problems of the items of `scratch`, each by itself."""
+    problems = []
+    for text in texts:
+        path, colon, mode = text.partition(":")
+        if colon and not re.fullmatch("[01]?[0-7]{3}", mode):
+            problems.append(f"must be PATH or PATH:MODE, as in /srv/cache:755, got {shown(text)}")
+        else:
+            problems += path_problems((path,), in_container=in_container)
+    return problems
 
 
 def path_problems(paths: tuple[str, ...], *, in_container: bool = False) -> list[str]:

@@ -272,8 +272,8 @@ class Service:
     scratch: Ids = _option(
         (),
         "one writable folder in memory, private to one copy and empty at each start",
-        metavar="PATH",
-        check=mounts.path_problems,
+        metavar="PATH[:MODE]",
+        check=mounts.scratch_problems,
     )
     scratch_size: str = _option(
         "",
@@ -515,9 +515,9 @@ def writable_paths(service: Service) -> list[tuple[str, str]]:
         text for text in service.volumes if not mounts.volume_problems((text,), in_container=in_container)
     ]
     paths = [("volumes", mounts.parse(text).path) for text in valid]
-    for path in service.scratch:
-        if not mounts.path_problems((path,), in_container=in_container):
-            paths.append(("scratch", posixpath.normpath(path)))
+    for text in service.scratch:
+        if not mounts.scratch_problems((text,), in_container=in_container):
+            paths.append(("scratch", mounts.scratch_path(text)))
     return paths
 
 
@@ -558,7 +558,7 @@ _IN_CONTAINER: Final[Mapping[str, Callable[[Any], list[str]]]] = {
     "env_from": partial(checks.environment, is_for_shell=False),
     "port": lambda port: published.port_problems((str(port),)),
     "volumes": partial(mounts.volume_problems, in_container=True),
-    "scratch": partial(mounts.path_problems, in_container=True),
+    "scratch": partial(mounts.scratch_problems, in_container=True),
 }
 _ONLY_IN_CONTAINER: Final = (
     *("entrypoint", "dockerfile", "build_target", "registry_login", "require_current_image", "links"),

@@ -38,6 +38,8 @@ WEB = "name: demo\nvolumes: {media: }\nservices:\n  web:\n    source: app\n    c
         ("volumes: ['./conf:/srv/conf:ro']", "Name each file in 'configs'"),
         ("scratch: [/etc]", "would hide a system folder"),
         ("scratch: [./a/b, ./a-b, ./a]", "the folders a and a/b overlap"),
+        ("scratch: ['./a:rw']", "must be PATH or PATH:MODE"),
+        ("scratch: ['./a:755', ./a]", "the folder a is named 2 times"),
         ("scratch-size: 1G", "scratch-size needs scratch"),
         ("redis: true", "must be the id of a Redis, got 'true'. Add 'queue: {redis: {}}'"),
         ("database: true", "must be the id of a database, got 'true'"),

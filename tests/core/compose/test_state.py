@@ -241,4 +241,4 @@ def test_a_redis_with_modules_keeps_its_data_on_a_disk_and_stays_private() -> No
 def test_a_folder_of_configs_hides_the_files_of_the_image_and_a_single_config_does_not() -> None:
     volumes = ["./sites:/etc/nginx/conf.d", "./sites/a.conf:/etc/a.conf", "www:/www", "./sites:/www/sites:ro"]
     file, _ = converted({**compose(door={"image": "nginx", "volumes": volumes}), "sites/a.conf": "server {}"})
-    assert file.spec.service("door").scratch == ("/etc/nginx/conf.d", "/www/sites")
+    assert file.spec.service("door").scratch == ("/etc/nginx/conf.d:755", "/www/sites:755")
