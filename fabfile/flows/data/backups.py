@@ -220,4 +220,25 @@ def _back_up(session: Session, data: DataFolder) -> None:
         session.report.warn(f"the data of {data.subject} were not backed up: {error}")
 
 
+def _forecast_backups(session: Session, final: ClusterSpec) -> list[Operation]:
+    """A folder that the file adds, or that gets another repository, has no record on its node yet."""
+    spec = replace(session.spec, services=final.services, backup=final.backup)
+    afterwards = replace(session, spec=spec, batch=())
+    present = {data.folder for data in folders.backed_up(session.spec)}
+    unrecorded = _without_backup(afterwards)
+    due = [
+        data
+        for data in folders.backed_up(spec)
+        if data.folder not in present or not _has_backups(afterwards, data) or data in unrecorded
+    ]
+    return _plan_backups(spec, due)
+
+
 FIRST_BACKUPS = Phase(questions=questions, gather=_without_backup, plan=_plan_backups, runs_once=True)
+
+
+def first_backups(wanted: Wanted) -> Phase[list[DataFolder]]:
+    """That phase, with a forecast for the plan of a file."""
+    if wanted.final is None or wanted.services is None:
+        return FIRST_BACKUPS
+    return replace(FIRST_BACKUPS, forecast=partial(_forecast_backups, final=wanted.final))

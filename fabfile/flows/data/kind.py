@@ -24,7 +24,7 @@ class DataFolders(Kind):
         return [backups.restores(wanted)]
 
     def after_services(self, wanted: Wanted) -> list[Phase[Any]]:
-        return [backups.FIRST_BACKUPS]
+        return [backups.first_backups(wanted)]
 
     def condition(self, session: Session) -> Condition:
         views = []

@@ -1,7 +1,9 @@
 """The backups of a Redis, at the cluster's place.  The node of its primary makes one each hour."""
 
+from dataclasses import replace
 from functools import partial
 
+from ...core.clusterfile.wanted import Wanted
 from ...core.errors import ClusterError
 from ...core.preview import Step
 from ...core.redis import state
@@ -58,4 +60,14 @@ def _plan(spec: ClusterSpec, servers: list[Redis]) -> list[Operation]:
     return [Operation([Step(redis.id, "make a backup")], partial(back_up, redis=redis)) for redis in servers]
 
 
-FIRST_BACKUPS = Phase(gather=_without_backups, plan=_plan)
+def _forecast(session: Session, final: ClusterSpec) -> list[Operation]:
+    own = place(replace(session.spec, backup=final.backup))
+    servers = final.redis if own else ()
+    return _plan(final, [redis for redis in servers if places.last_made(session, redis.repository) != own])
+
+
+def first_backups(wanted: Wanted) -> Phase[list[Redis]]:
+    phase = Phase(gather=_without_backups, plan=_plan)
+    if wanted.final is None or wanted.redis is None:
+        return phase
+    return replace(phase, forecast=partial(_forecast, final=wanted.final))

@@ -25,7 +25,7 @@ class RedisServers(Kind):
         return [edits.changes(wanted.redis), phase.PHASE]
 
     def after_services(self, wanted: Wanted) -> list[Phase[Any]]:
-        return [edits.removals(wanted.redis), backups.FIRST_BACKUPS]
+        return [edits.removals(wanted.redis), backups.first_backups(wanted)]
 
     def status_questions(self, spec: ClusterSpec) -> list[Question[Any]]:
         return [state.question(redis) for redis in spec.redis]
