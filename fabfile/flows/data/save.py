@@ -122,6 +122,14 @@ def save(session: Session, machines: Sequence[Node]) -> None:
         return
     services = data.folders(session.spec.services)
     ids = [service.id for service in session.spec.services if data.folder_of(service) in holders]
+    archives = {
+        folder: stored.saved_here(session.store, stored.new_removal(services[folder].id, folder))
+        for folder in holders
+    }
+
+    def download() -> None:
+        for folder, node in holders.items():
+            _download(session, node, archives[folder])
 
     with session.report.step(f"save the data of {listed(ids)}"):
         # Only Pacemaker may show that an earlier archive is outdated, and the services leave it next.
@@ -130,11 +138,12 @@ def save(session: Session, machines: Sequence[Node]) -> None:
             data_removals.save(session, removals)
         configured = pacemaker.services(session, session.running())
         if to_stop := [service_id for service_id in ids if service_id in configured]:
-            configuration.remove(session, to_stop)
+            configuration.remove(session, to_stop, between=download)
+        else:
+            download()
 
         for folder, node in holders.items():
-            removal = stored.saved_here(session.store, stored.new_removal(services[folder].id, folder))
-            _download(session, node, removal)
+            removal = archives[folder]
             data_removals.mark(session, node, removal)
             removals[folder] = removal
             data_removals.save(session, removals)

@@ -10,6 +10,7 @@ from ...core.pacemaker.edit import Edit
 from ...core.pacemaker.formation import REACHED, TIMEOUT, WAITING, configure_script, until_script
 from ...core.pacemaker.status import ClusterStatus, parse_status
 from ...core.services import change as services
+from ...core.services import suspension
 from ...core.services.attempts import is_starting
 from ...effects import keys
 from ..facts import pacemaker
@@ -58,8 +59,11 @@ def change(
 
 
 def remove(session: Session, ids: Sequence[str], between: Callable[[], object] = lambda: None) -> None:
-    """Stop services or databases, call `between`, then remove them with all that refers to them."""
-    change(session, partial(services.halt, ids=ids), stopped=ids, seconds=_STOP_TIMEOUT)
+    """Stop services or databases, call `between`, then remove them with all that refers to them.
+
+    After an interruption, the status and an alert say that they are stopped, and `up` starts them.
+    """
+    change(session, partial(suspension.suspend, ids=ids), stopped=ids, seconds=_STOP_TIMEOUT)
     between()
     change(session, partial(services.drop, ids=ids))
 
