@@ -49,7 +49,9 @@ def test_wordpress_beside_the_local_disk(opened: Bank, table: list[Row]) -> None
 @pytest.mark.parametrize("megabytes", [200, 4000])
 def test_a_power_cut_in_the_middle_of_a_write_to_8_gib(bank: Bank, megabytes: int, table: list[Row]) -> None:
     bank.document["volumes"]["rows"]["disk"] = "8G"
-    bank.up()
+    grown = bank.up()
+    if "copy its files" in grown.err:
+        table.append(("`up` grows the disk from 200M to 8G", grown.seconds, ""))
     fill = f"dd if=/dev/urandom of=/srv/bank/filler bs=1MB count={megabytes} conv=fsync"
     assert bank.run("bank", fill).exit == 0
 

@@ -30,6 +30,7 @@ class VolumeState:
     paused: float = 0
     is_claimed: bool = False
     is_settling: bool = False
+    compared: int = 0
 
     def lacks(self, replica: int) -> bool:
         """Whether this node writes to it as a disk, but not to that replica."""
@@ -60,6 +61,7 @@ class State:
     comparison_error: str = ""
     disputed: list[str] = field(default_factory=list)
     volumes: dict[str, VolumeState] = field(default_factory=dict)
+    still_usable: dict[str, VolumeState] = field(default_factory=dict)
 
 
 def dangers(known: Settings, state: State, now: float) -> Iterator[Danger]:

@@ -59,13 +59,15 @@ def state(known: Settings, max_age: float, *, sample: int | None = None) -> Stat
     # GlusterFS heals only while it reaches all replicas.
     can_heal = bool(found.blamed) and len(found.connected) == count
     volumes = {}
-    try:
-        for name, repository in known["volumes"].items():
+    for name, repository in known["volumes"].items():
+        try:
             if _exists(name):
                 volumes[name] = _volume(name, repository, max_age if found.has_data else None)
-    except OSError:
-        # Each replica that it reaches lacks changes which the other one has.
-        return replace(found, works=False)
+        except OSError:
+            # Each replica that it reaches lacks changes which the other one has.
+            works = False
+    if not works:
+        return replace(found, works=False, still_usable=volumes)
     return replace(
         found,
         stalled=max(_stalled(pending if can_heal else []) - _time_for_images(pending), 0),
@@ -110,7 +112,8 @@ def _stalled(pending: list[str]) -> float:
 def _disk(name: str, size: int) -> VolumeState:
     locked = files.read_bytes(layout.locks_file(name))
     if not locked:
-        return VolumeState(disk=size, is_settling=os.path.exists(layout.settling_file(name)))
+        compared = files.read_text(layout.settling_file(name))
+        return VolumeState(disk=size, is_settling=bool(compared), compared=int(compared or 0))
     usage = shutil.disk_usage(f"{layout.DISKS}/{name}")
     _, is_claimed = use.users(name)
     return VolumeState(

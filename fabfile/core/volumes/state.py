@@ -25,6 +25,7 @@ class VolumeState:
                   those inside the disk
     is_claimed    whether something else than a service keeps that disk on this node
     is_settling   whether this node compares the replicas of that disk before it mounts it
+    compared      an estimate of the bytes that it has done of that
     """
 
     size: int | None = None
@@ -39,6 +40,7 @@ class VolumeState:
     paused: float = 0
     is_claimed: bool = False
     is_settling: bool = False
+    compared: int = 0
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -59,6 +61,7 @@ class State:
     comparison    on the node that compares the replicas: `done`, or `due` since one was missing
     disputed      the paths about which that node has found no majority; `comparison_error`: why it has failed
     volumes       those that exist, by name, if its mount works
+    still_usable  otherwise those that it can use all the same, since another volume may be the cause
     """
 
     files: Mapping[str, str] = field(default_factory=dict)
@@ -78,6 +81,7 @@ class State:
     comparison_error: str = ""
     disputed: tuple[str, ...] = ()
     volumes: Mapping[str, VolumeState] = field(default_factory=dict)
+    still_usable: Mapping[str, VolumeState] = field(default_factory=dict)
     problems: tuple[str, ...] = ()
 
 
@@ -165,16 +169,20 @@ class VolumeView:
 def views(spec: ClusterSpec, states: States) -> list[VolumeView]:
     replicas = replica_states(spec, states)
     existing = present(states)
+    if existing is None:
+        states = {node: replace(state, volumes=state.still_usable) for node, state in states.items()}
+    usable = {name: own for state in states.values() for name, own in state.volumes.items()}
     found = []
     for volume in spec.volumes:
-        own = (existing or {}).get(volume.name)
+        if existing is None:
+            own = usable.get(volume.name)
+            word = "degraded" if own else "unavailable"
+        else:
+            own = existing.get(volume.name)
+            word = checked_protection(spec, states) if own else "missing"
         view = VolumeView(
             name=volume.name,
-            state="unavailable"
-            if existing is None
-            else checked_protection(spec, states)
-            if own
-            else "missing",
+            state=word,
             size=own.size if own else None,
             free=min((state.free for state in states.values() if state.is_formatted), default=None),
             replicas=replicas,
@@ -258,11 +266,16 @@ def settling_disks(states: States) -> list[str]:
     """A sentence for each replicated disk whose services wait for the comparison of its replicas."""
     return [
         f"the disk {name} was lost in the middle of a write. Its services start when {node} has compared the"
-        f" {volume.disk >> 20} MiB of its replicas"
+        f" {volume.disk >> 20} MiB of its replicas, of which about {_percent_compared(volume)}% are done"
         for node, state in states.items()
         for name, volume in state.volumes.items()
         if volume.is_settling
     ]
+
+
+def _percent_compared(volume: VolumeState) -> int:
+    """The estimate is too high for an image with holes, which has smaller blocks."""
+    return min(100 * volume.compared // volume.disk, 99)
 
 
 def misnumbered(cluster: str, states: States) -> list[str]:

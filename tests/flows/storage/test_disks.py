@@ -131,15 +131,26 @@ def test_only_the_disk_that_is_nearly_full_is_a_problem(used: int, is_full: bool
 
 def test_the_status_says_why_the_services_of_a_disk_wait() -> None:
     idle = replace(CURRENT, volumes={"media": VolumeState(disk=GIB)})
-    comparing = replace(CURRENT, volumes={"media": VolumeState(disk=GIB, is_settling=True)})
+    comparing = replace(
+        CURRENT, volumes={"media": VolumeState(disk=GIB, is_settling=True, compared=GIB // 4)}
+    )
     [problem] = state.settling_disks(by_node(idle, comparing, idle))
-    assert "start when node1 has compared the 1024 MiB" in problem
+    assert (
+        "start when node1 has compared the 1024 MiB of its replicas, of which about 25% are done" in problem
+    )
 
 
 def test_an_unavailable_disk_does_not_show_the_room_of_the_nodes() -> None:
     spec = replace(SPEC, volumes=(replace(MEDIA, disk="1G"),))
     [view] = state.views(spec, by_node(replace(CURRENT, works=False, free=11 * GIB)))
     assert (view.state, view.disk, view.free) == ("unavailable", GIB, None)
+
+
+def test_a_disk_that_works_is_shown_beside_an_unavailable_one() -> None:
+    spec = replace(SPEC, volumes=(replace(MEDIA, disk="1G"), replace(MEDIA, name="rows", disk="1G")))
+    rows = VolumeState(disk=GIB, locked=(0, 1), size=100, free=200)
+    views = state.views(spec, by_node(replace(CURRENT, works=False, still_usable={"rows": rows})))
+    assert [(view.state, view.free) for view in views] == [("unavailable", None), ("degraded", 200)]
 
 
 @pytest.mark.parametrize(("size", "is_slow"), [("16G", False), ("17G", True)])
