@@ -90,7 +90,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     "volume-direct": ("test_volume_direct.py",),
     "volume-upgrade": ("test_volume_upgrade.py",),
     "replicated-disks": ("test_replicated_disks.py",),
-    "interruptions": ("test_interruptions.py",),
+    "interruptions": ("test_interruptions.py", "test_failed_steps.py"),
     "disk-hosts": ("test_disk_hosts.py",),
     "redis": ("test_redis.py",),
     "storage-nodes": ("test_storage_nodes.py",),

@@ -8,34 +8,26 @@ from contextlib import contextmanager
 
 import pytest
 
-from .lab import Home, eventually
-from .stores import Stores, described
+from . import troubled
+from .lab import BUSY, eventually
+from .stores import Stores
+from .troubled import SLEEP, kept_row, places
 
 pytestmark = pytest.mark.usefixtures("real_machines")
 
-SLEEP = "/bin/sleep infinity"
+site = troubled.site
+
 SUSPENDED = "a command has stopped notes for a while"
-
-
-@pytest.fixture(scope="module")
-def site(home: Home, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stores]:
-    made = described(home, tmp_path_factory.mktemp("interruptions"), fencing=False)
-    del made.document["packages"]
-    made.document["volumes"] = {"notes": {}, "rows": {"disk": "100M"}}
-    for name in made.document["volumes"]:
-        made.document["services"][name] = {"command": SLEEP, "volumes": [f"{name}:/srv/{name}"]}
-    made.up()
-    yield made
-    made.cluster.ok("down", "--delete-data")
+DIE_IN_PAUSE = """
+import os
+from sirikata_node.service import pause
+with pause.paused(["app"], 120):
+    os.kill(os.getpid(), 9)
+"""
 
 
 def problems(site: Stores) -> str:
     return "\n".join(site.cluster.status()["problems"])
-
-
-def places(site: Stores, service: str) -> list[str]:
-    unit = f"sirikata-service-{service}"
-    return [node for node in site.nodes if site.machine(node).sudo(f"systemctl is-active {unit}").exit == 0]
 
 
 @contextmanager
@@ -94,6 +86,82 @@ def test_without_that_return_the_status_and_an_alert_name_the_command_that_start
     assert "an interrupted command has left it stopped" in site.cluster.ok("up").err
     assert places(site, "notes")
     assert SUSPENDED not in problems(site)
+
+
+def test_a_database_whose_restore_was_killed_is_named_and_up_starts_it(site: Stores) -> None:
+    stopped = "a command has stopped db for a while"
+    command = site.cluster.home.start("postgresql.restore", site.cluster.name, "db")
+    is_suspended = "cibadmin --query --scope=resources | grep -q sirikata-suspended"
+    eventually(lambda: site.machine("node0").sudo(is_suspended).exit == 0, within=60, what="it is stopped")
+    command.kill()
+    command.communicate()
+
+    assert stopped in problems(site)
+    remedy = f"start db: fab up {site.cluster.name}"
+    eventually(lambda: remedy in site.cluster.ok("cluster.timeline").out, within=100, what="an alert")
+    site.cluster.ok("up")
+    assert stopped not in problems(site)
+    assert kept_row(site) == "42"
+
+
+def test_a_data_folder_has_its_first_backup_in_the_plan_and_an_interrupted_save_is_named(
+    site: Stores,
+) -> None:
+    site.machine("node2").said("mkdir /srv/ledger; head -c 200M /dev/urandom >/srv/ledger/rows")
+    site.document["services"]["ledger"] = {
+        "command": SLEEP,
+        "on": 2,
+        "failover": False,
+        "data": "/srv/ledger",
+    }
+    assert "ledger: make a backup of its data" in site.fab("plan").out
+    assert "ledger: make a backup of its data" in site.up().err
+    assert site.steps() == []
+
+    command = site.cluster.home.start("cluster.nodes.terminate", site.cluster.name, "--index=2")
+    eventually(lambda: not places(site, "ledger"), within=60, what="the service is stopped")
+    command.kill()
+    command.communicate()
+    assert "a command has stopped ledger for a while" in problems(site)
+    site.cluster.ok("up")
+    assert places(site, "ledger") == ["node2"]
+
+    del site.document["services"]["ledger"]
+    site.up("--yes", "--delete-data")
+
+
+@pytest.mark.parametrize("ending", ["killed", "restarted"])
+def test_a_service_that_ends_during_the_pause_of_a_dead_backup_starts_again(
+    site: Stores, ending: str
+) -> None:
+    node = site.machine(places(site, "app")[0])
+    pid = node.said("systemctl show --value --property=MainPID sirikata-service-app")
+    package = "$(grep -o '/usr/lib/sirikata-cluster/python/[^\"]*' /usr/lib/sirikata-cluster/launch)"
+    node.sudo(f"cat | PYTHONPATH={package} python3", DIE_IN_PAUSE.encode())
+    assert "frozen 1" in node.said(
+        f"cat /sys/fs/cgroup$(cut -d: -f3 /proc/{pid}/cgroup | tail -n 1)/cgroup.events"
+    )
+
+    if ending == "killed":
+        node.said(f"kill -KILL {pid}")
+    else:
+        assert site.cluster.ok("service.restart", "app").seconds < 4 * BUSY
+    eventually(lambda: node.sudo(f"kill -0 {pid}").exit, within=2, what="systemd notices its end")
+    node.said(f"timeout {2 * BUSY} systemctl show --property=Version")
+    eventually(lambda: places(site, "app"), within=10, what="it runs again")
+    node.said("systemctl stop 'sirikata-pause-*'")
+    site.cluster.ok("service.cleanup", "app")
+
+
+def test_a_start_claims_its_disk_once(site: Stores) -> None:
+    node = site.machine(places(site, "rows")[0])
+    began = node.said("date +@%s.%6N")
+    site.cluster.ok("service.restart", "rows")
+    assert node.said(f"journalctl -q --since={began}").count("Started sirikata-volumes-claim-") == 1
+
+
+def test_a_scratch_folder_of_a_container_has_the_mode_that_it_names(site: Stores) -> None:
+    assert site.run("search", "/busybox stat -c %a /conf /tmp").out.split() == ["755", "1777"]
 
 
 def test_a_service_does_not_stop_for_a_move_while_a_command_uses_its_disk(site: Stores) -> None:
