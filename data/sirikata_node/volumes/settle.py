@@ -13,7 +13,6 @@ import sys
 import time
 from collections.abc import Callable, Sequence
 
-from .. import files
 from ..actions import Failure, must
 from ..commands import run
 from . import brick, bulk, layout, mount, settings, views
@@ -26,9 +25,6 @@ _RETRY_INTERVAL = 0.5
 _GLANCE = 2
 # Makes the file of each id a child of the folder .gfid.
 _BY_ID = "--aux-gfid-mount"
-# GlusterFS locks, checksums and unlocks each block of a file.  Few blocks differ, so they are large.
-_BLOCK = 8 << 20  # bytes
-_REQUESTS_PER_BLOCK = 3
 
 
 def await_settled(seconds: float) -> None:
@@ -80,14 +76,6 @@ class Clients:
         # That healing has taken the file off the list of those that the missing replica needs.
         touch(f"{self._among_all}/{path}")
 
-    def compared(self) -> int:
-        """An estimate of the bytes that settle() has compared so far.  GlusterFS reports no progress."""
-        state = files.read_text(
-            f"{self._among_reached}/.meta/graphs/active/replica-{self._reached[0]}/private"
-        )
-        requests = re.search(r"(?m)^msgs_sent = (\d+)", state)
-        return int(requests[1]) // _REQUESTS_PER_BLOCK * _BLOCK if requests else 0
-
 
 def _mount_reached(reached: Sequence[int]) -> str:
     """A client that knows no other replicas, and so heals without them."""
@@ -98,7 +86,8 @@ def _mount_reached(reached: Sequence[int]) -> str:
     volfile = "".join([*(clients[replica] for replica in reached), replicate])
     # If the two blame each other, the missing replica has the right version.
     options = ["data-self-heal=on", "favorite-child-policy=none"]
-    options.append(f"data-self-heal-window-size={_BLOCK // (128 << 10)}")
+    # Blocks of 8 MiB: each costs three round trips, and few of them differ.
+    options.append("data-self-heal-window-size=64")
     return views.mount_volfile(
         "reached", volfile, 0, _BY_ID, *(f"--xlator-option=replicate.{option}" for option in options)
     )
