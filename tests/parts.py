@@ -198,7 +198,7 @@ ON_ANY_RELEASE = (
     "upgrade-state",
     "production",
 )
-IN_CI = (SLOW, "ec2-api")
+IN_CI = (SLOW, "ec2-api", "production")
 WITHOUT_MACHINES = ("ec2-api", "compose", SLOW)
 TYPING_PAGES = ("tour", *(part for part in PARTS if part.startswith("pages-")))
 # The parts that choose other releases than the default themselves.
