@@ -86,15 +86,8 @@ def require_sentences(done: Done) -> None:
 
 
 def require_running(site: Stores) -> None:
-    """Without the help of a command."""
-
-    def are_running() -> bool:
-        return site.cluster.fab("cluster.status", "--check").exit == 0
-
-    try:
-        eventually(are_running, within=30, what="all services run")
-    except AssertionError as error:
-        raise AssertionError(f"{error}\n{site.cluster.fab('cluster.status')}") from error
+    """Without the help of a command.  The status may name the failure itself, such as that of a backup."""
+    site.cluster.ok("cluster.status", "--wait=150")
 
 
 def require_restarts(site: Stores) -> None:
@@ -136,7 +129,7 @@ def test_staging_a_source_or_building_an_image_fails(site: Stores) -> None:
 def test_the_build_or_the_migration_of_a_source_fails(site: Stores, key: str) -> None:
     app = site.document["services"]["app"]
     for command in ("false", f"{FILL}\nhead -c 1M /dev/urandom >>{FILLER}; rm {FILLER}; false"):
-        site.document["services"]["app"] = app | {key: command}
+        site.document["services"]["app"] = app | {key: command.replace("$", "$$")}
         done = new_version(site)
         site.document["services"]["app"] = app
         for node in site.nodes:
@@ -149,11 +142,13 @@ def test_the_build_or_the_migration_of_a_source_fails(site: Stores, key: str) ->
 
 
 def test_a_backup_fails(site: Stores) -> None:
+    site.cluster.ok("volume.backup", "rows")  # which installs rsync on the node of the disk
     steps = [Step("rsync", "*--archive*"), Step("restic", "backup*"), Step("restic", "forget*")]
     fail_each(site, steps, lambda: site.cluster.fab("volume.backup", "rows"))
     fail_each(site, [Step("pgbackrest", "*' backup'*")], lambda: site.cluster.fab("postgresql.backup", "db"))
     site.cluster.ok("volume.backup", "rows")
     site.cluster.ok("postgresql.backup", "db")
+    site.cluster.ok("cluster.status", "--check")
 
 
 def test_the_restore_of_a_disk_fails_and_its_files_stay(site: Stores) -> None:
