@@ -1,8 +1,12 @@
 """WordPress with MariaDB on a replicated disk beside a local one, and the failover of a large disk."""
 
 import os
+import re
 import statistics
+import threading
 import time
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -46,6 +50,26 @@ def test_wordpress_beside_the_local_disk(opened: Bank, table: list[Row]) -> None
         table.append((measure, seconds, f"local disk: {peer:.2f} s"))
 
 
+@contextmanager
+def progress(bank: Bank) -> Iterator[list[int]]:
+    """What an operator who asks every ten seconds is told of the comparison of the replicas."""
+    percents: list[int] = []
+    ended = threading.Event()
+
+    def ask() -> None:
+        while not ended.wait(10):
+            status = bank.cluster.fab("cluster.status").out
+            percents.extend(map(int, re.findall(r"about\s+(\d+)%", status)))
+
+    operator = threading.Thread(target=ask)
+    operator.start()
+    try:
+        yield percents
+    finally:
+        ended.set()
+        operator.join()
+
+
 @pytest.mark.parametrize("megabytes", [200, 4000])
 def test_a_power_cut_in_the_middle_of_a_write_to_8_gib(bank: Bank, megabytes: int, table: list[Row]) -> None:
     bank.document["volumes"]["rows"]["disk"] = "8G"
@@ -57,9 +81,12 @@ def test_a_power_cut_in_the_middle_of_a_write_to_8_gib(bank: Bank, megabytes: in
 
     holder = bank.await_commit()
     began = time.monotonic()
-    with bank.lost(holder, "power cut", amid_write=True):
+    with progress(bank) as percents, bank.lost(holder, "power cut", amid_write=True):
         table.append((f"{megabytes} MB: the next commit after a power cut", time.monotonic() - began, ""))
         bank.require_all_commits()
+    print(f"the status said: {percents} percent")
+    assert percents == sorted(percents)
+    assert any(percents) or megabytes < 1000
 
     began = time.monotonic()
     bank.await_protected()

@@ -30,6 +30,7 @@ class VolumeState:
     paused: float = 0
     is_claimed: bool = False
     is_settling: bool = False
+    compared: int = 0
 
     def lacks(self, replica: int) -> bool:
         """Whether this node writes to it as a disk, but not to that replica."""

@@ -87,7 +87,7 @@ def locks_file(disk: str) -> str:
 
 
 def settling_file(disk: str) -> str:
-    """It exists while this node compares the replicas of a disk before its mount."""
+    """It exists while this node compares the replicas of a disk, and has the bytes that are done."""
     return f"{DISK_RUNTIME}/{disk}/settling"
 
 

@@ -112,7 +112,8 @@ def _stalled(pending: list[str]) -> float:
 def _disk(name: str, size: int) -> VolumeState:
     locked = files.read_bytes(layout.locks_file(name))
     if not locked:
-        return VolumeState(disk=size, is_settling=os.path.exists(layout.settling_file(name)))
+        compared = files.read_text(layout.settling_file(name))
+        return VolumeState(disk=size, is_settling=bool(compared), compared=int(compared or 0))
     usage = shutil.disk_usage(f"{layout.DISKS}/{name}")
     _, is_claimed = use.users(name)
     return VolumeState(

@@ -13,6 +13,7 @@ import sys
 import time
 from collections.abc import Callable, Sequence
 
+from .. import files
 from ..actions import Failure, must
 from ..commands import run
 from . import brick, bulk, layout, mount, settings, views
@@ -25,6 +26,9 @@ _RETRY_INTERVAL = 0.5
 _GLANCE = 2
 # Makes the file of each id a child of the folder .gfid.
 _BY_ID = "--aux-gfid-mount"
+# Each block of a file costs several round trips.  Few blocks differ, so they are large.
+_BLOCK = 8 << 20  # bytes
+_REQUESTS_PER_BLOCK = 4  # to each replica, counted with GlusterFS 11
 
 
 def await_settled(seconds: float) -> None:
@@ -76,6 +80,14 @@ class Clients:
         # That healing has taken the file off the list of those that the missing replica needs.
         touch(f"{self._among_all}/{path}")
 
+    def compared(self) -> int:
+        """An estimate of the bytes that settle() has compared so far.  GlusterFS reports no progress."""
+        # The kernel follows no link on this mount.
+        graph = os.path.realpath(f"{self._among_reached}/.meta/graphs/active")
+        state = files.read_text(f"{graph}/replica-{self._reached[0]}/private")
+        requests = re.search(r"(?m)^msgs_sent = (\d+)", state)
+        return int(requests[1]) // _REQUESTS_PER_BLOCK * _BLOCK if requests else 0
+
 
 def _mount_reached(reached: Sequence[int]) -> str:
     """A client that knows no other replicas, and so heals without them."""
@@ -86,11 +98,10 @@ def _mount_reached(reached: Sequence[int]) -> str:
     volfile = "".join([*(clients[replica] for replica in reached), replicate])
     # If the two blame each other, the missing replica has the right version.
     options = ["data-self-heal=on", "favorite-child-policy=none"]
-    # Blocks of 8 MiB: each costs three round trips, and few of them differ.
-    options.append("data-self-heal-window-size=64")
-    return views.mount_volfile(
-        "reached", volfile, 0, _BY_ID, *(f"--xlator-option=replicate.{option}" for option in options)
-    )
+    options.append(f"data-self-heal-window-size={_BLOCK // (128 << 10)}")
+    flags = [f"--xlator-option=replicate.{option}" for option in options]
+    # The healing occupies the thread that has read its request, and compared() needs another.
+    return views.mount_volfile("reached", volfile, 0, _BY_ID, "--reader-thread-count=2", *flags)
 
 
 def _touch(file: str) -> None:

@@ -25,6 +25,7 @@ class VolumeState:
                   those inside the disk
     is_claimed    whether something else than a service keeps that disk on this node
     is_settling   whether this node compares the replicas of that disk before it mounts it
+    compared      an estimate of the bytes that it has done of that
     """
 
     size: int | None = None
@@ -39,6 +40,7 @@ class VolumeState:
     paused: float = 0
     is_claimed: bool = False
     is_settling: bool = False
+    compared: int = 0
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -264,11 +266,16 @@ def settling_disks(states: States) -> list[str]:
     """A sentence for each replicated disk whose services wait for the comparison of its replicas."""
     return [
         f"the disk {name} was lost in the middle of a write. Its services start when {node} has compared the"
-        f" {volume.disk >> 20} MiB of its replicas"
+        f" {volume.disk >> 20} MiB of its replicas, of which about {_percent_compared(volume)}% are done"
         for node, state in states.items()
         for name, volume in state.volumes.items()
         if volume.is_settling
     ]
+
+
+def _percent_compared(volume: VolumeState) -> int:
+    """The estimate is too high for an image with holes, which has smaller blocks."""
+    return min(100 * volume.compared // volume.disk, 99)
 
 
 def misnumbered(cluster: str, states: States) -> list[str]:

@@ -131,9 +131,13 @@ def test_only_the_disk_that_is_nearly_full_is_a_problem(used: int, is_full: bool
 
 def test_the_status_says_why_the_services_of_a_disk_wait() -> None:
     idle = replace(CURRENT, volumes={"media": VolumeState(disk=GIB)})
-    comparing = replace(CURRENT, volumes={"media": VolumeState(disk=GIB, is_settling=True)})
+    comparing = replace(
+        CURRENT, volumes={"media": VolumeState(disk=GIB, is_settling=True, compared=GIB // 4)}
+    )
     [problem] = state.settling_disks(by_node(idle, comparing, idle))
-    assert "start when node1 has compared the 1024 MiB" in problem
+    assert (
+        "start when node1 has compared the 1024 MiB of its replicas, of which about 25% are done" in problem
+    )
 
 
 def test_an_unavailable_disk_does_not_show_the_room_of_the_nodes() -> None:

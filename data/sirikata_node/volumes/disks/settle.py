@@ -7,13 +7,14 @@ image.  The caller holds the lock.
 import os
 import sys
 from collections.abc import Sequence
-from concurrent.futures import ThreadPoolExecutor
+from concurrent.futures import ThreadPoolExecutor, wait
 
 from ... import files
 from ...actions import Failure
 from .. import bulk, layout, settle, views
 
 COMMAND = (*bulk.UNSHARE, "/usr/lib/sirikata-cluster/launch", "volumes.disks.settle")
+_PROGRESS_INTERVAL = 1  # seconds
 
 
 def _current(path: str, replicas: Sequence[int]) -> list[int]:
@@ -46,10 +47,20 @@ def _settle(disk: str, replicas: Sequence[int]) -> None:
     if not current:
         raise Failure("each replica that this node reaches lacks some of its writes")
     if len(current) > 1 and any(views.marks(replica, path, "dirty").data for replica in current):
-        files.replace(layout.settling_file(disk), b"")
-        os.environ["LD_PRELOAD"] = layout.HEALING_PRELOAD
-        settle.Clients(current).settle(path, _touch)
-        files.remove(layout.settling_file(disk))
+        _compare(disk, path, current)
+
+
+def _compare(disk: str, path: str, replicas: Sequence[int]) -> None:
+    """Meanwhile a file tells the status how many bytes are done."""
+    files.replace(layout.settling_file(disk), b"0")
+    os.environ["LD_PRELOAD"] = layout.HEALING_PRELOAD
+    clients = settle.Clients(replicas)
+    with ThreadPoolExecutor() as pool:
+        settling = pool.submit(clients.settle, path, _touch)
+        while wait([settling], timeout=_PROGRESS_INTERVAL).not_done:
+            files.replace(layout.settling_file(disk), str(clients.compared()).encode())
+        settling.result()
+    files.remove(layout.settling_file(disk))
 
 
 def main(arguments: list[str]) -> int:
