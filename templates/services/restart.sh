@@ -6,6 +6,8 @@ forget_role() {
   # A service that was stopped before has a second role, and crm_resource deletes neither unless it is told which.
   surely crm_resource --resource "$id" --meta --set-name "$id.restarting" --delete-parameter target-role
   surely crm_resource --resource "$id" --meta --delete-parameter target-role
+  # The mark of core/services/suspension.py, which a service has if it was not running.
+  cibadmin --delete-all --force --xpath "//primitive[@id='$id']//nvpair[@name='sirikata-suspended']" >/dev/null 2>&1 || :
   # What held the role, where nothing else is in it.
   cibadmin --delete-all --force --xpath "//primitive[@id='$id']/meta_attributes[not(*)]" >/dev/null 2>&1 || :
 }

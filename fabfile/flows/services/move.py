@@ -1,6 +1,7 @@
 """Move, restart and retry services."""
 
 import xml.etree.ElementTree as ET
+from collections.abc import Sequence
 from contextlib import suppress
 from functools import partial
 
@@ -13,7 +14,7 @@ from ...core.pacemaker.status import ClusterStatus
 from ...core.pacemaker.views import ServiceView
 from ...core.preview import Step
 from ...core.report import listed
-from ...core.services import change
+from ...core.services import change, suspension
 from ...core.services.attempts import Attempts, nodes_running
 from ...core.spec.capabilities import holders
 from ...core.spec.node import Node
@@ -152,14 +153,19 @@ def restart(session: Session, service_id: str) -> ServiceView:
         return running.run(session, "restart", service, restarting, seconds, followers)
     before = ET.fromstring(pacemaker.cib(session, session.running()))
     # Stopped first, so that a start in progress is not repeated.
-    configuration.change(session, lambda cib: change.halt(cib, [service_id]), seconds=0)
+    configuration.change(session, partial(suspension.suspend, ids=[service_id]), seconds=0)
     try:
         running.abort_starts(session, [service_id])
         return running.run(session, "restart", service, restarting, seconds)
     except ClusterError:
         with suppress(ClusterError):  # the first error is the reason
-            configuration.change(session, lambda cib: change.resume(cib, before, [service_id]), seconds=0)
+            configuration.change(session, partial(_as_before, before=before, ids=[service_id]), seconds=0)
         raise
+
+
+def _as_before(cib: ET.Element, before: ET.Element, ids: Sequence[str]) -> None:
+    suspension.resume(cib, ids)
+    change.resume(cib, before, ids)
 
 
 def _restart_copies(session: Session, service: Service) -> ServiceView:

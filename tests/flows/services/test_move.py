@@ -3,7 +3,7 @@
 import pytest
 
 from fabfile.core.errors import ClusterError, NotFound, UsageError
-from fabfile.flows.services import move
+from fabfile.flows.services import move, running
 from tests.builders import service
 from tests.flows.simulated import CONFIGURE, Cluster, actions
 
@@ -54,6 +54,19 @@ def test_a_service_that_does_not_run_is_stopped_before_its_restart() -> None:
     cluster = Cluster(stopped={"web"}).with_services(WEB)
     assert move.restart(cluster.session, "web").running
     assert actions(cluster)[:4] == [CONFIGURE, *["services/abort"] * 3]
+
+
+def test_a_restart_that_is_interrupted_before_the_start_leaves_a_mark(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    def interrupt(*_: object) -> None:
+        raise KeyboardInterrupt
+
+    cluster = Cluster(broken={"web"}).with_services(WEB)
+    monkeypatch.setattr(running, "abort_starts", interrupt)
+    with pytest.raises(KeyboardInterrupt):
+        move.restart(cluster.session, "web")
+    assert cluster.suspended == {"web"}
 
 
 def test_a_cleanup_ends_a_start_in_flight_and_waits() -> None:
