@@ -30,6 +30,7 @@ nav:
       - guides/deploy.md
       - guides/images.md
       - guides/compose.md
+      - guides/applications.md
       - guides/https.md
       - guides/dns.md
       - guides/postgresql.md

@@ -19,6 +19,8 @@ from .help import COMMON_TASKS
 _NO_VALUE = re.compile(r"Flag <\w+: ([\w-]+).* needed value")
 _UNKNOWN = re.compile(r"No idea what (['\"])(.*)\1 is!", re.DOTALL)
 _NO_NUMBER = "invalid literal for int() with base 10:"
+# The tasks in which a flag can take the place of the id.
+_WITHOUT_ID = ("service.logs", "service.rollback", "service.remove")
 
 
 def rewrite(program: Program) -> None:
@@ -89,12 +91,13 @@ def omit_command(typed: list[str], tasks: Collection[str]) -> None:
 
 
 def omit_id(typed: list[str], tasks: Collection[str]) -> None:
-    """Give `service.logs NAME --all` an empty id."""
+    """Give `service.logs NAME --all` an empty id, and likewise the tasks that take `--app` instead."""
     for place in reversed(range(len(typed))):
-        if typed[place].split(".")[-2:] != ["service", "logs"] or typed[place] not in tasks:
+        if ".".join(typed[place].split(".")[-2:]) not in _WITHOUT_ID or typed[place] not in tasks:
             continue
         rest = list(takewhile(lambda word: word not in tasks, typed[place + 2 :]))
-        if "--all" in rest and rest[0].startswith("-"):
+        flags = [word.partition("=")[0] for word in rest]
+        if ("--all" in flags or "--app" in flags) and rest[0].startswith("-"):
             typed.insert(place + 2, "")
 
 

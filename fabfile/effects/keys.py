@@ -15,6 +15,7 @@ from cryptography.hazmat.primitives.serialization import (
 )
 
 from ..core.corosync.config import KEY_BYTES
+from ..core.spec.service_checks import variable_of
 
 
 def authkey() -> bytes:
@@ -64,7 +65,7 @@ def has_session_token() -> bool:
 
 def of_environment(name: str) -> str:
     """The secret in a variable of the environment; empty if there is none."""
-    return os.environ.get(name, "")
+    return os.environ.get(variable_of(name), "")
 
 
 def environment() -> dict[str, str]:

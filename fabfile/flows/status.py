@@ -18,6 +18,7 @@ from ..core.pacemaker.views import NodeView, ServiceView
 from ..core.redis.state import RedisView
 from ..core.services import suspension
 from ..core.spec.absence import absent_master, described
+from ..core.spec.cluster import ClusterSpec
 from ..core.spec.node import Node, master, members
 from ..core.survival import present
 from ..core.verdict import Survival
@@ -33,6 +34,20 @@ from .session import Session
 POLL = 1.0  # seconds between two checks of a cluster that is not ready
 # States of members that are online but run no services, as requested.
 _HELD = ("standby", "maintenance")
+
+
+@dataclass(frozen=True, kw_only=True)
+class ApplicationView:
+    """An application.
+
+    ids      those of its services, databases and Redis servers
+    missing  a clause for each of these, and of its volumes, that does not work
+    """
+
+    name: str
+    ids: list[str]
+    volumes: list[str]
+    missing: list[str]
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -88,6 +103,7 @@ class Status:
     lacks_devices: bool = False
     reboots: list[str] = field(default_factory=list)
     old_libraries: dict[str, list[str]] = field(default_factory=dict)
+    applications: list[ApplicationView] = field(default_factory=list)
 
     @property
     def missing(self) -> list[str]:
@@ -118,6 +134,17 @@ class Status:
     def healthy(self) -> bool:
         """Whether nothing is missing."""
         return not self.missing
+
+
+def _application(spec: ClusterSpec, name: str, whole: Status) -> ApplicationView:
+    ids = sorted(entry_id for entry_id in spec.ids if spec.owner(entry_id) == name)
+    volumes = sorted(volume.name for volume in spec.volumes if spec.volume_owner(volume.name) == name)
+    missing = [f"{view.id} is {view.state}" for view in whole.services if view.id in ids and not view.running]
+    missing += [f"{view.id} is {view.state}" for view in whole.redis if view.id in ids and not view.usable]
+    for view in whole.volumes:
+        if view.name in volumes and not view.usable:
+            missing.append(f"the volume {view.name} is {view.state}")
+    return ApplicationView(name=name, ids=ids, volumes=volumes, missing=missing)
 
 
 def wait_ready(session: Session, seconds: float) -> Status:
@@ -209,6 +236,9 @@ def status(session: Session) -> Status:
         redis=stores.views_of(RedisView),
         data=stores.views_of(DataView),
         lacks_devices=lacks_devices(spec),
+    )
+    basics = replace(
+        basics, applications=[_application(spec, owner.name, basics) for owner in spec.applications]
     )
     if cluster is None:
         return replace(basics, survival=present.survival(spec, None))

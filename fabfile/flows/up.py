@@ -11,7 +11,7 @@ from ..core.printable import plural
 from ..core.report import listed
 from ..core.services.steps import Add, Switch
 from ..effects import changes
-from . import account, rotation, settings
+from . import account, applications, rotation, settings
 from .alerts import phase as alerts
 from .backups import edits as wanted_backups
 from .backups import phase as backups
@@ -86,10 +86,12 @@ def prepare(
         dns_setup.PHASE,
         routing.PHASE,
         services.phase(wanted.services),
+        services.repairs(wanted.repaired),
         dns_claims.phase(wanted),
         dns_keeper.PHASE,
         *(phase for kind in KINDS for phase in kind.after_services(wanted)),
         software.removals(wanted.software),
+        applications.removals(wanted.final),
         shrink.after_services(wanted),
         metrics.PHASE,
         rotation.PHASE,

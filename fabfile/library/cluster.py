@@ -11,7 +11,7 @@ from fabric import Group, ThreadingGroup
 
 from .. import flows
 from ..core.consent import Consent
-from ..core.errors import UsageError
+from ..core.errors import NotFound, UsageError
 from ..core.pacemaker.rolling import Kind, Work
 from ..core.preview import FilePlan, summary
 from ..core.report import Report, Silent
@@ -78,6 +78,12 @@ P = ParamSpec("P")
 T = TypeVar("T")
 
 _GROUPS = {"package": "packages", "user": "users", "class": "classes"}
+# Seconds.  The pipelines of applications know nothing of each other, so they take turns.
+_APPLICATION_LOCK_WAIT = 3600
+
+
+def _usual_wait(file: "ClusterFile") -> int:
+    return 0 if file.has_cluster else _APPLICATION_LOCK_WAIT
 
 
 class Cluster:
@@ -118,9 +124,12 @@ class Cluster:
             return flow(session, *args, **kwargs)
 
     @contextmanager
-    def _change(self, task: str, *, ending: bool = False) -> "Iterator[Session]":
-        """Open the cluster to change it, locked against other processes.  `ending`: see flows/session.py."""
-        wait = flows.team.lock.lock_wait() if self.lock_wait is None else self.lock_wait
+    def _change(self, task: str, *, ending: bool = False, usual_wait: int = 0) -> "Iterator[Session]":
+        """Open the cluster to change it, locked against other processes.
+
+        `ending`: see flows/session.py.  `usual_wait`: the seconds to wait for the lock, unless the user says.
+        """
+        wait = flows.team.lock.lock_wait(usual_wait) if self.lock_wait is None else self.lock_wait
         opened = flows.session.changing(self.name, self.report, task, self.options, ending=ending, wait=wait)
         with (
             opened as unshared,
@@ -135,12 +144,15 @@ class Cluster:
         changes.begin()  # a dry run ends here if the flow had nothing to do
 
     @contextmanager
-    def _launch(self, task: str, *, force: bool = False) -> "Iterator[Session]":
+    def _launch(self, task: str, *, force: bool = False, usual_wait: int = 0) -> "Iterator[Session]":
         """The same for calls that may launch machines: an error names the machines that cost money.
 
         `force`: allow more nodes than the host has resources for.
         """
-        with self._change(task) as session, flows.nodes.charges.report_costs_on_error(session):
+        with (
+            self._change(task, usual_wait=usual_wait) as session,
+            flows.nodes.charges.report_costs_on_error(session),
+        ):
             if not force:
                 flows.machines.boot.require_room(session.spec, session)
             yield session
@@ -267,7 +279,7 @@ class Cluster:
             consent, restore=restore, time=time, drill=file.is_drill
         )
         self._open_for(file, request, delete_data=consent.delete_data)
-        with self._launch("up", force=True) as session:
+        with self._launch("up", force=True, usual_wait=_usual_wait(file)) as session:
             flows.clusterfile.apply.apply(session, file, consent, added, force=force, restore=request)
             return flows.status.status(session)
 
@@ -277,7 +289,7 @@ class Cluster:
 
         def compare() -> None:
             self._open_for(file)
-            with self._change("plan") as session:
+            with self._change("plan", usual_wait=_usual_wait(file)) as session:
                 plans.append(flows.clusterfile.review.plan(session, file))
 
         steps = preview(compare).steps
@@ -290,11 +302,19 @@ class Cluster:
         """Let this home have the cluster of a file."""
         if file.spec.name != self.name:
             raise UsageError(f"{file.path} describes the cluster {file.spec.name!r}, not {self.name!r}")
+        if restore and not file.has_cluster:
+            raise UsageError(flows.clusterfile.apply.needs_cluster(file, "restore"))
         if self.exists:
             return
         wanted = flows.clusterfile.wanted.without_contents(file)
         with flows.session.locked(self.name, "up") as store:
             flows.adopt.adopt_if_present(store, wanted, self.report, self.options)
+        if not (self.exists or file.has_cluster):
+            raise NotFound(
+                f"{file.path} is for the cluster {self.name!r}, which this computer does not know. To fetch"
+                f" it from its machines: fab cluster.adopt {self.name} --host=HOST, or --region=REGION on"
+                " EC2. To create it, apply the cluster's own file first"
+            )
         if not self.exists:
             flows.machines.boot.require_host(wanted)
             preview(lambda: flows.clusterfile.apply.require_new(file, Silent(), restore))
@@ -302,13 +322,21 @@ class Cluster:
             flows.data.restore.supersede_namesakes(unsaved, delete_data=delete_data)
             self._define(wanted)
 
-    def export(self) -> str:
-        """The cluster as the text of a cluster file, without secrets."""
+    def remove_application(self, app: str, *, delete_data: bool = False) -> None:
+        """Remove an application with all that it has.  Its backups stay.
+
+        Raises UsageError if it has data, unless `delete_data` allows their deletion.
+        """
+        with self._launch("service.remove", force=True) as session:
+            flows.clusterfile.apply.remove_application(session, app, delete_data=delete_data)
+
+    def export(self, *, app: str = "") -> str:
+        """The cluster as the text of a cluster file, without secrets; or else one of its applications."""
         texts: list[str] = []
 
         def write() -> None:
             session = flows.team.lock.latest(self._look())
-            texts.append(flows.clusterfile.text.export(session))
+            texts.append(flows.clusterfile.text.export(session, app))
 
         preview(write)  # so that the changes of colleagues are not saved without the lock
         return texts[0]
@@ -766,24 +794,25 @@ class Cluster:
         return self._do("service.remove-all", flows.services.remove.remove_all)
 
     def service_log(
-        self, service_id: str, *, lines: int = 50, access: bool = False, since: float = 0
+        self, service_id: str, *, lines: int = 50, access: bool = False, since: float = 0, app: str = ""
     ) -> "list[LogLine]":
         """The last lines of a service's log, from every node that ever ran it, by time.
 
-        An empty id stands for all services, databases and Redis servers.  `since`: the earliest time, in
-        seconds since 1970.  `access`: the requests that the proxies have received for it instead.
+        An empty id stands for all services, databases and Redis servers, or for those of an `app`.
+        `since`: the earliest time, in seconds since 1970.
+        `access`: the requests that the proxies have received for it instead.
         Raises NodeFailures if a node should run and does not, with the lines of the others as `results`.
         """
         session = self._look()
-        sources = flows.services.views.log_sources(session, service_id, access=access)
+        sources = flows.services.views.log_sources(session, service_id, access=access, app=app)
         return flows.services.logs.complete(session, sources, lines, int(since))
 
     def follow_log(
-        self, service_id: str, *, lines: int = 50, access: bool = False, since: float = 0
+        self, service_id: str, *, lines: int = 50, access: bool = False, since: float = 0, app: str = ""
     ) -> "Iterator[Sequence[LogLine]]":
         """The lines of service_log(), then the new lines at each item; never ends."""
         session = self._look()
-        sources = flows.services.views.log_sources(session, service_id, access=access)
+        sources = flows.services.views.log_sources(session, service_id, access=access, app=app)
         return flows.services.logs.follow(session, sources, lines, int(since))
 
     # Releases and secrets: the programs of services, and their passwords
@@ -803,6 +832,10 @@ class Cluster:
     def rollback_service(self, service_id: str, *, to: int | None = None) -> "Deployed":
         """Return a service to its previous good release and its settings, or to the release of a number."""
         return self._do("service.rollback", flows.services.deploy.rollback, service_id, to)
+
+    def rollback_application(self, app: str) -> "list[Deployed]":
+        """Like rollback_service(), for each service that an application's last deployment has changed."""
+        return self._do("service.rollback", flows.services.deploy.rollback_application, app)
 
     def migrate_service(self, service_id: str) -> None:
         """Run the migration of a service's current release again."""

@@ -12,6 +12,7 @@ if TYPE_CHECKING:
 def read_cluster_file(path: str) -> "ClusterFile":
     """The contents of a cluster file, for Cluster.apply() and Cluster.plan(); `spec.name` names its cluster.
 
+    The paths of several files, such as those of a cluster and its applications, have commas between them.
     Raises UsageError with every problem, each with its line.
     """
     return flows.clusterfile.text.load(path)
@@ -30,12 +31,13 @@ def init(path: str, name: str) -> list[str]:
     return convert(path, name, flows.clusterfile.init.NONE).paths
 
 
-def convert(path: str, name: str, compose: str = "") -> "Written":
+def convert(path: str, name: str, compose: str = "", app: str = "") -> "Written":
     """Like init(), but from those Compose files, or from the one beside the file if there is one.
 
-    Without a name, the cluster is named after the Compose project.
+    Without a name, the cluster is named after the Compose project.  With `app`, the file is that of an
+    application in the cluster of that name.
     """
-    return flows.clusterfile.init.init(path, name, compose)
+    return flows.clusterfile.init.init(path, name, compose, app)
 
 
 def schema() -> str:

@@ -235,10 +235,10 @@ def adopt(c: Any, name: str, region: str = "", id: str = "", pem: str = "", host
     line(f"{name}: recovered {', '.join(recovered)}. Next: fab cluster.status {name}")
 
 
-@task
-def export(c: Any, name: str) -> None:
+@task(help={"app": "print the file of this application instead"})
+def export(c: Any, name: str, app: str = "") -> None:
     """Print a cluster as a cluster file, without secrets."""
-    text(cluster_named(c, name).export())
+    text(cluster_named(c, name).export(app=app))
 
 
 @task(changes=True)

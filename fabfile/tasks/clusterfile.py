@@ -29,11 +29,12 @@ DIFFERS = 4
         "file": f"the file (default: {FILE})",
         "compose": "the Compose files to convert, with commas between them, or 'none' (default: the"
         " Compose file beside the cluster file)",
+        "app": "write the file of this application, which shares the cluster of --name with others",
     },
 )
-def init(c: Any, name: str = "", file: str = FILE, compose: str = "") -> None:
+def init(c: Any, name: str = "", file: str = FILE, compose: str = "", app: str = "") -> None:
     """Write a first cluster file, or convert a Compose file."""
-    written = library.clusterfile.convert(file, name, compose)
+    written = library.clusterfile.convert(file, name, compose, app)
     for heading, sentences in written.notes.items():
         if sentences:
             line(f"{heading}:")
@@ -44,7 +45,7 @@ def init(c: Any, name: str = "", file: str = FILE, compose: str = "") -> None:
 
 @task(
     help={
-        "file": f"the cluster file (default: {FILE})",
+        "file": f"the cluster file, or several with commas between them (default: {FILE})",
         "check": f"exit with {DIFFERS} if anything differs",
     }
 )

@@ -21,6 +21,7 @@ if TYPE_CHECKING:
     from ..core.services.difference import Plan
 
 _ID = {"id": "the service's id"}
+_APP_OR_ID = "takes the place of the service's id: give one of them"
 _LINES = 50
 _LINES_SINCE = 10_000
 
@@ -111,10 +112,27 @@ def releases(c: Any, name: str, id: str, json: bool = False) -> None:
         line(f"{id} has no source. To give it one: fab service.deploy {name} {id} SOURCE")
 
 
-@task(changes=True, help={**_ID, "to": "the number of a release (default: the previous good one)"})
-def rollback(c: Any, name: str, id: str, to: str = "") -> None:
+@task(
+    changes=True,
+    help={
+        **_ID,
+        "to": "the number of a release (default: the previous good one)",
+        "app": "undo the last deployment of this application; leave the id out",
+    },
+)
+def rollback(c: Any, name: str, id: str, to: str = "", app: str = "") -> None:
     """Return a service to an earlier release and its settings."""
     cluster = cluster_named(c, name)
+    if app:
+        typed = options.parse.Typed()
+        if id:
+            typed.problem("app", _APP_OR_ID)
+        if to:
+            typed.problem("to", f"is for one service: name it instead of {named('app')}")
+        typed.refuse(cluster.spec)
+        for deployed in cluster.rollback_application(app):
+            show.services.deployed(deployed)
+        return
     number = options.parse.number_for(cluster, to, "to", least=1) if to else None
     show.services.deployed(cluster.rollback_service(id, to=number))
 
@@ -213,11 +231,28 @@ def move(c: Any, name: str, id: str, index: str) -> None:
     show.services.service(cluster.move_service(id, to=node))
 
 
-@task(changes=True, help=_ID)
-def remove(c: Any, name: str, id: str) -> None:
+@task(
+    changes=True,
+    help={
+        **_ID,
+        "app": "remove this application with all that it has; leave the id out",
+        "delete_data": "with --app: delete its databases, volumes and Redis servers, too",
+    },
+)
+def remove(c: Any, name: str, id: str, app: str = "", delete_data: bool = False) -> None:
     """Stop and remove a service."""
-    cluster_named(c, name).remove_service(id)
-    line(f"{id} is removed")
+    cluster = cluster_named(c, name)
+    typed = options.parse.Typed()
+    if app and id:
+        typed.problem("app", _APP_OR_ID)
+    if delete_data and not app:
+        typed.problem("delete_data", f"needs {named('app')}")
+    typed.refuse(cluster.spec)
+    if app:
+        cluster.remove_application(app, delete_data=delete_data)
+    else:
+        cluster.remove_service(id)
+    line(f"{app or id} is removed")
 
 
 @task(changes=True)
@@ -263,17 +298,21 @@ def cleanup(c: Any, name: str, id: str) -> None:
         "since": "only the lines of this last period, such as 30m or 2h, or after a time such as '2027-01-31"
         " 14:00'",
         "all": "show the logs of all services, databases and Redis servers; leave the id out",
+        "app": "show the logs of this application; leave the id out",
     }
 )
-@accepts({"since": "", "all": False})
+@accepts({"since": "", "all": False, "app": ""})
 def logs(
     c: Any, name: str, id: str, follow: bool = False, lines: str = "", access: bool = False, **given: Any
 ) -> None:
     """Show a service's log from all nodes."""
     cluster = cluster_named(c, name)
     typed = options.parse.Typed()
-    if given["all"] == bool(id):
-        typed.problem("all", "takes the place of the service's id: give one of them")
+    app = given["app"]
+    if app and given["all"]:
+        typed.problem("app", f"and {named('all')} cannot be combined: leave one of them out")
+    elif bool(app or given["all"]) == bool(id):
+        typed.problem("app" if app else "all", _APP_OR_ID)
     since = options.parse.earliest(typed, given["since"])
     last = _LINES_SINCE if since else _LINES
     if lines:
@@ -281,9 +320,11 @@ def logs(
     typed.refuse(cluster.spec)
 
     if not follow:
-        show.services.logged(partial(cluster.service_log, id, lines=last, access=access, since=since))
+        show.services.logged(
+            partial(cluster.service_log, id, lines=last, access=access, since=since, app=app)
+        )
         return
     with suppress(KeyboardInterrupt):
-        for new in cluster.follow_log(id, lines=last, access=access, since=since):
+        for new in cluster.follow_log(id, lines=last, access=access, since=since, app=app):
             show.services.log(new)
             time.sleep(1)

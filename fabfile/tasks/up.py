@@ -19,7 +19,8 @@ if TYPE_CHECKING:
     changes=True,
     help={
         **flags.helps("up"),
-        "file": "make the cluster match this cluster file, which also supplies the cluster's name",
+        "file": "make the cluster match this cluster file, which also supplies the cluster's name; or"
+        " several, with commas between them",
         "yes": "confirm the steps of --size or --file that delete something, or undo a command",
         "delete_data": (
             "confirm deleting the data of entries that you removed from --file, or giving up saved data"

@@ -106,6 +106,14 @@ OPERATIONS_PAGES = (
     Plan("local-network", undo="true"),
     Plan("cli", undo="true"),
     Plan("cluster-file", undo="true"),
+    Plan(
+        "applications",
+        skipped={
+            "Deploy from a pipeline": "tests/integration/test_applications.py has such jobs, on rented hosts",
+            "Backups": "tests/integration/test_applications.py restores several files",
+        },
+        undo="fab service.remove demo --app=blog service.remove demo --app=wiki",
+    ),
     Plan("file-format", undo=_REMOVE_SERVICES),
     Plan(
         "teams",

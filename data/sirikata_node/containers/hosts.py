@@ -1,6 +1,7 @@
 """The /etc/hosts of containers, which follows the services of the cluster while they run."""
 
 import glob
+import json
 import os
 from contextlib import suppress
 
@@ -19,10 +20,15 @@ def text(own_line: str, services: str) -> str:
     return "\n".join([own_line, "127.0.0.1 localhost", "::1 ip6-localhost", *others, ""])
 
 
-def create(address: str, names: list[str]) -> None:
+def of_service(service: str) -> str:
+    """The lines for the other services.  The containers of an application have their own."""
+    return files.read_text(f"{proxy.HOSTS}.{service}") or files.read_text(proxy.HOSTS)
+
+
+def create(service: str, address: str, names: list[str]) -> None:
     """Write the file of this unit's container."""
     with locks.held(_LOCK):
-        content = text(" ".join([address, *names]), files.read_text(proxy.HOSTS))
+        content = text(" ".join([address, *names]), of_service(service))
         files.replace(f"{layout.RUNTIME}/{layout.HOSTS}", content.encode())
 
 
@@ -31,8 +37,9 @@ def refresh() -> None:
     if not os.path.isdir(UNIT_FOLDERS):
         return
     with locks.held(_LOCK):
-        services = files.read_text(proxy.HOSTS)
         for path in glob.glob(f"{UNIT_FOLDERS}/*/{layout.HOSTS}"):
+            request = json.loads(files.read_text(f"{os.path.dirname(path)}/{layout.REQUEST}") or "{}")
+            services = of_service(request.get("service", ""))
             # In place, since a mount keeps the file that it was made with.
             with suppress(FileNotFoundError), open(path, "r+", encoding="ascii") as file:
                 own_line = file.readline().strip()

@@ -8,19 +8,26 @@ from .. import files
 from ..proxy import copies
 from ..proxy import layout as proxy
 from ..service import sockets
-from . import layout, network, resolver
+from . import hosts, layout, network, resolver
 
 
-def closed_addresses(hosts: str, closed_ids: str) -> set[str]:
-    """The addresses in the proxy's file of hosts that belong to those ids."""
+def closed_addresses(lines: str, closed_ids: str) -> set[str]:
+    """The addresses in the proxy's file of hosts that belong to those ids.
+
+    The first name of an address is its id.  A later one may equal the id of another application's service.
+    """
     ids = set(closed_ids.split())
-    return {address for address, name in map(str.split, hosts.splitlines()) if name in ids}
+    owners = dict(reversed([line.split() for line in lines.splitlines()]))
+    return {address for address, name in owners.items() if name in ids}
 
 
 class Peers:
     """`closed_service`: the id under which the proxy is to wait until the container listens, or empty."""
 
-    def __init__(self, name_server: "subprocess.Popen[bytes] | None", closed_service: str) -> None:
+    def __init__(
+        self, service: str, name_server: "subprocess.Popen[bytes] | None", closed_service: str
+    ) -> None:
+        self._service = service
         self._name_server = name_server
         self._closed_service = closed_service
         self._refused: set[str] = set()
@@ -30,7 +37,7 @@ class Peers:
 
     def update(self, first_process: int) -> None:
         """Raises Failure."""
-        refused = closed_addresses(files.read_text(proxy.HOSTS), files.read_text(proxy.CLOSED))
+        refused = closed_addresses(hosts.of_service(self._service), files.read_text(proxy.CLOSED))
         if refused != self._refused:
             network.refuse(refused)
             self._refused = refused

@@ -58,13 +58,13 @@ def _run(container: Container, systemd_socket: str) -> int:
 
     slot = network.create(container["names"][0], reaches_metadata=container["reaches_metadata"])
     helpers = [network.start_outbound(), network.start_relay(container["service"])]
-    hosts.create(f"{layout.PREFIX}{slot}", container["names"])
+    hosts.create(container["service"], f"{layout.PREFIX}{slot}", container["names"])
     name_server = resolver.start() if resolver.is_installed() else None
     if name_server:
         helpers.append(name_server)
     # Jobs and commands get no connections, and have no socket of systemd.
     may_listen_late = systemd_socket and not (container["has_probe"] or container["is_run_once"])
-    peers = Peers(name_server, container["service"] if may_listen_late else "")
+    peers = Peers(container["service"], name_server, container["service"] if may_listen_late else "")
     peers.update(first_process=0)
     files.replace(f"{layout.RUNTIME}/{layout.SLOT}", str(slot).encode())
     files.replace(f"{layout.RUNTIME}/{layout.RUNNER_PID}", str(os.getpid()).encode())

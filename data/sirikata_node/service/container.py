@@ -49,7 +49,10 @@ def _prepare(service: Service, image: Image, unit: str, script: str | None, pati
     variables = _DEFAULT_VARIABLES | image.variables | service.variables()
     own_name = f"{service.name}-{parameter('CRM_meta_on_node')}"[-_LONGEST_HOST_NAME:]
     # For a command beside the service, the service's names lead to the running container.
-    names = [parameter("hostname") or own_name, service.name] if script is None else [own_name]
+    names = [own_name]
+    if script is None:
+        in_its_file = service.name.removeprefix(parameter("prefix"))
+        names = [parameter("hostname") or own_name, *dict.fromkeys([service.name, in_its_file])]
     container = podman.Container(
         service=service.name,
         image_root=image.lowerdir,

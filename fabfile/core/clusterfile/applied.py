@@ -2,7 +2,7 @@
 
 import hashlib
 import json
-from collections.abc import Mapping
+from collections.abc import Collection, Mapping
 from dataclasses import MISSING, asdict, fields
 from typing import Any
 
@@ -35,7 +35,7 @@ def values(spec: ClusterSpec, secrets: Mapping[str, str]) -> Values:
     plain += [(name, "value", value) for name, value in secrets.items()]
 
     software = spec.software
-    plain += [(need.name, f"{need.kind} {need.type}".strip(), True) for need in software.needs]
+    plain += [(need.name, f"{need.kind} {need.type}".strip(), True) for need in spec.own_needs]
     plain += [(kept.path, f"file {kept.type}".strip(), asdict(kept)["entries"]) for kept in software.files]
     plain.append((spec.name, "puppet-code", software.code_sha256))
 
@@ -53,6 +53,21 @@ def values(spec: ClusterSpec, secrets: Mapping[str, str]) -> Values:
     for subject, key, value in plain:
         checksums.setdefault(subject, {})[key] = hashlib.sha256(json.dumps(value).encode()).hexdigest()
     return checksums
+
+
+def after_file(applied: Values, saved: Values, spec: ClusterSpec, owners: Collection[str]) -> Values:
+    """The saved values of those owners, and the others as their own files have last applied them.
+
+    `spec` has the owners during the change, so also those of the entries that the file has removed.
+    """
+
+    def is_stated(subject: str) -> bool:
+        application, dot, _ = subject.partition(".")
+        is_its_secret = dot and spec.application(application)
+        return (application if is_its_secret else spec.owner(subject)) in owners
+
+    others = {subject: keys for subject, keys in applied.items() if not is_stated(subject)}
+    return others | {subject: keys for subject, keys in saved.items() if is_stated(subject)}
 
 
 def undone(applied: Values, saved: Values, wanted: Values) -> list[Step]:

@@ -13,6 +13,7 @@ from ..spec.relations import needed_by
 from ..spec.service import Service
 from ..spec.service_checks import AUTO
 from ..spec.types import required_capability
+from .ownership import needs_cluster
 from .read import ClusterFile
 
 _SUFFIX = "-drill"
@@ -25,6 +26,8 @@ def of(file: ClusterFile, suite: str = "") -> ClusterFile:
     It names what it takes over, so that a new key which acts on the outside world is left out by default.
     """
     real = file.spec
+    if not file.has_cluster:
+        raise UsageError(needs_cluster(file, "drill"))
     name = real.name[: _LONGEST_NAME - len(_SUFFIX)].rstrip("-") + _SUFFIX
     has_bucket = any(is_bucket(place) for place in in_use(real))
     spec = new_spec(
@@ -41,6 +44,9 @@ def of(file: ClusterFile, suite: str = "") -> ClusterFile:
         volumes=real.volumes,
         redis=real.redis,
         backup=real.backup,
+        applications=real.applications,
+        allowed=real.allowed,
+        shared_needs=real.shared_needs,
     )
     if problems := value_problems(spec, [CLUSTER_OPTIONS["suite"]]):
         raise UsageError(problems)

@@ -9,6 +9,7 @@ from ..errors import Problem, named, shown
 from ..postgresql import options as database_options
 from ..puppet.software import SERVED
 from ..releases.secrets import database_problems
+from ..services import reach
 from ..services.capacity import wish_problems
 from ..services.resize import grown, removal_problems, without
 from ..spec import service as services
@@ -22,7 +23,7 @@ from ..spec.request import fixed_problem, with_options
 from ..spec.service_checks import AUTO
 from ..spec.types import DEFAULT, spanned
 from ..team.operators import with_operators
-from . import storage
+from . import ownership, storage
 from .read import ClusterFile
 
 # Options without a flag of `up` that a file changes all the same.
@@ -34,7 +35,7 @@ class Edits:
     """What a file changes in a specification, apart from its software and its services.
 
     grown      the specification with the file's options, new nodes, node types, operators, alerts,
-               settings of hosts, and its new volumes and Redis servers
+               settings of hosts, owners, and its new volumes and Redis servers
     leaving    the indexes of the nodes to remove, in that order
     databases  those of the file, as the cluster will have them
     final      `grown` with the file's entries and volumes, and without the nodes that leave
@@ -51,6 +52,7 @@ def edits(existing: ClusterSpec, file: ClusterFile, *, is_new: bool = False) -> 
 
     `is_new`: the cluster has never had a machine.
     """
+    file = ownership.whole(existing, file)
     wanted = replace(file.spec, databases=storage.with_used_databases(existing, file.spec))
     if wanted.provider != existing.provider:
         raise file.error([fixed_problem(CLUSTER_OPTIONS["provider"], existing, wanted.provider)])
@@ -58,6 +60,7 @@ def edits(existing: ClusterSpec, file: ClusterFile, *, is_new: bool = False) -> 
     problems: list[Problem] = []
     options = _options(existing, file, problems)
     spec, leaving = _resized(with_options(existing, options), wanted, problems)
+    spec = ownership.during_change(spec, wanted)
     spec = with_operators(spec, wanted.operators)
     spec = replace(spec, types=_types(spec, wanted.types, leaving, problems))
     if set(wanted.alerts) != set(spec.alerts):
@@ -77,6 +80,7 @@ def edits(existing: ClusterSpec, file: ClusterFile, *, is_new: bool = False) -> 
         problems += [replace(problem, field="size") for problem in removal_problems(final, index)]
         final = without(final, index)
     final = replace(final, services=wanted.services, software=wanted.software, backup=wanted.backup)
+    final = replace(final, applications=wanted.applications, shared_needs=wanted.shared_needs)
     problems += _final_problems(existing, final)
     if problems:
         raise file.error(dict.fromkeys(problems))
@@ -215,6 +219,8 @@ def _final_problems(existing: ClusterSpec, final: ClusterSpec) -> list[Problem]:
         problems += services.validate(service, final.indexes, capable)
         problems += database_problems(service, final.databases)
     problems += wish_problems(final.services, final.indexes, capable, final.database_ids, final.redis_ids)
+    problems += storage_problems(final)
+    problems += reach.problems(final)
 
     for database in final.databases:
         if final.size < LEAST_NODES:

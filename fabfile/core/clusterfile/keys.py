@@ -35,6 +35,9 @@ NEEDS: Final[Mapping[str, Kind]] = {"packages": "package", "users": "user", "cla
 # The other keys at the top, each with its description.
 SECTIONS: Final[Mapping[str, str]] = {
     "name": "the cluster's name: lower-case letters, digits, dashes",
+    "app": "makes this the file of one application, which shares the cluster with others",
+    "prefix": "whether the application's name starts its ids and secrets in the cluster (default: true)",
+    "allow": "the other applications that may use an entry of this file, by its id",
     "ec2": "the options of machines on EC2",
     "hosts": "your own hosts, each as [user@]host[:port] or with its settings",
     "defaults": "default settings for all hosts",
@@ -56,6 +59,11 @@ SECTIONS: Final[Mapping[str, str]] = {
     "heartbeat": "the name of the secret with a URL that the cluster requests each minute",
 }
 TOP: Final = ("name", *OPTIONS, *(key for key in SECTIONS if key != "name"))
+# Those that the file of an application may have.
+OF_APPLICATIONS: Final = (
+    *("name", "app", "prefix", "allow"),
+    *("packages", "users", "volumes", "services", "secrets-file"),
+)
 NEED_KEYS: Final = ("name", "type")
 FILE_KEYS: Final = ("path", "source", "sudo", "type")
 # The keys of a receiver, each with whether it is a list.

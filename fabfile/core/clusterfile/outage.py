@@ -23,6 +23,7 @@ from .wanted import Wanted
 _APPLIED = (
     *("acme", "acme_root", "acme_check", "certificates", "proxy_address", "trusted_proxies"),
     *("dns", "load_balancer", "alerts", "heartbeat", "operators", "revoked", "releases"),
+    *("applications", "allowed", "shared_needs"),
 )
 
 
@@ -109,5 +110,5 @@ def _without(goal: Goal, stranded: Sequence[Service]) -> Goal:
         goal,
         services=[service for service in goal.services if service.id not in ids],
         contents={key: content for key, content in goal.contents.items() if key not in ids},
-        untouched=ids,
+        untouched={*goal.untouched, *ids},
     )

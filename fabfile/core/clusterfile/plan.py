@@ -10,6 +10,7 @@ from ..spec.host import Host
 from ..spec.node import node_name
 from ..spec.options import as_text
 from ..spec.software import Software
+from . import ownership
 from .keys import word
 
 
@@ -38,6 +39,7 @@ def setting_steps(existing: ClusterSpec, wanted: ClusterSpec, *, renew_lifetime:
             types = f"{node_type(existing, index)} -> {node_type(wanted, index)}"
             steps.append(Step(name, f"change its type: {types}"))
 
+    steps += ownership.steps(existing, wanted)
     steps += [
         Step(new.subject, "add this volume", new.disk_details)
         for new in wanted.volumes

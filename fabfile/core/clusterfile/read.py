@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from typing import TypeVar
 
 from ..errors import Problem, UsageError, named
 from ..files.yaml import Path, line_of, load
@@ -10,18 +11,21 @@ from ..postgresql.file import DATABASE
 from ..services.capacity import wish_problems
 from ..spec import backup, family
 from ..spec import service as services
+from ..spec.application import CLUSTER, Application
 from ..spec.capabilities import holders
-from ..spec.cluster import MAX_INDEX, ClusterSpec, storage_problems, validate
+from ..spec.cluster import MAX_INDEX, ClusterSpec, name_problems, storage_problems, validate
 from ..spec.database import problems as database_problems
 from ..spec.redis import without_orders
 from ..spec.service import Service
 from ..spec.service_options import WORDS
 from ..spec.software import Software
 from ..spec.volume import disk_problems, owner_problems
-from . import dotenv, keys, storage, variables
+from . import dotenv, keys, renaming, storage, variables
 from .sections import Reader
 from .services_file import as_cluster_file
 from .surroundings import Surroundings
+
+T = TypeVar("T")
 
 # The paths of the fields that problems name, where these differ from their keys.
 _PATHS: Mapping[str, Path] = {
@@ -37,13 +41,15 @@ _FLAGS = ("yes", "force", "delete_data", "restore", "time", "drill")
 class ClusterFile:
     """The contents of a cluster file.
 
-    path       what messages call it
+    path       what messages call it; empty if a command stands for it
     spec       the cluster that it describes; sources and kept files are named, but not read yet
     stated     the keys of the options that it sets
     lines      by the paths of its keys
     spellings  its keys as they are written, by their documented paths, where the two differ
     secrets    the values in its `secrets-file`
     is_drill   whether it is the drill of the file at that path: drill.py
+    has_cluster  whether it describes the cluster itself, and not only the `applications` of its `spec`
+    parts      the files that it combines, if there are several: ownership.py
     """
 
     path: str
@@ -53,15 +59,36 @@ class ClusterFile:
     spellings: Mapping[Path, str] = field(default_factory=dict, repr=False, compare=False)
     secrets: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
     is_drill: bool = False
+    has_cluster: bool = True
+    parts: Sequence["ClusterFile"] = field(default=(), repr=False, compare=False)
+
+    @property
+    def owners(self) -> set[str]:
+        """The owners whose entries it states."""
+        names = {application.name for application in self.spec.applications}
+        return names | {CLUSTER} if self.has_cluster else names
 
     def error(self, problems: Iterable[Problem]) -> UsageError:
         """An error with these problems of the specification, each with its line and in the file's words."""
+        if self.parts:
+            errors = [self._part_with(problem.subject).error([problem]) for problem in problems]
+            return UsageError(problem for error in errors for problem in error.problems)
+        if not self.path:
+            return UsageError(problems)
+
         located = []
         for problem in problems:
             path, _, line = problem.subject.rpartition(":")
             has_line = path == self.path and line.isdecimal()
             located.append((int(line), problem.text) if has_line else self.locate(problem))
         return _error(self.path, located)
+
+    def _part_with(self, subject: str) -> "ClusterFile":
+        for part in self.parts:
+            subjects = [*part.spec.ids, *(volume.subject for volume in part.spec.volumes)]
+            if subject in subjects or subject.rpartition(":")[0] == part.path:
+                return part
+        return self.parts[0]
 
     def locate(self, problem: Problem) -> tuple[int, str]:
         """The line of a problem, and its sentence."""
@@ -107,6 +134,7 @@ def read(path: str, text: str, surroundings: Surroundings) -> ClusterFile:
 
     unset = variables.substitute(document, surroundings.variable)
     reader = Reader(document, surroundings)
+    application = reader.application()
     request = reader.options()
     entries = reader.services()
     reader.problems += family.source_problems(entries.services)
@@ -125,6 +153,7 @@ def read(path: str, text: str, surroundings: Surroundings) -> ClusterFile:
         backup=reader.backup(),
         dns=reader.dns(),
     )
+    spec = replace(spec, allowed=reader.allowed(spec))
     if not backup.problems(spec.backup):
         spec = storage.with_place(spec, "", spec.backup.to)
     file = ClusterFile(
@@ -135,8 +164,47 @@ def read(path: str, text: str, surroundings: Surroundings) -> ClusterFile:
         spellings=document.spellings,
         secrets=_secrets(reader, surroundings),
     )
-    _require_valid(file, reader, unset, [*_cluster_problems(spec), *_entry_problems(spec)])
+    if application:
+        file = _of_application(file, application)
+        _require_valid(file, reader, unset, [*name_problems(spec.name), *_own_problems(file.spec)])
+    else:
+        _require_valid(file, reader, unset, [*_cluster_problems(spec), *_entry_problems(spec)])
     return file
+
+
+def _of_application(file: ClusterFile, application: Application) -> ClusterFile:
+    """The file with the names that its entries and secrets have in the cluster."""
+
+    def renamed(by_path: Mapping[Path, T]) -> dict[Path, T]:
+        entries = {}
+        for path, value in by_path.items():
+            if len(path) > 1 and path[0] in ("services", "volumes"):
+                entries[path[0], f"{application.prefix}{path[1]}", *path[2:]] = value
+        return {**by_path, **entries}
+
+    return replace(
+        file,
+        spec=renaming.to_cluster(file.spec, application),
+        lines=renamed(file.lines),
+        spellings=renamed(file.spellings),
+        secrets={application.secret_prefix + name: value for name, value in file.secrets.items()},
+        has_cluster=False,
+    )
+
+
+def _own_problems(spec: ClusterSpec) -> list[Problem]:
+    """The problems of an application's entries in any cluster.  They may name the entries of other files."""
+    problems: list[Problem] = []
+    for service in spec.services:
+        problems += services.validate(service, range(MAX_INDEX + 1))
+        problems += services.shell_problems(service)
+    for database in spec.databases:
+        problems += database_problems([database], ())
+        problems += settings.problems(database)
+    problems += storage_problems(replace(spec, services=()))
+    problems += owner_problems(spec.services, spec.volumes)
+    problems += disk_problems(spec.services, spec.volumes)
+    return problems
 
 
 def _secrets(reader: Reader, surroundings: Surroundings) -> dict[str, str]:
@@ -166,6 +234,12 @@ def read_services(
         reader.values.refuse(("services", redis.id), text)
     described = entries.services
     ids = {service.id for service in described}
+    for entry_id in [*ids, *(database.id for database in entries.databases)]:
+        if cluster.owner(entry_id) != CLUSTER:
+            text = (
+                f"{entry_id}: belongs to the application {cluster.owner(entry_id)}. Remove it from this file"
+            )
+            reader.values.refuse(("services", entry_id), text)
     kept = [service for service in cluster.services if keep and service.id not in ids]
     reader.problems += family.source_problems(described, kept)
     described = without_orders(family.resolved(described, kept), cluster.redis)

@@ -30,6 +30,9 @@ def schema() -> Schema:
     alert = {key: _TEXTS if is_list else _TEXT for key, is_list in keys.ALERT_KEYS.items()}
     sections: dict[str, Schema] = {
         "name": _TEXT,
+        "app": _TEXT,
+        "prefix": _SWITCH,
+        "allow": {"type": ["object", "null"], "additionalProperties": _TEXTS},
         "ec2": _object({key: _option(option) for key, option in keys.EC2_OPTIONS.items()}),
         "hosts": {"type": ["array", "string", "object"], "items": _host() | {"type": ["object", "string"]}},
         "defaults": _host(),

@@ -5,9 +5,10 @@ from dataclasses import replace
 from typing import Any
 
 from ..adhoc import file as hosts_file
-from ..errors import Problem, UsageError, named, shown
+from ..errors import Problem, UsageError, hint, named, shown
 from ..files.yaml import Document, Path
 from ..spec.alerts import Alert
+from ..spec.application import CLUSTER, Application, name_problem
 from ..spec.backup import Backup
 from ..spec.cluster import CLUSTER_OPTIONS, MAX_INDEX, PROVIDERS, ClusterSpec
 from ..spec.dns import Dns
@@ -40,6 +41,44 @@ class Reader:
         self._document = document
         self._surroundings = surroundings
         self._absolute = surroundings.absolute
+
+    def application(self) -> Application | None:
+        """The application of a file with `app`, without its entries.  Drops the keys that it cannot have."""
+        if "app" not in self.top:
+            if "prefix" in self.top:
+                self.values.refuse(
+                    ("prefix",), "prefix is for the file of an application: add app, or remove it"
+                )
+            return None
+
+        for key in [key for key in self.top if key not in keys.OF_APPLICATIONS]:
+            self.values.refuse((key,), f"{key} belongs in the cluster's file, not in that of an application")
+            del self.top[key]
+        name = self.values.text(("app",), self.top["app"])
+        if predicate := name_problem(name):
+            self.values.refuse(("app",), f"app {predicate}")
+            name = "app"
+        has_prefix = self.values.switch(("prefix",), self.top.get("prefix"))
+        return Application(name=name, has_prefix=has_prefix is not False)
+
+    def allowed(self, entries: ClusterSpec) -> tuple[tuple[str, str], ...]:
+        """The section `allow`, for the entries of the file."""
+        targets = list(entries.ids)
+        for server in entries.databases:
+            targets += [f"{server.id}/{name}" for name in server.databases or [server.default_database]]
+
+        pairs = set()
+        for target, value in self.values.mapping(("allow",), self.top.get("allow"), "db: [blog]").items():
+            path = ("allow", target)
+            if target not in targets:
+                self.values.refuse(
+                    path, f"allow names {shown(target)}, which this file lacks. {hint(target, targets)}"
+                )
+            for guest in self.values.texts(path, value):
+                if guest != CLUSTER and name_problem(guest):
+                    self.values.refuse(path, f"allow needs the name of an application, got {shown(guest)}")
+                pairs.add((target, guest))
+        return tuple(sorted(pairs))
 
     def options(self) -> ClusterSpec:
         """A specification with the name, the options and the hosts."""

@@ -1,6 +1,6 @@
 """What `up` is to make of a cluster."""
 
-from collections.abc import Callable, Iterable, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 
 from ..backups.places import Access
@@ -27,6 +27,7 @@ class Wanted:
     leaving         the indexes of the nodes to remove, in that order
     databases       as the file has them; the cluster adds what it has chosen, such as addresses
     volumes, redis  as the cluster will have them; `settings` already has the new ones
+    repaired        the ids of the saved services beside `services` that are restored, as by plain `up`
     final           the whole specification that a file leads to
     access          for each place of its backups
     restore         None unless the cluster is to be made from those backups
@@ -43,6 +44,7 @@ class Wanted:
     volumes: Sequence[Volume] | None = None
     redis: Sequence[Redis] | None = None
     services: Goal | None = None
+    repaired: Collection[str] = ()
     final: ClusterSpec | None = None
     access: Mapping[str, Access] = field(default_factory=dict)
     restore: RestoreRequest | None = None

@@ -9,6 +9,7 @@ from ..files.yaml import dump
 from ..postgresql import file as database_file
 from ..puppet.software import SERVED
 from ..services import file as service_file
+from ..spec.application import CLUSTER
 from ..spec.cluster import ClusterSpec, new_spec
 from ..spec.family import all_as_written
 from ..spec.host import Host
@@ -16,16 +17,22 @@ from ..spec.options import Option
 from ..spec.service import relocated
 from ..spec.software import KeptFile
 from ..spec.types import DEFAULT
-from . import keys, storage
+from . import keys, ownership, renaming, storage
 from .variables import escape
 
 # Returns a path as the file has it.
 Relative = Callable[[str], str]
 
 
-def write(spec: ClusterSpec, relative: Relative = str, comments: Sequence[str] = ()) -> str:
-    """The file from which read() returns the same cluster.  `comments`: its top lines."""
-    if spec.sirikata_url.startswith(SERVED):
+def write(
+    spec: ClusterSpec, relative: Relative = str, comments: Sequence[str] = (), owner: str = CLUSTER
+) -> str:
+    """The file from which read() returns the same cluster, or application.  `comments`: its top lines."""
+    application = spec.application(owner)
+    spec = ownership.part(spec, [owner])
+    if application:
+        spec = renaming.to_file(spec, application)
+    elif spec.sirikata_url.startswith(SERVED):
         comments = [*comments, "Its Sirikata archive is not part of this file: see fab sirikata.sync."]
         spec = replace(spec, sirikata_url="", sirikata_sha256="")
     if spec.ec2.instance_profile == own_name(spec):
@@ -46,11 +53,16 @@ def write(spec: ClusterSpec, relative: Relative = str, comments: Sequence[str] =
         "files": [_file(kept, relative) for kept in spec.software.files],
         "volumes": {volume.name: _stated(volume, keys.VOLUME_OPTIONS) for volume in spec.volumes},
         "services": _services(spec, relative),
+        "allow": _allowed(spec),
         "backup": _stated(spec.backup, keys.BACKUP_OPTIONS),
         "dns": _stated(spec.dns, keys.DNS_OPTIONS),
         "alerts": {alert.id: _set_fields(alert, without="id") for alert in spec.alerts},
         "heartbeat": spec.heartbeat,
     }
+    if application:
+        general = {"name": spec.name, "app": application.name}
+        general |= {} if application.has_prefix else {"prefix": False}
+        sections = {key: value for key, value in sections.items() if key in keys.OF_APPLICATIONS}
     parts = ["".join(f"# {' '.join(comment.split())}\n" for comment in comments) + dump(escape(general))]
     parts += [dump({key: escape(value)}) for key, value in sections.items() if value]
     return service_file.with_plain_on("\n".join(parts))
@@ -105,6 +117,13 @@ def _needs(spec: ClusterSpec) -> dict[str, list[Any]]:
         needs = sorted(need for need in spec.software.needs if need.kind == kind)
         sections[key] = [{"name": need.name, "type": need.type} if need.type else need.name for need in needs]
     return sections
+
+
+def _allowed(spec: ClusterSpec) -> dict[str, list[str]]:
+    section: dict[str, list[str]] = {}
+    for target, guest in spec.allowed:
+        section.setdefault(target, []).append(guest)
+    return section
 
 
 def _file(kept: KeptFile, relative: Relative) -> dict[str, Any]:

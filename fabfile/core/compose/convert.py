@@ -43,7 +43,7 @@ class Conversion:
     """The new files, and what the user has to know.
 
     text       that of the cluster file
-    name       the cluster's
+    name       the cluster's, or the application's
     secrets    the values for its `secrets-file`
     files      the texts of further files, by their absolute paths
     notes      sentences, by their heading
@@ -62,11 +62,11 @@ def secrets_file(name: str) -> str:
 
 
 def convert(
-    files: Sequence[tuple[str, str]], surroundings: Surroundings, name: str, folder: str
+    files: Sequence[tuple[str, str]], surroundings: Surroundings, name: str, folder: str, app: str = ""
 ) -> Conversion:
     """The cluster of that name for the paths and texts of Compose files, as a file in `folder`.
 
-    Without a name, it is named after the project.
+    Without a name, it is named after the project.  With `app`, the file is that of an application.
     Raises UsageError with everything that cannot work, each with its line.
     """
     project = reading.read(files, surroundings)
@@ -79,7 +79,7 @@ def convert(
     routes = proxies.take_routes(project)
 
     name = name or names.cluster(project)
-    draft = Draft(project, name, folder, names.ids(project), servers.replace_all(project))
+    draft = Draft(project, name, app, folder, names.ids(project), servers.replace_all(project))
     draft.clients = {server: relations.clients(draft, server) for server in draft.servers}
     disks.choose(draft)
     main = ports.main_service(draft, routes)
@@ -99,7 +99,7 @@ def convert(
     notes = {
         heading: [note for kind, note in project.notes if kind == heading] for heading in get_args(Heading)
     }
-    return Conversion(text, name, draft.secrets, draft.files, notes)
+    return Conversion(text, draft.name, draft.secrets, draft.files, notes)
 
 
 def _note_missing_certificates(project: Project, certbot: str) -> None:
@@ -115,6 +115,8 @@ def _note_missing_certificates(project: Project, certbot: str) -> None:
 def _server_entry(draft: Draft, name: str) -> dict[str, Any]:
     server = draft.servers[name]
     options = dict(server.options)
+    if draft.app:
+        options.pop("port", None)  # the cluster chooses a free one
     if server.logins:
         options["container-logins"] = {user: _login_secret(draft, name, user) for user in server.logins}
     if server.script:
@@ -144,7 +146,9 @@ def _review_top(project: Project, path: str) -> None:
     if not project.services:
         project.problems.append(Problem(f"{path}:1", "", "it has no active service: check its profiles"))
     if len({tuple(sorted(entry.get("networks", ()))) for entry in project.services.values()}) > 1:
-        project.note("left out", "the separation of networks. Every container reaches every service")
+        project.note(
+            "left out", "the separation of networks. Every container reaches every service of the file"
+        )
 
 
 def _advise(draft: Draft) -> None:
@@ -175,7 +179,7 @@ def _text(draft: Draft) -> str:
         "volumes": {volume: disks.options(draft, source) for source, volume in draft.volumes.items()},
         "services": {draft.ids[name]: entry for name, entry in draft.entries.items()},
     }
-    parts = [dump({"name": draft.name}) + _NODES]
+    parts = [dump({"name": draft.cluster}) + (dump({"app": draft.app}) if draft.app else _NODES)]
     parts += [dump({key: escape(value)}) for key, value in sections.items() if value]
     return with_plain_on("\n".join(parts))
 
@@ -189,7 +193,7 @@ def _check(draft: Draft, text: str) -> None:
         read=lambda path: draft.files.get(path) or project.surroundings.read(path),
     )
     refused = {problem.text.partition(":")[0] for problem in project.problems}
-    by_id = {service_id: name for name, service_id in draft.ids.items()}
+    by_id = {draft.prefix + service_id: name for name, service_id in draft.ids.items()}
     try:
         cluster_file.read("the new file", text, surroundings)
     except UsageError as error:

@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 from typing import Any
 
 from ..clusterfile.keys import SECRETS_FOLDER
+from ..spec.application import Application
 from . import names
 from .project import Project
 from .servers import Server
@@ -15,7 +16,8 @@ from .servers import Server
 class Draft:
     """What the services of a project share.
 
-    name       the cluster's
+    cluster    its name
+    app        the name of the application, if the file is to have that key
     folder     the absolute path of the cluster file's folder
     ids        the id of each service, by its name in Compose
     clients    the containers that may use each server
@@ -25,7 +27,8 @@ class Draft:
     """
 
     project: Project
-    name: str
+    cluster: str
+    app: str
     folder: str
     ids: dict[str, str]
     servers: dict[str, Server]
@@ -35,6 +38,16 @@ class Draft:
     disks: dict[str, str] = field(default_factory=dict)
     secrets: dict[str, str] = field(default_factory=dict, repr=False)
     files: dict[str, str] = field(default_factory=dict, repr=False)
+
+    @property
+    def name(self) -> str:
+        """The name of what the file describes."""
+        return self.app or self.cluster
+
+    @property
+    def prefix(self) -> str:
+        """The start of its ids in the cluster."""
+        return Application(name=self.app).prefix if self.app else ""
 
     @property
     def containers(self) -> list[str]:

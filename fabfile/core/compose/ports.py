@@ -72,7 +72,7 @@ def convert(draft: Draft, name: str, routes: Sequence[Route], main: str) -> dict
         elif port.target == keys.get("port") or ("port" in keys and port.public in (80, 443)):
             continue
         elif name != main or port.ip or port.public in (0, 80, 443):
-            tunnel = f"fab service.open {draft.name} {draft.ids[name]} --port={port.target}"
+            tunnel = f"fab service.open {draft.cluster} {draft.prefix}{draft.ids[name]} --port={port.target}"
             project.note("left out", f"{subject}. Open it by 'domain' or 'publish', or reach it by: {tunnel}")
         else:
             public = _OTHER_SSH if port.public == _SSH else port.public

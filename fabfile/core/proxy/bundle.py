@@ -6,13 +6,16 @@ sirikata_node/proxy/sync.py fetches it, so a node that was off catches up by its
 import json
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import Final
 
 from ..errors import Problem, named
 from ..metrics import access
 from ..pacemaker.addresses import bracketed
+from ..services import reach
 from ..spec import routes as ports
 from ..spec import streams
+from ..spec.application import CLUSTER
 from ..spec.cluster import ClusterSpec
 from ..spec.database import PORT
 from ..spec.node import Node
@@ -88,13 +91,36 @@ def _files_for_containers(spec: ClusterSpec) -> dict[str, str]:
     carried = streams.of(spec.services)
     if not carried.has_containers:
         return {}
-    addresses = _addresses(spec)
-    for alias, target in sorted(carried.aliases.items()):
+    files = {name: text(f"proxy/{name}") for name in ("redis-login.lua", "postgresql-login.lua")}
+    files["hosts"] = _hosts(spec, CLUSTER)
+    for application in spec.applications:
+        hosts = _hosts(spec, application.name)
+        files |= {f"hosts.{name}": hosts for name in application.ids if name in carried.containers}
+    return files
+
+
+def _hosts(spec: ClusterSpec, owner: str) -> str:
+    """The hosts(5) of an owner's containers.  The names in its own file hide the ids of others."""
+    addresses = {name: ip for name, ip in _addresses(spec).items() if owner in reach.owners(spec, name)}
+    names = dict(addresses)
+    if application := spec.application(owner):
+        own_ids = [name for name in addresses if name in application.ids]
+        names |= {name.removeprefix(application.prefix): addresses[name] for name in own_ids}
+
+    own_services = [service for service in spec.services if spec.owner(service.id) == owner]
+    for alias, target in sorted(streams.of(own_services).aliases):
         if target in addresses:
-            addresses[alias] = addresses[target]
-    hosts = "".join(f"{address} {name}\n" for name, address in addresses.items())
-    scripts = {name: text(f"proxy/{name}") for name in ("redis-login.lua", "postgresql-login.lua")}
-    return {"hosts": hosts, **scripts}
+            names[alias] = addresses[target]
+    return "".join(f"{address} {name}\n" for name, address in names.items())
+
+
+def _sources(spec: ClusterSpec) -> dict[str, list[str]]:
+    """The source addresses of the containers of each owner that has some; none without applications."""
+    sources: dict[str, list[str]] = {}
+    if spec.applications:
+        for name, source in sorted(streams.of(spec.services).containers.items()):
+            sources.setdefault(spec.owner(name), []).append(source)
+    return sources
 
 
 def _addresses(spec: ClusterSpec) -> dict[str, str]:
@@ -158,6 +184,9 @@ def _configuration(
         redis_passwords=keys.redis,
         container_logins=keys.logins,
         addresses=_addresses(spec),
+        sources=_sources(spec),
+        owner_of=spec.owner,
+        admitted=partial(reach.owners, spec),
         usual_ports={
             **{database.id: f"{PORT} {database.port}" for database in spec.databases},
             **{redis.id: USUAL_PORT for redis in spec.redis},

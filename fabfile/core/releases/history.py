@@ -50,6 +50,16 @@ def previous(spec: ClusterSpec, service_id: str) -> Release | None:
     return with_status(spec, service_id, "superseded")
 
 
+def before_last_deployment(spec: ClusterSpec, ids: Collection[str]) -> list[Release]:
+    """The previous releases of those services that were deployed last, by one command."""
+    current = [
+        release for release in spec.releases if release.service.id in ids and release.status == "current"
+    ]
+    last = max((release.time for release in current), default="")
+    earlier = [previous(spec, release.service.id) for release in current if release.time == last]
+    return [release for release in earlier if release]
+
+
 def release_of(spec: ClusterSpec, service: Service) -> Release | None:
     """The release that a service runs from; None if it has none, or if another computer has deployed it."""
     for release in reversed(stored(spec)):

@@ -51,7 +51,7 @@ class Goal:
 
     contents       the files of those whose source was read, by id
     secrets        new values, by name
-    rollback       the earlier release that one of them returns to; no migration runs for it
+    rollbacks      the earlier releases that they return to; no migration runs for these
     removed        the ids of the services that are removed by name
     remove_others  whether the other services of the specification are removed
     remove_strays  whether also those are removed that only Pacemaker has
@@ -63,7 +63,7 @@ class Goal:
     services: Sequence[Service]
     contents: Mapping[str, Content] = field(default_factory=dict)
     secrets: Mapping[str, str] = field(default_factory=dict, repr=False)
-    rollback: Release | None = None
+    rollbacks: Sequence[Release] = ()
     removed: Sequence[str] = ()
     remove_others: bool = False
     remove_strays: bool = False
@@ -131,9 +131,9 @@ def plan(spec: ClusterSpec, goal: Goal, facts: Facts) -> list[Step]:
     steps += _route_steps(transition, goal, facts)
     steps += changes
     steps += _dependent_restarts(transition, changes)
-    if goal.rollback:
-        action = f"make release {goal.rollback.number} the current one"
-        steps.append(Activate(goal.rollback.service.id, action, release=goal.rollback))
+    for release in goal.rollbacks:
+        action = f"make release {release.number} the current one"
+        steps.append(Activate(release.service.id, action, release=release))
     return steps + removals
 
 
@@ -321,7 +321,7 @@ def _change_steps(transition: Transition, goal: Goal, facts: Facts, service: Ser
     if present and (differing(present, service) or (is_halted and goal.start_stopped)):
         return [_plain_change(Changed(before=present, after=service, halted=is_halted), service)]
 
-    is_released = goal.rollback or _is_new_release(spec, goal, facts, service)
+    is_released = goal.rollbacks or _is_new_release(spec, goal, facts, service)
     if saved is None or differing(saved, service) or is_released:
         return [Save(service.id, "save its definition", service=service)]
     return []

@@ -10,11 +10,12 @@ from typing import Any, Final, Literal, get_args
 
 from .. import limits
 from ..errors import Problem, UsageError, named, shown
-from . import database, proxy, redis, streams, volume
+from . import application, database, proxy, redis, streams, volume
 from . import link as links
 from . import quorum_device as devices
 from .alerts import Alert
 from .alerts import problems as alert_problems
+from .application import CLUSTER, Application
 from .backup import Backup, Restore
 from .backup import problems as backup_problems
 from .database import Database
@@ -32,7 +33,7 @@ from .relations import set_problems
 from .release import Release
 from .service import Service, ip_of
 from .service_checks import AUTO
-from .software import Software
+from .software import Need, Software
 from .software import problems as software_problems
 from .types import type_problems
 from .volume import Volume
@@ -83,6 +84,8 @@ class Specification:
     operators  whose keys its machines accept
     alerts     the receivers of its alerts
     heartbeat  the name of the secret with a URL that the cluster requests each minute
+    applications  the owners of the entries that are not in the cluster's own file
+    allowed    each id, or ID/DATABASE, with another owner that may use it
     """
 
     name: str
@@ -285,6 +288,8 @@ class Specification:
     operators: tuple[Operator, ...] = ()
     alerts: tuple[Alert, ...] = ()
     heartbeat: str = ""
+    applications: tuple[Application, ...] = ()
+    allowed: tuple[tuple[str, str], ...] = ()
 
 
 _GENERAL_OPTIONS: Final = declared(Specification)
@@ -306,6 +311,7 @@ class DurableState:
     proxy_ip  the address that the proxy has; empty if it has none
     replica_indexes  the nodes that have the replicas of volumes and Redis, unless those are the first ones
     restore  how it was made from backups; None if it was not
+    shared_needs  the packages and users of applications that the cluster's own file has too
     """
 
     uid: str
@@ -317,6 +323,7 @@ class DurableState:
     proxy_ip: str = ""
     replica_indexes: tuple[int, ...] = ()
     restore: Restore | None = None
+    shared_needs: tuple[Need, ...] = ()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -361,6 +368,17 @@ class ClusterSpec(DurableState, Specification):
     @property
     def database_ids(self) -> list[str]:
         return [server.id for server in self.databases]
+
+    @property
+    def ids(self) -> list[str]:
+        """The ids of its services, databases and Redis servers."""
+        return [*(service.id for service in self.services), *self.database_ids, *self.redis_ids]
+
+    @property
+    def own_needs(self) -> list[Need]:
+        """The packages, users and classes that it has not only for applications."""
+        claimed = {need for owner in self.applications for need in owner.needs}
+        return [need for need in self.software.needs if need not in claimed or need in self.shared_needs]
 
     @property
     def addresses(self) -> set[str]:
@@ -412,6 +430,18 @@ class ClusterSpec(DurableState, Specification):
     def source(self, repository: str) -> str:
         """The place from which `up --restore` has yet to restore the repository of that name, if any."""
         return dict(self.restore.sources).get(repository, "") if self.restore else ""
+
+    def application(self, name: str) -> Application | None:
+        """The application of that name, or None."""
+        return next((owner for owner in self.applications if owner.name == name), None)
+
+    def owner(self, entry_id: str) -> str:
+        """The name of the application that has a service, a database or a Redis; or else CLUSTER."""
+        return next((owner.name for owner in self.applications if entry_id in owner.ids), CLUSTER)
+
+    def volume_owner(self, name: str) -> str:
+        """The name of the application that has a volume; or else CLUSTER."""
+        return next((owner.name for owner in self.applications if name in owner.volumes), CLUSTER)
 
     def volume(self, name: str) -> Volume | None:
         """The volume of that name, or None."""
@@ -498,6 +528,7 @@ def validate(spec: ClusterSpec) -> list[Problem]:
     problems += software_problems(spec.software)
     problems += operator_problems(spec.operators)
     problems += alert_problems(spec.alerts, spec.heartbeat)
+    problems += application.problems(spec.applications)
 
     if spec.provider == "adhoc":
         problems += adhoc_problems(spec.adhoc, spec.size)

@@ -6,7 +6,8 @@ from typing import Any
 
 from ..errors import Problem, named, shown
 from . import mounts
-from .service import DATABASE_URL, REDIS_URL, Service, redis_variables, writable_paths
+from .service import DATABASE_URL, REDIS_URL, Service, redis_variables, secret_variables, writable_paths
+from .service_checks import variable_of
 
 # A service takes these unless it has its own.  Its source and release are always those of its base.
 _SINGLE = ("user", "cwd", "database", "redis", "scratch_size", "entrypoint", "literal")
@@ -26,7 +27,7 @@ def _inherit(service: Service, base: Service) -> Service:
 
     Likewise each of its own folders replaces the one at that path.
     """
-    own = {*service.secrets, *dict(service.env), *dict(service.env_from)}
+    own = {*secret_variables(service), *dict(service.env), *dict(service.env_from)}
     taken: dict[str, Any] = {name: getattr(service, name) or getattr(base, name) for name in _SINGLE}
     for name, variable in (("database", DATABASE_URL), ("redis", REDIS_URL)):
         if variable in own:
@@ -47,7 +48,7 @@ def _inherit(service: Service, base: Service) -> Service:
         configs=(*(pair for pair in base.configs if pair[0] not in dict(service.configs)), *service.configs),
         env=(*(pair for pair in base.env if pair[0] not in own), *service.env),
         env_from=(*(pair for pair in base.env_from if pair[0] not in own), *service.env_from),
-        secrets=(*(name for name in base.secrets if name not in own), *service.secrets),
+        secrets=(*(name for name in base.secrets if variable_of(name) not in own), *service.secrets),
         volumes=tuple(dict.fromkeys((*volumes, *service.volumes))),
         scratch=tuple(dict.fromkeys((*scratch, *service.scratch))),
     )

@@ -421,6 +421,7 @@ class Service:
     )
     release: str = _option("", "the id of the release that it runs from", derived=True)
     secrets_version: str = _option("", "the version of the file with its secrets", derived=True)
+    prefix: str = _option("", "the start of the ids of its application", derived=True)
     peers: Variables = _option((), "the addresses that env_from names, by service", derived=True, **_META)
     config_versions: Variables = _option((), "the version of each config, by its path", derived=True, **_META)
 
@@ -444,6 +445,16 @@ def ip_of(address: str) -> str:
 def node_port(service: Service) -> int:
     """The `port` that a service takes from its node; 0 for a container, which has a network of its own."""
     return 0 if service.image else service.port
+
+
+def own_name(service: Service, entry_id: str) -> str:
+    """The name that an entry has in the file of a service."""
+    return entry_id.removeprefix(service.prefix)
+
+
+def secret_variables(service: Service) -> list[str]:
+    """The variables in which a service gets its secrets."""
+    return [checks.variable_of(name) for name in service.secrets]
 
 
 def needed_secrets(service: Service) -> list[str]:
@@ -493,8 +504,8 @@ def redis_variables(service: Service) -> dict[str, str]:
     """The variable with the URL of each Redis of a service, by id: REDIS_URL, then such as CACHE_URL."""
     variables: dict[str, str] = {}
     for redis_id in redis_ids(service):
-        own_name = redis_id.upper().replace("-", "_") + "_URL"
-        variables.setdefault(redis_id, own_name if variables else REDIS_URL)
+        variable = own_name(service, redis_id).upper().replace("-", "_") + "_URL"
+        variables.setdefault(redis_id, variable if variables else REDIS_URL)
     return variables
 
 
@@ -677,16 +688,17 @@ def _image_problems(service: Service) -> Iterator[tuple[str, str]]:
 def _variable_problems(service: Service) -> Iterator[tuple[str, str]]:
     """The conflicts of its variables, its secrets and its database: each field, and a sentence."""
     variables = dict(service.env)
-    for name in service.secrets:
+    secrets = secret_variables(service)
+    for name in secrets:
         if name in variables:
             yield "secrets", f"{name} is in both {named('secrets')} and {named('env')}: keep one of them"
     for name, _ in service.env_from:
-        if name in variables or name in service.secrets:
+        if name in variables or name in secrets:
             other = named("env" if name in variables else "secrets")
             yield "env_from", f"{name} is in both {named('env_from')} and {other}: keep one of them"
-    if service.database and (DATABASE_URL in variables or DATABASE_URL in service.secrets):
+    if service.database and (DATABASE_URL in variables or DATABASE_URL in secrets):
         yield "database", f"{named('database')} sets {DATABASE_URL}, which it has already: keep one of them"
-    for predicate in references.problems(service.env_from, redis_ids(service), service.secrets):
+    for predicate in references.problems(service.env_from, redis_ids(service), secrets):
         yield "env_from", f"{named('env_from')} {predicate}"
     if references.needs("database", service.env_from) and not service.database:
         yield "env_from", f"{named('env_from')} refers to its database: add {named('database')}"
@@ -697,7 +709,7 @@ def _variable_problems(service: Service) -> Iterator[tuple[str, str]]:
 def _redis_problems(service: Service) -> Iterator[tuple[str, str]]:
     """The conflicts of the variables with the URLs of its Redis servers: each field, and a sentence."""
     # A container also names a Redis to be logged in to it, and may keep its own URL.
-    stated = set() if service.image else {*dict(service.env), *service.secrets}
+    stated = set() if service.image else {*dict(service.env), *secret_variables(service)}
     owners = {DATABASE_URL: database_of(service)} if service.database else {}
     for redis_id, variable in redis_variables(service).items():
         owner = owners.setdefault(variable, redis_id)

@@ -19,6 +19,7 @@ from .. import limits, words
 from ..errors import named, shown
 from ..printable import is_printable
 from . import agents
+from .application import NAME as APPLICATION_NAME
 from .names import is_user
 
 # The address of a service for which an unused one is chosen.
@@ -220,7 +221,12 @@ def secret_names(names: tuple[str, ...]) -> list[str]:
     """Names of secrets, which become those of variables."""
     if any("=" in name for name in names):
         return ["expects only the name of a secret. Its value comes from the variable of that name"]
-    return environment(tuple((name, "") for name in names))
+    return environment(tuple((variable_of(name), "") for name in names))
+
+
+def variable_of(secret: str) -> str:
+    """The variable of a secret: its name, without the `APPLICATION.` that may start it."""
+    return re.sub(rf"^{APPLICATION_NAME}\.", "", secret)
 
 
 def source(text: str) -> list[str]:

@@ -10,7 +10,7 @@ from ..errors import Problem, named
 from . import published, routes
 from .database import Database
 from .redis import Redis
-from .service import Service, redis_ids
+from .service import Service, own_name, redis_ids
 
 # Inside containers, each id has one of these addresses.  As in sirikata_node/containers/network.py.
 _NETWORK: Final = IPv4Network("127.128.0.0/9")
@@ -26,16 +26,21 @@ class Streams:
     ports       those at which each service may be reached, by its id
     open        the ids of the containers that may be reached at any port
     published   the service and its port, for each port of the nodes
+    containers  the source address of each container, by its id
     redis_users the source addresses of the containers that name each Redis
-    aliases     the id for each further host name
+    aliases     each further host name, with the id to which it leads
     """
 
     ports: Mapping[str, frozenset[int]]
     open: frozenset[str]
     published: Mapping[int, tuple[str, int]]
-    has_containers: bool
+    containers: Mapping[str, str]
     redis_users: Mapping[str, frozenset[str]]
-    aliases: Mapping[str, str]
+    aliases: frozenset[tuple[str, str]]
+
+    @property
+    def has_containers(self) -> bool:
+        return bool(self.containers)
 
     def __bool__(self) -> bool:
         return self.has_containers or bool(self.published)
@@ -44,7 +49,7 @@ class Streams:
 def of(services: Iterable[Service]) -> Streams:
     """The streams of those services, among which may be several versions of one."""
     services = list(services)
-    has_containers = any(service.image for service in services)
+    containers = {service.id: _source(service) for service in services if service.image}
     ports: dict[str, frozenset[int]] = {}
     open_ids = set()
     targets = {}
@@ -52,12 +57,14 @@ def of(services: Iterable[Service]) -> Streams:
         is_open = service.image and not (service.expose or service.schedule or service.run_once)
         if is_open:
             open_ids.add(service.id)
-        if is_open or service.publish or (has_containers and _own_ports(service)):
+        if is_open or service.publish or (containers and _own_ports(service)):
             ports[service.id] = _own_ports(service).union(ports.get(service.id, ()))
         for public, port in published.pairs(service.publish):
             targets[public] = (service.id, port)
-    aliases = {alias: target for service in services for target, alias in published.links(service.links)}
-    return Streams(ports, frozenset(open_ids), targets, has_containers, _redis_users(services), aliases)
+    aliases = frozenset(
+        (alias, target) for service in services for target, alias in published.links(service.links)
+    )
+    return Streams(ports, frozenset(open_ids), targets, containers, _redis_users(services), aliases)
 
 
 def _redis_users(services: Sequence[Service]) -> dict[str, frozenset[str]]:
@@ -107,11 +114,15 @@ def problems(services: Sequence[Service]) -> list[Problem]:
 
 
 def link_problems(services: Sequence[Service], server_ids: Sequence[str]) -> list[Problem]:
-    """The problems of further host names, each of which means the same in all containers."""
+    """The problems of further host names, each of which means the same in all containers of a file."""
     reachable = {*of(services).ports, *server_ids}
-    meanings = {name: name for name in reachable}
+    by_prefix: dict[str, dict[str, str]] = {}
     found = []
     for service in services:
+        if service.prefix not in by_prefix:
+            own_ids = [name for name in reachable if name.startswith(service.prefix)]
+            by_prefix[service.prefix] = {own_name(service, name): name for name in own_ids}
+        meanings = by_prefix[service.prefix]
         for target, alias in published.links(service.links):
             if target not in reachable:
                 text = (

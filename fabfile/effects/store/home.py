@@ -40,9 +40,9 @@ def own() -> Path:
     return expanded(chosen).absolute() if chosen else _user_folder("XDG_DATA_HOME", ".local/share")
 
 
-def lock_wait() -> int:
+def lock_wait(default: int = 0) -> int:
     """The seconds for which a command waits for a lock.  Raises UsageError if the variable is no number."""
-    text = os.environ.get(_WAIT_VARIABLE) or "0"
+    text = os.environ.get(_WAIT_VARIABLE) or str(default)
     if not (text.isascii() and text.isdecimal() and len(text) < 10):
         raise UsageError(f"{_WAIT_VARIABLE} must be a number of seconds, such as 600, got {shown(text)}")
     return int(text)

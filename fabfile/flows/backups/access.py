@@ -17,13 +17,20 @@ from ..storage import entries
 _SHORTEST_KEY = 16
 
 
-def read(session: Session, final: ClusterSpec) -> tuple[dict[str, Access], list[Problem]]:
-    """The access to each place of a file, and every problem of that."""
+def read(
+    session: Session, final: ClusterSpec, *, only_new: bool = False
+) -> tuple[dict[str, Access], list[Problem]]:
+    """The access to each place of a file, and every problem of that.
+
+    `only_new`: the places in use keep their access, whatever the environment has.
+    """
     by_place = {}
     problems = _unused_key_problems(final)
     subjects = {entry.place: entry.subject for entry in entries(final)} | {final.backup.to: ""}
     subjects.pop("", None)
     for place, subject in subjects.items():
+        if only_new and place in in_use(session.spec):
+            continue
         access = facts.access(session, place)
         try:
             access = places.offered(session, place, subject, "backup", final.backup)

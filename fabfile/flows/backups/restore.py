@@ -103,7 +103,10 @@ def begin(session: Session, wanted: Wanted) -> None:
         otherwise = "" if restore.drill else f", or leave {named('restore')} out"
         text = f"there are no backups in {where}. Check the repository{otherwise}"
         raise UsageError(Problem("", "backup", text))
-    if refusals := _lacking_data(final, writers, wanted.restore) + _lacking_secrets(session, final, content):
+    refusals = _lacking_data(final, writers, wanted.restore)
+    refusals += _lacking_secrets(session, final, content)
+    refusals += _lacking_applications(final, content, wanted.restore)
+    if refusals:
         raise UsageError(refusals)
     for entry in _without_backups(final, writers):
         if entry.optional:
@@ -136,6 +139,20 @@ def _lacking_data(final: ClusterSpec, writers: Mapping[Entry, str], request: Res
     remedy = f"Check its name. To create it empty, add {named('delete_data')}"
     lacking = [entry for entry in _without_backups(final, writers) if not entry.optional]
     return [Problem(entry.subject, "", f"{entry.place} has no backup of it. {remedy}") for entry in lacking]
+
+
+def _lacking_applications(
+    final: ClusterSpec, content: secrets.Content, request: RestoreRequest
+) -> list[Problem]:
+    """They could not be restored together with the rest later.  A drill may try only some."""
+    lacking = [name for name in content.applications if final.application(name) is None]
+    if not lacking or request.may_lack or request.drill:
+        return []
+    text = (
+        f"the backups also have the data of {listed(lacking)}. Name the file of each application, as in"
+        f" --file=cluster.yaml,{lacking[0]}.yaml. To go on without them, add {named('delete_data')}"
+    )
+    return [Problem("", "backup", text)]
 
 
 def _without_backups(final: ClusterSpec, writers: Mapping[Entry, str]) -> list[Entry]:

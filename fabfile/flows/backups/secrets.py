@@ -4,7 +4,7 @@ import hashlib
 import json
 import re
 from collections.abc import Collection
-from dataclasses import asdict, dataclass, field
+from dataclasses import asdict, dataclass, field, replace
 from datetime import datetime
 from typing import Any
 
@@ -35,11 +35,13 @@ class Content:
     secrets       the user's secrets, by name
     passwords     by the id of a database, and by role
     certificates  with their keys, by the names of their files in the state directory
+    applications  their names
     """
 
     secrets: dict[str, str] = field(default_factory=dict)
     passwords: dict[str, dict[str, str]] = field(default_factory=dict)
     certificates: dict[str, str] = field(default_factory=dict)
+    applications: list[str] = field(default_factory=list)
 
 
 def entry(place: str) -> Entry:
@@ -58,11 +60,20 @@ def _content(session: Session) -> Content:
         secrets={name: secrets.value(session, name) or "" for name in secrets.names(session)},
         passwords=passwords,
         certificates={name: (session.store.secret(name) or b"").decode() for name in files},
+        applications=[application.name for application in session.spec.applications],
     )
 
 
+def _document(session: Session) -> dict[str, Any]:
+    """Without applications it has no such key, so that the last backup of an earlier version still counts."""
+    document = asdict(_content(session))
+    if not document["applications"]:
+        del document["applications"]
+    return document
+
+
 def _mark(session: Session) -> str:
-    text = json.dumps([session.spec.backup.to, asdict(_content(session))], sort_keys=True)
+    text = json.dumps([session.spec.backup.to, _document(session)], sort_keys=True)
     return hashlib.sha256(text.encode()).hexdigest()
 
 
@@ -87,7 +98,7 @@ def back_up(session: Session) -> None:
     """Raises ClusterError."""
     repository = places.repository(session, session.spec.backup.to, SECRETS)
     with session.report.step(f"{_action(session.spec)}: {session.spec.backup.to}"):
-        snapshots.call(session, "put", repository, document=asdict(_content(session)), tag="secrets")
+        snapshots.call(session, "put", repository, document=_document(session), tag="secrets")
     places.note_made(session, SECRETS, _mark(session))
 
 
@@ -135,7 +146,9 @@ def fetch(session: Session, place: str, moment: datetime | None) -> Content:
 
     content = Content(**last("secrets"))
     if moment:
-        content.secrets.update(Content(**last("secrets", moment.timestamp())).secrets)
+        earlier = Content(**last("secrets", moment.timestamp()))
+        content.secrets.update(earlier.secrets)
+        content = replace(content, applications=earlier.applications)
     for name, renewed in last("certificates").items():
         known = content.certificates.get(name, "")
         content.certificates[name] = acme.newest([known.encode(), renewed.encode()]).decode()

@@ -3,6 +3,7 @@
 from dataclasses import replace
 from datetime import datetime
 
+from ...core.clusterfile.ownership import needs_cluster as needs_cluster
 from ...core.clusterfile.read import ClusterFile
 from ...core.clusterfile.wanted import Wanted
 from ...core.consent import Consent
@@ -12,9 +13,11 @@ from ...core.preview import Step
 from ...core.puppet import archives
 from ...core.report import Report
 from ...core.services import change
+from ...core.spec.application import Application
 from ...core.spec.backup import RestoreRequest
+from ...core.spec.cluster import new_spec
 from ...effects import changes
-from .. import cluster, outage, up
+from .. import applications, cluster, outage, up
 from ..facts import pacemaker
 from ..loop import Loop
 from ..replicas.kind import Added
@@ -97,11 +100,28 @@ def apply(
             session.report.warn(waiting.text())
         # What the file has saved so far is no change by a command.
         if loop.steps:
-            _finish(session)
+            _finish(session, file, stated)
         raise
-    _finish(session)
+    _finish(session, file, stated)
     waiting.require_none()
+    applications.release_claims(session, stated.final or session.spec)
     return loop.steps
+
+
+def remove_application(session: Session, name: str, *, delete_data: bool) -> None:
+    """Apply the file of an application that has nothing.  Raises NotFound, and otherwise like apply()."""
+    known = applications.find(session.spec, name)
+    spec = replace(
+        new_spec(session.spec.name), applications=(Application(name=name, has_prefix=known.has_prefix),)
+    )
+    file = ClusterFile(path="", spec=spec, has_cluster=False)
+    apply(
+        session,
+        file,
+        Consent(yes=True, delete_data=delete_data, keep_data=True),
+        lambda view, passwords: None,
+        force=True,
+    )
 
 
 def _prepare(session: Session, stated: Wanted, consent: Consent, added: Added) -> tuple[Loop, outage.Waiting]:
@@ -115,8 +135,8 @@ def _prepare(session: Session, stated: Wanted, consent: Consent, added: Added) -
     return loop, waiting
 
 
-def _finish(session: Session) -> None:
-    wanted.remember(session)
+def _finish(session: Session, file: ClusterFile, stated: Wanted) -> None:
+    wanted.remember(session, stated, file.owners)
     session.store.prune_archives(archives.subjects(session.spec))
 
 

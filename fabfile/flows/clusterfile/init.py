@@ -11,6 +11,7 @@ from ...core.compose.convert import Conversion, convert, secrets_file
 from ...core.compose.reading import NAMES, OVERRIDES
 from ...core.errors import Problem, UsageError, named
 from ...core.preview import Step
+from ...core.spec.application import name_problem
 from ...core.spec.cluster import name_problems
 from ...core.templates import render
 from ...effects import changes
@@ -31,25 +32,30 @@ class Written:
     notes: Mapping[str, Sequence[str]]
 
 
-def init(path: str, name: str, compose: str) -> Written:
+def init(path: str, name: str, compose: str, app: str = "") -> Written:
     """Write a cluster file with its schema.  Raises UsageError if it exists, or cannot be made.
 
     `name`: empty for the name of the Compose project.
     `compose`: paths of Compose files with commas between them; empty for the one beside the file; or NONE.
+    `app`: write the file of this application, for the cluster of that `name`.
     """
     file = files.path_of(path, "file", "the file")
     problems = name_problems(name) if name else []
     if file.exists():
         problems.append(Problem("", "file", f"{path} exists: delete it, or choose another {named('file')}"))
+    sources = _compose_files(compose, file.parent)
+    if app:
+        problems += _application_problems(app, name, sources)
     if problems:
         raise UsageError(problems)
 
-    sources = _compose_files(compose, file.parent)
     if sources:
         texts = [(source, files.read_text(source)) for source in sources]
-        conversion = convert(texts, surroundings.of_file(sources[0]), name, files.whole(str(file.parent)))
+        conversion = convert(
+            texts, surroundings.of_file(sources[0]), name, files.whole(str(file.parent)), app
+        )
         content = f"# yaml-language-server: $schema={SCHEMA}\n{conversion.text}"
-        step = Step(path, f"write the cluster of {' and '.join(sources)}")
+        step = Step(path, f"write the {'application' if app else 'cluster'} of {' and '.join(sources)}")
     else:
         name = name or _EXAMPLE_NAME
         content = render("clusterfile/cluster.yaml.j2", name=name, path=shlex.quote(path), schema=SCHEMA)
@@ -70,6 +76,15 @@ def init(path: str, name: str, compose: str) -> Written:
         file.write_text(content, encoding="utf-8")
     shown = [str(other) for other in private if other.name != ".gitignore"]
     return Written([path, str(schema), *shown], conversion.notes)
+
+
+def _application_problems(app: str, cluster: str, sources: Sequence[str]) -> list[Problem]:
+    predicates = list(filter(None, [name_problem(app)]))
+    if not cluster:
+        predicates.append(f"needs the {named('name')} of its cluster")
+    if not sources:
+        predicates.append(f"needs a Compose file to convert: add {named('compose')}")
+    return [Problem("", "app", f"{named('app')} {predicate}") for predicate in predicates]
 
 
 def _compose_files(stated: str, folder: Path) -> list[str]:

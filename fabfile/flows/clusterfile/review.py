@@ -18,7 +18,7 @@ def plan(session: Session, file: ClusterFile) -> FilePlan:
 
     unmanaged = apply.plan(session, file)
 
-    if is_blank:
+    if is_blank and file.has_cluster:
         final = account.with_profile(file.spec, file.spec, to_fence=True)
     else:
         final = edits(saved, file, is_new=is_new).final

@@ -3,12 +3,14 @@
 from collections.abc import Callable
 from dataclasses import replace
 
+from ...core.clusterfile import ownership
 from ...core.clusterfile.read import ClusterFile, read_services
 from ...core.clusterfile.wanted import Wanted
 from ...core.consent import Consent
 from ...core.errors import Problem
 from ...core.postgresql import file, options
 from ...core.services.difference import Plan
+from ...core.spec.application import CLUSTER
 from ...core.spec.database import Database
 from ...effects import changes
 from ...effects.files import surroundings
@@ -86,5 +88,6 @@ def _with_lasting_options(session: Session, entry: Database) -> Database:
 
 def export(session: Session) -> str:
     """A file of the cluster's services and databases: applied, it changes only what its comments mention."""
-    services, databases = apply.export(session), file.write(session.spec.databases)
+    services = apply.export(session)
+    databases = file.write(ownership.part(session.spec, [CLUSTER]).databases)
     return "\n".join((services.removesuffix("{}\n"), databases)) if databases else services

@@ -1,13 +1,13 @@
 """Turn a cluster file into what `up` is to make of a cluster: read all that the file names, and check it."""
 
 import json
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
 
 from ...core.alerts import settings as alert_settings
-from ...core.clusterfile import applied
+from ...core.clusterfile import applied, ownership
 from ...core.clusterfile.edits import Edits, edits
 from ...core.clusterfile.plan import setting_steps
 from ...core.clusterfile.read import ClusterFile
@@ -22,6 +22,7 @@ from ...core.services.plan import Goal, with_known_source
 from ...core.spec import software as software_checks
 from ...core.spec.backup import RestoreRequest
 from ...core.spec.cluster import ClusterSpec
+from ...core.spec.database import Database
 from ...core.spec.routes import routes_of
 from ...core.spec.software import KeptFile, Software
 from ...effects import keys
@@ -62,6 +63,9 @@ def without_contents(file: ClusterFile) -> ClusterSpec:
         "operators",
         "alerts",
         "heartbeat",
+        "applications",
+        "allowed",
+        "shared_needs",
     )
     return replace(file.spec, **{name: getattr(empty, name) for name in later})
 
@@ -76,7 +80,7 @@ def checked(
 ) -> Wanted:
     """Like read(), with the checks of the machines and their provider."""
     saved = session.spec
-    if is_blank(session):
+    if file.has_cluster and is_blank(session):
         redefined = provider_for(replace(without_contents(file), uid=saved.uid), session.store).pinned()
         session = session.reopen(redefined)
     if ("ec2",) in file.lines and file.spec.provider == "local":
@@ -105,7 +109,7 @@ def read(session: Session, file: ClusterFile, restore: RestoreRequest | None = N
     existing = session.spec
     edited = edits(existing, file, is_new=session.unused)
     problems = data_restore.change_problems(session, file.spec.services)
-    access, refusals = backup_access.read(session, edited.final)
+    access, refusals = backup_access.read(session, edited.final, only_new=not file.has_cluster)
     problems += refusals
     if restore:
         problems += restores.problems(existing, edited.final, restore)
@@ -115,19 +119,12 @@ def read(session: Session, file: ClusterFile, restore: RestoreRequest | None = N
     if restore and file.spec.backup.key:
         awaited = {(subject, field) for subject, field, _ in backed_up_secrets.unknown(session, edited.final)}
 
-    cluster_secrets, refusals = certificates.offered(session, edited.grown)
-    cluster_secrets |= _alert_secrets(session, edited, refusals)
-    dns_token, dns_refusals = dns_access.offered(session, edited.final, file.secrets, restores=bool(restore))
-    cluster_secrets |= dns_token
-    refusals += dns_refusals
-    passwords, login_refusals = container_logins.offered(session, file.spec.databases, file.secrets)
-    cluster_secrets |= passwords
-    refusals += login_refusals
+    cluster_secrets, refusals = _offered_secrets(session, file, edited, restores=bool(restore))
     problems += [problem for problem in refusals if (problem.subject, problem.field) not in awaited]
     problems += bundle.wildcard_problems(edited.final, routes_of(file.spec.services))
     software = existing.software
     with _collecting(problems):
-        software = read_software(session, file.spec.software)
+        software = read_software(session, edited.final.software, has_sources=file.has_cluster)
     goal = Goal(services=())
     with _collecting(problems):
         suppliers = replace(existing, databases=tuple(edited.databases), redis=edited.final.redis)
@@ -145,22 +142,47 @@ def read(session: Session, file: ClusterFile, restore: RestoreRequest | None = N
 
     goal = with_known_source(existing, goal)
     services = tuple(with_known_address(existing, service) for service in goal.services)
-    final = replace(edited.final, services=services, software=software)
+    others = [service for service in edited.final.services if service.id not in file.spec.ids]
+    final = replace(edited.final, services=(*others, *services), software=software)
+    untouched = {service.id for service in others}
     return Wanted(
         settings=_with_recovered_releases(session, edited.grown, goal),
         secrets=cluster_secrets,
         leaving=edited.leaving,
         software=software,
-        databases=with_used_databases(existing, file.spec),
+        databases=_databases(existing, file),
         volumes=edited.final.volumes,
         redis=edited.final.redis,
-        services=replace(goal, remove_others=True, remove_strays=True, start_stopped=True),
+        services=replace(
+            goal, remove_others=True, remove_strays=file.has_cluster, untouched=untouched, start_stopped=True
+        ),
+        repaired=untouched if file.has_cluster else (),
         final=final,
         access=access,
         restore=restore,
         undone=_undone(session, final, {**cluster_secrets, **goal.secrets}),
         error=file.error,
     )
+
+
+def _offered_secrets(
+    session: Session, file: ClusterFile, edited: Edits, *, restores: bool
+) -> tuple[dict[str, str], list[Problem]]:
+    """The new values of the secrets that no service gets, and the problems of missing ones."""
+    passwords, login_problems = container_logins.offered(session, file.spec.databases, file.secrets)
+    if not file.has_cluster:
+        return passwords, login_problems
+
+    offered, problems = certificates.offered(session, edited.grown)
+    offered |= _alert_secrets(session, edited, problems)
+    token, dns_problems = dns_access.offered(session, edited.final, file.secrets, restores=restores)
+    return offered | token | passwords, problems + dns_problems + login_problems
+
+
+def _databases(existing: ClusterSpec, file: ClusterFile) -> list[Database]:
+    """The cluster's file also has those of applications, since it says where their backups go."""
+    entries = with_used_databases(existing, ownership.whole(existing, file).spec)
+    return [entry for entry in entries if file.has_cluster or entry.id in file.spec.database_ids]
 
 
 def _with_recovered_releases(session: Session, spec: ClusterSpec, goal: Goal) -> ClusterSpec:
@@ -182,9 +204,12 @@ def save_local_parts(session: Session, wanted: Wanted) -> None:
         session.save_spec(target)
 
 
-def remember(session: Session) -> None:
-    """Note the cluster's values after a file, so that the next one can tell what commands have changed."""
-    content = json.dumps(applied.values(session.spec, _stored_secrets(session)), sort_keys=True).encode()
+def remember(session: Session, wanted: Wanted, owners: Collection[str]) -> None:
+    """Note the values of a file's owners, so that their next file can tell what commands have changed."""
+    earlier = json.loads(session.store.secret(_APPLIED) or "{}")
+    saved = applied.values(session.spec, _stored_secrets(session))
+    noted = applied.after_file(earlier, saved, wanted.settings or session.spec, owners)
+    content = json.dumps(noted, sort_keys=True).encode()
     if session.store.secret(_APPLIED) != content:
         session.store.save_secret(_APPLIED, content)
 
@@ -225,12 +250,15 @@ def _alert_secrets(session: Session, edited: Edits, problems: list[Problem]) -> 
     return offered
 
 
-def read_software(session: Session, wanted: Software) -> Software:
+def read_software(session: Session, wanted: Software, *, has_sources: bool = True) -> Software:
     """The software with the contents of its files and code.  Raises UsageError.
 
     Parts that are unchanged are those of the cluster, from wherever they were read.
+    `has_sources`: False if the files and the code are the saved ones.
     """
     known = session.spec.software
+    if not has_sources:
+        return known if set(wanted.needs) == set(known.needs) else wanted
     problems: list[Problem] = []
     kept_files = []
     for entry in wanted.files:

@@ -24,7 +24,7 @@ class Databases(Kind):
         return [edits.additions(wanted, added)]
 
     def after_services(self, wanted: Wanted) -> list[Phase[Any]]:
-        return [edits.removals(wanted.databases)]
+        return [edits.removals(wanted.final.databases if wanted.final else None)]
 
     def loss(self, session: Session, node: Node, *, for_good: bool) -> str:
         return leaving.loss(session, node, for_good=for_good)

@@ -10,7 +10,7 @@ from ...core.releases import history
 from ...core.releases.secrets import version_of
 from ...core.spec import configs, references
 from ...core.spec.configs import TEMPLATE
-from ...core.spec.service import Service, redis_ids
+from ...core.spec.service import Service, own_name, redis_ids, secret_variables
 from ...effects.files.text import read_exactly
 from ..session import Session
 
@@ -31,7 +31,12 @@ def used(session: Session, service: Service, service_ids: Collection[str]) -> li
     """The references in the templates of a service."""
     versions = [version for _, version in service.config_versions if version.startswith(TEMPLATE)]
     templates = "\n".join(text(session, version) or "" for version in versions)
-    return configs.used(templates, redis_ids(service), service_ids)
+    return configs.used(templates, _names(service, redis_ids(service)), _names(service, service_ids))
+
+
+def _names(service: Service, ids: Collection[str]) -> list[str]:
+    """A template may name entries as the file of its service does."""
+    return [*ids, *(own_name(service, entry_id) for entry_id in ids)]
 
 
 def read(session: Session, service: Service, key: bytes) -> Service:
@@ -60,14 +65,13 @@ def read(session: Session, service: Service, key: bytes) -> Service:
 
 def reference_problems(session: Session, service: Service, others: Sequence[Service]) -> list[Problem]:
     """The problems of templates that refer to something which their service does not have."""
-    known = [f"secret.{name}" for name in service.secrets]
-    known += [f"{other.id}.address" for other in others if other.address]
+    known = [f"secret.{name}" for name in secret_variables(service)]
+    known += [f"{name}.address" for name in _names(service, [other.id for other in others if other.address])]
     if service.database:
         known += [f"database.{part}" for part in references.PARTS["database"]]
     if service.redis:
-        known += [
-            f"{name}.{part}" for name in ("redis", *redis_ids(service)) for part in references.PARTS["redis"]
-        ]
+        names = ["redis", *_names(service, redis_ids(service))]
+        known += [f"{name}.{part}" for name in names for part in references.PARTS["redis"]]
     remedy = f"Check the name, and the service's {named('secrets')}, {named('database')} and {named('redis')}"
     return [
         Problem(

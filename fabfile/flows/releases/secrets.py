@@ -7,7 +7,8 @@ from ...core.releases import secrets
 from ...core.spec import references
 from ...core.spec.configs import TEMPLATE, fill
 from ...core.spec.configs import key as key_of_config
-from ...core.spec.service import DATABASE_URL, REDIS_URL, Service, database_of, redis_variables
+from ...core.spec.service import DATABASE_URL, REDIS_URL, Service, database_of, own_name, redis_variables
+from ...core.spec.service_checks import variable_of
 from ...effects import keys
 from ...effects.store import log
 from ..facts import postgresql
@@ -50,16 +51,17 @@ def variables(session: Session, service: Service, unsaved: Unsaved | None = None
         text = (unsaved or {}).get(name) or value(session, name)
         if text is None:
             return None
-        values[name] = text
+        values[variable_of(name)] = text
 
-    referenced = {f"secret.{name}": values[name] for name in service.secrets}
+    referenced = {f"secret.{name}": text for name, text in values.items()}
     referenced |= {f"{other}.address": address for other, address in service.peers}
     for redis_id, variable in redis_variables(service).items():
         redis = session.spec.redis_server(redis_id)
         if redis is None:
             continue
         redis_password = redis_facts.passwords(session, redis)["services"]
-        referenced |= secrets.redis_parts(redis, redis_password, redis_id, by_id=bool(service.image))
+        for name in (redis_id, own_name(service, redis_id)):
+            referenced |= secrets.redis_parts(redis, redis_password, name, by_id=bool(service.image))
         values.setdefault(variable, referenced[f"{redis_id}.url"])
         if variable == REDIS_URL:
             referenced |= secrets.redis_parts(redis, redis_password, by_id=bool(service.image))

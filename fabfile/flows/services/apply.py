@@ -9,6 +9,7 @@ from ...core.services import plan
 from ...core.services.change import foreign, halted
 from ...core.services.difference import Plan
 from ...core.services.steps import Handover
+from ...core.spec.application import CLUSTER
 from ...core.spec.service import Service, shell_problems
 from ..dns import keeper
 from ..facts import pacemaker
@@ -40,7 +41,8 @@ def apply(
 
     session.running()  # without nodes, no source is read
     goal = goals.read(session, addresses.chosen(session, wanted), keep_others=keep_others)
-    goal = replace(goal, remove_others=not keep_others, start_stopped=True)
+    of_applications = {name for application in session.spec.applications for name in application.ids}
+    goal = replace(goal, remove_others=not keep_others, untouched=of_applications, start_stopped=True)
     facts = planning.gather(session, goal, pacemaker.cib(session, session.running()))
     steps = plan.plan(session.spec, goal, facts)
     differences = _with_other_steps(plan.differences(session.spec, goal, facts), steps)
@@ -69,7 +71,9 @@ def export(session: Session) -> str:
     """A file of the services here and in the cluster, which says what applying it would change."""
     xml = pacemaker.cib(session, session.running())
     present = pacemaker.parsed(session, xml, session.members())
-    missing = [service for service in session.spec.services if service.id not in present]
+    present = {name: service for name, service in present.items() if session.spec.owner(name) == CLUSTER}
+    saved = [service for service in session.spec.services if session.spec.owner(service.id) == CLUSTER]
+    missing = [service for service in saved if service.id not in present]
     name = session.spec.name
     stopped = halted(xml)
 

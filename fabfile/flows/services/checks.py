@@ -4,8 +4,10 @@ from collections.abc import Sequence
 from dataclasses import replace
 
 from ...core.errors import UsageError
+from ...core.services import reach
 from ...core.services.capacity import wish_problems
 from ...core.spec import family, redis
+from ...core.spec.application import CLUSTER
 from ...core.spec.capabilities import holders
 from ...core.spec.cluster import storage_problems
 from ...core.spec.service import Service, shell_problems, validate
@@ -31,7 +33,9 @@ def check(session: Session, *wanted: Service, keep_others: bool = True) -> list[
     wanted = tuple(_resolved(session, wanted))
     log.conceal(value for service in wanted for _, value in service.env)
     ids = {service.id for service in wanted}
-    others = [known for known in session.spec.services if keep_others and known.id not in ids]
+    others = [known for known in session.spec.services if known.id not in ids]
+    if not keep_others:
+        others = [known for known in others if session.spec.owner(known.id) != CLUSTER]
     capable_nodes = holders(session.spec)
     indexes = session.spec.indexes
 
@@ -46,6 +50,7 @@ def check(session: Session, *wanted: Service, keep_others: bool = True) -> list[
     problems += storage_problems(replace(session.spec, services=wanted))
     problems += owner_problems([*others, *wanted], session.spec.volumes)
     problems += disk_problems([*others, *wanted], session.spec.volumes)
+    problems += reach.problems(replace(session.spec, services=(*others, *wanted)))
     problems += data_restore.change_problems(session, wanted)
     if problems:
         raise UsageError(problems)

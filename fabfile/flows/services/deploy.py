@@ -1,6 +1,6 @@
 """Deploy a new release of a service, list its releases, and return to an earlier one."""
 
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
@@ -15,6 +15,7 @@ from ...core.spec import family
 from ...core.spec.release import Release
 from ...core.spec.service import Service, release_owner
 from ...effects import changes, keys
+from .. import applications
 from ..facts import pacemaker
 from ..pacemaker import quorum, settling
 from ..releases import secrets, staging
@@ -131,14 +132,35 @@ def rollback(session: Session, service_id: str, number: int | None = None) -> De
     if release == current:
         changes.begin()
         return _result(session, quorum.require(session), service_id, changed=False)
-    services = _as_released(session, saved, release)
-    needed = [name for service in services for name in service.secrets]
-    if lacking := [name for name in needed if secrets.value(session, name) is None]:
-        text = f"release {release.number} needs the secret {lacking[0]}. To set it: fab secrets.set"
-        raise UsageError(Problem(service_id, "", f"{text} {session.spec.name} {lacking[0]}"))
+    return _reach(session, _goal_of_rollback(session, [release]))
+
+
+def rollback_application(session: Session, name: str) -> list[Deployed]:
+    """Like rollback(), for all services that the last deployment of an application has changed."""
+    ids = applications.find(session.spec, name).ids
+    earlier = history.before_last_deployment(session.spec, ids)
+    if not earlier:
+        raise UsageError(
+            Problem(name, "", "no service of its last deployment has an earlier release that ran well")
+        )
+    result = reconcile.run(session, _goal_of_rollback(session, earlier))
+    return [_result(session, result.status, release.service.id, changed=True) for release in earlier]
+
+
+def _goal_of_rollback(session: Session, earlier: Sequence[Release]) -> Goal:
+    """Raises UsageError or ClusterError with the obstacles."""
+    services = []
+    for release in earlier:
+        family_members = _as_released(session, _saved(session, release.service.id), release)
+        needed = [name for service in family_members for name in service.secrets]
+        if lacking := [name for name in needed if secrets.value(session, name) is None]:
+            text = f"release {release.number} needs the secret {lacking[0]}. To set it: fab secrets.set"
+            raise UsageError(Problem(release.service.id, "", f"{text} {session.spec.name} {lacking[0]}"))
+        services += family_members
     check(session, *services)
-    _require_switchable(session, service_id)
-    return _reach(session, goals.with_versions(session, Goal(services=services, rollback=release)))
+    for release in earlier:
+        _require_switchable(session, release.service.id)
+    return goals.with_versions(session, Goal(services=services, rollbacks=earlier))
 
 
 def _as_released(session: Session, base: Service, release: Release) -> list[Service]:

@@ -14,7 +14,7 @@ from ...core.services.plan import Goal
 from ...core.spec import family, references, schedule
 from ...core.spec.release import Content
 from ...core.spec.service import Service, ip_of, needed_secrets, relocated
-from ...core.spec.service_checks import is_url
+from ...core.spec.service_checks import is_url, variable_of
 from ...effects import keys, time_zones
 from ...effects.files.text import whole
 from ..releases import configs, images, secrets, sources
@@ -122,9 +122,9 @@ def with_versions(session: Session, goal: Goal) -> Goal:
     services = []
     for service in goal.services:
         in_configs = tuple(("", word) for word in configs.used(session, service, addresses))
-        peers = {
-            other: addresses.get(other, "") for other in references.addressed(service.env_from + in_configs)
-        }
+        peers = {}
+        for other in references.addressed(service.env_from + in_configs):
+            peers[other] = addresses.get(service.prefix + other, addresses.get(other, ""))
         services.append(secrets.with_version(session, replace(service, peers=peers), goal.secrets))
     return replace(goal, services=services)
 
@@ -151,8 +151,8 @@ def _take_secrets(
             unsaved[name] = offered
         elif stored is None:
             field = "secrets" if name in service.secrets else "registry_login"
-            text = f"{named(field)} names {name}, which is unknown. Export that variable, or: {command}"
-            problems.append(Problem(service.id, field, f"{text} --file=FILE"))
+            text = f"{named(field)} names {variable_of(name)}, which is unknown. Export that variable"
+            problems.append(Problem(service.id, field, f"{text}, or: {command} --file=FILE"))
         elif offered and offered != stored:
             session.report.warn(
                 f"the secret {name} keeps its value. To use the variable's value instead: {command}"

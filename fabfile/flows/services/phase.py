@@ -3,7 +3,7 @@
 Without a file, those are the saved ones: other services stay, and so do stops that a user has requested.
 """
 
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Collection, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
 from typing import Any
@@ -26,7 +26,7 @@ from ...core.spec.service import Service, database_of
 from ...core.spec.service_checks import AUTO
 from ..facts import pacemaker, requirements
 from ..pacemaker import addresses, configuration, settling
-from ..phase import Operation, Phase, needs_no_puppet, steps_of
+from ..phase import UNSTATED, Operation, Phase, needs_no_puppet, steps_of
 from ..proxy import routing
 from ..releases import secrets
 from ..session import Session
@@ -228,6 +228,19 @@ PHASE = Phase(
     plan=partial(plan, execute=_restore),
     precedes_puppet=needs_no_puppet,
 )
+
+
+def repairs(ids: Collection[str]) -> Phase[Any]:
+    """The phase for those saved services, beside the phase for a file, which repairs what concerns all."""
+
+    def gather(session: Session) -> Facts:
+        services = [service for service in in_start_order(session.spec.services) if service.id in ids]
+        facts = _facts(session, Goal(services=services), pacemaker.cib(session, session.running()))
+        return Facts(facts.goal, facts.services)
+
+    return (
+        Phase(questions=questions, gather=gather, plan=partial(plan, execute=_restore)) if ids else UNSTATED
+    )
 
 
 def phase(goal: Goal | None) -> Phase[Facts]:

@@ -11,7 +11,7 @@ from ...core.report import listed
 from ...core.services.plan import Goal, secret_step
 from ...core.spec import alerts
 from ...core.spec.service import Service, needed_secrets
-from ...core.spec.service_checks import secret_names
+from ...core.spec.service_checks import secret_names, variable_of
 from ...effects import changes, keys
 from ...effects.files.text import SECRET, expanded, read_secret
 from ...effects.store import log
@@ -159,7 +159,7 @@ def _checked_value(name: str, value: str, file: str) -> str:
         )
     value = value or keys.of_environment(name)
     if not value:
-        text = f"the variable {name} is not set, or is empty. Export it, or add {named('file')}"
+        text = f"the variable {variable_of(name)} is not set, or is empty. Export it, or add {named('file')}"
         raise UsageError(Problem("", "file", text))
     if "\0" in value or not limits.is_utf8(value) or len(value.encode()) > SECRET:
         raise UsageError(

@@ -3,11 +3,13 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
+from ...core.clusterfile import ownership
 from ...core.errors import NotFound
 from ...core.pacemaker.views import ServiceView
 from ...core.spec.database import Database
 from ...core.spec.redis import Redis
 from ...core.spec.service import Service
+from .. import applications
 from ..facts import failures, pacemaker
 from ..releases import secrets
 from ..session import Session
@@ -99,11 +101,16 @@ def service_or_database(session: Session, resource_id: str) -> Service | Databas
     return definition(session, resource_id)
 
 
-def log_sources(session: Session, resource_id: str, *, access: bool) -> list[logs.Source]:
-    """The logs of that id; of all services and servers, if it is empty.  Raises NotFound, UsageError."""
+def log_sources(session: Session, resource_id: str, *, access: bool, app: str = "") -> list[logs.Source]:
+    """The logs of that id; if it is empty, of all entries of an `app`, or of the cluster.
+
+    Raises NotFound, UsageError.
+    """
     spec = session.spec
     if resource_id:
         return logs.sources([service_or_database(session, resource_id)], access=access)
+    if app:
+        spec = ownership.part(spec, [applications.find(spec, app).name])
     return logs.sources([*spec.services, *spec.databases, *spec.redis], access=access)
 
 

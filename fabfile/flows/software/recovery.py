@@ -8,6 +8,7 @@ from ...core.puppet.master import SOFTWARE, read_script
 from ...core.releases import manifest
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.release import Release
+from ...core.spec.service_checks import variable_of
 from ...core.spec.software import Software
 from ..puppet import host
 from ..releases import secrets
@@ -25,7 +26,8 @@ def recover(session: Session, spec: ClusterSpec) -> ClusterSpec:
 
     for service in spec.services:
         variables = listed.get("secrets", {}).get(manifest.secrets_file(service), {})
-        secrets.save(session, {name: variables[name] for name in service.secrets if name in variables})
+        names = [name for name in service.secrets if variable_of(name) in variables]
+        secrets.save(session, {name: variables[variable_of(name)] for name in names})
     if listed.get("key"):
         secrets.save_key(session, listed["key"].encode())
     releases = tuple(schema.instance(Release, release) for release in listed.get("history", ()))

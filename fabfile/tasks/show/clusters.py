@@ -168,6 +168,13 @@ def status_parts(found: "Status", *, is_brief: bool = False) -> "list[Renderable
         parts += ["", storage.redis(found.redis)]
     if found.data:
         parts += ["", storage.data(found.data)]
+    if found.applications:
+        rows = [
+            (view.name, "; ".join(view.missing) or "running", ", ".join(view.ids))
+            for view in found.applications
+        ]
+        volumes = {"volumes": [", ".join(view.volumes) for view in found.applications]}
+        parts += ["", table(("application", "state", "services"), rows, volumes)]
     if found.objects:
         counts = [f"{'unknown' if n is None else n} in {space}" for space, n in found.objects.items()]
         parts += ["", f"objects: {', '.join(counts)}"]
