@@ -234,6 +234,8 @@ def test_a_container_reaches_only_its_own_services_and_logins(shared: Shared) ->
         return shared.python(service, f"import psycopg2; psycopg2.connect('{url}')")
 
     addresses = streams.addresses(["web", "db", "orders-archive", "blog-web"])
+    ping = "import socket as s; s.socket(type=s.SOCK_DGRAM, proto=s.IPPROTO_ICMP).connect(('archive', 0))"
+    assert shared.python("orders-web", ping).exit == 0
     assert page("orders-web", "archive")
     assert page("orders-web", addresses["orders-archive"])
     assert not page("orders-web", "blog-web")

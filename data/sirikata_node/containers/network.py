@@ -79,8 +79,8 @@ listen services
 def create(name: str, *, reaches_metadata: bool) -> int:
     """Make the namespace, which ends with this unit's mounts.  Returns its slot.  Raises Failure."""
     files.replace(NAMESPACE, b"")
-    # Docker, too, lets any user listen on any port.  /proc/sys is read-only on local machines.
-    setting = "echo 0 >/proc/sys/net/ipv4/ip_unprivileged_port_start"
+    # Docker, too, lets any user listen on any port, and ping.  /proc/sys is read-only on local machines.
+    setting = "cd /proc/sys/net/ipv4; echo 0 >ip_unprivileged_port_start && echo 0 65535 >ping_group_range"
     must("unshare", f"--net={NAMESPACE}", "unshare", "--mount-proc", "sh", "-c", setting)
 
     closed = f"{layout.PREFIX}0/24" if reaches_metadata else f"{layout.PREFIX}0/24, {_METADATA}"

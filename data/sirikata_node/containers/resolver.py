@@ -3,6 +3,7 @@
 import os
 import re
 import subprocess
+from collections.abc import Sequence
 
 from .. import files
 from . import layout, network
@@ -19,13 +20,21 @@ def is_installed() -> bool:
 def start() -> "subprocess.Popen[bytes]":
     """Returns when it listens, or has ended."""
     update_names()
+    forwarders = servers(files.read_text("/etc/resolv.conf"))
+    endpoint = f"{network.NAME_SERVER}:{network.NAME_SERVER_PORT}"
+    return network.start_server(command_line(_HOSTS, forwarders), endpoint)
+
+
+def command_line(hosts: str, forwarders: Sequence[str]) -> list[str]:
+    """`hosts` is the path of the file with its own names."""
     command = [_PROGRAM, "--keep-in-foreground", "--conf-file=/dev/null", "--pid-file=", "--log-facility=-"]
     command += ["--bind-interfaces", f"--listen-address={network.NAME_SERVER}"]
-    command += [f"--port={network.NAME_SERVER_PORT}", "--no-hosts", f"--addn-hosts={_HOSTS}"]
+    command += [f"--port={network.NAME_SERVER_PORT}", "--no-hosts", f"--addn-hosts={hosts}"]
     # Otherwise it would ask the internet for the IPv6 address of a service.
     command += ["--domain-needed", "--no-resolv", "--cache-size=0", "--dns-forward-max=1000"]
-    command += [f"--server={server}" for server in servers(files.read_text("/etc/resolv.conf"))]
-    return network.start_server(command, f"{network.NAME_SERVER}:{network.NAME_SERVER_PORT}")
+    # Only the first may know private names, and another one is often faster at denying them.
+    command.append("--strict-order")
+    return command + [f"--server={server}" for server in forwarders]
 
 
 def servers(settings: str) -> list[str]:
