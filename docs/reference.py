@@ -96,8 +96,8 @@ def agent(text: str) -> str:
     old, _, after = rest.partition("</parameters>\n")
     known = {found["name"]: found.group("unique", "long") for found in _PARAMETER.finditer(old)}
     new = ""
-    for option in (option for option in FIELDS.values() if option.option.parameter):
-        short = escape(option.option.help[0].upper() + option.option.help[1:])
+    for option in (option for option in FIELDS.values() if option.parameter):
+        short = escape(option.help[0].upper() + option.help[1:])
         unique, long = known.get(option.name, ("0", f"{short}.\n"))
         kind = {int: "integer", bool: "boolean"}.get(option.type, "string")
         # A default in several words, or `none`, says what happens without one.

@@ -3,7 +3,7 @@
 import textwrap
 from collections.abc import Collection
 
-from ..core.spec.service_options import OPTIONS
+from ..core.spec.service_options import OPTIONS, flag
 
 # Each command, and its effect.  A mistyped task is looked up here first.
 COMMON = {
@@ -59,8 +59,8 @@ def placeholder(option: str) -> str:
         if name in names.split():
             return kind
     for field in OPTIONS.values():
-        if field.flag == option:
-            return field.option.metavar
+        if flag(field) == option:
+            return field.metavar
     return name.upper()
 
 

@@ -15,7 +15,7 @@ from invoke.parser.argument import Argument
 from .. import library
 from ..console import failures, hooks, streams
 from ..core.errors import UsageError
-from ..core.spec.service_options import OPTIONS
+from ..core.spec.service_options import OPTIONS, flag
 from ..effects import notices
 from . import options, show
 from .options import flags
@@ -102,7 +102,7 @@ class ClusterTask(fabric.tasks.Task):  # type: ignore[misc]
 
     def _spell(self, field: str) -> str:
         """A field of a Problem as the user types it: `--stop-timeout`, or SIZE if it is positional."""
-        option = OPTIONS[field].flag if field in OPTIONS else flags.spelled(field)
+        option = flag(OPTIONS[field]) if field in OPTIONS else flags.spelled(field)
         name = option.removeprefix("--").replace("-", "_")
         return name.upper() if name in self.positional and name not in self.iterable else option
 

@@ -13,7 +13,7 @@ from .show.output import line, present, table
 _OPTIONS = {
     parameter(field): untyped(field)
     for name, field in OPTIONS.items()
-    if name in GENERAL or not (field.option.parameter or field.option.meta)
+    if name in GENERAL or not (field.parameter or field.meta)
 }
 
 

@@ -75,7 +75,7 @@ _SETTINGS = (
     *("env_from", "build", "build_env", "migrate", "min_uptime", "database", "secrets"),
 )
 _DEPLOY_OPTIONS: dict[str, object] = {
-    parameter(OPTIONS[name]): [] if OPTIONS[name].repeatable else None for name in _SETTINGS
+    parameter(OPTIONS[name]): [] if OPTIONS[name].is_list else None for name in _SETTINGS
 }
 
 
@@ -83,8 +83,8 @@ _DEPLOY_OPTIONS: dict[str, object] = {
     changes=True,
     help={
         **_ID,
-        "source": f"{OPTIONS['source'].option.help}; for a service with an image, its next image",
-        **{parameter(OPTIONS[name]): f"from now on, {OPTIONS[name].option.help}" for name in _SETTINGS},
+        "source": f"{OPTIONS['source'].help}; for a service with an image, its next image",
+        **{parameter(OPTIONS[name]): f"from now on, {OPTIONS[name].help}" for name in _SETTINGS},
     },
     iterable=[name for name in REPEATABLE if name in _DEPLOY_OPTIONS],
 )

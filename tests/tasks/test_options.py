@@ -6,7 +6,7 @@ One declaration, and every view of it; one problem, in the words of where it was
 import inspect
 import re
 import xml.etree.ElementTree as ET
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from pathlib import Path
 
 import pytest
@@ -15,8 +15,9 @@ from fabfile import Cluster, ns
 from fabfile.core.errors import UsageError
 from fabfile.core.services import file
 from fabfile.core.spec.database import Database
-from fabfile.core.spec.service import Option, Service, validate
-from fabfile.core.spec.service_options import FIELDS, OPTIONS, Field, fields_of, markdown, table, takes
+from fabfile.core.spec.options import Option, declared, option
+from fabfile.core.spec.service import Service, validate
+from fabfile.core.spec.service_options import FIELDS, OPTIONS, flag_help, markdown, table, takes
 from fabfile.tasks import accepts, services
 from fabfile.tasks.options import parse
 from fabfile.tasks.options.help import parameter, untyped
@@ -32,11 +33,11 @@ AGENT = ROOT / "data/puppet/modules/sirikata_cluster/files/agents/service"
 class Coloured(Service):
     """A service with one more option, declared as the others are."""
 
-    colour: int = field(default=5, metadata={"option": Option(help="its colour", metavar="NUMBER")})
+    colour: int = option(5, "its colour", metavar="NUMBER")
 
 
 def test_an_option_that_is_added_is_in_every_view() -> None:
-    options = fields_of(Coloured)
+    options = {each.name: each for each in declared(Coloured)}
     assert ("--colour=NUMBER", "colour", "5", "its colour") in table(options)
     assert "| `--colour=NUMBER` | `colour` | 5 | its colour |\n" in markdown(options)
 
@@ -52,10 +53,11 @@ def test_an_option_that_is_added_is_in_every_view() -> None:
 def test_a_default_of_zero_is_shown() -> None:
     @dataclass(frozen=True)
     class Still(Service):
-        speed: int = field(default=0, metadata={"option": Option(help="its speed", metavar="NUMBER")})
+        speed: int = option(0, "its speed", metavar="NUMBER")
 
-    assert fields_of(Still)["speed"].shown_default == "0"
-    assert fields_of(Still)["speed"].help == "its speed (default: 0)"
+    speed = declared(Still)[-1]
+    assert speed.shown_default == "0"
+    assert flag_help(speed) == "its speed (default: 0)"
 
 
 def test_the_task_has_every_option_with_its_help() -> None:
@@ -67,7 +69,7 @@ def test_the_task_has_every_option_with_its_help() -> None:
         argument = arguments[parameter(each)]
         assert argument.help == each.help
         assert (argument.positional, argument.incrementable) == (each.required, False)
-        assert argument.kind is (list if each.repeatable else bool if each.type is bool else str)
+        assert argument.kind is (list if each.is_list else bool if each.type is bool else str)
 
 
 def test_the_library_has_every_option_with_its_default() -> None:
@@ -166,21 +168,21 @@ def described(element: ET.Element | None) -> str:
 
 
 @pytest.mark.parametrize(
-    "option", [each for each in OPTIONS.values() if each.option.parameter], ids=lambda each: each.name
+    "option", [each for each in OPTIONS.values() if each.parameter], ids=lambda each: each.name
 )
-def test_the_agent_describes_an_option_as_it_is_declared(option: Field) -> None:
+def test_the_agent_describes_an_option_as_it_is_declared(option: Option) -> None:
     found = meta_data()[option.name]
     content = found.find("content")
     assert content is not None
     assert found.get("required") == str(int(option.required))
-    assert described(found.find("shortdesc")) == option.option.help
+    assert described(found.find("shortdesc")) == option.help
     assert content.get("type") == {int: "integer", bool: "boolean"}.get(option.type, "string")
     default = "" if " " in option.shown_default or option.shown_default == "none" else option.shown_default
     assert content.get("default", "") == default
 
 
 def test_the_agent_has_no_other_parameters() -> None:
-    assert list(meta_data()) == [each.name for each in FIELDS.values() if each.option.parameter]
+    assert list(meta_data()) == [each.name for each in FIELDS.values() if each.parameter]
 
 
 def meta_data() -> dict[str, ET.Element]:

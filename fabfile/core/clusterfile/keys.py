@@ -17,18 +17,16 @@ def word(field: str) -> str:
 
 
 def _options(section: str) -> dict[str, Option]:
-    return {word(option.name): option for option in CLUSTER_OPTIONS.values() if option.section == section}
+    return {option.word: option for option in CLUSTER_OPTIONS.values() if option.section == section}
 
 
 OPTIONS: Final[Mapping[str, Option]] = _options("")
 EC2_OPTIONS: Final[Mapping[str, Option]] = _options("ec2")
-DATABASE_OPTIONS: Final[Mapping[str, Option]] = {
-    option.word or word(option.name): option for option in database.DATABASE_OPTIONS
-}
-BACKUP_OPTIONS: Final[Mapping[str, Option]] = {word(option.name): option for option in backup.BACKUP_OPTIONS}
-DNS_OPTIONS: Final[Mapping[str, Option]] = {option.name: option for option in dns.DNS_OPTIONS}
-VOLUME_OPTIONS: Final[Mapping[str, Option]] = {word(option.name): option for option in volume.VOLUME_OPTIONS}
-REDIS_OPTIONS: Final[Mapping[str, Option]] = {option.name: option for option in redis.REDIS_OPTIONS}
+DATABASE_OPTIONS: Final[Mapping[str, Option]] = {option.word: option for option in database.DATABASE_OPTIONS}
+BACKUP_OPTIONS: Final[Mapping[str, Option]] = {option.word: option for option in backup.BACKUP_OPTIONS}
+DNS_OPTIONS: Final[Mapping[str, Option]] = {option.word: option for option in dns.DNS_OPTIONS}
+VOLUME_OPTIONS: Final[Mapping[str, Option]] = {option.word: option for option in volume.VOLUME_OPTIONS}
+REDIS_OPTIONS: Final[Mapping[str, Option]] = {option.word: option for option in redis.REDIS_OPTIONS}
 # The key that makes an entry of `services` a Redis.  In a service, it names one.
 REDIS: Final = "redis"
 NEEDS: Final[Mapping[str, Kind]] = {"packages": "package", "users": "user", "classes": "class"}

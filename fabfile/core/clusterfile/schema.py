@@ -9,7 +9,7 @@ from ..spec.alerts import FORMATS
 from ..spec.ec2 import KEEP_QUORUM
 from ..spec.options import Option
 from ..spec.service import Ids, Variables
-from ..spec.service_options import OPTIONS, WORDS, Field
+from ..spec.service_options import OPTIONS, WORDS
 from . import keys
 
 Schema = dict[str, Any]
@@ -133,13 +133,13 @@ def _service() -> Schema:
     }
 
 
-def _field(field: Field) -> Schema:
+def _field(field: Option) -> Schema:
     kind = _SCALAR
     if field.type == Variables:
         kind = {"type": ["object", "array"], "additionalProperties": {"anyOf": [_SCALAR, {"type": "null"}]}}
-    elif field.type == Ids or field.option.split:
+    elif field.type == Ids or field.split:
         kind = _TEXTS
     elif field.type is bool:
         kind = _SWITCH
     default = f" (default: {field.shown_default})" if field.shown_default else ""
-    return {"description": field.option.help + default, **kind}
+    return {"description": field.help + default, **kind}

@@ -13,10 +13,11 @@ from ..services import typed
 from ..spec.configs import TEMPLATE
 from ..spec.database import Database, is_script_path
 from ..spec.images import is_path
+from ..spec.options import Option
 from ..spec.redis import Redis
 from ..spec.service import DATABASE_URL, Service, Variables, redis_variables, relocated
 from ..spec.service_checks import AUTO, is_switch
-from ..spec.service_options import OPTIONS, Field
+from ..spec.service_options import OPTIONS
 from . import advice, compose, dotenv, keys
 from .surroundings import Surroundings
 from .values import Values, is_empty
@@ -71,8 +72,6 @@ class ServicesReader:
                 self._refuse(redis_id, (key,), f"is a Redis, which has no {shown(key)} beside {keys.REDIS}")
         path = ("services", redis_id, keys.REDIS)
         given = self._values.options(path, entry[keys.REDIS], keys.REDIS_OPTIONS, "memory: 512M")
-        if "memory" in given:
-            given["memory"] = typed.spelled("memory", given["memory"])
         return Redis(id=redis_id, **given)
 
     def _database(self, database_id: str, entry: dict[str, Any]) -> Database:
@@ -160,10 +159,10 @@ class ServicesReader:
                 self._refuse(service_id, (key,), f"{key}: {problem}")
         return variables
 
-    def _value(self, service_id: str, key: str, field: Field, value: Any) -> Any:
+    def _value(self, service_id: str, key: str, field: Option, value: Any) -> Any:
         if typed.turns_off(key):
             return _OPPOSITE.get(str(value).lower(), value)
-        if field.option.split:
+        if field.split:
             return self._unfolded(("services", service_id, key), value)
         if field.name == "image" and isinstance(value, dict):
             value = self._folder_to_build(service_id, key, value)

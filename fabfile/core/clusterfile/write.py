@@ -77,7 +77,7 @@ def _options(spec: ClusterSpec, options: Iterable[Option]) -> dict[str, Any]:
         if option.key == "size":
             is_set = spec.provider != "adhoc"
         if is_set and option.applies_to(spec.provider):
-            values[keys.word(option.name)] = list(value) if option.is_list else value
+            values[option.word] = list(value) if option.is_list else value
     return values
 
 

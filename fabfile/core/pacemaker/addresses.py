@@ -17,9 +17,7 @@ from . import edit
 
 _PREFIX = "address."
 _TEXTS = [
-    name
-    for name, field in OPTIONS.items()
-    if field.type is str and name != "address" and not field.option.meta
+    name for name, field in OPTIONS.items() if field.type is str and name != "address" and not field.meta
 ]
 
 

@@ -31,14 +31,14 @@ MONITOR_TIMEOUT = 20
 ADVISED = "timeout advised by the agent"
 
 # The agent's parameters, except `env`, by the type of their values.
-_PARAMETERS = [field for field in FIELDS.values() if field.option.parameter]
+_PARAMETERS = [field for field in FIELDS.values() if field.parameter]
 _TEXTS = [field.name for field in _PARAMETERS if field.type is str]
 _NUMBERS = [field.name for field in _PARAMETERS if field.type is int]
 _SWITCHES = [field.name for field in _PARAMETERS if field.type is bool]
 _LISTS = [field.name for field in _PARAMETERS if field.type == Ids]
-_COMMANDS = [field.name for field in _PARAMETERS if field.option.split]
+_COMMANDS = [field.name for field in _PARAMETERS if field.split]
 # The fields that are meta attributes, by their names there.
-META = {f"sirikata-{field.word}": field for field in FIELDS.values() if field.option.meta}
+META = {f"sirikata-{field.word}": field for field in FIELDS.values() if field.meta}
 # Part of the ids of parameters that a node keeps until a rolling update reaches it: services/rolling.py.
 PREVIOUS = ".previous."
 # The meta attribute of a resource that a command has stopped for a while: services/suspension.py.
@@ -111,7 +111,7 @@ def _meta_attributes(service: Service) -> dict[str, str]:
     for name, field in META.items():
         value = getattr(service, field.name)
         if value != field.default:
-            texts = value if field.repeatable else [str(value)]
+            texts = value if field.is_list else [str(value)]
             if field.type == Variables:
                 texts = [f"{key}={text}" for key, text in value]
             attributes[name] = " ".join(map(word, texts))
@@ -127,7 +127,7 @@ def _meta_options(primitive: ET.Element) -> dict[str, Any]:
             if field.type == Variables:
                 options[field.name] = tuple(text.partition("=")[::2] for text in texts)
             elif texts:
-                options[field.name] = tuple(texts) if field.repeatable else field.type(texts[0])
+                options[field.name] = tuple(texts) if field.is_list else field.type(texts[0])
     return options
 
 

@@ -33,5 +33,5 @@ def entry(database: Database) -> dict[str, Any]:
             value = dict(value)
         elif option.is_list:
             value = list(value)
-        options[option.word or option.name] = value
+        options[option.word] = value
     return {DATABASE: options}

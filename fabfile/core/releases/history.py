@@ -16,7 +16,7 @@ GOOD: tuple[Status, ...] = ("superseded", "rolled back")
 SETTINGS = tuple(
     name
     for name, field in FIELDS.items()
-    if (field.option.parameter or field.option.meta)
+    if (field.parameter or field.meta)
     and name not in ("address", "data", "domains", "redirect_from", "sticky")
     and name not in ("max_wait", "works_without_database")
 )

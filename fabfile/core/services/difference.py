@@ -13,10 +13,10 @@ from ..spec.service_options import FIELDS, OPTIONS, WORDS
 from .file import plain
 
 # Not parameters of the resource: Pacemaker applies a change without a restart.
-_OUTSIDE = {name for name, field in OPTIONS.items() if not field.option.parameter} - {"copies"}
+_OUTSIDE = {name for name, field in OPTIONS.items() if not field.parameter} - {"copies"}
 _VARIABLES = {name: field.word for name, field in FIELDS.items() if field.type == Variables}
 _VARIABLES["config_versions"] = "the text of"
-_COMMANDS = {name for name, field in OPTIONS.items() if field.option.split}
+_COMMANDS = {name for name, field in OPTIONS.items() if field.split}
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -26,7 +26,7 @@ def entry(service: Service) -> Any:
     quoted: dict[str, Any] = {
         name: words.join(words.split(getattr(service, name)))
         for name, field in OPTIONS.items()
-        if field.option.split and words.shell_syntax(getattr(service, name))
+        if field.split and words.shell_syntax(getattr(service, name))
     }
     given = plain(replace(service, **quoted))
     return given["command"] if list(given) == ["command"] else given

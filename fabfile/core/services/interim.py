@@ -17,7 +17,7 @@ from .steps import Add, Save, Switch
 from .transition import Transition
 
 # The fields that make its routes.
-_ROUTING = [name for name, field in FIELDS.items() if field.option.meta and name not in history.SETTINGS]
+_ROUTING = [name for name, field in FIELDS.items() if field.meta and name not in history.SETTINGS]
 
 
 def placed(saved: Service, wanted: Service, others: Collection[Service]) -> Service:

@@ -6,18 +6,15 @@ already, stay as they are: service_checks.py reports the problems.
 
 import difflib
 import re
-import signal
-from collections.abc import Callable, Iterable, Mapping
-from contextlib import suppress
-from ipaddress import ip_address
+from collections.abc import Iterable, Mapping
 from typing import Any, Final
 
 from .. import words
 from ..errors import Problem, named, shown
 from ..files.yaml import inside
-from ..spec import amounts
+from ..spec.options import Option
 from ..spec.service import Ids, Service, Variables
-from ..spec.service_options import OPTIONS, WORDS, Field
+from ..spec.service_options import OPTIONS, WORDS, flag
 from ..spec.types import CAPABILITY, place
 
 # A valid command, so that the other options can be checked.
@@ -49,7 +46,6 @@ _MUST_BE = {
     Ids: "an id or a list of ids",
 }
 _PLACE = f"the index of a node, 'any' or {CAPABILITY}WORD"
-_CORES = re.compile(r"(\d*\.?\d+) ?(m|%|cores?|)")
 # The conditions of Compose; `after` waits until a service runs and is ready.
 _CONDITIONS = (None, "service_started", "service_healthy")
 
@@ -62,11 +58,11 @@ _NAMES: Final = {
     _folded(name): field
     for field in OPTIONS.values()
     if field.name != "id"
-    for name in (field.name, field.word, field.flag, *_ALSO.get(field.name, "").split())
+    for name in (field.name, field.word, flag(field), *_ALSO.get(field.name, "").split())
 }
 
 
-def option(name: str) -> Field | None:
+def option(name: str) -> Option | None:
     """The option of that name, in any spelling: `stop-timeout`, `stop_timeout`, `StopTimeout`."""
     return _NAMES.get(_folded(name))
 
@@ -74,10 +70,10 @@ def option(name: str) -> Field | None:
 def turns_off(name: str) -> bool:
     """Whether an option of that name turns off a default: `no-failover`."""
     field = option(name)
-    return field is not None and field.switch and _folded(name) == _folded(field.flag)
+    return field is not None and field.default is True and _folded(name) == _folded(flag(field))
 
 
-def similar(name: str) -> Field | None:
+def similar(name: str) -> Option | None:
     """The option with the most similar name, if there is one."""
     near = difflib.get_close_matches(name.lower(), WORDS.values(), n=1)
     return option(near[0]) if near else None
@@ -114,7 +110,7 @@ def pair(item: Any) -> tuple[str, Any]:
     return item[key], rest["value"] if list(rest) == ["value"] else rest
 
 
-def empty_option(field: Field) -> str:
+def empty_option(field: Option) -> str:
     """The problem of an option without a value, as a predicate of its name."""
     if field.required:
         return "is empty"
@@ -122,7 +118,7 @@ def empty_option(field: Field) -> str:
     return f"is empty. Write its value, or leave it out for the default{default}"
 
 
-def _value(field: Field, given: Any, problems: list[Problem]) -> Any:
+def _value(field: Option, given: Any, problems: list[Problem]) -> Any:
     """The typed value, converted; if it is invalid, the default, with an entry in `problems`."""
     if field.type == Variables and given not in (None, ""):
         return _variables(field.name, given, problems)
@@ -131,15 +127,15 @@ def _value(field: Field, given: Any, problems: list[Problem]) -> Any:
             return _single(field, given)
         text = empty_option(field)
     except (AttributeError, KeyError, TypeError, ValueError):
-        is_path_list = field.type == Ids and field.option.metavar.endswith(("PATH", "PORT"))
-        wanted = f"a list of {field.option.metavar}" if is_path_list else _MUST_BE.get(field.type, _PLACE)
+        is_path_list = field.type == Ids and field.metavar.endswith(("PATH", "PORT"))
+        wanted = f"a list of {field.metavar}" if is_path_list else _MUST_BE.get(field.type, _PLACE)
         text = f"must be {wanted}"
         text += f", got {shown(given)}" if isinstance(given, str) else ""
     problems.append(Problem("", field.name, f"{named(field.name)} {text}"))
     return COMMAND if field.required else field.default
 
 
-def _single(field: Field, given: Any) -> Any:
+def _single(field: Option, given: Any) -> Any:
     """The value, converted; raises an exception if it is invalid."""
     if field.type == Ids:
         if isinstance(given, dict) and any(
@@ -149,46 +145,22 @@ def _single(field: Field, given: Any) -> Any:
         return _ids(given)
     if field.name == "redis" and not isinstance(given, dict):
         given = ",".join(_ids(given))
-    if field.option.split and isinstance(given, list) and all(isinstance(word, str) for word in given):
+    if field.split and isinstance(given, list) and all(isinstance(word, str) for word in given):
         return words.join(given)
     text: str = given.strip()
-    if field.type is int and field.option.metavar != "SECONDS":
-        return int(text)
+    if field.type is bool:
+        return TRUTH[text.lower()]
     if field.type is not str:
-        read: Mapping[Any, Callable[[str], Any]] = {
-            int: amounts.seconds,
-            bool: lambda text: TRUTH[text.lower()],
-        }
-        return read.get(field.type, place)(text)
-    if text == field.option.unset and field.option.check(text):
+        return int(field.converted(text)) if field.type is int else place(text)
+    if text == field.unset and field.check(text):
         return field.default  # `the journal`, as the documentation has it
-    return spelled(field.name, given if field.option.split else text)
+    return field.converted(given if field.split else text)
 
 
 def _ids(given: Any) -> tuple[str, ...]:
     """The distinct words of a text, or of several, with commas or spaces between them."""
     texts = [given] if isinstance(given, str) else given
     return tuple(dict.fromkeys(word for text in texts for word in re.split(r"[\s,]+", text.strip())))
-
-
-def spelled(option: str, text: str) -> str:
-    """A text as the option of that name stores it."""
-    if option == "cpu" and (share := _CORES.fullmatch(text)):
-        # `.5`, `50 %`, `500m`
-        if share[2] == "m":
-            return f"{float(share[1]) / 1000:g}"
-        return ("0" if share[1][0] == "." else "") + share[1] + ("%" if share[2] == "%" else "")
-    with suppress(ValueError):
-        if option in ("memory", "scratch_size") and not re.fullmatch("[0-9]+[MGT]", text):
-            count = amounts.mebibytes(text)
-            return f"{count:.0f}M" if count and count.is_integer() else text
-        if option == "stop_signal":
-            text = text.upper()  # `term`, `15`
-            return signal.Signals(int(text)).name
-        if option == "address":
-            ip, slash, length = text.partition("/")
-            return f"{ip_address(ip)}{slash}{length}"  # IPv6 has many spellings
-    return re.sub("^tcp://", "tcp:", text) if option in ("ready", "health") else text
 
 
 def _variables(field: str, given: Any, problems: list[Problem]) -> tuple[tuple[str, str], ...]:

@@ -15,6 +15,7 @@ _SECONDS = {
 _PERIODS = {"hourly": "1h", "daily": "1d", "nightly": "1d"}
 _TIME = re.compile(r"(\d+(?:\.\d+)?) ?([a-z]*) ?")
 _SIZE = re.compile(r"(\d{1,20}(?:\.\d+)?) ?([KMGT]?)(?:i?B)?", re.IGNORECASE)
+_CORES = re.compile(r"(\d*\.?\d+) ?(m|%|cores?|)")
 
 
 def seconds(text: str) -> int:
@@ -42,6 +43,42 @@ def as_size(text: str) -> str:
     """In the form `500M` or `5G`, rounded up."""
     count = math.ceil(mebibytes(text))
     return f"{count}M" if count % 1024 else f"{count // 1024}G"
+
+
+def as_memory(text: str) -> str:
+    """In the form `512M`.  That form stays in any unit, since another text would restart its service."""
+    if re.fullmatch("[0-9]+[MGT]", text):
+        return text
+    count = mebibytes(text)
+    if not (count and count.is_integer()):
+        raise ValueError(text)
+    return f"{count:.0f}M"
+
+
+def as_gibibytes(text: str) -> str:
+    """Their number, rounded up.  A bare number is refused, since nobody would mean bytes by it."""
+    if not text[-1:].isalpha():
+        raise ValueError(text)
+    return str(math.ceil(mebibytes(text) / 1024))
+
+
+def as_cores(text: str) -> str:
+    """`.5`, `50 %` or `500m` in the form `0.5` or `50%`."""
+    share = _CORES.fullmatch(text)
+    if not share:
+        raise ValueError(text)
+    number, unit = share.groups()
+    if unit == "m":
+        return f"{float(number) / 1000:g}"
+    return ("0" if number[0] == "." else "") + number + ("%" if unit == "%" else "")
+
+
+def as_period(text: str) -> str:
+    """In the form `90m`, `8h` or `14d`."""
+    minutes = _count(text, 60)
+    if minutes % 60:
+        return f"{minutes}m"
+    return as_hours(text) if minutes % (24 * 60) else as_days(text)
 
 
 def as_hours(text: str) -> str:

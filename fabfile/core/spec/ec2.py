@@ -11,6 +11,7 @@ from typing import Final, Literal, get_args
 
 from .. import limits
 from ..errors import Problem, named, shown
+from . import amounts
 from .options import declared, option, value_problems
 
 AddressKind = Literal["auto", "public", "private"]
@@ -148,6 +149,7 @@ class Ec2Options:
         "the disk size of each EC2 machine in GiB",
         unset=f"{SMALLEST_DISK}, or the image's minimum",
         pattern=r"[0-9]{1,5}",
+        convert=amounts.as_gibibytes,
         valid=lambda size: SMALLEST_DISK <= int(size) <= LARGEST_DISK,
         expected=f"a number of GiB from {SMALLEST_DISK} to {LARGEST_DISK}",
     )
@@ -162,6 +164,7 @@ class Ec2Options:
         in_place=True,
         # Machines take some minutes to boot, and check their lifetime once a minute.
         pattern=rf"(?![1-9]m){TTL}|{NEVER}",
+        convert=amounts.as_period,
         expected=f"minutes, hours or days, from 10m to 9999d, for example 8h; or {NEVER}",
     )
     pem: str = _option(

@@ -1,4 +1,4 @@
-"""How an option is declared: as a field of Specification, Ec2Options or Database, made by option()."""
+"""How an option is declared: as a field of a dataclass such as Service, made by option()."""
 
 import re
 from collections.abc import Callable, Iterable
@@ -19,18 +19,21 @@ TASKS: Final = {
 
 @dataclass(frozen=True, kw_only=True)
 class Option:
-    """An option of a cluster or of a database.
+    """An option of a cluster, a service, a database, a volume or a Redis.
 
     From its field:
     name      its name in Python
     section   the field of Specification that contains it: `ec2`; empty: it is a field of Specification
     type      tasks parse str, int, bool and tuple[str, ...]; they pass any other type on as text
-    default   None: the constructor requires it
+    default   None if it is `required`
+    word      its key in files; by default its name, with dashes
 
     How it is described:
     help      its description, without the default
     unset     the default in words, if its value does not say it: "a separate machine"
     label     its name in `cluster.show`, which shows options without a label only if they are set
+    metavar   the placeholder of its value in the documentation: SECONDS
+    negated   of a service: the help of the flag that turns it off, if it is on by default
 
     Where it is accepted:
     provider  the only provider that accepts it; empty: all do
@@ -38,7 +41,6 @@ class Option:
     singular  the flag of a list, which is repeated for each item; empty: commas separate the items
     off       the word that sets it back to its default
     flag      of a database: its name in commands and problems, if that is not `name`
-    word      of a database: its key in files, if that is not `name`
 
     How it changes on an existing cluster; by default, it cannot:
     in_place  whether `up` changes it
@@ -49,27 +51,38 @@ class Option:
     choices   all valid values
     pattern   a regular expression for the whole value
     valid     a function that accepts the value
-    convert   turns another spelling in a file into its value, or raises ValueError: amounts.py
+    convert   turns another spelling into its value, or raises ValueError: amounts.py
     expected  the valid values in words, for the error of `pattern` and `valid`
     hint      returns the end of that error, for a value that is a common mistake
     secret    whether it names a secret.  That error then omits the value, which may be the secret itself
+    check     of a service, instead of the above: returns the problems of the whole value, as predicates
+
+    What an option of a service is to Pacemaker:
+    parameter  whether it is a parameter of the resource agent, which restarts the service when it changes
+    meta       whether it is a meta attribute of the resource, which changes without a restart
+    split      whether it is split into words as a shell would
+    relation   whether it names other services
+    derived    whether this tool computes it, so that commands and files do not have it
     """
 
     name: str
     section: str
     type: Any
     default: Any
+    required: bool
+    word: str
 
     help: str
     unset: str = ""
     label: str = ""
+    metavar: str = ""
+    negated: str = ""
 
     provider: str = ""
     tasks: tuple[str, ...] = tuple(TASKS)
     singular: str = ""
     off: str = ""
     flag: str = ""
-    word: str = ""
 
     in_place: bool = False
     command: str = ""
@@ -82,6 +95,13 @@ class Option:
     expected: str = ""
     hint: Callable[[Any], str] | None = None
     secret: bool = False
+    check: Callable[[Any], list[str]] = lambda value: []
+
+    parameter: bool = True
+    meta: bool = False
+    split: bool = False
+    relation: bool = False
+    derived: bool = False
 
     @property
     def key(self) -> str:
@@ -96,6 +116,13 @@ class Option:
     def is_mapping(self) -> bool:
         """Whether it is a list of names with their texts."""
         return bool(self.type == tuple[tuple[str, str], ...])
+
+    @property
+    def shown_default(self) -> str:
+        """Its default as text; empty: there is none."""
+        if self.unset or self.default in (None, "", ()):
+            return self.unset
+        return as_text(self.default)
 
     def applies_to(self, provider: str) -> bool:
         """Whether clusters of that provider have it."""
@@ -115,6 +142,13 @@ class Option:
             return False
         return self.valid is None or self.valid(value)
 
+    def converted(self, text: str) -> str:
+        """The result of `convert`; the text itself if there is none."""
+        if self.convert:
+            with suppress(ValueError):
+                return str(self.convert(text))
+        return text
+
     def respelled(self, text: str) -> str:
         """The documented spelling of a value.  An invalid text stays, so that its error can show it."""
         if self.type is str and self.accepts(text):
@@ -122,17 +156,18 @@ class Option:
         word = text.lower().replace(" ", "")
         if word in self.choices:
             return word
-        if self.convert:
-            with suppress(ValueError):
-                value = self.convert(text)
-                if self.type is int or self.accepts(value):
-                    return str(value)
-        return text
+        converted = self.converted(text)
+        return converted if self.type is int or self.accepts(converted) else text
 
 
 def option(default: Any, text: str, **details: Any) -> Any:
     """A dataclass field that is an option, with its default and help; `details` are fields of Option."""
-    return field(default=default, metadata={"option": {"help": text, **details}})
+    return field(default=default, metadata=described(text, **details))
+
+
+def described(text: str, **details: Any) -> dict[str, Any]:
+    """The `metadata` of such a field.  With field() itself, type checkers see that an option is required."""
+    return {"option": {"help": text, **details}}
 
 
 def declared(owner: type, section: str = "") -> list[Option]:
@@ -141,10 +176,14 @@ def declared(owner: type, section: str = "") -> list[Option]:
     for member in fields(owner):
         if "option" not in member.metadata:
             continue
-        default = None if member.default is MISSING else member.default
-        details = member.metadata["option"]
+        required = member.default is MISSING
+        details = {
+            "default": None if required else member.default,
+            "word": member.name.replace("_", "-"),
+            **member.metadata["option"],
+        }
         options.append(
-            Option(name=member.name, section=section, type=member.type, default=default, **details)
+            Option(name=member.name, section=section, type=member.type, required=required, **details)
         )
     return options
 

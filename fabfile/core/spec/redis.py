@@ -7,6 +7,7 @@ from typing import Final
 
 from .. import limits
 from ..errors import Problem, named, shown
+from . import amounts
 from .options import declared, option, value_problems
 from .service import Service, redis_ids
 from .service_checks import is_switch, server_id
@@ -48,6 +49,7 @@ class Redis:
         "256M",
         "the memory limit for its data; a snapshot may briefly need the same amount again",
         pattern=r"[1-9][0-9]{0,5}[MG]",
+        convert=amounts.as_memory,
         expected="a whole number of M or G, such as 512M",
     )
     eviction: str = option(

@@ -1,6 +1,6 @@
 """A service: a command line that the cluster keeps running on one node.  Each option is declared once."""
 
-# ruff: noqa: RUF009  # _option() is a field()
+# ruff: noqa: RUF009  # option() is a field()
 
 import posixpath
 import re
@@ -12,11 +12,12 @@ from typing import TYPE_CHECKING, Any, Final
 
 from .. import words
 from ..errors import Problem, named
+from . import amounts, images, mounts, published, references
 from . import configs as config_files
-from . import images, mounts, published, references
 from . import schedule as schedules
 from . import service_checks as checks
 from .agents import agent_of
+from .options import Option, declared, described, option
 from .types import Holders, place_problems, required_capability
 
 if TYPE_CHECKING:
@@ -42,46 +43,11 @@ REDIS_URL: Final = "REDIS_URL"
 _DRAIN_COPY: Final = 30
 _DRAIN_SINGLE: Final = 5
 
-
-@dataclass(frozen=True, kw_only=True)
-class Option:
-    """The declaration of one field of a service.
-
-    help       its description in `fab --help`, the documentation and the resource agent's meta-data
-    check      returns the problems of a value that is not the default, as predicates of the field
-    metavar    the placeholder of its value in the documentation: SECONDS
-    unset      the meaning of an empty value: "the journal"
-    word       its name in commands and files, if that is not the field's
-    negated    the help of the option that turns it off, if it is on by default
-    parameter  whether it is a parameter of the resource agent, which restarts the service when it changes
-    split      whether it is split into words as a shell would
-    relation   whether it names other services
-    meta       whether it is a meta attribute of the resource, which changes without a restart
-    derived    whether this tool computes it, so that commands and files do not have it
-    """
-
-    help: str
-    check: Callable[[Any], list[str]] = lambda value: []
-    metavar: str = ""
-    unset: str = ""
-    word: str = ""
-    negated: str = ""
-    parameter: bool = True
-    split: bool = False
-    relation: bool = False
-    meta: bool = False
-    derived: bool = False
-
-
-def _option(default: Any, text: str, **details: Any) -> Any:
-    return field(default=default, metadata={"option": Option(help=text, **details)})
-
-
 _IDS: Final = {"metavar": "ID", "parameter": False, "relation": True}
 _META: Final = {"parameter": False, "meta": True}
-_SECONDS: Final = {"metavar": "SECONDS", "check": checks.seconds}
+_SECONDS: Final = {"metavar": "SECONDS", "check": checks.seconds, "convert": amounts.seconds}
 _PATH: Final = {"metavar": "PATH", "check": checks.path}
-_PROBE: Final = {"metavar": "PROBE", "check": checks.probe, "split": True}
+_PROBE: Final = {"metavar": "PROBE", "check": checks.probe, "convert": checks.as_probe, "split": True}
 
 
 @dataclass(frozen=True)
@@ -94,85 +60,83 @@ class Service:
     """
 
     id: str = field(
-        metadata={
-            "option": Option(
-                help="the service's id in the cluster", metavar="ID", check=checks.identifier, parameter=False
-            )
-        }
+        metadata=described(
+            "the service's id in the cluster", metavar="ID", check=checks.identifier, parameter=False
+        )
     )
     command: str = field(
-        metadata={
-            "option": Option(
-                help="the command line, which starts with an absolute path, or with a path in its source",
-                metavar="COMMAND",
-                check=checks.what_runs,
-                split=True,
-            )
-        }
+        metadata=described(
+            "the command line, which starts with an absolute path, or with a path in its source",
+            metavar="COMMAND",
+            check=checks.what_runs,
+            split=True,
+        )
     )
     _: KW_ONLY
-    on: int | str | None = _option(
+    on: int | str | None = option(
         None,
         "the preferred node's index, or 'capability:WORD' to allow only nodes with that capability",
         metavar="NODE",
         unset="any",
         parameter=False,
     )
-    extends: str = _option(
+    extends: str = option(
         "",
         "the service whose release, user, folder, variables, secrets and database it shares",
         metavar="ID",
         check=checks.identifier,
     )
-    schedule: str = _option(
+    schedule: str = option(
         "",
         "run it at these times, in cron's syntax, instead of keeping it running",
         metavar="TIMES",
         check=schedules.problems,
     )
-    timezone: str = _option(
+    timezone: str = option(
         "", "the time zone of its schedule", metavar="ZONE", unset="UTC", check=checks.timezone
     )
-    time_limit: int = _option(
+    time_limit: int = option(
         0,
         "seconds after which a scheduled run is stopped",
         metavar="SECONDS",
         unset="none",
         check=checks.limit,
+        convert=amounts.seconds,
     )
-    run_once: bool = _option(
+    run_once: bool = option(
         False, "run its container to the end at each start; it is ready once that has succeeded"
     )
-    user: str = _option("", "the user to run as", metavar="USER", unset="root", check=checks.user)
-    cwd: str = _option("", "the working directory", unset="/, or its release", **_PATH)
-    env: Variables = _option((), "environment variables", metavar="KEY=VALUE", check=checks.environment)
-    env_from: Variables = _option(
+    user: str = option("", "the user to run as", metavar="USER", unset="root", check=checks.user)
+    cwd: str = option("", "the working directory", unset="/, or its release", **_PATH)
+    env: Variables = option((), "environment variables", metavar="KEY=VALUE", check=checks.environment)
+    env_from: Variables = option(
         (),
         "environment variables that the cluster fills in, such as database.host, or a service's ID.address",
         metavar="KEY=REFERENCE",
         check=checks.environment,
         **_META,
     )
-    literal: bool = _option(
+    literal: bool = option(
         False, "leave words such as NODE and ADDRESS in its container's settings as they are"
     )
-    hostname: str = _option(
+    hostname: str = option(
         "", "the host name of its container", metavar="NAME", unset="ID-NODE", check=images.hostname_problems
     )
-    monitor: int = _option(10, "seconds between two checks", parameter=False, **_SECONDS)
-    failover: bool = _option(
+    monitor: int = option(10, "seconds between two checks", parameter=False, **_SECONDS)
+    failover: bool = option(
         True,
         "run it on another node if its node fails",
         negated="never run it on other nodes, even if its node fails",
         parameter=False,
     )
-    address: str = _option(
+    address: str = option(
         "",
         "an IP address that follows it: an unused address in the nodes' network, or 'auto'",
         metavar="ADDRESS",
         check=checks.address,
+        convert=checks.as_address,
     )
-    domains: Ids = _option(
+    domains: Ids = option(
         (),
         "a domain at which every node serves it over HTTPS, optionally with a path or a wildcard:"
         " shop.example.org/api, *.example.org",
@@ -181,172 +145,182 @@ class Service:
         check=checks.domains,
         **_META,
     )
-    redirect_from: Ids = _option(
+    redirect_from: Ids = option(
         (),
         "a domain that the proxy redirects to the service's first domain, such as www.example.org",
         metavar="NAME",
         check=checks.redirected_names,
         **_META,
     )
-    sticky: bool = _option(False, "use a cookie to send all requests of a client to the same copy", **_META)
-    max_wait: int = _option(
+    sticky: bool = option(False, "use a cookie to send all requests of a client to the same copy", **_META)
+    max_wait: int = option(
         60,
         "the most seconds for which the proxy holds a request while no copy can take it; 0 turns that off",
         metavar="SECONDS",
         check=checks.max_wait,
+        convert=amounts.seconds,
         **_META,
     )
-    works_without_database: bool = _option(
+    works_without_database: bool = option(
         False, "let it get requests while its database has no primary", **_META
     )
-    port: int = _option(
+    port: int = option(
         0,
         "the HTTP port on 127.0.0.1 to which the proxy sends requests",
         metavar="PORT",
         unset="none",
         check=checks.port,
     )
-    tls: bool = _option(False, "let the proxy speak HTTPS to the port of its container, with any certificate")
-    publish: Ids = _option(
+    tls: bool = option(False, "let the proxy speak HTTPS to the port of its container, with any certificate")
+    publish: Ids = option(
         (),
         "one TCP port to open on every node, and the service's port to forward it to",
         metavar="PUBLIC:PORT",
         check=published.problems,
     )
-    expose: Ids = _option(
+    expose: Ids = option(
         (),
         "one more TCP port at which containers reach it by its id",
         metavar="PORT",
         unset="none, or with an image all",
         check=published.port_problems,
     )
-    links: Ids = _option(
+    links: Ids = option(
         (),
         "one more host name by which containers reach the service, database or Redis of that id",
         metavar="ID:NAME",
         check=published.link_problems,
         **_META,
     )
-    drain_timeout: int = _option(
+    drain_timeout: int = option(
         0,
         "seconds for its requests and WebSockets to end before it is stopped",
         unset=f"{_DRAIN_COPY}, or {_DRAIN_SINGLE} without copies",
         **_SECONDS,
     )
-    copies: str = _option(
+    copies: str = option(
         "",
         "run a copy on each node: 'all', or 'promotable' for agents that promote one copy",
         metavar="KIND",
         check=checks.copies,
         parameter=False,
     )
-    data: str = _option(
+    data: str = option(
         "",
         "the folder of its data, which backups and `down` save; for a service bound to a node",
         metavar="PATH",
         check=checks.folder,
     )
-    data_mount: str = _option(
+    data_mount: str = option(
         "",
         "where its container has its data",
         metavar="PATH",
         unset="the same path",
         check=mounts.container_path_problems,
     )
-    backup_pause: int = _option(
+    backup_pause: int = option(
         0,
         "the most seconds for which a backup of its data may pause it, to be consistent",
         unset="it is never paused",
         **_SECONDS,
         **_META,
     )
-    local_volumes: bool = _option(
+    local_volumes: bool = option(
         False, "keep each VOLUME of its image that has no mount on the disk of the node, across restarts"
     )
-    volumes: Ids = _option(
+    volumes: Ids = option(
         (),
         "one volume and its path, in the release or absolute; read-only with :ro, uncached with :direct",
         metavar="VOLUME:PATH",
         check=mounts.volume_problems,
     )
-    scratch: Ids = _option(
+    scratch: Ids = option(
         (),
         "one writable folder in memory, private to one copy and empty at each start",
         metavar="PATH[:MODE]",
         check=mounts.scratch_problems,
     )
-    scratch_size: str = _option(
+    scratch_size: str = option(
         "",
         "the size limit of each scratch folder, such as 512M",
         metavar="SIZE",
         unset="a tenth of the node's memory",
         check=checks.memory,
+        convert=amounts.as_memory,
     )
-    configs: Variables = _option(
+    configs: Variables = option(
         (),
         "read-only files from this computer; template:FILE fills in secrets and the references of env-from",
         metavar="PATH=FILE",
         check=config_files.problems,
         **_META,
     )
-    pidfile: str = _option("", "the PID file of a command that runs in the background", **_PATH)
-    ready: str = _option(
+    pidfile: str = option("", "the PID file of a command that runs in the background", **_PATH)
+    ready: str = option(
         "",
         "the probe that succeeds once the service is ready: a command, tcp:PORT or http://HOST:PORT/PATH",
         **_PROBE,
     )
-    health: str = _option(
+    health: str = option(
         "", "the probe that succeeds while the service works; if it fails, the service is restarted", **_PROBE
     )
-    probe_host: str = _option(
+    probe_host: str = option(
         "",
         "the Host header of its HTTP probes, for a service that answers only under its public name",
         metavar="HOST",
         unset="its first domain, or the host in the URL",
         check=checks.host_header,
     )
-    log: str = _option("", "the log file on the node", unset="the journal", **_PATH)
-    after: Ids = _option((), "a service that must run before this one starts", **_IDS)
-    depends_on: Ids = _option(
+    log: str = option("", "the log file on the node", unset="the journal", **_PATH)
+    after: Ids = option((), "a service that must run before this one starts", **_IDS)
+    depends_on: Ids = option(
         (),
         "a service that must be ready before this one first starts; it restarts nothing",
         meta=True,
         **_IDS,
     )
-    beside: Ids = _option((), "a service to share a node with", word="with", **_IDS)
-    apart_from: Ids = _option((), "a service never to share a node with", **_IDS)
-    start_timeout: int = _option(60, "seconds to become ready", **_SECONDS)
-    stop_timeout: int = _option(20, "seconds to stop, before it is killed", **_SECONDS)
-    stop_signal: str = _option("TERM", "the signal that stops it", metavar="SIGNAL", check=checks.signal)
-    kill_mode: str = _option(
+    beside: Ids = option((), "a service to share a node with", word="with", **_IDS)
+    apart_from: Ids = option((), "a service never to share a node with", **_IDS)
+    start_timeout: int = option(60, "seconds to become ready", **_SECONDS)
+    stop_timeout: int = option(20, "seconds to stop, before it is killed", **_SECONDS)
+    stop_signal: str = option(
+        "TERM", "the signal that stops it", metavar="SIGNAL", check=checks.signal, convert=checks.as_signal
+    )
+    kill_mode: str = option(
         "control-group",
         "which processes get the stop signal: all (control-group), or only the main one (mixed)",
         metavar="MODE",
         check=checks.kill_mode,
     )
-    memory: str = _option("", "the memory limit, such as 512M", metavar="SIZE", check=checks.memory)
-    cpu: str = _option(
-        "", "the CPU limit, in cores (1.5) or percent of one core (150%)", metavar="CORES", check=checks.cpu
+    memory: str = option(
+        "", "the memory limit, such as 512M", metavar="SIZE", check=checks.memory, convert=amounts.as_memory
     )
-    open_files: int = _option(
+    cpu: str = option(
+        "",
+        "the CPU limit, in cores (1.5) or percent of one core (150%)",
+        metavar="CORES",
+        check=checks.cpu,
+        convert=amounts.as_cores,
+    )
+    open_files: int = option(
         0, "the limit of open files", metavar="NUMBER", unset="1024", check=checks.open_files
     )
-    low_ports: bool = _option(False, "let it listen on ports below 1024 without being root")
-    source: str = _option(
+    low_ports: bool = option(False, "let it listen on ports below 1024 without being root")
+    source: str = option(
         "",
         "its program: a folder, an archive, or the URL of an archive that ends in #sha256=CHECKSUM",
         metavar="SOURCE",
         check=checks.source,
         **_META,
     )
-    image: str = _option(
+    image: str = option(
         "",
         "its container image: a name in a registry, the path of an archive, or a folder with a Dockerfile",
         metavar="IMAGE",
         check=images.problems,
         **_META,
     )
-    dockerfile: str = _option(
+    dockerfile: str = option(
         "",
         "the Dockerfile in the folder of its image",
         metavar="PATH",
@@ -354,7 +328,7 @@ class Service:
         check=images.dockerfile_problems,
         **_META,
     )
-    build_target: str = _option(
+    build_target: str = option(
         "",
         "the stage of its Dockerfile that is built",
         metavar="STAGE",
@@ -362,56 +336,56 @@ class Service:
         check=images.stage_problems,
         **_META,
     )
-    registry_login: Variables = _option(
+    registry_login: Variables = option(
         (),
         "the secret with USER:PASSWORD for a registry",
         metavar="HOST=SECRET",
         check=images.login_problems,
         **_META,
     )
-    require_current_image: bool = _option(
+    require_current_image: bool = option(
         False, "fail instead of keeping the deployed image if its tag or its file cannot be checked", **_META
     )
-    entrypoint: str = _option(
+    entrypoint: str = option(
         "",
         "the command line that replaces the entrypoint and the command of its image",
         metavar="COMMAND",
         check=images.command_problems,
         split=True,
     )
-    build: str = _option(
+    build: str = option(
         "",
         "a shell command that prepares each release of its source on every node",
         metavar="SCRIPT",
         check=checks.shell_command,
         **_META,
     )
-    build_env: Variables = _option(
+    build_env: Variables = option(
         (), "environment variables of its build", metavar="KEY=VALUE", check=checks.environment, **_META
     )
-    migrate: str = _option(
+    migrate: str = option(
         "",
         "a shell command that runs on one node before each new release starts, and when you first set it",
         metavar="SCRIPT",
         check=checks.shell_command,
         **_META,
     )
-    min_uptime: int = _option(3, "seconds for which a new release must stay up", **_SECONDS, **_META)
-    database: str = _option(
+    min_uptime: int = option(3, "seconds for which a new release must stay up", **_SECONDS, **_META)
+    database: str = option(
         "",
         "the database in its DATABASE_URL, which starts first: ID, or ID/NAME",
         metavar="DATABASE",
         check=checks.database,
         **_META,
     )
-    redis: str = _option(
+    redis: str = option(
         "",
         "the Redis in its REDIS_URL; each additional Redis gets its own variable: queue,cache adds CACHE_URL",
         metavar="ID",
         check=checks.identifiers,
         **_META,
     )
-    secrets: Ids = _option(
+    secrets: Ids = option(
         (),
         "a secret that it gets as an environment variable",
         metavar="NAME",
@@ -419,11 +393,11 @@ class Service:
         check=checks.secret_names,
         **_META,
     )
-    release: str = _option("", "the id of the release that it runs from", derived=True)
-    secrets_version: str = _option("", "the version of the file with its secrets", derived=True)
-    prefix: str = _option("", "the start of the ids of its application", derived=True)
-    peers: Variables = _option((), "the addresses that env_from names, by service", derived=True, **_META)
-    config_versions: Variables = _option((), "the version of each config, by its path", derived=True, **_META)
+    release: str = option("", "the id of the release that it runs from", derived=True)
+    secrets_version: str = option("", "the version of the file with its secrets", derived=True)
+    prefix: str = option("", "the start of the ids of its application", derived=True)
+    peers: Variables = option((), "the addresses that env_from names, by service", derived=True, **_META)
+    config_versions: Variables = option((), "the version of each config, by its path", derived=True, **_META)
 
     def __post_init__(self) -> None:
         """Convert lists, single ids and None to tuples, and mappings of variables, too."""
@@ -435,6 +409,9 @@ class Service:
                 elif isinstance(value, str):
                     value = [value]
                 object.__setattr__(self, member.name, tuple(value or ()))
+
+
+SERVICE_OPTIONS: Final[Sequence[Option]] = declared(Service)
 
 
 def ip_of(address: str) -> str:
@@ -590,15 +567,15 @@ def validate(service: Service, nodes: Collection[int], holders: Holders | None =
     `holders` are the nodes that have each capability; None: do not check whether any node has the required
     one.  For its relations see relations.set_problems().
     """
-    changed: dict[str, Option] = {}
-    for member in fields(Service):
-        if getattr(service, member.name) != member.default:
-            changed[member.name] = member.metadata["option"]
+    changed = [
+        declaration for declaration in SERVICE_OPTIONS if declaration.value_in(service) != declaration.default
+    ]
 
     texts = []
     resolved = with_absolute_paths(service)
-    for name, option in changed.items():
-        check = _IN_CONTAINER.get(name, option.check) if service.image else option.check
+    for declaration in changed:
+        name = declaration.name
+        check = _IN_CONTAINER.get(name, declaration.check) if service.image else declaration.check
         for predicate in check(getattr(resolved, name)):
             texts.append((name, f"{named(name)} {predicate}"))
     texts += [(problem.field, problem.text) for problem in place_problems(service.on, nodes, holders)]
@@ -618,8 +595,9 @@ def validate(service: Service, nodes: Collection[int], holders: Holders | None =
         texts.append(("probe_host", f"{named('probe_host')} applies to HTTP probes: {remedy}"))
     # An agent has its own parameters in place of the options of a command line.
     if agent := agent_of(service.command):
-        for name, option in changed.items():
-            if (option.parameter or option.meta) and name not in GENERAL:
+        for declaration in changed:
+            name = declaration.name
+            if (declaration.parameter or declaration.meta) and name not in GENERAL:
                 texts.append((name, f"{named(name)} applies to command lines, not to {agent}"))
     if service.copies:
         texts += _copies_problems(service)
@@ -800,9 +778,9 @@ def shell_problems(service: Service, known: Service | None = None) -> list[Probl
     `known`: the present service of the cluster, whose command lines are not checked again.
     """
     problems = []
-    for member in fields(Service):
+    for member in SERVICE_OPTIONS:
         value = getattr(service, member.name)
-        if not member.metadata["option"].split or value == getattr(known, member.name, None):
+        if not member.split or value == getattr(known, member.name, None):
             continue
         for predicate in checks.for_a_shell(value, has_path=bool(service.image)):
             problems.append(Problem(service.id, member.name, f"{named(member.name)} {predicate}"))

@@ -13,7 +13,8 @@ import re
 import unicodedata
 from collections import Counter
 from collections.abc import Callable
-from ipaddress import ip_interface
+from ipaddress import ip_address, ip_interface
+from signal import Signals
 
 from .. import limits, words
 from ..errors import named, shown
@@ -358,3 +359,21 @@ def for_a_shell(command: str, *, has_path: bool = False) -> list[str]:
         f"contains {syntax} outside of quotes, which only a shell interprets. To use a shell:"
         f" {words.join(['/bin/sh', '-c', command.strip()])}. To pass it unchanged, quote it"
     ]
+
+
+def as_address(text: str) -> str:
+    """The usual one of the many spellings of an IPv6 address.  Raises ValueError for another text."""
+    ip, slash, length = text.partition("/")
+    return f"{ip_address(ip)}{slash}{length}"
+
+
+def as_probe(text: str) -> str:
+    return re.sub("^tcp://", "tcp:", text)
+
+
+def as_signal(text: str) -> str:
+    """`term` in capitals, and `15` by its name."""
+    try:
+        return Signals(int(text)).name
+    except ValueError:
+        return text.upper()

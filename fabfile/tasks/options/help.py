@@ -4,7 +4,8 @@ import inspect
 from typing import Any
 
 from ...core.spec.cluster import CLUSTER_OPTIONS
-from ...core.spec.service_options import OPTIONS, Field
+from ...core.spec.options import Option
+from ...core.spec.service_options import OPTIONS, flag, flag_help
 from .flags import Flag
 
 # Of each task that has such an option and no text of its own for it.
@@ -17,20 +18,20 @@ COMMON = {
 }
 
 
-def parameter(field: Field) -> str:
+def parameter(field: Option) -> str:
     """The task's parameter for an option of a service: `no_failover`; `with_`, since `with` is a keyword."""
-    name = field.flag.removeprefix("--").replace("-", "_")
+    name = flag(field).removeprefix("--").replace("-", "_")
     return f"{name}_" if name == "with" else name
 
 
-def untyped(field: Field) -> Any:
+def untyped(field: Option) -> Any:
     """The value that Invoke passes for an option of a service that was not typed."""
     if field.required:
         return inspect.Parameter.empty
-    if field.repeatable:
+    if field.is_list:
         return []
     return False if field.type is bool else None
 
 
-SERVICE_HELP = {parameter(field): field.help for field in OPTIONS.values()}
-REPEATABLE = [parameter(field) for field in OPTIONS.values() if field.repeatable]
+SERVICE_HELP = {parameter(field): flag_help(field) for field in OPTIONS.values()}
+REPEATABLE = [parameter(field) for field in OPTIONS.values() if field.is_list]

@@ -127,7 +127,7 @@ def _value(flag: flags.Flag, argument: Any, typed: Typed) -> Any:
         return comma_separated(argument)
     if option.type is int:
         return typed.value(lambda: number(argument, option.name), instead=None)
-    return argument
+    return option.respelled(argument) if option.type is str else argument
 
 
 def comma_separated(text: str) -> tuple[str, ...]:
@@ -144,7 +144,7 @@ def service(given: Mapping[str, Any], typed: Typed) -> Service:
         if value != untyped(field):
             values[name] = value
         if value and field.type is bool:
-            values[name] = "no" if field.switch else "yes"
+            values[name] = "no" if field.default is True else "yes"
     for name in ("env", "build_env"):
         values[name] = _with_values(values.get(name, ()), name, typed)
     found, problems = typed_service(values.pop("id"), values)
