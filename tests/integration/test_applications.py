@@ -185,23 +185,28 @@ def describe(shared: Shared) -> None:
 
 
 @pytest.fixture(scope="module")
-def shared(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Shared]:
-    """The pipelines of two applications deploy them at once, beside the visitors of the third."""
+def empty(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Shared]:
     folder = tmp_path_factory.mktemp("applications")
     with registry(folder / "registry") as images, minio(folder / "s3", Moto) as bucket, ExitStack() as stack:
         push(images, "first")
         made = Shared(folder, images, bucket, stack)
         made.rent("first")
         describe(made)
-        done = made.up("main")
-        assert done.exit == 0, done
-
-        with made.visited("shop"), ThreadPoolExecutor() as pool:
-            for done in pool.map(made.pipeline, ["orders", "blog"]):
-                assert done.exit == 0, done
-        made.order("orders")
-        made.order("blog")
         yield made
+
+
+@pytest.fixture(scope="module")
+def shared(empty: Shared) -> Shared:
+    """The pipelines of two applications deploy them at once, beside the visitors of the third."""
+    done = empty.up("main")
+    assert done.exit == 0, done
+
+    with empty.visited("shop"), ThreadPoolExecutor() as pool:
+        for done in pool.map(empty.pipeline, ["orders", "blog"]):
+            assert done.exit == 0, done
+    empty.order("orders")
+    empty.order("blog")
+    return empty
 
 
 def test_each_file_leaves_the_others_alone(shared: Shared) -> None:

@@ -35,6 +35,13 @@ def documented_ports() -> list[tuple[str, int]]:
     return ports
 
 
+def documented_ranges() -> list[str]:
+    """The ranges of TCP ports in that table, such as 5500-5599."""
+    page = (DOCS / "operations/firewall.md").read_text()
+    rows = re.findall(r"^\| TCP (.*?) \|", page, re.MULTILINE)
+    return [text for row in rows for text in re.findall(r"\d+-\d+", row)]
+
+
 def open_ports(address: str) -> set[int]:
     """The TCP ports of the page's table to which this machine, which is no node, can connect."""
     ports = [port for protocol, port in documented_ports() if protocol == "tcp"]

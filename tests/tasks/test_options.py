@@ -67,7 +67,7 @@ def test_the_task_has_every_option_with_its_help() -> None:
     assert set(arguments) == {"name", *map(parameter, OPTIONS.values())}
     for each in OPTIONS.values():
         argument = arguments[parameter(each)]
-        assert argument.help == each.help
+        assert argument.help == flag_help(each)
         assert (argument.positional, argument.incrementable) == (each.required, False)
         assert argument.kind is (list if each.is_list else bool if each.type is bool else str)
 

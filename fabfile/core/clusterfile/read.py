@@ -12,6 +12,7 @@ from ..services.capacity import wish_problems
 from ..spec import backup, family
 from ..spec import service as services
 from ..spec.application import CLUSTER, Application
+from ..spec.application import problems as application_problems
 from ..spec.capabilities import holders
 from ..spec.cluster import MAX_INDEX, ClusterSpec, name_problems, storage_problems, validate
 from ..spec.database import problems as database_problems
@@ -194,7 +195,7 @@ def _of_application(file: ClusterFile, application: Application) -> ClusterFile:
 
 def _own_problems(spec: ClusterSpec) -> list[Problem]:
     """The problems of an application's entries in any cluster.  They may name the entries of other files."""
-    problems: list[Problem] = []
+    problems = list(application_problems(spec.applications, spec.allowed))
     for service in spec.services:
         problems += services.validate(service, range(MAX_INDEX + 1))
         problems += services.shell_problems(service)

@@ -8,7 +8,7 @@ from ..adhoc import file as hosts_file
 from ..errors import Problem, UsageError, hint, named, shown
 from ..files.yaml import Document, Path
 from ..spec.alerts import Alert
-from ..spec.application import CLUSTER, Application, name_problem
+from ..spec.application import Application, name_problem
 from ..spec.backup import Backup
 from ..spec.cluster import CLUSTER_OPTIONS, MAX_INDEX, PROVIDERS, ClusterSpec
 from ..spec.dns import Dns
@@ -67,17 +67,15 @@ class Reader:
         for server in entries.databases:
             targets += [f"{server.id}/{name}" for name in server.databases or [server.default_database]]
 
-        pairs = set()
+        pairs: set[tuple[str, str]] = set()
         for target, value in self.values.mapping(("allow",), self.top.get("allow"), "db: [blog]").items():
             path = ("allow", target)
             if target not in targets:
                 self.values.refuse(
                     path, f"allow names {shown(target)}, which this file lacks. {hint(target, targets)}"
                 )
-            for guest in self.values.texts(path, value):
-                if guest != CLUSTER and name_problem(guest):
-                    self.values.refuse(path, f"allow needs the name of an application, got {shown(guest)}")
-                pairs.add((target, guest))
+            else:
+                pairs |= {(target, guest) for guest in self.values.texts(path, value)}
         return tuple(sorted(pairs))
 
     def options(self) -> ClusterSpec:

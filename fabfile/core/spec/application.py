@@ -59,8 +59,15 @@ def name_problem(name: str) -> str:
     return ""
 
 
-def problems(applications: Sequence[Application]) -> Iterator[Problem]:
-    """Every problem of the applications of a cluster."""
+def problems(applications: Sequence[Application], allowed: Sequence[tuple[str, str]]) -> Iterator[Problem]:
+    """Every problem of the applications of a cluster, and of what its files allow them."""
+    for target, guest in allowed:
+        if not re.fullmatch(r"[A-Za-z][\w/-]{0,127}", target, re.ASCII):
+            yield Problem("", "allow", f"{named('allow')} needs an id, got {shown(target)}")
+        if not re.fullmatch(NAME, guest):
+            yield Problem(
+                "", "allow", f"{named('allow')} needs the name of an application, got {shown(guest)}"
+            )
     for application in applications:
         if predicate := name_problem(application.name):
             yield Problem("", "app", f"{named('app')} {predicate}")

@@ -528,7 +528,7 @@ def validate(spec: ClusterSpec) -> list[Problem]:
     problems += software_problems(spec.software)
     problems += operator_problems(spec.operators)
     problems += alert_problems(spec.alerts, spec.heartbeat)
-    problems += application.problems(spec.applications)
+    problems += application.problems(spec.applications, spec.allowed)
 
     if spec.provider == "adhoc":
         problems += adhoc_problems(spec.adhoc, spec.size)

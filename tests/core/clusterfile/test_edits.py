@@ -196,6 +196,8 @@ SECTIONS: dict[str, Any] = {
 }
 # The name selects the cluster; Puppet code is compared by its content, on a cluster.
 ELSEWHERE = ("name", "puppet-code", "ec2", "hosts", "defaults", "secrets-file")
+# test_applications.py has these.
+ELSEWHERE += ("app", "prefix", "allow")
 
 
 @pytest.mark.parametrize("key", [key for key in keys.SECTIONS if key not in ELSEWHERE])

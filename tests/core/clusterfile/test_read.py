@@ -33,7 +33,7 @@ def test_the_example_describes_an_application_and_its_database() -> None:
 
 def test_every_part_of_a_specification_has_a_key() -> None:
     keyed = {"adhoc": "hosts", "types": "node-types", "databases": "services", "software": "packages"}
-    keyed["redis"] = "services"
+    keyed |= {"redis": "services", "applications": "app", "allowed": "allow"}
     for field in fields(Specification):
         assert keyed.get(field.name, keys.word(field.name)) in keys.TOP
 

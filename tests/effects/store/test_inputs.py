@@ -10,6 +10,7 @@ from hypothesis import strategies as st
 
 from fabfile.core.errors import StoreError, UsageError
 from fabfile.core.spec.alerts import Alert
+from fabfile.core.spec.application import Application
 from fabfile.core.spec.backup import Backup
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.database import Database
@@ -82,6 +83,7 @@ own = {
     for each in fields(ClusterSpec)
     if each.name not in ("services", "databases", "volumes", "redis", "ec2", "adhoc", "software")
     and each.name not in ("releases", "operators", "alerts", "backup", "restore", "dns")
+    and each.name not in ("applications", "allowed", "shared_needs")
 }
 pairs = st.lists(st.tuples(text, text), max_size=2).map(tuple)
 databases = mostly(
@@ -117,6 +119,8 @@ specs = st.one_of(
     st.lists(databases, max_size=2).map(lambda some: spec(databases=tuple(some))),
     st.builds(Backup, to=text, key=text, ca=text).map(lambda backup: spec(backup=backup)),
     backups.map(lambda backup: spec(backup=backup)),
+    text.map(lambda name: spec(applications=(Application(name=name),))),
+    pairs.map(lambda allowed: spec(allowed=allowed)),
     dns.map(lambda account: spec(dns=account)),
     volumes.map(lambda volume: spec(volumes=(volume,))),
     redis.map(lambda server: spec(redis=(server,))),
