@@ -58,7 +58,7 @@ def _select_part(config: pytest.Config, part: str) -> None:
 def pytest_configure(config: pytest.Config) -> None:
     if part := config.getoption("part"):
         _select_part(config, part)
-    elif config.getoption("debian"):
+    elif config.getoption("debian") and config.getoption("file_or_dir") != [parts.DISK_CAMPAIGN]:
         raise pytest.UsageError("--debian applies only to a part: add --part=NAME, and select with -k")
     if _is_worker(config):
         lanes.interrupt_once()

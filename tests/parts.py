@@ -164,6 +164,8 @@ PARTS: dict[str, tuple[str, ...]] = {
 
 SUITES = {"12": "bookworm", "13": "trixie"}
 DEFAULT_RELEASE = "13"
+# It has the cluster of a part, so `--debian` applies to it too.
+DISK_CAMPAIGN = "tests/campaign/test_replicated_disks.py"
 # These test promises about data.  They run once for each release of Debian, which `--debian` selects.
 ON_EACH_RELEASE = (
     "postgresql",
