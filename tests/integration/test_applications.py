@@ -25,11 +25,10 @@ from fabfile.core.spec import streams
 
 from .lab import Cluster, Done, Home, eventually
 from .minio import Minio, Moto, minio
-from .production.world import PROJECT, push
+from .production.world import PROJECT, connect, push
 from .registry import Registry, registry
-from .rig import Rig
+from .rig import Rig, rig
 from .stores import FAULTS, Stores
-from .test_disk_hosts import rented
 from .test_rented import HOSTS
 
 pytestmark = [pytest.mark.usefixtures("real_machines"), pytest.mark.timeout(3600)]
@@ -67,7 +66,14 @@ class Shared:
     def rent(self, name: str) -> None:
         """New hosts and a new computer, in place of the former ones."""
         self.stack.close()
-        self.hosts, self.home = self.stack.enter_context(rented(self.folder / name, self.images, self.bucket))
+        wanted = [{"name": host, "rented": True, "packages": True} for host in HOSTS]
+        self.hosts = self.stack.enter_context(
+            rig(f"rented-{os.getpid()}", self.folder / name / "person", *wanted)
+        )
+        connect(self.hosts, self.bucket.address, self.images.address)
+        self.hosts.know(*HOSTS)
+        self.home = self.hosts.owner(self.folder / name / "home")
+        self.home.environment |= self.bucket.environment
         self.home.environment |= {"REGISTRY_HOST": self.images.host, "REGISTRY_LOGIN": self.images.login}
 
     @property

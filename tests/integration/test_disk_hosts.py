@@ -19,7 +19,7 @@ from .minio import Minio, minio
 from .registry import Registry, debian_layer, layer, registry
 from .rig import Rig, rig
 from .stores import Stores
-from .test_rented import HOSTS, documented_ports, documented_ranges
+from .test_rented import HOSTS, documented_ports
 
 pytestmark = [pytest.mark.usefixtures("real_machines"), pytest.mark.timeout(5400)]
 
@@ -44,7 +44,6 @@ def rented(laptop: Path, images: Registry, s3: Minio) -> Iterator[tuple[Rig, Hom
     wanted = [{"name": name, "rented": True, "packages": True} for name in HOSTS]
     with rig(f"rented-{os.getpid()}", laptop / "person", *wanted) as hosts:
         ports = [f"{protocol} dport {port}" for protocol, port in documented_ports()]
-        ports += [f"tcp dport {numbers}" for numbers in documented_ranges()]
         hosts.route(*ports, internet=f"{{ {s3.address}, {images.address} }}")
         hosts.know(*HOSTS)
         s3.connect(hosts)

@@ -21,7 +21,7 @@ from ..programs import require
 from ..registry import Registry, base_layer, layer, registry
 from ..rig import Rig, rig
 from ..stores import Stores
-from ..test_rented import HOSTS, documented_ports
+from ..test_rented import HOSTS, documented_ports, documented_ranges
 from ..visitor import visitor
 from .customer import DOMAIN, Customer
 
@@ -90,9 +90,10 @@ def push(images: Registry, version: str) -> None:
     images.push(NAME, [base_layer(), code], Entrypoint=["python3", "/app.py"], ExposedPorts={"8000/tcp": {}})
 
 
-def _connect(hosts: Rig, *addresses: str) -> None:
+def connect(hosts: Rig, *addresses: str) -> None:
     """Route between the hosts, and to those addresses of this machine.  The router outlives their reboots."""
     ports = [f"{protocol} dport {port}" for protocol, port in documented_ports()]
+    ports += [f"tcp dport {numbers}" for numbers in documented_ranges()]
     hosts.route(*ports, internet=f"{{ {', '.join(addresses)} }}")
     router = [*SUDO, "ip", "-netns", f"sirikata-{hosts.hosts[HOSTS[0]].cluster}"]
     for address in addresses:
@@ -138,7 +139,7 @@ def world(folder: Path, suite: str) -> Iterator[World]:
             hosts = stack.enter_context(rig(f"production-{os.getpid()}", folder / "person", *wanted))
             pushed.result()
 
-        _connect(hosts, bucket.address, images.address)
+        connect(hosts, bucket.address, images.address)
         _trust(images, hosts)
         hosts.know(*HOSTS)
 
