@@ -2,6 +2,8 @@ select json_build_object(
   'primary', not pg_is_in_recovery(),
   'streaming', exists (select from pg_stat_wal_receiver where status = 'streaming'),
   'size', (select sum(pg_database_size(oid))::bigint from pg_database),
+  'roles', (select json_agg(rolname) from pg_roles),
+  'databases', (select json_agg(datname) from pg_database),
   'restart', (select coalesce(json_agg(name), '[]') from pg_settings where pending_restart),
   'settings', (
     select json_object_agg(name, json_build_array(setting, coalesce(sourcefile, source))) from pg_settings

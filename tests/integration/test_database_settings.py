@@ -80,6 +80,26 @@ def test_a_declared_extension_is_created_in_the_database_or_refused(db: Running)
     assert Writer(db.url).query(created, patience=10) == ["pg_stat_statements"]
 
 
+def test_up_creates_the_database_and_the_role_that_a_killed_command_has_only_saved(db: Running) -> None:
+    names = "select rolname from pg_roles union all select datname from pg_database"
+    primary = db.cluster.machine(db.primary)
+    command = db.cluster.home.start(
+        "postgresql.add", db.cluster.name, "db", "--database=late", "--role=reader"
+    )
+    eventually(
+        lambda: "late" in db.cluster.spec()["databases"][0]["databases"], within=30, what="it is saved"
+    )
+    command.kill()
+    command.communicate()
+    assert "late" not in sql(primary, names).split()
+
+    repair = db.cluster.ok("up")
+    found = sql(primary, names).split()
+    assert (found.count("late"), found.count("reader")) == (2, 1), repair
+    assert "create its roles and databases" in repair.err
+    assert "no changes" in db.cluster.ok("up").err
+
+
 def test_settings_are_applied_lowered_and_removed(db: Running, tmp_path: Path) -> None:
     (tmp_path / "t.conf").write_text("wal_keep_size = 5GB\n")
     settings = [

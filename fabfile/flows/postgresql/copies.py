@@ -4,7 +4,7 @@ from functools import partial
 
 from ...core.errors import ClusterError
 from ...core.postgresql import extensions, files, resources
-from ...core.postgresql.status import DatabaseView
+from ...core.postgresql.status import DatabaseView, Sight
 from ...core.report import listed
 from ...core.spec.database import LOCALE, Database
 from ...core.spec.node import Node
@@ -13,7 +13,7 @@ from ..facts import backups, pacemaker, patroni
 from ..facts import postgresql as facts
 from ..pacemaker import addresses, configuration, primaries
 from ..session import Session
-from . import conversion, dumps, etcd, recovery, servers
+from . import conversion, declared_extensions, dumps, etcd, recovery, servers, views
 
 # Seconds for an election and for the standbys.  Those of a large database take longer, unattended.
 _TIMEOUT = 120
@@ -97,6 +97,25 @@ def statements(session: Session, database: Database) -> bytes:
     passwords = facts.passwords(session, database)
     verifiers = {role: files.verifier(password, keys.salt()) for role, password in passwords.items()}
     return files.statements(database, verifiers).encode()
+
+
+def absent(session: Session, database: Database) -> list[str]:
+    """The declared roles and databases that its primary lacks; none while it takes no writes."""
+    view = facts.view(session, database)
+    sight = facts.look(session, database, session.members()).get(view.primary)
+    if view.state != "running" or not isinstance(sight, Sight):
+        return []
+    roles = [name for name in database.logins if name not in sight.server["roles"]]
+    databases = [name for name in database.databases if name not in sight.server["databases"]]
+    return [*(f"role {name}" for name in roles), *(f"database {name}" for name in databases)]
+
+
+def create_absent(session: Session, database: Database) -> None:
+    """Create the declared roles, databases and extensions that its primary lacks."""
+    if absent(session, database):
+        primary = views.primary(session, database)
+        facts.run(session, database, primary, "sql.sh", stdin=statements(session, database))
+    declared_extensions.create(session, database)
 
 
 def wait(session: Session, database: Database) -> DatabaseView:

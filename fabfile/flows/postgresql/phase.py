@@ -36,6 +36,7 @@ class DatabaseFacts:
     scored       the nodes with a permanent promotion score
     sticky       whether its address cannot leave a node that was never promoted
     extensions   the extensions that it uses and that are not installed, by node
+    absent       the roles and databases that it declares and lacks
     uncreated    the extensions that it declares and lacks
     servers      what each node has of it
     is_dumped    whether its dump for another release of Debian is still kept
@@ -52,6 +53,7 @@ class DatabaseFacts:
     scored: Sequence[str] = ()
     sticky: bool = False
     extensions: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    absent: Sequence[str] = ()
     uncreated: Sequence[str] = ()
     servers: Mapping[str, Server] = field(default_factory=dict)
     is_dumped: bool = False
@@ -132,6 +134,7 @@ def _gather_database(session: Session, database: Database) -> DatabaseFacts:
         scored=[node.name for node in placement.permanently_scored(session, database)],
         sticky=resources.address_can_stick(cib, database),
         extensions=session.answers(session.running(), extensions.question(database)),
+        absent=copies.absent(session, database),
         uncreated=declared_extensions.absent(session, database),
         servers=patroni.servers(session, database),
         is_dumped=dumps.is_pending(session, database),
@@ -151,6 +154,9 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
             operations.append(
                 Operation([Step(database.id, action)], partial(dumps.finish, database=database))
             )
+        if state.absent:
+            step = Step(database.id, "create its roles and databases", tuple(state.absent))
+            operations.append(Operation([step], partial(copies.create_absent, database=database)))
         if state.uncreated:
             step = Step(database.id, "create its extensions", tuple(state.uncreated))
             operations.append(Operation([step], partial(declared_extensions.create, database=database)))
@@ -252,7 +258,7 @@ def _run_all(session: Session, actions: Sequence[_Action]) -> None:
 def _await_writes(session: Session, database: Database) -> None:
     copies.wait(session, database)
     # Only a primary can tell which are absent, and migrations need them.
-    declared_extensions.create(session, database)
+    copies.create_absent(session, database)
 
 
 PHASE = Phase(questions=questions, gather=gather, plan=plan, warnings=warnings)
