@@ -95,18 +95,6 @@ def journal() -> Iterator[list[Step]]:
         _journal.reset(token)
 
 
-@contextmanager
-def unannounced() -> Iterator[None]:
-    """Leave the steps that the block announces out of a dry run."""
-    run = current()
-    before = list(run.steps) if run else []
-    try:
-        yield
-    finally:
-        if run:
-            run.steps = before
-
-
 def begin(*steps: Step | Callable[[], Iterable[Step]]) -> None:
     """The steps that are left: from here on the command changes machines.  Raises Ended in a dry run.
 

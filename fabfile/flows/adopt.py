@@ -89,9 +89,10 @@ def adopt(
 def adopt_if_present(store: Store, described: ClusterSpec, report: Report, options: SshOptions) -> None:
     """Like adopt(), for a home that lacks the cluster; if it has no machines, this does nothing."""
     if described.provider == "ec2":
-        # The adoption is no difference between the cluster and its file.
-        with suppress(NotFound), changes.unannounced():
-            report.note(f"adopted {', '.join(adopt(store, described, report, options, ''))}")
+        ec2 = described.ec2
+        with suppress(NotFound):
+            found = on_ec2.find(store, region=ec2.region, cluster_id="", pem=ec2.pem, options=options)
+            report.note(f"adopted {', '.join(on_ec2.recover(store, found, report, options))}")
         return
 
     session = unsaved(described, report, options)

@@ -30,9 +30,9 @@ class _Running:
     restart = ()
 
 
-def _add_database(
+def _declare_database(
     session: Session, wanted: Database, _moment: object, *, unset: Collection[str]
-) -> tuple[_Running, dict]:
+) -> add.Declared:
     known = session.spec.database(wanted.id)
     if known:
         database = options.merged(known, wanted, unset)
@@ -42,7 +42,7 @@ def _add_database(
     session.store.save_secret(postgresql.secret(database), json.dumps(passwords).encode())
     others = tuple(other for other in session.spec.databases if other != known)
     session.save_spec(replace(session.spec, databases=(*others, database)))
-    return _Running(), {}
+    return add.Declared(database=database, known=known, passwords={})
 
 
 def _remove_database(session: Session, database_id: str, *, delete_data: bool) -> None:
@@ -63,7 +63,8 @@ def _remove_node(session: Session, index: int) -> None:
 
 
 def install(patch: pytest.MonkeyPatch) -> None:
-    patch.setattr(add, "add", _add_database)
+    patch.setattr(add, "declare", _declare_database)
+    patch.setattr(add, "provide", lambda session, declared: _Running())
     patch.setattr(remove, "remove", _remove_database)
     patch.setattr(edits, "gather", lambda session: edits.Facts())
     patch.setattr(edits, "questions", lambda session, node: [])
@@ -72,4 +73,5 @@ def install(patch: pytest.MonkeyPatch) -> None:
     patch.setattr(change, "apply", _apply_software)
     patch.setattr(needs, "require_installable", lambda session, packages: None)
     patch.setattr(needs, "require_unused", lambda session, gone: None)
-    patch.setattr(nodes, "remove", _remove_node)
+    patch.setattr(nodes, "require_dispensable", lambda session, index: None)
+    patch.setattr(nodes, "take_out", _remove_node)

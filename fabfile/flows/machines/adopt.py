@@ -51,6 +51,13 @@ def adopt(
     without such a key the cluster can only be shown, terminated and destroyed.  Raises NotFound, which lists
     the clusters on EC2, and UsageError if another cluster of that name is known here.
     """
+    spec = find(store, region=region, cluster_id=cluster_id, pem=pem, options=options)
+    changes.announce(Step(spec.name, f"save the specification of {spec.id}"))
+    return recover(store, spec, report, options)
+
+
+def find(store: Store, *, region: str, cluster_id: str, pem: str, options: SshOptions | None) -> ClusterSpec:
+    """The specification that adopt() saves.  Raises its errors."""
     if pem:
         check_pem(Pem(Path(whole(pem)), named("pem")), passphrase=options.passphrase if options else "")
     if store.exists:
@@ -62,11 +69,14 @@ def adopt(
         # The path of a key on the launching machine means nothing here.
         spec = replace(spec, ec2=replace(spec.ec2, pem=""))
     ec2 = replace(spec.ec2, region=region or spec.ec2.region, pem=whole(pem) or spec.ec2.pem)
-    adopted = replace(spec, ec2=ec2)
-    changes.announce(Step(spec.name, f"save the specification of {spec.id}"))
-    store.save_spec(provider_for(adopted, store).pinned())
+    return replace(spec, ec2=ec2)
+
+
+def recover(store: Store, spec: ClusterSpec, report: Report, options: SshOptions | None) -> list[str]:
+    """Save a specification that was found, and fetch the rest.  Returns what was recovered."""
+    store.save_spec(provider_for(spec, store).pinned())
     session = reading(store.name, report, options)
-    return [f"the specification of {spec.id}", *_recover(session)]
+    return [f"the specification of {spec.id}", *_fetch_files(session)]
 
 
 def _updated_spec(store: Store, region: str, cluster_id: str) -> ClusterSpec:
@@ -112,7 +122,7 @@ def _tagged_spec(name: str, region: str, cluster_id: str) -> ClusterSpec:
     return matching[0].spec
 
 
-def _recover(session: Session) -> list[str]:
+def _fetch_files(session: Session) -> list[str]:
     """Fetch the files that only the machines have; if that fails, the cluster stays adopted without them."""
     complete = session.store.secret("authkey") is not None
     machines = [node for node in session.machines() if node.running]

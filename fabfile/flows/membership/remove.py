@@ -7,7 +7,7 @@ from ...core.proxy import bundle
 from ...core.puppet.master import forget_script
 from ...core.releases import manifest
 from ...core.services.resize import removal_problems, without
-from ...core.spec.node import certname, members, node_name
+from ...core.spec.node import Node, certname, members, node_name
 from ...core.spec.routes import routes_of
 from ...core.spec.types import spanned
 from ...effects import changes
@@ -44,23 +44,37 @@ def remove(session: Session, index: int) -> None:
         return
     if index not in spec.indexes:
         raise NotFound(f"no node {index} in {spec.name!r}: it has {spanned(spec.indexes)}")
-    machines = session.machines()
-    node = next((machine for machine in machines if machine.index == index and not machine.gone), None)
-    problems = removal_problems(spec, index)
+    require_dispensable(session, index)
+
     steps = [Step(spec.name, f"remove {name}, and never use its name again")]
+    if node := _machine(session, index):
+        action = f"move its services away, then terminate its machine ({node.id}, {node.state})"
+        steps.insert(0, Step(name, action))
+    changes.begin(*steps)
+    take_out(session, index)
+
+
+def require_dispensable(session: Session, index: int) -> None:
+    """Raise UsageError if the cluster or its services need a node.  A dry run goes on without its machine."""
+    node = _machine(session, index)
+    problems = removal_problems(session.spec, index)
     if node is not None:
         losses = (quorum.loss(session, node), storage.loss(session, node, for_good=True))
         problems += [Problem("", "", loss) for loss in losses if loss]
-        action = f"move its services away, then terminate its machine ({node.id}, {node.state})"
-        steps.insert(0, Step(name, action))
     if problems:
         raise UsageError(problems)
     if node is not None:
         settling.require_leave(session, node)
 
-    changes.leave(spec.name, [machine for machine in machines if machine.name != name])
-    changes.begin(*steps)
-    if node is not None:
+    others = [machine for machine in session.machines() if machine.name != node_name(index)]
+    changes.leave(session.spec.name, others)
+
+
+def take_out(session: Session, index: int) -> None:
+    """Remove a node that is dispensable."""
+    spec = session.spec
+    name = node_name(index)
+    if node := _machine(session, index):
         terminate.end_node(session, node)
         credentials.forget_machine(session, node)
 
@@ -72,6 +86,11 @@ def remove(session: Session, index: int) -> None:
             member.run(session, running, forget_node_script(name))
     session.save_spec(without(spec, index))
     _adapt_to_size(session, name)
+
+
+def _machine(session: Session, index: int) -> Node | None:
+    found = [machine for machine in session.machines() if machine.index == index and not machine.gone]
+    return found[0] if found else None
 
 
 def _adapt_to_size(session: Session, name: str) -> None:

@@ -14,13 +14,17 @@ from ..session import Session
 from . import remove
 
 
-def plan(spec: ClusterSpec, leaving: Sequence[int]) -> list[Operation]:
+def plan(spec: ClusterSpec, leaving: Sequence[int], *, rehearses: bool = False) -> list[Operation]:
+    """`rehearses`: whether a dry run checks the first removal, and ends there."""
     operations = []
     for index in leaving:
         if index in spec.indexes:
             end = f"release {spec.hosts[index]}" if spec.hosts else "terminate its machine"
             step = Step(node_name(index), f"move its services away, and {end}", effect="delete")
-            operations.append(Operation([step], partial(remove.remove, index=index)))
+            operation = Operation([step], partial(_remove, index=index))
+            if rehearses:
+                operation = replace(operation, rehearse=partial(_rehearse, index=index))
+            operations.append(operation)
     return operations
 
 
@@ -28,18 +32,18 @@ def before_repairs(wanted: Wanted) -> Phase[None]:
     """Unless services have to leave them first, nodes go before anything is spent on their repair."""
     if wanted.services is not None:
         return UNSTATED
-    return edit(lambda spec: [_checked(removal) for removal in plan(spec, wanted.leaving)])
+    return edit(partial(plan, leaving=wanted.leaving, rehearses=True))
 
 
 def after_services(wanted: Wanted) -> Phase[None]:
     return UNSTATED if wanted.services is None else edit(partial(plan, leaving=wanted.leaving))
 
 
-def _checked(removal: Operation) -> Operation:
-    """A removal that raises its refusals in a dry run, and ends that."""
+def _remove(session: Session, index: int) -> None:
+    remove.require_dispensable(session, index)
+    remove.take_out(session, index)
 
-    def rehearse(session: Session) -> None:
-        with changes.unannounced():
-            removal.run(session)
 
-    return replace(removal, rehearse=rehearse)
+def _rehearse(session: Session, index: int) -> None:
+    remove.require_dispensable(session, index)
+    changes.begin()  # the repairs depend on the nodes that remain

@@ -3,7 +3,7 @@
 import json
 from collections.abc import Collection, Iterator
 from contextlib import contextmanager, nullcontext
-from dataclasses import replace
+from dataclasses import dataclass, field, replace
 from datetime import datetime
 
 from ...core.errors import ClusterError, Problem, UsageError, named
@@ -33,6 +33,19 @@ from ..session import Session
 from . import container_logins, conversion, copies, declared_extensions, recovery, servers, trial
 
 
+@dataclass(frozen=True, kw_only=True)
+class Declared:
+    """A database that the specification has, and that the nodes are yet to run like that.
+
+    known      what the specification had before
+    passwords  those that the user has not seen, by role
+    """
+
+    database: Database
+    known: Database | None
+    passwords: dict[str, str] = field(repr=False)
+
+
 def add(
     session: Session, wanted: Database, moment: datetime | None = None, *, unset: Collection[str] = ()
 ) -> tuple[DatabaseView, dict[str, str]]:
@@ -42,6 +55,15 @@ def add(
     from them, to its state at that `moment`, or the last one.  May be interrupted and repeated.  Raises
     UsageError with every problem before anything is saved.
     """
+    declared = declare(session, wanted, moment, unset=unset)
+    changes.begin(*_steps(declared.known, declared.database, len(session.running())))
+    return provide(session, declared), declared.passwords
+
+
+def declare(
+    session: Session, wanted: Database, moment: datetime | None, *, unset: Collection[str]
+) -> Declared:
+    """Check a database, and save it with its passwords.  A dry run may call this.  Raises UsageError."""
     known = session.spec.database(wanted.id)
     database = _checked(session, known, wanted, unset)
     database = options.with_default_address(session.spec, database)
@@ -65,23 +87,30 @@ def add(
     _save_first_login_secrets(session, database)
     others = tuple(each for each in session.spec.databases if each != known)
     session.save_spec(replace(session.spec, databases=(*others, database)))
-    changes.begin(*_steps(known, database, len(nodes)))
 
+    unseen = stored | made if is_new else made
+    passwords = {role: password for role, password in unseen.items() if role != REPLICATOR}
+    return Declared(database=database, known=known, passwords=passwords)
+
+
+def provide(session: Session, declared: Declared) -> DatabaseView:
+    """Run a declared database, with its roles, its routes and its exporter."""
+    database = declared.database
+    known = declared.known
     with nullcontext() if known else _explain_failure(session, database):
         copies.ensure(session, database)
     view = facts.view(session, database)
     if view.state == "read-only":  # the statements below would wait for ever
         view = copies.wait(session, database)
     if known and view.primary:
-        primary = next(node for node in nodes if node.name == view.primary)
+        primary = next(node for node in session.running() if node.name == view.primary)
         facts.run(session, database, primary, "sql.sh", stdin=copies.statements(session, database))
     declared_extensions.create(session, database)
     has_logins = database.container_logins or (known and known.container_logins)
     if not database.ip or (has_logins and streams.of(session.spec.services).has_containers):
         loop.take(session, routing.PHASE)
     follow_databases(session)
-    passwords = stored | made if is_new else made
-    return view, {role: password for role, password in passwords.items() if role != REPLICATOR}
+    return view
 
 
 def _save_first_login_secrets(session: Session, database: Database) -> None:

@@ -1,7 +1,6 @@
 """The phases for the databases of a file: additions and changes before its services, removals after them."""
 
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
@@ -17,7 +16,6 @@ from ...core.spec.cluster import ClusterSpec
 from ...core.spec.database import NO_ADDRESS, Database
 from ...core.spec.node import Node
 from ...core.spec.service import database_of
-from ...effects import changes
 from ..facts import pacemaker, postgresql
 from ..phase import UNSTATED, Operation, Phase, edit
 from ..replicas.kind import Added
@@ -115,18 +113,22 @@ def _put_step(known: Database | None, wanted: Database, *, is_lost: bool, restar
 def _put(step: Step, database: Database, added: Added, *, is_lost: bool, restarts: bool) -> Operation:
     """Add a database, or change its options.  `is_lost`: it is known, but no machine has its data."""
 
-    def put(session: Session) -> None:
+    def declare(session: Session) -> add.Declared:
         known = session.spec.database(database.id)
         if is_lost:
             session.save_spec(_without_releases(session.spec, database.id))
         # A new database is restored from the place that it is given.
         entry = replace(database, backup="" if known else session.spec.source(database.id))
         moment = session.spec.restore.moment if session.spec.restore else None
-        view, passwords = add.add(session, entry, moment, unset=unset(known, database) if known else ())
-        if passwords or not restarts:
-            added(view, passwords)
+        return add.declare(session, entry, moment, unset=unset(known, database) if known else ())
 
-        may_restart = restarts and (step.effect == "restart" or known is None or is_lost)
+    def put(session: Session) -> None:
+        declared = declare(session)
+        view = add.provide(session, declared)
+        if declared.passwords or not restarts:
+            added(view, declared.passwords)
+
+        may_restart = restarts and (step.effect == "restart" or declared.known is None or is_lost)
         if may_restart and postgresql.view(session, views.find(session, database.id)).restart:
             restart.restart(session, database.id)
 
@@ -138,8 +140,7 @@ def _put(step: Step, database: Database, added: Added, *, is_lost: bool, restart
     def rehearse(session: Session) -> None:
         """Raise the refusals of a services file's database, and save it for the services that follow."""
         if not restarts:
-            with changes.unannounced(), changes.journal(), suppress(changes.Ended):
-                put(session)
+            declare(session)
 
     return Operation([step], put, rehearse=rehearse, predict=predict)
 
