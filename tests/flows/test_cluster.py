@@ -15,11 +15,12 @@ from .fakes import Told, opened
 
 def test_a_new_cluster_gets_an_id_of_its_own() -> None:
     store, created = Store("demo"), set()
-    for _ in range(3):
+    for _ in range(12):
         created.add(cluster.create(spec(uid="0000"), store, Told()).uid)
         assert store.spec().uid in created
         store.remove()
-    assert len(created) == 3
+    # An id has 16 bits, so two of them may be equal by chance.
+    assert len(created) >= 10
 
 
 def test_a_cluster_that_was_created_before_stays_as_it_is() -> None:
