@@ -9,10 +9,9 @@ import re
 from collections.abc import Mapping
 
 from . import files
+from .contract import SAVED_HOSTS
 
 HOSTS = "/etc/hosts"
-# Our block as `up` has written it: templates/machines/names.sh.
-SAVED = "/etc/sirikata-cluster/hosts"
 # templates/adhoc/release.sh.j2 knows these marks, too.
 _BEGIN = "# sirikata-cluster begin\n"
 _END = "# sirikata-cluster end\n"
@@ -57,7 +56,7 @@ def _hidden(line: str, addresses: Mapping[str, str]) -> str:
 
 def keep() -> None:
     """Repair the file, if this is an own host."""
-    block = files.read_text(SAVED)
+    block = files.read_text(SAVED_HOSTS)
     if block:
         hosts = os.fsdecode(files.read_bytes(HOSTS))
         files.replace(HOSTS, os.fsencode(repaired(hosts, block)))

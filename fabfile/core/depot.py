@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from typing import Final
 
+from .contract import DEPOT_FOLDER
 from .files.contents import packed
 from .look import Question
 from .puppet import archives
@@ -10,7 +11,6 @@ from .puppet.master import FOUND
 from .spec.cluster import ClusterSpec
 from .templates import Script, script
 
-FOLDER: Final = "/etc/sirikata-cluster/depot"
 # The sizes of a node's archives in bytes, by checksum.
 ARCHIVES: Final = Question(script("depot/archive-list.sh"), lambda result: archives.parse_list(result.out))
 
@@ -21,7 +21,7 @@ def put_script(document: str, serial: int) -> Script:
 
 
 def put_input(contents: Mapping[str, bytes]) -> bytes:
-    return packed({f"{FOLDER}/{name}": (content.decode(), 0o600) for name, content in contents.items()})
+    return packed({f"{DEPOT_FOLDER}/{name}": (content.decode(), 0o600) for name, content in contents.items()})
 
 
 def master_script(spec: ClusterSpec, document: str, size: int, serial: int) -> Script:

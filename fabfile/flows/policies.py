@@ -4,8 +4,8 @@ import json
 from string import Template
 
 from ..core.backups.places import in_use
+from ..core.contract import TAG_ID
 from ..core.ec2.account import bucket_statements, buckets
-from ..core.ec2.tags import TAG_ID
 from ..core.errors import ClusterError, UsageError
 from ..core.spec.cluster import ClusterSpec, name_problems
 from ..core.templates import ROOT

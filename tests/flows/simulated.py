@@ -9,10 +9,11 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, cast
 
+from fabfile.core.contract import SUSPENDED
 from fabfile.core.errors import NodeError
 from fabfile.core.fencing.device import Fencing
 from fabfile.core.pacemaker import edit, influence, stickiness
-from fabfile.core.pacemaker.cib import QUERY, SUSPENDED, parse_services, services_xml
+from fabfile.core.pacemaker.cib import QUERY, parse_services, services_xml
 from fabfile.core.pacemaker.formation import UNTIL as UNTIL_FILE
 from fabfile.core.pacemaker.status import STATUS_COMMAND
 from fabfile.core.report import Silent

@@ -15,6 +15,7 @@ import pytest
 
 from fabfile.effects import certificates
 from sirikata_node import corosync, master
+from sirikata_node.contract import SERVED_ARCHIVES
 from sirikata_node.depot import refresh, server, store, suppliers
 from sirikata_node.releases import archives
 from tests.paths import ROOT
@@ -101,12 +102,12 @@ def test_an_archive_comes_from_a_node_unless_it_is_damaged(
     target = pair.top / "download"
 
     pair.offer(f"images/blobs/{sha256}", b"layer")
-    archives.download(archives.SERVED + sha256, sha256, str(target))
+    archives.download(SERVED_ARCHIVES + sha256, sha256, str(target))
     assert target.read_bytes() == b"layer"
 
     pair.offer(f"images/blobs/{sha256}", b"other")
     with pytest.raises(archives.Rejected, match=r"the checksum of \S+ from node0"):
-        archives.download(archives.SERVED + sha256, sha256, str(target))
+        archives.download(SERVED_ARCHIVES + sha256, sha256, str(target))
 
 
 @pytest.mark.parametrize(

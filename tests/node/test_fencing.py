@@ -5,15 +5,8 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from sirikata_node.ec2.instances import (
-    STOP,
-    TAG_ID,
-    TAG_IMPORTED,
-    TAG_INDEXES,
-    TAG_POWER,
-    TERMINATE,
-    Instance,
-)
+from sirikata_node.contract import TAG_ID, TAG_IMPORTED, TAG_INDEXES, TAG_POWER
+from sirikata_node.ec2.instances import STOP, TERMINATE, Instance
 from sirikata_node.fencing import ec2_rules as rules
 from sirikata_node.fencing import local
 from sirikata_node.fencing.protocol import FAILURE, OFF, SUCCESS, Failed

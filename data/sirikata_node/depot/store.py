@@ -9,8 +9,9 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from .. import files, locks
+from ..contract import DEPOT_FOLDER
 
-FOLDER = "/etc/sirikata-cluster/depot"
+FOLDER = DEPOT_FOLDER
 SOCKET_UNIT = "sirikata-depot.socket"
 
 

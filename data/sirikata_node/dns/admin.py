@@ -10,7 +10,8 @@ from typing import Any
 from .. import actions, files
 from ..actions import Failure, must
 from ..commands import run
-from . import health, layout, node, rules
+from ..contract import DNS_ADDRESS_TIMER
+from . import health, node, rules
 from .cib import WITHDRAWN
 from .provider import DnsError
 from .zones import AT_ONCE, Zones
@@ -25,12 +26,12 @@ def install(wanted: Mapping[str, Sequence[Any]], packages: Sequence[str]) -> Non
         must("/usr/local/lib/sirikata-cluster/install-packages", *packages)
     actions.install(wanted)
     must("systemctl", "daemon-reload")
-    if layout.ADDRESS_TIMER in map(os.path.basename, wanted):
-        must("systemctl", "enable", "--now", layout.ADDRESS_TIMER)
+    if DNS_ADDRESS_TIMER in map(os.path.basename, wanted):
+        must("systemctl", "enable", "--now", DNS_ADDRESS_TIMER)
 
 
 def uninstall(paths: Sequence[str]) -> None:
-    run("systemctl", "disable", "--now", layout.ADDRESS_TIMER)
+    run("systemctl", "disable", "--now", DNS_ADDRESS_TIMER)
     for path in paths:
         files.remove(path)
     must("systemctl", "daemon-reload")

@@ -5,14 +5,15 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing
 from http.client import HTTPConnection, HTTPException
 
-_PATH = "/.well-known/sirikata-cluster/health"
+from ..contract import HEALTH_PATH
+
 _TIMEOUT = 2  # seconds
 
 
 def _status(address: str) -> int:
     try:
         with closing(HTTPConnection(address, 80, timeout=_TIMEOUT)) as connection:
-            connection.request("GET", _PATH)
+            connection.request("GET", HEALTH_PATH)
             return connection.getresponse().status
     except (OSError, HTTPException):
         return 0

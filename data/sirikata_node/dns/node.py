@@ -7,7 +7,8 @@ import xml.etree.ElementTree as ET
 from .. import corosync, files
 from ..actions import Failure
 from ..commands import run
-from . import cib, layout
+from ..contract import DNS_ACCOUNT
+from . import cib
 from .provider import Account
 
 _TIMEOUT = 5  # seconds
@@ -31,7 +32,7 @@ def name() -> str:
 
 def account(parameters: cib.Parameters) -> Account:
     """Raises Failure if the cluster has got another account, or none, while this node was away."""
-    content = files.read_bytes(layout.ACCOUNT)
+    content = files.read_bytes(DNS_ACCOUNT)
     if hashlib.sha256(content).hexdigest() != parameters.account:
         raise Failure("this node lacks the current settings for DNS, which the next `up` gives it")
     return Account(**json.loads(content))

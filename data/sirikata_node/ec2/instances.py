@@ -4,13 +4,8 @@ from dataclasses import dataclass
 from datetime import datetime
 from xml.etree.ElementTree import Element
 
+from ..contract import TAG_ID, TAG_IMPORTED, TAG_INDEXES
 from .client import ApiError, Client, filters, tags_of
-
-TAG_ID = "sirikata-cluster:id"
-TAG_ROLE = "sirikata-cluster:role"
-TAG_INDEXES = "sirikata-cluster:indexes"
-TAG_IMPORTED = "sirikata-cluster:imported"
-TAG_POWER = "sirikata-cluster:power"  # "off": the user switched the node off, and it stays off
 
 START = "StartInstances"
 STOP = "StopInstances"

@@ -6,9 +6,10 @@ import sys
 from contextlib import suppress
 
 from .. import files
+from ..contract import TAG_ID, TAG_ROLE
 from ..ec2 import instances
 from ..ec2.client import ApiError, Client
-from ..ec2.instances import TAG_ID, TAG_ROLE, Instance
+from ..ec2.instances import Instance
 from . import ec2_rules as rules
 
 

@@ -6,7 +6,8 @@ to refuse.
 
 from datetime import datetime, timedelta
 
-from ..ec2.instances import STOP, TAG_POWER, TERMINATE, Instance
+from ..contract import TAG_POWER
+from ..ec2.instances import STOP, TERMINATE, Instance
 from .protocol import Failed
 
 # EC2 shows an instance for about an hour after its end (EC2 User Guide, "Terminate EC2 instances").

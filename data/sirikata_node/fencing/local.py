@@ -14,6 +14,7 @@ import sys
 import time
 
 from .. import corosync
+from ..contract import FENCING_KEY
 from . import protocol
 from .protocol import Failed
 
@@ -43,7 +44,6 @@ the cluster's secret.</longdesc>
 </actions>
 </resource-agent>
 """
-KEY_FILE = "/etc/sirikata-cluster/fencing.key"
 CONNECT_TIMEOUT = 3  # seconds
 RESTART_TIME = 10  # seconds in which a listener that restarts is back, on a busy host too
 MAX_LINE_BYTES = 65536
@@ -92,7 +92,7 @@ class Listener:
         if not timeout.isdecimal() or not int(timeout):
             raise Failed(f"the option 'timeout' must be seconds, got {timeout!r}")
         self._deadline = time.monotonic() + int(timeout)
-        self._key = _read_key(options.get("key_file", KEY_FILE))
+        self._key = _read_key(options.get("key_file", FENCING_KEY))
 
     def request(self, action: str, target: str) -> tuple[str, str]:
         """The result and the text of its answer."""

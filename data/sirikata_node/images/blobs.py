@@ -9,6 +9,7 @@ from typing import Any, TypedDict
 
 from .. import files
 from ..actions import must
+from ..contract import SERVED_ARCHIVES
 from ..guard import disk
 from ..releases import archives
 from ..releases.archives import NoSpace, Rejected
@@ -104,7 +105,7 @@ def missing(names: Iterable[str]) -> list[str]:
 def fetch(names: list[str]) -> None:
     """Download blobs, after begin_work().  Raises Rejected."""
     for sha256 in names:
-        archives.download(f"{archives.SERVED}{sha256}", sha256, f"{WORK}/{sha256}")
+        archives.download(f"{SERVED_ARCHIVES}{sha256}", sha256, f"{WORK}/{sha256}")
     adopt(WORK, names)
 
 

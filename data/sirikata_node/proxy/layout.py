@@ -1,5 +1,7 @@
 """Where the proxy has its files.  templates/proxy/ and the units have the same paths."""
 
+from ..contract import PROXY_FOLDER
+
 UNIT = "sirikata-proxy.service"
 WATCH_UNIT = "sirikata-proxy-watch.service"
 SYNC_UNIT = "sirikata-proxy-sync.service"
@@ -11,7 +13,7 @@ BUNDLE = "proxy.json"
 ACME_CLIENT = "acme.json"
 ACME_FOLDER = "/etc/sirikata-cluster/acme"
 
-FOLDER = "/etc/sirikata-cluster/proxy"
+FOLDER = PROXY_FOLDER
 # What HAProxy has loaded: see Loaded in loaded.py.
 LOADED = f"{FOLDER}/loaded.json"
 # The address of each service, for containers.

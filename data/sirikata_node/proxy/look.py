@@ -9,11 +9,9 @@ import sys
 import time
 
 from ..commands import run
+from ..contract import PROXY_DOWN
 from ..depot import store
 from . import certificates, control, layout, loaded
-
-# While a node has this attribute, the proxy's address stays away.  The unit sets it, too.
-_DOWN = "sirikata-proxy-down"
 
 
 def expiries() -> dict[str, str]:
@@ -33,7 +31,8 @@ def is_down() -> bool:
     # A reload closes the socket for a moment.
     with control.locked():
         responds = control.responds()
-    run("attrd_updater", f"--name={_DOWN}", "--delete" if responds else "--update=1", timeout=control.TIMEOUT)
+    action = "--delete" if responds else "--update=1"
+    run("attrd_updater", f"--name={PROXY_DOWN}", action, timeout=control.TIMEOUT)
     return not responds
 
 

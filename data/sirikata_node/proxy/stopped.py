@@ -3,10 +3,11 @@
 import os
 from xml.etree import ElementTree
 
+from ..contract import PAUSED, SUSPENDED
 from . import copies
 
 CONFIGURATION = "/var/lib/pacemaker/cib/cib.xml"
-_MARKS = {"sirikata-paused", "sirikata-suspended"}
+_MARKS = {PAUSED, SUSPENDED}
 
 
 def stopped_ids(cib: ElementTree.Element) -> set[str]:

@@ -3,8 +3,8 @@
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
+from ..contract import FULL
 from ..events.review import Danger
-from ..events.thresholds import FULL
 
 # Seconds for which a failover is an incident.
 RECENT = 300

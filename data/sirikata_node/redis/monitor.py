@@ -11,13 +11,12 @@ from contextlib import suppress
 from typing import NoReturn
 
 from .. import files
+from ..contract import LAUNCH
 from ..proxy import copies
 from . import client, rules
 from .client import Unavailable
 from .member import RELEASE, Member
 from .rules import Currency, Info, Opinion
-
-_LAUNCHER = "/usr/lib/sirikata-cluster/launch"
 
 # All in seconds.
 _INTERVAL = 0.25
@@ -186,4 +185,4 @@ def main(arguments: list[str]) -> NoReturn:
         time.sleep(_CALM_INTERVAL if is_calm else _INTERVAL)
         is_calm = monitor.review()
         sentinels.set_pace(is_calm=is_calm)
-    os.execv(_LAUNCHER, [_LAUNCHER, "redis.monitor", member.id])
+    os.execv(LAUNCH, [LAUNCH, "redis.monitor", member.id])

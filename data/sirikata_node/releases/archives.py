@@ -15,11 +15,10 @@ from urllib.parse import urlsplit
 
 from .. import master
 from ..commands import run
+from ..contract import SERVED_ARCHIVES
 from ..depot import suppliers
 from ..depot.suppliers import Supplier
 
-# The archives that the Puppet master and the nodes serve by checksum: fabfile/core/puppet/archives.py.
-SERVED = "puppet:///cluster/sirikata/"
 TIMEOUT = 120  # seconds without a byte; the master first finishes the catalog that it is compiling
 CHUNK = 1 << 20  # bytes
 
@@ -63,7 +62,7 @@ def creating(folder: str) -> Iterator[str]:
 
 def download(url: str, sha256: str, path: str) -> None:
     """Raises Rejected if the content cannot be had with that checksum."""
-    if not url.startswith(SERVED):
+    if not url.startswith(SERVED_ARCHIVES):
         _save(_open(url), url, sha256, path)
         return
 

@@ -1,9 +1,11 @@
 """Where releases and secrets are on a node.  templates/services/lacks.sh has the same paths."""
 
+from ..contract import SIRIKATA_FOLDER
+
 ROOT = "/opt/sirikata-cluster"
 SECRETS = "/etc/sirikata-cluster/secrets"
 BUILD_CACHES = "/var/cache/sirikata-builds"
-SIRIKATA = "/opt/sirikata"
+SIRIKATA = SIRIKATA_FOLDER
 LOCK = "/run/sirikata-cluster-releases.lock"
 # Fetches what is missing, and repeats that until it succeeds.
 UNIT = "sirikata-releases.service"

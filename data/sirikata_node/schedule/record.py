@@ -8,8 +8,8 @@ from dataclasses import asdict, dataclass
 
 from .. import ocf
 from ..commands import run
+from ..contract import JOBS_SET
 
-_SET = "sirikata.jobs"
 _TIMEOUT = 20  # seconds
 _NO_SUCH_VALUE = 105  # crm_error(8)
 
@@ -32,7 +32,7 @@ class Record:
 
 
 def _attribute(job: str) -> list[str]:
-    return ["crm_attribute", "--type=crm_config", f"--set-name={_SET}", f"--name=sirikata-job-{job}"]
+    return ["crm_attribute", "--type=crm_config", f"--set-name={JOBS_SET}", f"--name=sirikata-job-{job}"]
 
 
 def read(job: str) -> Record:

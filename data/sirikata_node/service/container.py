@@ -10,12 +10,13 @@ from .. import files, ocf
 from ..actions import Failure
 from ..containers import layout, podman, storage
 from ..containers.image import Image, opened
+from ..contract import LAUNCH
 from ..volumes import contents
 from . import configs, environment, folders, words
 from .parameters import Invalid, Missing, Service, megabytes, parameter, unit_folder
 from .program import STRICT, Program
 
-_RUNNER = ["/usr/lib/sirikata-cluster/launch", "containers.runner"]
+_RUNNER = [LAUNCH, "containers.runner"]
 _DEFAULT_VARIABLES = {
     "PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin",
     "PYTHONUNBUFFERED": "1",

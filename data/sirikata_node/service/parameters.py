@@ -7,6 +7,7 @@ from functools import cached_property
 
 from .. import corosync, ocf
 from ..commands import run
+from ..contract import SERVICE_UNIT_PREFIX
 from ..files import read_text
 from ..releases import layout
 from . import words
@@ -58,7 +59,7 @@ class Service:
     def __init__(self, name: str) -> None:
         self.name = name
         escaped_name = _escape(name)
-        self.unit = f"sirikata-service-{escaped_name}.service"
+        self.unit = f"{SERVICE_UNIT_PREFIX}{escaped_name}.service"
 
         self.state_folder = os.environ.get("HA_RSCTMP") or STATE_FOLDER
         # systemd takes the name of an environment file for a pattern.

@@ -12,6 +12,7 @@ from contextlib import contextmanager, suppress
 
 from .. import files
 from ..commands import run
+from ..contract import LAUNCH
 from .parameters import Service
 
 # All in seconds.
@@ -67,7 +68,7 @@ def _start_guard(groups: Mapping[str, str], until: float) -> str:
     """The unit that runs main(), and so ends the pause even if this process is killed.  Raises OSError."""
     unit = f"sirikata-pause-{os.urandom(4).hex()}"
     watched = [f"{group}={','.join(_leaders(Service(name), group))}" for name, group in groups.items()]
-    guard = ["/usr/lib/sirikata-cluster/launch", "service.pause", str(until), *watched]
+    guard = [LAUNCH, "service.pause", str(until), *watched]
     result = run("systemd-run", "--quiet", "--collect", "--service-type=exec", f"--unit={unit}", *guard)
     if not result.ok:
         raise OSError(f"systemd-run has failed: {result.reason}")

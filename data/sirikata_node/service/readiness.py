@@ -13,6 +13,7 @@ from contextlib import suppress
 
 from .. import files, ocf
 from ..commands import run
+from ..contract import READY_PREFIX
 from . import pause, routing
 from .parameters import Service, parameter
 from .probes import Probe, has_ready_probe
@@ -32,13 +33,13 @@ def announce(service: Service) -> None:
     """Mark this node as a place for the address."""
     if _guards_address():
         files.replace(service.ready_file, b"")
-        _set_attribute(f"sirikata-ready-{service.name}", "--update=1")
+        _set_attribute(f"{READY_PREFIX}{service.name}", "--update=1")
 
 
 def withdraw(service: Service) -> None:
     """Remove both attributes, since the service has ended or is about to."""
     if _guards_address():
-        _set_attribute(f"sirikata-ready-{service.name}", "--delete")
+        _set_attribute(f"{READY_PREFIX}{service.name}", "--delete")
         files.remove(service.ready_file)
     _clear_failure(service)
 

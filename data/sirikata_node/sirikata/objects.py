@@ -13,6 +13,7 @@ from contextlib import closing
 from glob import glob
 from typing import Any
 
+from ..contract import SERVICE_UNIT_PREFIX
 from ..files import read_text
 from . import scene
 
@@ -43,7 +44,7 @@ def scenes() -> dict[str, int]:
 def _services() -> list[str]:
     services = []
     for folder in sorted(glob(f"{UNITS}/sirikata-service-*.service")):
-        service = os.path.basename(folder).removeprefix("sirikata-service-").removesuffix(".service")
+        service = os.path.basename(folder).removeprefix(SERVICE_UNIT_PREFIX).removesuffix(".service")
         if SPACE.fullmatch(service) or HOST.fullmatch(service):
             services.append(service)
     return services

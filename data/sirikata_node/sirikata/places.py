@@ -23,8 +23,8 @@ from xml.etree import ElementTree
 
 from .. import files, locks
 from ..commands import run
+from ..contract import PLACE_PREFIX, PLACES_SET
 
-SET = "sirikata.places"  # with a dot, which no id of a service can have
 FOLDER = "/run/sirikata-cluster/maps"
 HOSTS = "/etc/hosts"
 BEGIN = "# sirikata-cluster's services begin"
@@ -59,7 +59,7 @@ class Places:
         cluster = self.options.get("cluster-name", "")
         lines = []
         for service in sorted(self._services):
-            address = self.options.get(f"sirikata-place-{service}", "")
+            address = self.options.get(f"{PLACE_PREFIX}{service}", "")
             if HOST.fullmatch(address):
                 lines.append(f"{address} {service}.service.{cluster}")
         return lines
@@ -96,7 +96,17 @@ def publish(key: str, value: str) -> None:
     if read().options.get(key) == value:
         return
 
-    command = ["crm_attribute", "--type", "crm_config", "--set-name", SET, "--name", key, "--update", value]
+    command = [
+        "crm_attribute",
+        "--type",
+        "crm_config",
+        "--set-name",
+        PLACES_SET,
+        "--name",
+        key,
+        "--update",
+        value,
+    ]
     for pause in (0.2, 0.5, 1, 2):
         try:
             _run_pacemaker(*command)

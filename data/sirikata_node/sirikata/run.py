@@ -28,6 +28,7 @@ from functools import partial
 from typing import NoReturn
 
 from .. import files, sticky
+from ..contract import PLACE_PREFIX
 from . import places, scene
 
 RUNTIME = "/run/sirikata"
@@ -177,7 +178,7 @@ def main(arguments: list[str]) -> int:
         if options.fill:
             write_configuration(options)
 
-        places.publish(f"sirikata-place-{options.id}", options.address)
+        places.publish(f"{PLACE_PREFIX}{options.id}", options.address)
         places.update_files()  # before the program looks up other services
         if options.server and options.map:
             register(options)

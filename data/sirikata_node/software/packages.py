@@ -13,6 +13,7 @@ from collections.abc import Collection
 
 from .. import files
 from ..commands import run
+from ..contract import ETCD_FOLDER, PROXY_FOLDER
 
 # The packages that this program has installed.  It removes no others.
 RECORD = "/etc/sirikata-cluster/packages"
@@ -23,10 +24,10 @@ NO_MAIN_CLUSTER = "/etc/postgresql-common/createcluster.d/sirikata-cluster.conf"
 APT = ("apt-get", "-q", "-y", "-o", "DPkg::Lock::Timeout=600", "-o", "APT::Get::AutomaticRemove=false")
 # Packages that the cluster uses on a node that has this folder.
 _USED_WITH = {
-    "/etc/sirikata-cluster/etcd": (
+    ETCD_FOLDER: (
         r"postgresql-(common|(client-)?\d+)|patroni|python3-etcd|etcd-server|pgbackrest|locales|procps"
     ),
-    "/etc/sirikata-cluster/proxy": "haproxy",
+    PROXY_FOLDER: "haproxy",
 }
 _UNIT = re.compile(r"^(?:/usr)?/lib/systemd/system/([^/@\n]+\.(?:service|socket))$", re.MULTILINE)
 

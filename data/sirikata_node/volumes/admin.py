@@ -10,6 +10,7 @@ from ..actions import Failure, must, remove_folder
 from ..backups import restic
 from ..backups.settings import Repository
 from ..commands import run
+from ..contract import BRICK_UNIT
 from . import backups, brick, changes, compare, layout, mount, settings, users, verdict
 
 # GF_CLIENT_PID_ADD_REPLICA_MOUNT: by it glusterd announces an empty replica.  It needs no quorum.
@@ -56,7 +57,7 @@ def format_replica(volume_id: str) -> None:
             remove_folder(f"{layout.BRICK}/{name}")
         known = settings.read()
         brick.format_empty(volume_id, is_alone=known is None or len(known["holders"]) == 1)
-    must("systemctl", "start", "--", layout.BRICK_UNIT)
+    must("systemctl", "start", "--", BRICK_UNIT)
 
 
 def compare_replicas(volume: str = "") -> None:

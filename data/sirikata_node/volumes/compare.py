@@ -12,6 +12,7 @@ import time
 from .. import locks
 from ..actions import Failure
 from ..commands import run
+from ..contract import LAUNCH
 from ..events import spool
 from ..events.review import Event, listed
 from . import bulk, layout, mount, settings, sizes, verdict, views
@@ -19,7 +20,7 @@ from .repairs import Repairs
 from .settings import Settings
 from .walk import Walk
 
-COMMAND = ("/usr/lib/sirikata-cluster/launch", "volumes.compare")
+COMMAND = (LAUNCH, "volumes.compare")
 # Contents cross the network, which may be paid for.  So larger volumes take several nights.
 _NIGHTLY_BYTES = 2 << 30
 _MOST_NIGHTS = 30

@@ -19,10 +19,11 @@ from typing import NoReturn
 from .. import files
 from ..actions import Failure
 from ..commands import run
+from ..contract import BRICK_UNIT, LAUNCH
 from . import brick, bulk, layout, mount, settings, views
 from .settings import Settings
 
-_COMMAND = (*bulk.UNSHARE, "/usr/lib/sirikata-cluster/launch", "volumes.generation")
+_COMMAND = (*bulk.UNSHARE, LAUNCH, "volumes.generation")
 # All in seconds.  A snapshot that is younger than a generation can go unnoticed.
 _GENERATION = 10
 _POLL_INTERVAL = 1
@@ -68,7 +69,7 @@ def _advance(known: Settings, *, reaches_all: bool) -> None:
         recorded = os.stat(path).st_size
         if recorded > _own() and not _is_new():
             _retire()
-            run("systemctl", "stop", "--", layout.BRICK_UNIT)
+            run("systemctl", "stop", "--", BRICK_UNIT)
             return
         number = max(recorded, _own()) + 1
         files.replace(layout.GENERATION, str(number).encode())

@@ -3,8 +3,8 @@
 from collections.abc import Iterator
 from dataclasses import dataclass, field
 
+from ..contract import BACKUP_OVERDUE
 from ..events.review import Danger, listed
-from ..events.thresholds import BACKUP_OVERDUE
 from . import layout
 from .settings import Settings
 

@@ -12,7 +12,9 @@ MOUNT/aside/TIME-NODE/NAME      the versions of a node's replica that have lost 
 MOUNT/.generation-NUMBER        its size is the generation that the replica of that number has reached
 """
 
-ETC = "/etc/sirikata-cluster/volumes"
+from ..contract import BRICK_UNIT, COMPARE_TIMER, HEAL_UNIT, MOUNT_UNIT, VOLUME_BACKUP_TIMER, VOLUME_SETTINGS
+
+ETC = VOLUME_SETTINGS
 SETTINGS = f"{ETC}/settings.json"
 MOUNT_VOLFILE = f"{ETC}/mount.vol"
 BULK_VOLFILE = f"{ETC}/bulk.vol"
@@ -39,20 +41,15 @@ PRELOAD = "/usr/local/lib/sirikata-cluster/gluster-handles.so"
 # For clients that heal.  gluster-zeros.c explains it.
 HEALING_PRELOAD = "/usr/local/lib/sirikata-cluster/gluster-zeros.so"
 
-BRICK_UNIT = "sirikata-volumes-brick.service"
-HEAL_UNIT = "sirikata-volumes-heal.service"
-MOUNT_UNIT = "sirikata-volumes.service"
 DIRECT_UNIT = "sirikata-volumes-direct.service"
 BACKUP_UNIT = "sirikata-volumes-backup.service"
-BACKUP_TIMER = "sirikata-volumes-backup.timer"
 COMPARE_UNIT = "sirikata-volumes-compare.service"
-COMPARE_TIMER = "sirikata-volumes-compare.timer"
 UNITS = (
     DIRECT_UNIT,
     MOUNT_UNIT,
     HEAL_UNIT,
     BRICK_UNIT,
-    BACKUP_TIMER,
+    VOLUME_BACKUP_TIMER,
     BACKUP_UNIT,
     COMPARE_TIMER,
     COMPARE_UNIT,

@@ -15,7 +15,7 @@ from dataclasses import asdict, replace
 from .. import actions, files
 from ..backups.settings import Repository
 from ..commands import run
-from ..events.thresholds import SLOWEST_HEALING
+from ..contract import SLOWEST_HEALING
 from . import backups, brick, contents, disk, health, layout, mount, settings, sizes, verdict
 from .disks import use
 from .health import State, VolumeState

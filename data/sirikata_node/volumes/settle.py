@@ -16,9 +16,10 @@ from collections.abc import Callable, Sequence
 from .. import files
 from ..actions import Failure, must
 from ..commands import run
+from ..contract import LAUNCH
 from . import brick, bulk, layout, mount, settings, views
 
-COMMAND = (*bulk.UNSHARE, "/usr/lib/sirikata-cluster/launch", "volumes.settle")
+COMMAND = (*bulk.UNSHARE, LAUNCH, "volumes.settle")
 # All in seconds.
 _POLL_INTERVAL = 0.05
 _RETRY_INTERVAL = 0.5

@@ -9,14 +9,13 @@ Man pages: dpkg-query(1), apt-get(8), apt-mark(8), tar(1), systemctl(1).
 
 from typing import Final
 
+from ..contract import SAVED_HOSTS
 from ..templates import render, script
 
 # The records of a membership; `cluster` is its marker, `before` the host's earlier state.
 HOME: Final = "/var/lib/sirikata-cluster"
 # The program that releases a host.
 RELEASE: Final = f"{HOME}/take-off"
-# The copy from which a host repairs its /etc/hosts: sirikata_node/hosts_file.py.
-SAVED_NAMES: Final = "/etc/sirikata-cluster/hosts"
 
 
 def join_script(cluster_id: str, node_name: str) -> str:
@@ -64,4 +63,4 @@ def restart_script() -> str:
 
 def names_script(*, saved: bool = False) -> str:
     """Replaces our block in /etc/hosts, and with `saved` its copy.  Standard input: its lines."""
-    return script("machines/hosts-file.sh", "machines/names.sh", saved=SAVED_NAMES if saved else "")
+    return script("machines/hosts-file.sh", "machines/names.sh", saved=SAVED_HOSTS if saved else "")

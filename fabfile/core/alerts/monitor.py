@@ -8,6 +8,7 @@ from typing import Final
 
 import msgspec
 
+from ..contract import LAUNCH
 from ..errors import ClusterError
 from ..look import Question
 from ..pacemaker import edit
@@ -15,7 +16,6 @@ from ..result import Result
 from ..templates import script
 from . import settings
 
-LAUNCH: Final = "/usr/lib/sirikata-cluster/launch"
 _AGENT: Final = "/usr/lib/sirikata-cluster/event-agent"
 _AGENT_ID: Final = "sirikata.events"
 _SELECTED: Final = ("select_nodes", "select_fencing", "select_resources")

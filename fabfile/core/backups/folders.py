@@ -5,13 +5,13 @@ from dataclasses import dataclass
 from datetime import timedelta
 from typing import Final
 
+from ..contract import BACKUP_OVERDUE
 from ..look import Question, json_reader
 from ..report import listed
 from ..services.data import Folder, folder_of, folders
 from ..spec.cluster import ClusterSpec
 from ..spec.node import node_name
 from ..spec.service import Service
-from ..thresholds import BACKUP_OVERDUE
 from .places import Entry, Repository
 from .times import age_text, iso_time
 

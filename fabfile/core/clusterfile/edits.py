@@ -4,10 +4,10 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
+from ..contract import SERVED_ARCHIVES
 from ..ec2 import account
 from ..errors import Problem, named, shown
 from ..postgresql import options as database_options
-from ..puppet.software import SERVED
 from ..releases.secrets import database_problems
 from ..services import reach
 from ..services.capacity import wish_problems
@@ -122,7 +122,7 @@ def _when_left_out(option: Option, existing: ClusterSpec, wanted: ClusterSpec) -
         return present  # earlier versions had another default
     if option.key == "ec2.ttl" and present:
         return NEVER
-    if option.key.startswith("sirikata_") and existing.sirikata_url.startswith(SERVED):
+    if option.key.startswith("sirikata_") and existing.sirikata_url.startswith(SERVED_ARCHIVES):
         return present  # sirikata.sync has uploaded it
     if option.key == "puppet_master" and present in [host.host for host in wanted.adhoc.hosts]:
         return present  # the order of the hosts means nothing to an existing cluster

@@ -4,10 +4,10 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import fields, replace
 from typing import Any
 
+from ..contract import SERVED_ARCHIVES
 from ..ec2.account import own_name
 from ..files.yaml import dump
 from ..postgresql import file as database_file
-from ..puppet.software import SERVED
 from ..services import file as service_file
 from ..spec.application import CLUSTER
 from ..spec.cluster import ClusterSpec, new_spec
@@ -32,7 +32,7 @@ def write(
     spec = ownership.part(spec, [owner])
     if application:
         spec = renaming.to_file(spec, application)
-    elif spec.sirikata_url.startswith(SERVED):
+    elif spec.sirikata_url.startswith(SERVED_ARCHIVES):
         comments = [*comments, "Its Sirikata archive is not part of this file: see fab sirikata.sync."]
         spec = replace(spec, sirikata_url="", sirikata_sha256="")
     if spec.ec2.instance_profile == own_name(spec):

@@ -4,6 +4,7 @@ import hashlib
 import json
 from typing import Any, Final
 
+from ..contract import DNS_ACCOUNT, DNS_ADDRESS_TIMER
 from ..files import answers
 from ..files.contents import Files
 from ..look import Question
@@ -11,7 +12,6 @@ from ..spec.cluster import ClusterSpec
 from ..spec.routes import names_of, routes_of
 from ..templates import program, script
 
-_ACCOUNT: Final = "/etc/sirikata-cluster/dns.json"
 _LIBRARIES: Final = {"rfc2136": (), "route53": ("python3-boto3",)}
 
 
@@ -35,17 +35,17 @@ def account(spec: ClusterSpec, token: str) -> dict[str, Any]:
 def files(spec: ClusterSpec, token: str) -> Files:
     units = ["sirikata-dns.service"]
     if spec.provider == "ec2":
-        units += ["sirikata-dns-address.service", "sirikata-dns-address.timer"]
+        units += ["sirikata-dns-address.service", DNS_ADDRESS_TIMER]
     return {
         "/usr/lib/ocf/resource.d/sirikata/dns": (program("dns/agent"), 0o755),
         **{f"/etc/systemd/system/{unit}": (program(f"dns/{unit}"), 0o644) for unit in units},
-        _ACCOUNT: (json.dumps(account(spec, token)), 0o600),
+        DNS_ACCOUNT: (json.dumps(account(spec, token)), 0o600),
     }
 
 
 def account_checksum(wanted: Files) -> str:
     """Empty without files."""
-    return hashlib.sha256(wanted[_ACCOUNT][0].encode()).hexdigest() if wanted else ""
+    return hashlib.sha256(wanted[DNS_ACCOUNT][0].encode()).hexdigest() if wanted else ""
 
 
 def packages(spec: ClusterSpec) -> list[str]:

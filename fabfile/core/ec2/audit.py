@@ -5,9 +5,10 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Literal
 
+from ..contract import TAG_ID
 from ..spec.cluster import ClusterSpec
 from .instances import clusters, is_living
-from .tags import TAG_ID, tags_of
+from .tags import tags_of
 
 if TYPE_CHECKING:
     from types_boto3_ec2.type_defs import (

@@ -5,21 +5,11 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
+from ..contract import TAG_ID, TAG_IMPORTED, TAG_INDEXES, TAG_POWER, TAG_ROLE
 from ..errors import UsageError
 from ..spec.cluster import ClusterSpec
 from ..spec.node import MASTER_INDEX, Node, Role, State, machine_name
-from .tags import (
-    TAG_ENDS,
-    TAG_HOME,
-    TAG_ID,
-    TAG_IMPORTED,
-    TAG_INDEXES,
-    TAG_NAME,
-    TAG_POWER,
-    TAG_ROLE,
-    spec_from_tags,
-    tags_of,
-)
+from .tags import TAG_ENDS, TAG_HOME, TAG_NAME, spec_from_tags, tags_of
 
 if TYPE_CHECKING:
     from types_boto3_ec2.type_defs import InstanceTypeDef, SpotInstanceRequestTypeDef

@@ -9,6 +9,7 @@ from dataclasses import asdict, replace
 from typing import TYPE_CHECKING
 
 from .. import schema
+from ..contract import TAG_ID, TAG_IMPORTED, TAG_INDEXES, TAG_ROLE
 from ..errors import Problem, UsageError
 from ..spec.cluster import ClusterSpec, validate
 from ..spec.ec2 import tag_pairs
@@ -19,16 +20,10 @@ if TYPE_CHECKING:
 
 # The prefix of all our tags.
 OURS = "sirikata-cluster:"
-TAG_ID = "sirikata-cluster:id"
 TAG_NAME = "sirikata-cluster:name"
-TAG_ROLE = "sirikata-cluster:role"
-TAG_INDEXES = "sirikata-cluster:indexes"
-TAG_IMPORTED = "sirikata-cluster:imported"
 TAG_SPEC = "sirikata-cluster:spec."
 # Which home of the cluster launched the machine: a digest of the keys that it knows the machine by.
 TAG_HOME = "sirikata-cluster:home"
-# "off": the user switched the machine off, so that the cluster does not switch it on after fencing.
-TAG_POWER = "sirikata-cluster:power"
 # When the machine expires, in UTC, or `never`; see lifetime.py.
 TAG_ENDS = "sirikata-cluster:ends"
 # The tag of security groups that this tool created, and so may narrow and delete.

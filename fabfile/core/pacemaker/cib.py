@@ -41,8 +41,6 @@ _COMMANDS = [field.name for field in _PARAMETERS if field.split]
 META = {f"sirikata-{field.word}": field for field in FIELDS.values() if field.meta}
 # Part of the ids of parameters that a node keeps until a rolling update reaches it: services/rolling.py.
 PREVIOUS = ".previous."
-# The meta attribute of a resource that a command has stopped for a while: services/suspension.py.
-SUSPENDED = "sirikata-suspended"
 # The meta attribute of a service that runs before it is saved: services/trial.py.
 ON_TRIAL = "sirikata-trial"
 

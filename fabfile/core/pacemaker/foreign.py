@@ -3,6 +3,7 @@
 import xml.etree.ElementTree as ET
 from collections.abc import Iterator, Mapping, Sequence
 
+from ..contract import SUSPENDED
 from ..report import listed
 from . import cib as services
 from .addresses import is_address
@@ -26,7 +27,7 @@ _AGENT_NOTES = "_REPL_INFO"
 _OTHERS = ("fencing-topology", "acls", "alerts", "tags")
 # The meta attributes of our services that this tool sets, or that reasons.py reports.
 _OWN_META = {"target-role", "maintenance", "is-managed", "interleave", "promotable", "notify", *services.META}
-_OWN_META |= {services.ON_TRIAL, services.SUSPENDED}
+_OWN_META |= {services.ON_TRIAL, SUSPENDED}
 # The attributes of operations that this tool sets.
 _OWN_OPERATION = {"id", "name", "interval", "timeout", "role", "description"}
 

@@ -3,8 +3,8 @@
 from dataclasses import replace
 from datetime import datetime
 
+from ..contract import BACKUP_OVERDUE
 from ..spec.cluster import ClusterSpec
-from ..thresholds import BACKUP_OVERDUE
 from .repository import Repository
 from .status import DatabaseView
 

@@ -8,6 +8,7 @@ import json
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 
+from ..contract import ETCD_FOLDER
 from ..files import answers
 from ..files.contents import Files
 from ..look import Question
@@ -22,7 +23,6 @@ PEER_PORT = 12380
 PORTS = (CLIENT_PORT, PEER_PORT)
 LOCAL = f"localhost:{CLIENT_PORT}"
 _MOST_MEMBERS = 5
-_FOLDER = "/etc/sirikata-cluster/etcd"
 _UNIT = "/etc/systemd/system/sirikata-etcd.service"
 
 
@@ -78,23 +78,23 @@ def peer_url(node: str) -> str:
 def files(node: str, nodes: Sequence[str], authority: str, certificate: str) -> Files:
     """The files of a node, member or not."""
     unit = render(
-        "etcd/etcd.service.j2", node=node, folder=_FOLDER, client_port=CLIENT_PORT, peer_port=PEER_PORT
+        "etcd/etcd.service.j2", node=node, folder=ETCD_FOLDER, client_port=CLIENT_PORT, peer_port=PEER_PORT
     )
     return {
-        f"{_FOLDER}/ca.crt": (authority, 0o644),
-        f"{_FOLDER}/node.pem": (certificate, 0o600),
-        f"{_FOLDER}/endpoints": ("\n".join(endpoints(node, nodes)) + "\n", 0o644),
+        f"{ETCD_FOLDER}/ca.crt": (authority, 0o644),
+        f"{ETCD_FOLDER}/node.pem": (certificate, 0o600),
+        f"{ETCD_FOLDER}/endpoints": ("\n".join(endpoints(node, nodes)) + "\n", 0o644),
         _UNIT: (unit, 0o644),
     }
 
 
 def must_restart(state: State, wanted: Files) -> bool:
     """Whether a working member restarts when it gets those files: it reads its authorities only once."""
-    return state.data and state.healthy and f"{_FOLDER}/ca.crt" in answers.outdated(state.files, wanted)
+    return state.data and state.healthy and f"{ETCD_FOLDER}/ca.crt" in answers.outdated(state.files, wanted)
 
 
 def question() -> Question[State]:
-    paths = [f"{_FOLDER}/ca.crt", f"{_FOLDER}/node.pem", f"{_FOLDER}/endpoints", _UNIT]
+    paths = [f"{ETCD_FOLDER}/ca.crt", f"{ETCD_FOLDER}/node.pem", f"{ETCD_FOLDER}/endpoints", _UNIT]
     return Question(script("etcd/look.sh", paths=paths, endpoint=LOCAL), _state)
 
 

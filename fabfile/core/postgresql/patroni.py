@@ -19,7 +19,6 @@ from ..templates import program, render, script, text
 from . import etcd, settings
 from .files import MOST_WAL
 
-LAUNCH = "/usr/lib/sirikata-cluster/launch"
 ALERT = "/usr/local/lib/sirikata-cluster/patroni-alert"
 # The standbys that confirm each commit.  Patroni makes do with one while there is no second.
 SYNCHRONOUS = 2

@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
-from .. import depot
+from ..contract import DEPOT_FOLDER, PROXY_FOLDER
 from ..files import answers
 from ..look import Question
 from ..puppet.master import FOUND
@@ -22,7 +22,6 @@ from ..templates import Script, program, script
 FILE: Final = "acme.json"
 # The document of a cluster without a client.
 EMPTY: Final = b"{}"
-_PROXY_FOLDER = "/etc/sirikata-cluster/proxy"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -115,7 +114,7 @@ def _read_certificates(result: Result) -> list[tuple[str, bytes]]:
 
 # The name of each file with an ordered certificate on a node, and its content.
 CERTIFICATES: Final = Question(
-    script("proxy/certificates.sh", folders=[_PROXY_FOLDER, depot.FOLDER]), _read_certificates
+    script("proxy/certificates.sh", folders=[PROXY_FOLDER, DEPOT_FOLDER]), _read_certificates
 )
 
 

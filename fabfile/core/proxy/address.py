@@ -3,6 +3,7 @@
 import xml.etree.ElementTree as ET
 from collections.abc import Sequence
 
+from ..contract import PROXY_DOWN
 from ..pacemaker import addresses, edit
 from ..pacemaker.addresses import Agent
 from ..pacemaker.constraints import PROXY_GUARD
@@ -10,9 +11,6 @@ from ..spec.cluster import ClusterSpec
 from ..spec.proxy import NONE
 from ..spec.routes import Route
 from ..spec.service_checks import AUTO
-
-# A node has this attribute while its proxy does not respond: sirikata_node/proxy/look.py.
-_DOWN = "sirikata-proxy-down"
 
 
 def wanted(spec: ClusterSpec, routes: Sequence[Route]) -> str:
@@ -41,5 +39,5 @@ def put(cib: ET.Element, address: str, agent: Agent) -> None:
             resources.remove(primitive)
     if address:
         resources.append(addresses.resource(address, agent))
-        is_down = {"attribute": _DOWN, "operation": "defined"}
+        is_down = {"attribute": PROXY_DOWN, "operation": "defined"}
         constraints.append(edit.excluded(PROXY_GUARD, addresses.resource_id(address), down=is_down))

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Final
 
+from ..contract import HEALTH_PATH
 from ..errors import Problem, named
 from ..metrics import access
 from ..pacemaker.addresses import bracketed
@@ -30,7 +31,6 @@ from . import acme
 FILE: Final = "proxy.json"
 # The bundle of a cluster without a proxy.
 EMPTY: Final = b"{}"
-HEALTH_PATH: Final = "/.well-known/sirikata-cluster/health"
 # The name in the certificate by which the proxies know each other.
 PEER_NAME: Final = "proxy.invalid"
 # The number of trusted proxies that a request may pass in a row.

@@ -5,11 +5,11 @@ They hold Sirikata, the releases of services, the user's Puppet code, and the co
 
 from collections.abc import Collection, Mapping, Sequence
 
+from ..contract import SERVED_ARCHIVES
 from ..releases import history
 from ..spec.cluster import ClusterSpec
 from ..templates import script
 from .master import FOUND
-from .software import SERVED as SERVED
 
 
 def subjects(spec: ClusterSpec) -> dict[str, str]:
@@ -20,7 +20,7 @@ def subjects(spec: ClusterSpec) -> dict[str, str]:
         spec.sirikata_before_url: spec.sirikata_before_sha256,
     }
     for url, sha256 in sirikata.items():
-        if url.startswith(SERVED):
+        if url.startswith(SERVED_ARCHIVES):
             found[sha256] = f"Sirikata {sha256[:12]}"
     for release in history.stored(spec):
         for sha256, _ in release.content.archives:

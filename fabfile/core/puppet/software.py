@@ -3,17 +3,15 @@
 import hashlib
 import json
 import posixpath
-from typing import Any, Final
+from typing import Any
 
+from ..contract import SERVED_ARCHIVES
 from ..spec import replicas
 from ..spec.capabilities import capabilities
 from ..spec.cluster import ClusterSpec
 from ..spec.node import node_name
 from ..spec.software import KeptEntry, Kind
 from ..spec.types import TYPES
-
-# The archives that the Puppet master serves to the cluster alone, each by its checksum.
-SERVED: Final = "puppet:///cluster/sirikata/"
 
 
 def applies(spec: ClusterSpec, node_type: str, index: int) -> bool:
@@ -61,7 +59,7 @@ def _attributes(entry: KeptEntry) -> dict[str, str]:
         return {"ensure": "directory", "mode": mode}
     if entry.kind == "link":
         return {"ensure": "link", "target": entry.content}
-    return {"ensure": "file", "mode": mode, "source": f"{SERVED}{entry.content}"}
+    return {"ensure": "file", "mode": mode, "source": f"{SERVED_ARCHIVES}{entry.content}"}
 
 
 def digest(spec: ClusterSpec) -> str:

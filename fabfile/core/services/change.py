@@ -4,20 +4,11 @@ import xml.etree.ElementTree as ET
 from collections.abc import Collection, Mapping, Sequence
 from copy import deepcopy
 
+from ..contract import PAUSED, PLACE_PREFIX, PLACES_SET, SUSPENDED
 from ..errors import Problem
 from ..pacemaker import dns, edit, influence, orders, stickiness
 from ..pacemaker.addresses import IPADDR2, Agent, is_address
-from ..pacemaker.cib import (
-    ADVISED,
-    AGENT,
-    META,
-    ON_TRIAL,
-    PREVIOUS,
-    SUSPENDED,
-    is_own,
-    service_resource,
-    services_xml,
-)
+from ..pacemaker.cib import ADVISED, AGENT, META, ON_TRIAL, PREVIOUS, is_own, service_resource, services_xml
 from ..pacemaker.constraints import (
     BEFORE,
     PROXY_GUARD,
@@ -34,11 +25,7 @@ from . import jobs
 
 # The `target-role` of a stopped resource.
 ROLE = "target-role"
-# Marks a service that is stopped only for a switch.  After an interruption, the next command starts it.
-PAUSED = "sirikata-paused"
 _NAMING = ("rsc", "with-rsc", "first", "then")
-# The prefix of attributes by which services publish their addresses (sirikata_node.sirikata.places).
-_PLACES, _PLACE = "sirikata.places", "sirikata-place-"
 
 
 def halted(cib: str) -> set[str]:
@@ -216,11 +203,12 @@ def drop(cib: ET.Element, ids: Collection[str]) -> None:
     scores = {f"master-{each}" for each in ids}  # crm_attribute(8), --promotion
     edit.erase(edit.section(cib, "nodes"), lambda pair: pair.get("name") in scores)
     options = edit.section(cib, "crm_config")
-    for places in options.findall(f"cluster_property_set[@id='{_PLACES}']"):
+    for places in options.findall(f"cluster_property_set[@id='{PLACES_SET}']"):
         for pair in list(places):
             # The service that has published it is in the name, or the third word of the value.
             name, words = pair.get("name", ""), pair.get("value", "").split(" ", 2)
-            if (name.removeprefix(_PLACE) if name.startswith(_PLACE) else "".join(words[2:])) in ids:
+            owner = name.removeprefix(PLACE_PREFIX) if name.startswith(PLACE_PREFIX) else "".join(words[2:])
+            if owner in ids:
                 places.remove(pair)
         if not len(places):
             options.remove(places)

@@ -7,9 +7,9 @@ from datetime import UTC, datetime
 
 import msgspec
 
+from ..contract import JOBS_SET
 from ..pacemaker import edit
 
-_SET = "sirikata.jobs"
 _PREFIX = "sirikata-job-"
 
 
@@ -44,7 +44,7 @@ def _time(seconds: int) -> str:
 def runs(cib: str) -> dict[str, Runs]:
     """The runs of each job that has been scheduled, by its id."""
     found = {}
-    for pair in edit.parse(cib).iterfind(f".//cluster_property_set[@id='{_SET}']/nvpair"):
+    for pair in edit.parse(cib).iterfind(f".//cluster_property_set[@id='{JOBS_SET}']/nvpair"):
         try:
             found[pair.get("name", "").removeprefix(_PREFIX)] = msgspec.json.decode(
                 pair.get("value", ""), type=Runs
@@ -58,4 +58,4 @@ def forget(cib: ET.Element, ids: Collection[str]) -> None:
     """Remove the records of those jobs."""
     names = {_PREFIX + job_id for job_id in ids}
     edit.erase(cib, lambda element: element.tag == "nvpair" and element.get("name") in names)
-    edit.erase(cib, lambda element: element.get("id") == _SET and not len(element))
+    edit.erase(cib, lambda element: element.get("id") == JOBS_SET and not len(element))

@@ -7,6 +7,7 @@ last change, so that the latest node comes last.  Man pages: journalctl(1), syst
 import json
 from dataclasses import dataclass, replace
 
+from ..contract import SERVICE_UNIT_PREFIX
 from ..templates import script
 
 # Between the journal's entries and the log file; no entry starts with it, as they are JSON objects.
@@ -41,7 +42,7 @@ class Place:
 
 def unit(service_id: str) -> str:
     """The systemd unit of a service on the node that runs it."""
-    return f"sirikata-service-{service_id}.service"
+    return f"{SERVICE_UNIT_PREFIX}{service_id}.service"
 
 
 def database_units(database_id: str) -> str:

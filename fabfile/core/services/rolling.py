@@ -8,6 +8,7 @@ import xml.etree.ElementTree as ET
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
+from ..contract import PAUSED
 from ..errors import ClusterError
 from ..pacemaker import edit
 from ..pacemaker.addresses import resource_id
@@ -15,7 +16,6 @@ from ..pacemaker.cib import PREVIOUS, agent_parameters
 from ..pacemaker.status import ClusterStatus, Failure, parse_status
 from ..spec.agents import agent_of
 from ..spec.service import Service
-from .change import PAUSED
 
 # The parameters of our agent, by the name of a node.
 Parameters = Mapping[str, Mapping[str, str]]

@@ -6,8 +6,8 @@ A mark tells them from those that a user has stopped.  The nodes read it in siri
 import xml.etree.ElementTree as ET
 from collections.abc import Collection
 
+from ..contract import SUSPENDED
 from ..pacemaker import edit
-from ..pacemaker.cib import SUSPENDED
 from ..templates import Script, script
 from .change import ROLE
 

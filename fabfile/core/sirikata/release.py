@@ -6,17 +6,13 @@ Man pages: sha256sum(1), systemctl(1), stat(1), readlink(1).
 import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from typing import Final
 
+from ..contract import SERVED_ARCHIVES, SIRIKATA_FOLDER
 from ..errors import Problem, named
 from ..files.transfer import is_sha256
-from ..puppet.archives import SERVED as SERVED
 from ..spec.cluster import ClusterSpec
 from ..spec.service import Service
 from ..templates import script
-
-# Its folder on the nodes: sirikata_node/releases/layout.py.
-ROOT: Final = "/opt/sirikata"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -34,7 +30,7 @@ class Release:
     @property
     def served(self) -> bool:
         """Whether the cluster's Puppet master serves it."""
-        return self.url.startswith(SERVED)
+        return self.url.startswith(SERVED_ARCHIVES)
 
 
 def current(spec: ClusterSpec) -> Release:
@@ -83,17 +79,17 @@ def published_checksum_script(url: str) -> str:
     return script("sirikata/published-checksum.sh", url=url)
 
 
-def version_script(root: str = ROOT) -> str:
+def version_script(root: str = SIRIKATA_FOLDER) -> str:
     """Prints the checksum of the installed version of a node; nothing without a complete one."""
     return script("sirikata/version.sh", root=root)
 
 
 def runs_from(service: Service) -> bool:
     """Whether a service uses the installed version: by its command line, a variable or its folder."""
-    root = re.compile(rf"(?<![A-Za-z0-9_./-]){ROOT}/current(?![A-Za-z0-9_.-])")
+    root = re.compile(rf"(?<![A-Za-z0-9_./-]){SIRIKATA_FOLDER}/current(?![A-Za-z0-9_.-])")
     return any(map(root.search, (service.command, service.cwd, *(value for _, value in service.env))))
 
 
-def outdated_script(service_ids: Sequence[str], root: str = ROOT) -> str:
+def outdated_script(service_ids: Sequence[str], root: str = SIRIKATA_FOLDER) -> str:
     """Prints, a line each, the services on a node that run from another than the installed version."""
     return script("sirikata/outdated.sh", root=root, ids=service_ids)

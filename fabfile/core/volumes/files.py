@@ -10,6 +10,7 @@ from collections.abc import Collection, Mapping
 from typing import Final
 
 from ..backups.places import Repository
+from ..contract import BRICK_UNIT, COMPARE_TIMER, HEAL_UNIT, MOUNT_UNIT, VOLUME_BACKUP_TIMER, VOLUME_SETTINGS
 from ..files.contents import Files
 from ..spec import replicas
 from ..spec.cluster import ClusterSpec
@@ -17,23 +18,18 @@ from ..spec.node import Node
 from ..spec.volume import Volume
 from ..templates import render, text
 
-ETC: Final = "/etc/sirikata-cluster/volumes"
+ETC: Final = VOLUME_SETTINGS
 MOUNT: Final = "/var/lib/sirikata-volumes/mount"
 DISKS: Final = "/var/lib/sirikata-volumes/disks"
 _BRICK = "/var/lib/sirikata-volumes/brick"
 _UNITS = "/etc/systemd/system"
 
-MOUNT_UNIT: Final = "sirikata-volumes.service"
-BRICK_UNIT: Final = "sirikata-volumes-brick.service"
 DIRECT_UNIT_FILE: Final = f"{_UNITS}/sirikata-volumes-direct.service"
-_HEAL_UNIT = "sirikata-volumes-heal.service"
-_TIMER = "sirikata-volumes-backup.timer"
-_COMPARE_TIMER = "sirikata-volumes-compare.timer"
 # The files that each unit reads when it starts.  The direct mount stops with the other mount.
 _INPUTS = {
     MOUNT_UNIT: (f"{ETC}/mount.vol", DIRECT_UNIT_FILE),
     BRICK_UNIT: (f"{ETC}/brick.vol",),
-    _HEAL_UNIT: (f"{ETC}/heal.vol",),
+    HEAL_UNIT: (f"{ETC}/heal.vol",),
 }
 _CERTIFICATES = (f"{ETC}/ca.crt", f"{ETC}/node.pem")
 
@@ -73,7 +69,7 @@ def files(
         f"{_UNITS}/{MOUNT_UNIT}": text("volumes/mount.service"),
         DIRECT_UNIT_FILE: text("volumes/direct.service"),
         f"{_UNITS}/sirikata-volumes-disk@.service": text("volumes/disk.service"),
-        f"{_UNITS}/{_TIMER}": text("volumes/backup.timer"),
+        f"{_UNITS}/{VOLUME_BACKUP_TIMER}": text("volumes/backup.timer"),
         f"{_UNITS}/sirikata-volumes-backup.service": text("volumes/backup.service"),
     }
     if node.index in spec.holders:
@@ -81,11 +77,11 @@ def files(
             f"{ETC}/brick.vol": render("volumes/brick.vol.j2", **values),
             f"{ETC}/heal.vol": render("volumes/client.vol.j2", is_healer=True, **values),
             f"{_UNITS}/{BRICK_UNIT}": text("volumes/brick.service"),
-            f"{_UNITS}/{_HEAL_UNIT}": text("volumes/heal.service"),
+            f"{_UNITS}/{HEAL_UNIT}": text("volumes/heal.service"),
         }
     if node.name == comparer(spec):
         public |= {
-            f"{_UNITS}/{_COMPARE_TIMER}": text("volumes/compare.timer"),
+            f"{_UNITS}/{COMPARE_TIMER}": text("volumes/compare.timer"),
             f"{_UNITS}/sirikata-volumes-compare.service": text("volumes/compare.service"),
         }
     private = {f"{ETC}/{name}": content for name, content in tls.items()}
@@ -103,8 +99,9 @@ def comparer(spec: ClusterSpec) -> str:
 
 def units(*, is_holder: bool, compares: bool = False) -> list[str]:
     """The units that run on a node."""
-    names = [BRICK_UNIT, _HEAL_UNIT, MOUNT_UNIT, _TIMER] if is_holder else [MOUNT_UNIT, _TIMER]
-    return [*names, _COMPARE_TIMER] if compares else names
+    of_replica = [BRICK_UNIT, HEAL_UNIT] if is_holder else []
+    names = [*of_replica, MOUNT_UNIT, VOLUME_BACKUP_TIMER]
+    return [*names, COMPARE_TIMER] if compares else names
 
 
 def readers(paths: Collection[str]) -> list[str]:

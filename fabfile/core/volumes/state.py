@@ -4,12 +4,10 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
 from ..backups.times import iso_time
+from ..contract import FULL
 from ..look import Question, json_reader
 from ..spec.cluster import ClusterSpec
 from ..templates import script
-
-# The used part of a disk at which the nodes raise an alert: sirikata_node/events/thresholds.py.
-_FULL = 0.9
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -258,7 +256,7 @@ def full_disks(states: States) -> list[str]:
         f"the disk {name} has only {volume.free >> 20} MiB left. Delete files, or give it a larger 'disk'"
         for state in states.values()
         for name, volume in state.volumes.items()
-        if volume.free is not None and volume.size and volume.size >= _FULL * (volume.size + volume.free)
+        if volume.free is not None and volume.size and volume.size >= FULL * (volume.size + volume.free)
     ]
 
 

@@ -4,6 +4,7 @@ import shlex
 from dataclasses import dataclass
 
 from ...core.alerts import monitor, settings, urls
+from ...core.contract import LAUNCH
 from ...core.errors import ClusterError, UsageError
 from ...core.preview import Step
 from ...core.spec.alerts import HEARTBEAT, Alert
@@ -120,7 +121,7 @@ def try_out(session: Session, receiver_id: str = "") -> list[Trial]:
 
     def attempt(node: Node) -> dict[str, str]:
         action = "test" if node.name == sender else "connect"
-        scripts = [f"{monitor.LAUNCH} events.send {action} {shlex.quote(tested)}" for tested in ids]
+        scripts = [f"{LAUNCH} events.send {action} {shlex.quote(tested)}" for tested in ids]
         results = session.remote.look(node, scripts, timeout=_TIMEOUT)
         return {
             tested: result.last_words or result.ending

@@ -4,6 +4,7 @@ import json
 from collections.abc import Sequence
 from typing import Any, TypeVar
 
+from ...core.contract import LAUNCH
 from ...core.errors import ClusterError
 from ...core.files.contents import Files
 from ...core.look import Question
@@ -62,7 +63,7 @@ def running(session: Session) -> list[Database]:
 def request(session: Session, node: str, action: str, **arguments: object) -> Any:
     """Call a function of sirikata_node.postgresql.patroni.admin on that node.  Raises NodeError."""
     [target] = [member for member in session.running() if member.name == node]
-    command = f"{patroni.LAUNCH} patroni.admin {action}"
+    command = f"{LAUNCH} patroni.admin {action}"
     done = session.remote.sudo(target, command, stdin=json.dumps(arguments).encode(), timeout=_TIMEOUT)
     return json.loads(done.out)
 

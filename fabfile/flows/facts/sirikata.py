@@ -8,6 +8,7 @@ from functools import partial
 import msgspec
 
 from ...core.alerts import monitor
+from ...core.contract import LAUNCH
 from ...core.look import Question
 from ...core.result import Result
 from ...core.spec.node import Node
@@ -24,7 +25,7 @@ def _counts(result: Result) -> dict[str, int]:
         return {}
 
 
-_COUNTS = Question(f"{monitor.LAUNCH} sirikata.objects", _counts, checked=False)
+_COUNTS = Question(f"{LAUNCH} sirikata.objects", _counts, checked=False)
 
 
 @dataclass(frozen=True, kw_only=True)

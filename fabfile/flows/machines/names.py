@@ -5,7 +5,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-from ...core.adhoc.membership import SAVED_NAMES
+from ...core.contract import SAVED_HOSTS
 from ...core.look import Question
 from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
@@ -16,7 +16,7 @@ from . import hosts
 
 _HOSTS = Question("cat /etc/hosts", lambda result: result.out.splitlines(), checked=False)
 # The lines that the host restores after a boot or a renaming.
-_LASTING = Question(f"grep -Fxf {SAVED_NAMES} /etc/hosts", _HOSTS.read, checked=False)
+_LASTING = Question(f"grep -Fxf {SAVED_HOSTS} /etc/hosts", _HOSTS.read, checked=False)
 
 
 def _question(session: Session) -> Question[list[str]]:

@@ -3,6 +3,7 @@
 from collections.abc import Mapping, Sequence
 from functools import partial
 
+from ...core.contract import LAUNCH
 from ...core.errors import ClusterError, Problem, UsageError, named
 from ...core.files import answers
 from ...core.files.contents import packed
@@ -73,9 +74,7 @@ def require_open_ports(session: Session, database: Database) -> None:
         session.remote.sudo(node, script("patroni/listen.sh", ports=ports.get(node.name, ())))
 
     def connect(node: Node) -> list[str]:
-        return session.remote.sudo(
-            node, f"{patroni.LAUNCH} patroni.ports connect {' '.join(targets)}"
-        ).out.split()
+        return session.remote.sudo(node, f"{LAUNCH} patroni.ports connect {' '.join(targets)}").out.split()
 
     try:
         session.remote.fan_out(nodes, "test the ports", partial(listen, new_ports))

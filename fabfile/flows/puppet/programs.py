@@ -1,8 +1,8 @@
 """The package of the nodes' programs, which the nodes of an earlier version lack until Puppet has run."""
 
+from ...core.contract import LAUNCH
 from ...core.errors import ClusterError
 from ...core.look import Question
-from ...core.postgresql.patroni import LAUNCH
 from ..session import Session
 from . import host, provision
 

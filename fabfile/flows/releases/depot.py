@@ -4,6 +4,7 @@ import time
 from collections.abc import Mapping
 
 from ...core import depot
+from ...core.contract import DEPOT_FOLDER
 from ...core.errors import NodeError
 from ...core.spec.node import Node
 from ..puppet import host
@@ -48,7 +49,7 @@ def _put(session: Session, script: str, contents: Mapping[str, bytes]) -> dict[s
             session.report.warn(f"{error}. It catches up when it is back")
             return None
         if not result.ok:
-            raise NodeError(node.name, f"cannot write to {depot.FOLDER}", result.last_words)
+            raise NodeError(node.name, f"cannot write to {DEPOT_FOLDER}", result.last_words)
         return result.out
 
     outputs = session.remote.fan_out(session.running(), "send the cluster's files", send)

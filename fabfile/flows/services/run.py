@@ -3,6 +3,7 @@
 import json
 from contextlib import suppress
 
+from ...core.contract import LAUNCH
 from ...core.errors import ClusterError, NodeError, Problem, UsageError, named
 from ...core.pacemaker.cib import agent_parameters
 from ...core.preview import Step
@@ -22,7 +23,7 @@ from ..puppet import programs
 from ..session import Session
 from . import views
 
-_LAUNCH = "/usr/lib/sirikata-cluster/launch service.run"
+_LAUNCH = f"{LAUNCH} service.run"
 # The exit code of ssh(1) after a failure of its own.  A command may have it, too.
 _SSH_FAILED = 255
 

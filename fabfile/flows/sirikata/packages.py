@@ -4,6 +4,7 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
+from ...core.contract import SERVED_ARCHIVES
 from ...core.errors import Problem, UsageError, named
 from ...core.files.transfer import is_sha256, parse_checksum
 from ...core.preview import Step
@@ -120,7 +121,7 @@ def _store_archive(session: Session, source: str, sha256: str) -> Release:
         if session.store.archive(actual) is None:
             keep = partial(session.store.keep_archive, expanded(source), actual)
             changes.do(keep, Step(name, "keep a copy here"))
-    return Release(url=f"{releases.SERVED}{actual}", sha256=actual)
+    return Release(url=f"{SERVED_ARCHIVES}{actual}", sha256=actual)
 
 
 def _resolve_url(session: Session, url: str, sha256: str) -> Release:

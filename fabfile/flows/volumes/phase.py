@@ -5,6 +5,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
 
+from ...core.contract import MOUNT_UNIT
 from ...core.errors import ClusterError
 from ...core.look import Question
 from ...core.preview import Step
@@ -103,7 +104,7 @@ def _plan_configuration(found: Facts, words: Mapping[str, str]) -> list[Operatio
         paths = found.outdated[name]
         restarted = set(files.readers(paths)).intersection(found.states[name].active)
         steps[name] = Step(name, "configure the volumes")
-        if files.MOUNT_UNIT in restarted:
+        if MOUNT_UNIT in restarted:
             steps[name] = Step(
                 name, "mount the volumes again, which restarts their services", effect="restart"
             )

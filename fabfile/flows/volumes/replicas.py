@@ -4,12 +4,12 @@ import time
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import nullcontext
 
+from ...core.contract import BRICK_UNIT, MOUNT_UNIT, SLOWEST_HEALING
 from ...core.errors import ClusterError
 from ...core.files import answers
 from ...core.report import listed
 from ...core.spec.node import Node
 from ...core.spec.replicas import GLUSTER_PORT
-from ...core.thresholds import SLOWEST_HEALING
 from ...core.volumes import files, state
 from ...core.volumes.state import State, States
 from ..facts import volumes as facts
@@ -46,7 +46,7 @@ def configure(session: Session, differences: Mapping[str, Sequence[str]]) -> Non
     spec = session.spec
     _install_programs(session)
     newcomers = [name for name, paths in differences.items() if f"{files.ETC}/brick.vol" in paths]
-    idle = [name for name in newcomers if files.BRICK_UNIT not in facts.states(session)[name].active]
+    idle = [name for name in newcomers if BRICK_UNIT not in facts.states(session)[name].active]
     if idle:
         ports.require_free(session, idle, [GLUSTER_PORT], "volumes")
         ports.open_in_group(session, [GLUSTER_PORT])
@@ -75,7 +75,7 @@ def configure_in_turn(session: Session, differences: Mapping[str, Sequence[str]]
         if name in _reached(session):
             _await_return(session, holders)
             wait(session)
-        remounts = files.MOUNT_UNIT in files.readers(paths)
+        remounts = MOUNT_UNIT in files.readers(paths)
         with remount.vacated(session, name) if remounts else nullcontext():
             configure(session, {name: paths})
             _await_return(session, [name] if name in holders else [], mount=name)

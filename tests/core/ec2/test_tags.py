@@ -7,7 +7,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fabfile.core.ec2.tags import TAG_IMPORTED, cluster_tags, launch_tags, names, spec_from_tags
+from fabfile.core.contract import TAG_IMPORTED
+from fabfile.core.ec2.tags import cluster_tags, launch_tags, names, spec_from_tags
 from fabfile.core.errors import UsageError
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.ec2 import Ec2Options, ec2_problems

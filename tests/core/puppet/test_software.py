@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from fabfile.core.contract import SERVED_ARCHIVES
 from fabfile.core.puppet import software
 from fabfile.core.spec.software import KeptEntry, KeptFile, Need, Software, problems
 from tests.builders import spec
@@ -26,7 +27,7 @@ def test_a_node_gets_what_is_for_all_nodes_and_for_its_type() -> None:
     assert [nodes[name]["packages"] for name in nodes] == [["jq"], ["jq", "nginx"], ["jq"]]
     assert (nodes["node0"]["users"], nodes["node0"]["files"]) == (["app"], {})
     assert nodes["node1"]["files"] == {
-        CONF.path: {"ensure": "file", "mode": "0640", "owner": "root", "source": f"{software.SERVED}abc"}
+        CONF.path: {"ensure": "file", "mode": "0640", "owner": "root", "source": f"{SERVED_ARCHIVES}abc"}
     }
 
 

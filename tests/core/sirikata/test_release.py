@@ -5,6 +5,7 @@ from pathlib import Path
 
 import pytest
 
+from fabfile.core.contract import SERVED_ARCHIVES
 from fabfile.core.sirikata import release
 from fabfile.core.sirikata.release import Release
 from fabfile.core.spec.cluster import ClusterSpec, validate
@@ -29,7 +30,7 @@ def test_an_address_is_not_a_file(url: str) -> None:
 
 def test_a_specification_holds_both_versions() -> None:
     spec = ClusterSpec(name="demo", uid="3f2a", size=3)
-    far, served = Release(url="https://a/b", sha256=A), Release(url=f"{release.SERVED}{B}", sha256=B)
+    far, served = Release(url="https://a/b", sha256=A), Release(url=f"{SERVED_ARCHIVES}{B}", sha256=B)
     spec = release.with_releases(release.with_releases(spec, far, Release()), served, far)
     assert (release.current(spec), release.before(spec)) == (served, far)
     assert (served.served, far.served) == (True, False)

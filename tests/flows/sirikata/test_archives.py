@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
+from fabfile.core.contract import SERVED_ARCHIVES
 from fabfile.core.errors import ClusterError
-from fabfile.core.sirikata.release import SERVED
 from fabfile.flows.puppet import archives, host
 from fabfile.flows.session import Session
 from tests.builders import nodes, spec
@@ -14,7 +14,7 @@ from tests.flows.scripted import Scripted, master, scripted
 
 DATA = b"an archive"
 SHA = hashlib.sha256(DATA).hexdigest()
-USED = spec(sirikata_url=f"{SERVED}{SHA}", sirikata_sha256=SHA)
+USED = spec(sirikata_url=f"{SERVED_ARCHIVES}{SHA}", sirikata_sha256=SHA)
 LIST, RECEIVE, PRUNE = "%s %f", 'sync "$new"', "-delete"
 
 

@@ -5,6 +5,7 @@ from datetime import datetime
 
 import pytest
 
+from fabfile.core.contract import MOUNT_UNIT
 from fabfile.core.preview import Step
 from fabfile.core.spec.volume import Volume
 from fabfile.core.volumes import backups, files, state
@@ -68,7 +69,7 @@ def test_current_replicas_need_no_step() -> None:
 
 
 def test_replicas_that_were_never_compared_are_compared_before_any_of_them_restarts() -> None:
-    earlier = replace(CURRENT, comparison="", active=(files.MOUNT_UNIT,))
+    earlier = replace(CURRENT, comparison="", active=(MOUNT_UNIT,))
     facts = phase.Facts(
         states=by_node(earlier, earlier, earlier), outdated={"node1": [f"{files.ETC}/mount.vol"]}
     )

@@ -9,7 +9,8 @@ import pytest
 from botocore.exceptions import ClientError
 
 from fabfile import flows
-from fabfile.core.ec2.tags import TAG_ID, launch_tags
+from fabfile.core.contract import TAG_ID
+from fabfile.core.ec2.tags import launch_tags
 from fabfile.core.errors import Preflight, UsageError
 from fabfile.core.report import Silent
 from fabfile.core.spec.cluster import ClusterSpec

@@ -5,7 +5,7 @@ from dataclasses import replace
 
 import pytest
 
-from fabfile.core.ec2.tags import TAG_ID
+from fabfile.core.contract import TAG_ID
 from fabfile.core.errors import UsageError
 from fabfile.effects.providers.ec2 import imports, instances
 from tests.ec2lab.laboratory import Laboratory

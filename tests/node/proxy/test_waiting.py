@@ -14,6 +14,7 @@ import pytest
 from fabfile.core.proxy import bundle
 from fabfile.core.services import change
 from fabfile.core.spec.database import Database
+from sirikata_node.contract import HEALTH_PATH
 from sirikata_node.proxy import control, copies, stopped, watch
 
 from .rig import until
@@ -117,7 +118,7 @@ def test_beyond_the_limit_a_request_is_refused_and_health_checks_never_wait(
         end_copies(shop, 0, 1)
         with visitors(shop, *[("GET", None)] * 3) as answers:
             assert visit(shop) == (503, "", "5")
-            assert visit(shop, path=bundle.HEALTH_PATH) == (503, "", None)
+            assert visit(shop, path=HEALTH_PATH) == (503, "", None)
             start_copy(shop, 0)
             assert {answer.result().status for answer in answers} == {200}
 

@@ -16,13 +16,13 @@ from typing import Any
 from ... import corosync
 from ...backups import settings as backups
 from ...commands import one_line, run
+from ...contract import BACKUP_OVERDUE, FULL
 from ...dns import layout as dns
 from ...files import read_text
 from ...guard import kills, memory, units
 from ...postgresql.repository import Repository
 from ...postgresql.server import Failure, Server, installed
 from ..review import Danger, listed
-from ..thresholds import BACKUP_OVERDUE, FULL
 from . import filesystems, proxy, puppet, storage, suspensions, updates
 from .databases import SlowChecks, etcd_dangers
 from .filesystems import Usage

@@ -9,13 +9,14 @@ from contextlib import suppress
 from dataclasses import asdict, dataclass
 
 from ... import corosync
+from ...contract import LAUNCH
 from ..review import Event
 from ..settings import Settings
 from ..state import State, instance
 from .refusals import Refusal
 from .retries import Attempt, Schedule
 
-_COMMAND = ("/usr/lib/sirikata-cluster/launch", "events.send")
+_COMMAND = (LAUNCH, "events.send")
 _STUCK = 45  # seconds; send.py gives up earlier, unless it hangs in the resolver
 
 

@@ -7,8 +7,9 @@ import threading
 from pathlib import Path
 
 from ... import tls
+from ...contract import ETCD_FOLDER
 
-FOLDER = Path("/etc/sirikata-cluster/etcd")
+FOLDER = Path(ETCD_FOLDER)
 
 
 class Unavailable(Exception):

@@ -11,9 +11,10 @@ from concurrent.futures import ThreadPoolExecutor, wait
 
 from ... import files
 from ...actions import Failure
+from ...contract import LAUNCH
 from .. import bulk, layout, settle, views
 
-COMMAND = (*bulk.UNSHARE, "/usr/lib/sirikata-cluster/launch", "volumes.disks.settle")
+COMMAND = (*bulk.UNSHARE, LAUNCH, "volumes.disks.settle")
 _PROGRESS_INTERVAL = 1  # seconds
 
 

@@ -15,9 +15,9 @@ from contextlib import contextmanager
 from ... import files
 from ...actions import Failure
 from ...commands import Result, run
+from ...contract import SERVICE_UNIT_PREFIX
 from .. import layout
 
-_SERVICE = "sirikata-service-"
 _IS_STOPPING = re.compile(r"disk@\S+ has 'stop' job queued")
 _POLL_INTERVAL = 0.2  # seconds
 
@@ -48,8 +48,9 @@ def properties(disks: Sequence[str]) -> dict[str, str]:
 def users(disk: str) -> tuple[list[str], bool]:
     """The ids of the services that use a disk on this node, and whether anything else does."""
     units = run("systemctl", "show", "--value", "--property=BoundBy", layout.disk_unit(disk)).out.split()
-    services = [unit for unit in units if unit.startswith(_SERVICE)]
-    return [unit.removeprefix(_SERVICE).removesuffix(".service") for unit in services], units != services
+    services = [unit for unit in units if unit.startswith(SERVICE_UNIT_PREFIX)]
+    ids = [unit.removeprefix(SERVICE_UNIT_PREFIX).removesuffix(".service") for unit in services]
+    return ids, units != services
 
 
 def claim(disk: str) -> int:

@@ -15,10 +15,11 @@ from dataclasses import asdict, dataclass
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING
 
+from ....core.contract import TAG_ID, TAG_POWER
 from ....core.ec2.instances import census, displaced, is_living, missing, nodes, state_of, zones_of
 from ....core.ec2.launch import LaunchTarget, Offer, markets, offers, placed, request, spreads, token
 from ....core.ec2.lifetime import ending, ending_of
-from ....core.ec2.tags import TAG_ID, TAG_POWER, names, tags_of
+from ....core.ec2.tags import names, tags_of
 from ....core.errors import ClusterError, StoreError
 from ....core.report import Report
 from ....core.spec.cluster import ClusterSpec

@@ -9,7 +9,7 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Any, TypeVar
 
-from ....core.ec2.tags import TAG_ID
+from ....core.contract import TAG_ID
 from ....core.errors import ClusterError
 from ....core.preview import Step
 from ... import changes, notices

@@ -7,6 +7,7 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
+from ....core.contract import TAG_IMPORTED, TAG_POWER
 from ....core.ec2.account import own_name
 from ....core.ec2.instances import (
     as_node,
@@ -24,7 +25,7 @@ from ....core.ec2.launch import PlannedLaunch, disk_size, is_spot, markets, plac
 from ....core.ec2.lifetime import ending, ending_of, is_over
 from ....core.ec2.prices import Price
 from ....core.ec2.rules import WEB, Rule
-from ....core.ec2.tags import TAG_ENDS, TAG_IMPORTED, TAG_POWER, TAG_SPEC, cluster_tags, tags_of
+from ....core.ec2.tags import TAG_ENDS, TAG_SPEC, cluster_tags, tags_of
 from ....core.errors import ClusterError, Problem, UsageError
 from ....core.fencing.device import Device, Fencing
 from ....core.pacemaker.addresses import Agent

@@ -11,6 +11,7 @@ from dataclasses import replace
 from pathlib import Path
 from typing import cast
 
+from ....core.contract import FENCING_KEY
 from ....core.errors import ClusterError, NodeError, Preflight, Problem, named
 from ....core.fencing.device import Device, Fencing
 from ....core.preview import Step
@@ -32,7 +33,6 @@ MASTER_HOST, FIRST_HOST, SERVICE_HOSTS = 2, 10, range(100, 250)
 PUPPET_PORT = 8140
 # Where the host listens for a cluster that fences: `fencing_port` in data/local/fencing.bash.
 FENCING_PORT = 5470
-FENCING_KEY = "/etc/sirikata-cluster/fencing.key"
 # Made at first contact: templates/machines/first-contact.sh.
 HOST_KEY = "/etc/ssh/ssh_host_ed25519_key.pub"
 # Seconds: 0.3 to cut a machine's power, and up to 15 that the agent waits for it.

@@ -1,0 +1,54 @@
+"""The names and limits on which the tool and the programs on the nodes must agree.
+
+The nodes' package links to this file, so it imports nothing.  A running cluster keeps the names of the
+version that has set it up, so a change of one needs a migration.
+"""
+
+# Beyond these limits, the nodes raise an alert and the status names a problem.
+FULL = 0.9  # of the blocks or the inodes of a file system
+BACKUP_OVERDUE = 36 * 3600  # seconds: a backup is made each night, and may take hours
+SLOWEST_HEALING = 2 << 20  # bytes in a second, for the image of a replicated disk
+
+# Files and folders on a node.
+LAUNCH = "/usr/lib/sirikata-cluster/launch"
+DEPOT_FOLDER = "/etc/sirikata-cluster/depot"
+DNS_ACCOUNT = "/etc/sirikata-cluster/dns.json"
+ETCD_FOLDER = "/etc/sirikata-cluster/etcd"
+FENCING_KEY = "/etc/sirikata-cluster/fencing.key"
+PROXY_FOLDER = "/etc/sirikata-cluster/proxy"
+SAVED_HOSTS = "/etc/sirikata-cluster/hosts"  # our block of /etc/hosts, from templates/machines/names.sh
+SIRIKATA_FOLDER = "/opt/sirikata"
+VOLUME_SETTINGS = "/etc/sirikata-cluster/volumes"
+
+# Addresses of documents.
+HEALTH_PATH = "/.well-known/sirikata-cluster/health"
+SERVED_ARCHIVES = "puppet:///cluster/sirikata/"  # by checksum, from the Puppet master and the nodes
+
+# Units of systemd.
+SERVICE_UNIT_PREFIX = "sirikata-service-"
+DNS_ADDRESS_TIMER = "sirikata-dns-address.timer"
+BRICK_UNIT = "sirikata-volumes-brick.service"
+HEAL_UNIT = "sirikata-volumes-heal.service"
+MOUNT_UNIT = "sirikata-volumes.service"
+VOLUME_BACKUP_TIMER = "sirikata-volumes-backup.timer"
+COMPARE_TIMER = "sirikata-volumes-compare.timer"
+
+# Sets of attributes in the CIB.  The id of a service cannot have a dot.
+JOBS_SET = "sirikata.jobs"
+PLACES_SET = "sirikata.places"
+
+# The attribute of a service that is stopped only for a switch, and that the next command starts.
+PAUSED = "sirikata-paused"
+# That of a resource that a command has stopped for a while: core/services/suspension.py.
+SUSPENDED = "sirikata-suspended"
+# That of a node whose proxy does not respond, which keeps the address away.  The unit sets it, too.
+PROXY_DOWN = "sirikata-proxy-down"
+READY_PREFIX = "sirikata-ready-"  # with the id of a service: 1 on each node whose copy is ready
+PLACE_PREFIX = "sirikata-place-"  # with the id of a service: the address that it has published
+
+# Tags of instances on EC2.
+TAG_ID = "sirikata-cluster:id"
+TAG_ROLE = "sirikata-cluster:role"
+TAG_INDEXES = "sirikata-cluster:indexes"
+TAG_IMPORTED = "sirikata-cluster:imported"
+TAG_POWER = "sirikata-cluster:power"  # "off": the user switched the node off, and fencing leaves it off
