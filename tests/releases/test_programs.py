@@ -69,7 +69,7 @@ EXITS = {
     0: """cluster.show demo, cluster.status demo, cluster.nodes.list demo, service.list demo, local.list,
         corosync.keygen demo, service.remove-all demo, sirikata.redis demo --dry-run, down demo""",
     1: """cluster.status demo --wait=0, cluster.nodes.run demo true, cluster.nodes.put demo /etc/hostname /x,
-        cluster.nodes.get demo /etc/hostname /tmp/x, corosync.status demo, corosync.render demo,
+        cluster.nodes.get demo /etc/hostname /tmp/of-demo, corosync.status demo, corosync.render demo,
         corosync.distribute demo, cluster.members.address-list demo, puppet.update demo,
         puppet.master.config demo, puppet.agents.restart demo, service.add demo web /bin/true,
         service.export demo, sirikata.redis demo""",
