@@ -20,6 +20,7 @@ if TYPE_CHECKING:
     from . import dashboard as dashboard
     from . import data as data
     from . import ec2 as ec2
+    from . import exporters as exporters
     from . import fence_drill as fence_drill
     from . import fencing as fencing
     from . import inventory as inventory
@@ -36,6 +37,7 @@ if TYPE_CHECKING:
     from . import policies as policies
     from . import postgresql as postgresql
     from . import puppet as puppet
+    from . import receivers as receivers
     from . import releases as releases
     from . import rotation as rotation
     from . import services as services

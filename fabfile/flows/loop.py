@@ -50,7 +50,7 @@ class Loop:
                     operations = phase.operations(self.batched()) if is_known else []
                 changes.announce(*steps_of(operations))
                 for operation in operations:
-                    if operation.steps and is_known:
+                    if operation.is_due and is_known:
                         with self._locating(phase):
                             operation.rehearse(self.session)
             except changes.Ended:
@@ -107,7 +107,7 @@ class Loop:
     def _take(self, phase: Phase[Any], looking: Session) -> None:
         """Plan a phase, and run its operations.  A step that could not be foreseen needs consent, too."""
         with self._locating(phase):
-            operations = [operation for operation in self._plan(phase, looking) if operation.steps]
+            operations = [operation for operation in self._plan(phase, looking) if operation.is_due]
         self._require_consent(steps_of(operations))
 
         for operation in operations:
@@ -175,6 +175,18 @@ class Loop:
                 yield
         finally:
             changes.announce(*self.steps)
+
+
+def run(session: Session, *phases: Phase[Any]) -> list[Step]:
+    """Take the phases of a command that edits the specification.  Returns the steps; a dry run ends here.
+
+    The user has asked for these very steps, so they need no consent.
+    """
+    loop = Loop(session, phases, Consent(yes=True, delete_data=True))
+    if changes.active():
+        loop.rehearse()
+        changes.begin()
+    return loop.take_once()
 
 
 def take(session: Session, phase: Phase[Any]) -> list[Step]:

@@ -21,12 +21,13 @@ def _nothing(*_: object) -> tuple[()]:
 
 @dataclass(frozen=True)
 class Operation:
-    """Steps, and the action that takes them together.  It is left out if it has no steps.
+    """Steps, and the action that takes them together.  Without steps it is left out, unless it `repeats`.
 
     run       the action; it may be interrupted and repeated
     rehearse  replaces it in a dry run: raises its refusals, or ends the dry run by `changes.begin()` if later
               phases cannot be planned yet
     predict   pure: the specification after it, as far as later forecasts need that
+    repeats   for a command: when it is repeated, it has no steps, and still finishes or repairs its work
     """
 
     steps: Sequence[Step]
@@ -34,6 +35,11 @@ class Operation:
     _: KW_ONLY
     rehearse: Callable[[Session], object] = _nothing
     predict: Callable[[ClusterSpec], ClusterSpec] = lambda spec: spec
+    repeats: bool = False
+
+    @property
+    def is_due(self) -> bool:
+        return bool(self.steps) or self.repeats
 
 
 def steps_of(operations: Iterable[Operation]) -> list[Step]:

@@ -884,11 +884,11 @@ class Cluster:
 
         `overwrite`: it may replace another receiver with its id.  Returns whether anything changed.
         """
-        return self._do("alerts.add", flows.alerts.receivers.add, alert, overwrite=overwrite)
+        return self._do("alerts.add", flows.receivers.add, alert, overwrite=overwrite)
 
     def set_heartbeat(self, url: str) -> bool:
         """Request a URL, or that in a secret, each minute with quorum.  Returns whether anything changed."""
-        return self._do("alerts.add", flows.alerts.receivers.set_heartbeat, url)
+        return self._do("alerts.add", flows.receivers.set_heartbeat, url)
 
     def test_alerts(self, receiver_id: str = "") -> "list[Trial]":
         """Let a node send a test message to every receiver, or to one, and the others connect to it."""
@@ -896,7 +896,7 @@ class Cluster:
 
     def remove_alert(self, receiver_id: str) -> None:
         """Remove a receiver, or `heartbeat`.  Raises NotFound."""
-        self._do("alerts.remove", flows.alerts.receivers.remove, receiver_id)
+        self._do("alerts.remove", flows.receivers.remove, receiver_id)
 
     # Software: what Puppet installs on every node, or on those of a type
 
@@ -938,7 +938,7 @@ class Cluster:
         Returns it, and the passwords that were made, by role.  An existing one gets the given options, and
         loses those in `unset`: names of settings and files, client networks, or `port`.
         """
-        return self._do("postgresql.add", flows.postgresql.add.add, database, unset=unset)
+        return self._do("postgresql.add", flows.postgresql.commands.add, database, unset=unset)
 
     def database(self, database_id: str) -> "DatabaseView":
         """The primary of a database, the state of each copy, and what a loss would cost now."""
@@ -990,7 +990,7 @@ class Cluster:
 
     def remove_database(self, database_id: str, *, delete_data: bool = False) -> None:
         """Stop a database, and delete its copies.  Raises UsageError without `delete_data`."""
-        remove = flows.postgresql.remove.remove
+        remove = flows.postgresql.commands.remove
         self._do("postgresql.remove", remove, database_id, delete_data=delete_data)
 
     # Volumes, which a cluster file declares
@@ -1025,11 +1025,11 @@ class Cluster:
 
     def metrics_on(self) -> None:
         """Run Prometheus exporters on every node.  Raises UsageError if other programs have their ports."""
-        self._do("metrics.on", flows.metrics.switch.switch, on=True)
+        self._do("metrics.on", flows.exporters.switch, on=True)
 
     def metrics_off(self) -> None:
         """Stop the exporters; their packages stay."""
-        self._do("metrics.off", flows.metrics.switch.switch, on=False)
+        self._do("metrics.off", flows.exporters.switch, on=False)
 
     def metrics_targets(self) -> "list[Target]":
         """Each exporter of each node, with its labels.  Raises UsageError while metrics are off."""

@@ -4,12 +4,10 @@ They save what the real flows save.  tests/campaign/test_random_files.py has the
 """
 
 import json
-from collections.abc import Collection
 from dataclasses import replace
 
 import pytest
 
-from fabfile.core.postgresql import options
 from fabfile.core.services.resize import without
 from fabfile.core.spec.database import Database
 from fabfile.core.spec.relations import needed_by
@@ -21,7 +19,7 @@ from fabfile.flows.postgresql import add, edits, remove
 from fabfile.flows.releases import staging
 from fabfile.flows.services import planning
 from fabfile.flows.session import Session
-from fabfile.flows.software import change, needs
+from fabfile.flows.software import change, checks
 
 
 class _Running:
@@ -30,14 +28,9 @@ class _Running:
     restart = ()
 
 
-def _declare_database(
-    session: Session, wanted: Database, _moment: object, *, unset: Collection[str]
-) -> add.Declared:
+def _declare_database(session: Session, wanted: Database, _moment: object) -> add.Declared:
     known = session.spec.database(wanted.id)
-    if known:
-        database = options.merged(known, wanted, unset)
-    else:
-        database = replace(addresses.chosen(session, [wanted])[0], version=17)
+    database = wanted if known else replace(addresses.chosen(session, [wanted])[0], version=17)
     passwords = dict.fromkeys(database.logins, "password")
     session.store.save_secret(postgresql.secret(database), json.dumps(passwords).encode())
     others = tuple(other for other in session.spec.databases if other != known)
@@ -45,13 +38,13 @@ def _declare_database(
     return add.Declared(database=database, known=known, passwords={})
 
 
-def _remove_database(session: Session, database_id: str, *, delete_data: bool) -> None:
-    assert not needed_by(database_id, session.spec.services)
-    rest = tuple(other for other in session.spec.databases if other.id != database_id)
+def _delete_database(session: Session, database: Database) -> None:
+    assert not needed_by(database.id, session.spec.services)
+    rest = tuple(other for other in session.spec.databases if other != database)
     session.save_spec(replace(session.spec, databases=rest))
 
 
-def _apply_software(session: Session, wanted: Software, steps: object, *, trial: bool) -> None:
+def _apply_software(session: Session, wanted: Software) -> None:
     users = {need.name for need in wanted.needs if need.kind == "user"}
     assert {service.user for service in session.spec.services} <= {*users, "", "root", "nobody"}
     session.save_spec(replace(session.spec, software=wanted))
@@ -65,13 +58,14 @@ def _remove_node(session: Session, index: int) -> None:
 def install(patch: pytest.MonkeyPatch) -> None:
     patch.setattr(add, "declare", _declare_database)
     patch.setattr(add, "provide", lambda session, declared: _Running())
-    patch.setattr(remove, "remove", _remove_database)
+    patch.setattr(remove, "require_removable", lambda session, database, delete_data: None)
+    patch.setattr(remove, "delete", _delete_database)
     patch.setattr(edits, "gather", lambda session: edits.Facts())
     patch.setattr(edits, "questions", lambda session, node: [])
     patch.setattr(postgresql, "view", lambda session, database: _Running())
     patch.setattr(planning, "require_suppliers", lambda session, services: None)
     patch.setattr(change, "apply", _apply_software)
-    patch.setattr(needs, "require_installable", lambda session, packages: None)
-    patch.setattr(needs, "require_unused", lambda session, gone: None)
+    patch.setattr(checks, "require_installable", lambda session, packages: None)
+    patch.setattr(checks, "require_unused", lambda session, gone: None)
     patch.setattr(nodes, "require_dispensable", lambda session, index: None)
     patch.setattr(nodes, "take_out", _remove_node)

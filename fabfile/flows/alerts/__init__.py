@@ -6,7 +6,6 @@ from ...core.lazy import loader
 
 if TYPE_CHECKING:
     from . import history as history
-    from . import receivers as receivers
     from . import timeline as timeline
     from . import views as views
 

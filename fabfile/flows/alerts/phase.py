@@ -5,17 +5,19 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 from typing import Any
 
-from ...core.alerts import monitor, settings
+from ...core.alerts import monitor, settings, urls
 from ...core.alerts.monitor import Monitor
+from ...core.errors import Problem, UsageError
 from ...core.look import Question
 from ...core.preview import Step
+from ...core.spec import alerts
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ...core.templates import script
 from ...effects.store import log
 from ..facts import pacemaker
 from ..pacemaker import configuration
-from ..phase import Operation, Phase
+from ..phase import Operation, Phase, edit
 from ..releases import secrets
 from ..session import Session
 
@@ -111,6 +113,41 @@ def configure(session: Session) -> None:
 
     nodes = [node for node in session.running() if node.name in monitors]
     session.remote.fan_out(nodes, _CONFIGURE, write)
+
+
+def has_nodes(session: Session) -> bool:
+    """Otherwise `up` gives the receivers to the nodes, once they run."""
+    return not session.unused and any(node.running for node in session.members())
+
+
+def check_secret(session: Session, name: str, value: str) -> list[Step]:
+    """The steps for a new value of a secret.  Raises UsageError if a receiver cannot use it."""
+    spec = session.spec
+    users = alerts.users(spec.alerts, spec.heartbeat, name)
+    problems = []
+    for receiver, option, secret in settings.url_secrets(spec):
+        text = urls.form_problem(option, value) or urls.unreachable(spec, value)
+        if secret == name and text:
+            problems.append(Problem(name, "", f"the receiver {receiver} cannot use this value: {text}"))
+    if problems:
+        raise UsageError(problems)
+    return [Step(receiver, "update this receiver") for receiver in users]
+
+
+def update(session: Session) -> None:
+    """Give the nodes the saved receivers and secrets, unless one of these is still missing."""
+    if has_nodes(session) and not settings.problems(session.spec, stored_secrets(session, session.spec)):
+        configure(session)
+
+
+def of_command(wanted: ClusterSpec) -> Phase[None]:
+    """Give the nodes the receivers of a specification, which may be saved only afterwards."""
+
+    def deliver(session: Session) -> None:
+        if has_nodes(session):
+            configure(replace(session, spec=wanted))
+
+    return edit(lambda spec: [Operation([], deliver, repeats=True)])
 
 
 def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:

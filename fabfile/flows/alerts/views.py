@@ -5,13 +5,15 @@ from dataclasses import dataclass
 
 from ...core.alerts import monitor, settings, urls
 from ...core.contract import LAUNCH
-from ...core.errors import ClusterError, UsageError
+from ...core.errors import ClusterError, NotFound, UsageError, shown
 from ...core.preview import Step
+from ...core.report import listed
 from ...core.spec.alerts import HEARTBEAT, Alert
+from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ...effects import changes
 from ..session import Session
-from . import phase, receivers
+from . import phase
 
 _TIMEOUT = 45  # seconds; a delivery gives up after 30
 
@@ -57,7 +59,7 @@ def open_incidents(session: Session) -> list[monitor.Incident]:
 def overview(session: Session) -> list[ReceiverView]:
     """The receivers, also while no node runs."""
     spec = session.spec
-    if not receivers.ids(spec):
+    if not _ids(spec):
         return []
     nodes = [] if session.unused else [node for node in session.members() if node.running]
     monitors = session.answers(nodes, monitor.question())
@@ -100,8 +102,8 @@ def try_out(session: Session, receiver_id: str = "") -> list[Trial]:
     """
     spec = session.spec
     if receiver_id:
-        receivers.require_known(spec, receiver_id)
-    ids = [receiver_id] if receiver_id else receivers.ids(spec)
+        require_known(spec, receiver_id)
+    ids = [receiver_id] if receiver_id else _ids(spec)
     if not ids:
         raise UsageError(
             f"{spec.name!r} has no receivers. To add one: fab alerts.add {spec.name} --webhook=URL"
@@ -136,3 +138,16 @@ def try_out(session: Session, receiver_id: str = "") -> list[Trial]:
         errors = {name: failed[tested] for name, failed in outcomes.items() if tested in failed}
         trials.append(Trial(id=tested, sender=sender, errors=errors))
     return trials
+
+
+def _ids(spec: ClusterSpec) -> list[str]:
+    """The ids of the receivers, and of the heartbeat."""
+    known = [alert.id for alert in spec.alerts]
+    return [*known, HEARTBEAT] if spec.heartbeat else known
+
+
+def require_known(spec: ClusterSpec, receiver_id: str) -> None:
+    """Raise NotFound, which names the receivers, unless one has that id."""
+    if receiver_id not in _ids(spec):
+        known = listed(_ids(spec)) or "none"
+        raise NotFound(f"no receiver {shown(receiver_id)} in {spec.name!r} (known: {known})")

@@ -6,7 +6,6 @@ from ...core.lazy import loader
 
 if TYPE_CHECKING:
     from . import scrape as scrape
-    from . import switch as switch
 
 
 __getattr__ = loader(__name__)

@@ -15,6 +15,7 @@ from ...core.report import listed
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.database import Database
 from ...core.spec.node import Node
+from .. import loop
 from ..phase import Operation, Phase
 from ..session import Session
 
@@ -165,3 +166,18 @@ def _update(session: Session, node: Node, present: State) -> None:
 
 
 PHASE = Phase(questions=questions, gather=gather, plan=plan)
+
+
+def follow_databases(session: Session) -> None:
+    """Adapt the exporters to a database that has changed.
+
+    A failure is only a warning: the database is complete, and its new passwords have yet to be shown.
+    """
+    if not session.spec.metrics or not any(node.running for node in session.members()):
+        return
+    try:
+        loop.take(session, PHASE)
+    except ClusterError as error:
+        session.report.warn(
+            f"the exporters are not up to date (fab up {session.spec.name} repeats it): {error}"
+        )

@@ -5,13 +5,12 @@ from typing import TYPE_CHECKING
 from ...core.lazy import loader
 
 if TYPE_CHECKING:
-    from . import add as add
     from . import backups as backups
+    from . import commands as commands
     from . import conversion as conversion
     from . import copies as copies
     from . import password as password
     from . import phase as phase
-    from . import remove as remove
     from . import restart as restart
     from . import restore as restore
     from . import switch as switch

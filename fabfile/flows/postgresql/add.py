@@ -1,7 +1,7 @@
-"""Add a database to a cluster, or change its options."""
+"""Add a database to a cluster, or change its options: first in the specification, then on the nodes."""
 
 import json
-from collections.abc import Collection, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
 from datetime import datetime
@@ -12,7 +12,6 @@ from ...core.postgresql import options, settings
 from ...core.postgresql.files import REPLICATOR
 from ...core.postgresql.resources import present
 from ...core.postgresql.status import DatabaseView
-from ...core.preview import Step
 from ...core.report import listed
 from ...core.services.change import id_problems
 from ...core.spec import streams
@@ -24,7 +23,7 @@ from ...effects.store import log
 from .. import loop
 from ..facts import backups, pacemaker
 from ..facts import postgresql as facts
-from ..metrics.switch import follow_databases
+from ..metrics.phase import follow_databases
 from ..pacemaker import addresses, quorum, settling
 from ..proxy import routing
 from ..releases import secrets
@@ -46,27 +45,19 @@ class Declared:
     passwords: dict[str, str] = field(repr=False)
 
 
-def add(
-    session: Session, wanted: Database, moment: datetime | None = None, *, unset: Collection[str] = ()
-) -> tuple[DatabaseView, dict[str, str]]:
-    """Run a database with a copy on every node.  Returns it, and the passwords that were made now, by role.
+def declare(session: Session, wanted: Database, moment: datetime | None) -> Declared:
+    """Check a database, and save it with its passwords.  A dry run may call this.
 
-    An existing one loses the options in `unset`, and gets the given ones.  A new one with backups is restored
-    from them, to its state at that `moment`, or the last one.  May be interrupted and repeated.  Raises
-    UsageError with every problem before anything is saved.
+    A new one with backups will be restored from them, to its state at that `moment`, or the last one.
+    Raises UsageError with every problem before anything is saved.
     """
-    declared = declare(session, wanted, moment, unset=unset)
-    changes.begin(*_steps(declared.known, declared.database, len(session.running())))
-    return provide(session, declared), declared.passwords
+    if refusals := problems_of(session, wanted):
+        raise UsageError(refusals)
+    for text in settings.warnings(wanted):
+        session.report.warn(text)
 
-
-def declare(
-    session: Session, wanted: Database, moment: datetime | None, *, unset: Collection[str]
-) -> Declared:
-    """Check a database, and save it with its passwords.  A dry run may call this.  Raises UsageError."""
     known = session.spec.database(wanted.id)
-    database = _checked(session, known, wanted, unset)
-    database = options.with_default_address(session.spec, database)
+    database = options.with_default_address(session.spec, wanted)
     nodes = _members(session, database, need_all=known is None)
     if known is None:
         database = _placed(session, database, nodes)
@@ -94,7 +85,7 @@ def declare(
 
 
 def provide(session: Session, declared: Declared) -> DatabaseView:
-    """Run a declared database, with its roles, its routes and its exporter."""
+    """Run a declared database, with its roles, routes and exporter.  May be interrupted and repeated."""
     database = declared.database
     known = declared.known
     with nullcontext() if known else _explain_failure(session, database):
@@ -119,37 +110,19 @@ def _save_first_login_secrets(session: Session, database: Database) -> None:
     secrets.save(session, {name: value for name, value in values.items() if name not in known})
 
 
-def _checked(session: Session, known: Database | None, wanted: Database, unset: Collection[str]) -> Database:
-    """The database with its new options.  Raises UsageError with every problem that needs no node."""
+def problems_of(session: Session, database: Database) -> list[Problem]:
+    """The problems of a new or changed database that need no node."""
     spec = session.spec
-    database = wanted
-    refusals: list[Problem] = []
-    if known:
-        database = options.merged(known, wanted, unset)
-        refusals += options.problems(known, wanted)
-    elif not (wanted.databases or wanted.backup):  # a restored one has its own databases
-        database = replace(wanted, databases=(wanted.default_database,))
-
-    others = [each for each in spec.databases if each != known]
-    for problem in problems((*others, database), {service.id for service in spec.services}):
-        if problem.subject == database.id:
-            refusals.append(problem)
+    others = [each for each in spec.databases if each.id != database.id]
+    found = problems((*others, database), {service.id for service in spec.services})
+    refusals = [problem for problem in found if problem.subject == database.id]
     refusals += settings.problems(database)
     refusals += container_logins.offered(session, [database], {})[1]
     if spec.size < LEAST_NODES:
         remedy = f"To add nodes: fab up {spec.name} --size={LEAST_NODES}"
         text = f"a database needs {LEAST_NODES} nodes, and {spec.name!r} has {spec.size}. {remedy}"
-        refusals.append(Problem(wanted.id, "", text))
-    if refusals:
-        raise UsageError(refusals)
-
-    # Only a warning, so that an interrupted command can be repeated.
-    for name in unset:
-        if options.removable(known or wanted).isdisjoint((name, name.lower())):
-            session.report.warn(f"{database.id} has no setting, file, client or extension {name!r} to unset")
-    for text in settings.warnings(database):
-        session.report.warn(text)
-    return database
+        refusals.append(Problem(database.id, "", text))
+    return refusals
 
 
 def _placed(session: Session, database: Database, nodes: list[Node]) -> Database:
@@ -165,17 +138,6 @@ def _placed(session: Session, database: Database, nodes: list[Node]) -> Database
         planned = replace(session.spec, databases=(*session.spec.databases, database))
         routing.require_ports(replace(session, spec=planned), routes_of(planned.services))
     return replace(database, version=version)
-
-
-def _steps(known: Database | None, database: Database, size: int) -> list[Step]:
-    if known is None:
-        details = (
-            f"address {database.address}, port {database.port}",
-            f"databases: {', '.join(database.databases)}",
-        )
-        return [Step(database.id, f"run PostgreSQL {database.version} with {size} copies", details)]
-    differences = options.differences(known, database)
-    return [Step(database.id, "change its options", tuple(differences))] if differences else []
 
 
 def _prepare(session: Session, known: Database | None, database: Database, nodes: list[Node]) -> None:

@@ -30,6 +30,13 @@ def backup(session: Session, database_id: str, to: str = "", *, full: bool = Fal
 
     `to`: where the backups are from now on.  `full`: copy every file.  May be interrupted and repeated.
     """
+    database = declare(session, database_id, to)
+    changes.begin(Step(database_id, f"back it up to {database.backup}"))
+    return make(session, database, full=full)
+
+
+def declare(session: Session, database_id: str, to: str) -> Database:
+    """Check the place of a database's backups, and save it.  A dry run may call this.  Raises UsageError."""
     known = views.find(session, database_id)
     database = replace(known, backup=to.rstrip("/") or known.backup)
     _require_valid(session, known, database)
@@ -43,13 +50,16 @@ def backup(session: Session, database_id: str, to: str = "", *, full: bool = Fal
     changes.do(partial(_prepare_place, session, database, primary, access, is_new=database != known))
     databases = tuple(database if other == known else other for other in session.spec.databases)
     session.save_spec(replace(session.spec, databases=databases))
-    changes.begin(Step(database_id, f"back it up to {database.backup}"))
+    return database
 
+
+def make(session: Session, database: Database, *, full: bool = False) -> Repository:
+    """Let a database archive to its declared place, and back it up."""
     copies.ensure(session, database)
     if "archive_mode" in facts.view(session, database).restart:
         raise ClusterError(
-            f"the servers of {database_id} must restart once before their first backup: fab"
-            f" postgresql.restart {session.spec.name} {database_id}. Then run the same command again"
+            f"the servers of {database.id} must restart once before their first backup: fab"
+            f" postgresql.restart {session.spec.name} {database.id}. Then run the same command again"
         )
     primary = views.primary(session, database)
     back_up(session, database, full=full)

@@ -1,12 +1,13 @@
-"""The phases for the databases of a file: additions and changes before its services, removals after them."""
+"""The phases for wanted databases: additions and changes before the services, removals after them."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
+from datetime import datetime
 from functools import partial
 from typing import Any
 
 from ...core import preinstall
-from ...core.clusterfile.edits import completed, unset
+from ...core.clusterfile.edits import completed
 from ...core.clusterfile.wanted import Wanted
 from ...core.look import Question
 from ...core.postgresql import options, status
@@ -76,9 +77,9 @@ def plan(
         pending = tuple(facts.pending.get(entry.id, ()))
         if restarts and pending and not is_lost and not (step and step.effect):
             step = Step(entry.id, "restart its servers for these settings", pending, "restart")
-            operations.append(Operation([step], partial(restart.restart, database_id=entry.id)))
+            operations.append(Operation([step], partial(_restart, database_id=entry.id)))
         if wanted.backup != (known.backup if known else ""):
-            back_up = partial(backups.backup, database_id=entry.id, to=wanted.backup)
+            back_up = partial(_back_up, database_id=entry.id, to=wanted.backup)
             operations.append(Operation([Step(entry.id, f"back it up to {wanted.backup}")], back_up))
     return operations
 
@@ -118,9 +119,9 @@ def _put(step: Step, database: Database, added: Added, *, is_lost: bool, restart
         if is_lost:
             session.save_spec(_without_releases(session.spec, database.id))
         # A new database is restored from the place that it is given.
-        entry = replace(database, backup="" if known else session.spec.source(database.id))
+        entry = replace(database, backup=known.backup if known else session.spec.source(database.id))
         moment = session.spec.restore.moment if session.spec.restore else None
-        return add.declare(session, entry, moment, unset=unset(known, database) if known else ())
+        return add.declare(session, entry, moment)
 
     def put(session: Session) -> None:
         declared = declare(session)
@@ -130,7 +131,7 @@ def _put(step: Step, database: Database, added: Added, *, is_lost: bool, restart
 
         may_restart = restarts and (step.effect == "restart" or declared.known is None or is_lost)
         if may_restart and postgresql.view(session, views.find(session, database.id)).restart:
-            restart.restart(session, database.id)
+            _restart(session, database.id)
 
     def predict(spec: ClusterSpec) -> ClusterSpec:
         others = [other for other in spec.databases if other.id != database.id]
@@ -143,6 +144,15 @@ def _put(step: Step, database: Database, added: Added, *, is_lost: bool, restart
             declare(session)
 
     return Operation([step], put, rehearse=rehearse, predict=predict)
+
+
+def _restart(session: Session, database_id: str) -> None:
+    database = views.find(session, database_id)
+    restart.in_turn(session, database, restart.order(session, database))
+
+
+def _back_up(session: Session, database_id: str, to: str) -> None:
+    backups.make(session, backups.declare(session, database_id, to))
 
 
 def _without_releases(spec: ClusterSpec, database_id: str) -> ClusterSpec:
@@ -164,6 +174,23 @@ def additions(wanted: Wanted, added: Added, *, restarts: bool = True) -> Phase[A
         forecast=lambda session: plan_entries(session.spec, _gather_early(session)),
         precedes_puppet=partial(can_precede_puppet, wanted=wanted),
     )
+
+
+def of_command(wanted: Wanted, added: Added, moment: datetime | None = None) -> Phase[None]:
+    """Like additions(), for entries that are complete.  A new one is restored from its `backup`, if any."""
+
+    def put(session: Session, database: Database) -> None:
+        declared = add.declare(session, database, moment)
+        added(add.provide(session, declared), declared.passwords)
+
+    def operation(spec: ClusterSpec, database: Database) -> Operation:
+        step = _put_step(spec.database(database.id), database, is_lost=False, restarts=False)
+        declare = partial(add.declare, wanted=database, moment=moment)
+        return Operation(
+            [step] if step else [], partial(put, database=database), rehearse=declare, repeats=True
+        )
+
+    return edit(lambda spec: [operation(spec, database) for database in wanted.databases or ()])
 
 
 def can_precede_puppet(session: Session, wanted: Wanted) -> bool:
@@ -194,6 +221,11 @@ def plan_removals(spec: ClusterSpec, entries: Sequence[Database]) -> list[Operat
         if database_id not in staying:
             action = "stop it, and delete its data on all nodes"
             step = Step(database_id, action, effect="delete", consent="delete_data")
-            drop = partial(remove.remove, database_id=database_id, delete_data=True)
-            operations.append(Operation([step], drop))
+            operations.append(Operation([step], partial(_remove, database_id=database_id)))
     return operations
+
+
+def _remove(session: Session, database_id: str) -> None:
+    database = views.find(session, database_id)
+    remove.require_removable(session, database, delete_data=True)
+    remove.delete(session, database)

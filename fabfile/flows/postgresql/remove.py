@@ -3,42 +3,41 @@
 from dataclasses import replace
 
 from ...core.errors import Problem, UsageError, named
-from ...core.preview import Step
 from ...core.report import listed
+from ...core.spec.database import Database
 from ...core.spec.relations import needed_by
-from ...effects import changes
 from .. import loop
 from ..facts import backups, patroni, places
 from ..facts import postgresql as facts
-from ..metrics.switch import follow_databases
+from ..metrics.phase import follow_databases
 from ..pacemaker import addresses, configuration, quorum, settling
 from ..proxy import routing
 from ..session import Session
-from . import conversion, dumps, etcd, views
+from . import conversion, dumps, etcd
 
 
-def remove(session: Session, database_id: str, *, delete_data: bool = False) -> None:
-    """Stop a database, and delete its copies on all nodes.
-
-    Raises UsageError without `delete_data`.  May be interrupted and repeated.
-    """
-    database = views.find(session, database_id)
+def require_removable(session: Session, database: Database, *, delete_data: bool) -> None:
+    """Raise UsageError if a service needs a database, or if it has data and `delete_data` is not set."""
     nodes = [node for node in session.members() if node.running]
-    if users := list(needed_by(database_id, session.spec.services)):
-        raise UsageError(f"{database_id} is needed by {listed(users)}: change or remove these services first")
+    if users := list(needed_by(database.id, session.spec.services)):
+        raise UsageError(f"{database.id} is needed by {listed(users)}: change or remove these services first")
     if nodes and not delete_data:
         text = (
-            f"this deletes the data of {database_id} on all nodes. Save them first (pg_dumpall), then add"
+            f"this deletes the data of {database.id} on all nodes. Save them first (pg_dumpall), then add"
             f" {named('delete_data')}"
         )
-        raise UsageError(Problem(database_id, "delete_data", text))
+        raise UsageError(Problem(database.id, "delete_data", text))
     if nodes:
-        settling.require_free(session, quorum.require(session), [database_id])
-    changes.begin(Step(database_id, "stop it, and delete its data on all nodes"))
+        settling.require_free(session, quorum.require(session), [database.id])
+
+
+def delete(session: Session, database: Database) -> None:
+    """Stop a database, and delete its copies on all nodes.  May be interrupted and repeated."""
+    nodes = [node for node in session.members() if node.running]
     if nodes:
-        with session.report.step(f"stop {database_id}"):
-            configuration.remove(session, [database_id])
-        with session.report.step(f"delete the data of {database_id}"):
+        with session.report.step(f"stop {database.id}"):
+            configuration.remove(session, [database.id])
+        with session.report.step(f"delete the data of {database.id}"):
             session.remote.fan_out(
                 nodes,
                 "delete the data",
@@ -46,7 +45,7 @@ def remove(session: Session, database_id: str, *, delete_data: bool = False) -> 
             )
     if off := [node.name for node in session.members() if not (node.running or node.gone)]:
         session.report.warn(
-            f"the files of {database_id} stay on {listed(off)}, which must run for their deletion. To get rid"
+            f"the files of {database.id} stay on {listed(off)}, which must run for their deletion. To get rid"
             f" of them: fab cluster.nodes.replace {session.spec.name} INDEX"
         )
 
@@ -54,12 +53,12 @@ def remove(session: Session, database_id: str, *, delete_data: bool = False) -> 
     if nodes and all(conversion.is_unconverted(session, other) for other in rest):
         etcd.remove_etcd(session)
     elif nodes and patroni.election(session, database).config:
-        patroni.request(session, patroni.etcd_member(session), "forget", database=database_id)
+        patroni.request(session, patroni.etcd_member(session), "forget", database=database.id)
     session.save_spec(replace(session.spec, databases=rest))
     addresses.release(session, [database])
     backups.forget_pending(session, database)
     session.store.forget_secret(facts.secret(database))
-    session.store.forget_secret(places.key_file(database_id))
+    session.store.forget_secret(places.key_file(database.id))
     dumps.delete(session, database)
     session.store.forget_secret(patroni.server_secret(database))
     if nodes and not database.ip:

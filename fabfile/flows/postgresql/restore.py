@@ -14,11 +14,11 @@ from ...effects import changes
 from ..facts import backups, pacemaker, patroni
 from ..facts import postgresql as facts
 from ..facts.backups import PendingRestore
-from ..metrics.switch import follow_databases
+from ..metrics.phase import follow_databases
 from ..pacemaker import quorum, settling
 from ..replicas import places
 from ..session import Session
-from . import add, conversion, copies, servers, views
+from . import commands, conversion, copies, servers, views
 from .keeping import back_up, require_clean, restore_beside, stop
 
 
@@ -32,7 +32,7 @@ def restore(
     writes cannot be archived.  May be interrupted and repeated.
     """
     if wanted.backup and wanted.id not in session.spec.database_ids:
-        return add.add(session, wanted, moment)
+        return commands.add(session, wanted, moment)
     database = views.find(session, wanted.id)
     pending = backups.pending(session, database)
     source = replace(database, backup=pending.source) if pending else database

@@ -16,7 +16,7 @@ from ...effects import changes, keys
 from ...effects.files.text import SECRET, expanded, read_secret
 from ...effects.store import log
 from .. import loop
-from ..alerts import receivers
+from ..alerts import phase as receivers
 from ..dns import access as dns_access
 from ..dns import setup as dns_setup
 from ..proxy import certificates, routing

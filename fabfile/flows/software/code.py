@@ -2,12 +2,13 @@
 
 from dataclasses import replace
 
+from ...core.clusterfile.wanted import Wanted
 from ...core.errors import Problem, UsageError
-from ...core.preview import Step
 from ...effects.files import archive, objects, source
 from ...effects.files.text import path_of, whole
+from .. import loop
 from ..session import Session
-from . import change
+from . import phase
 
 _FOLDERS = ("modules", "data")
 OFF = "off"
@@ -23,10 +24,8 @@ def set_code(session: Session, folder: str) -> bool:
         wanted = replace(software, code="", code_sha256="")
     else:
         wanted = replace(software, code=whole(folder), code_sha256=pack(session, folder))
-    is_changed = wanted.code_sha256 != software.code_sha256
-    steps = [Step(session.spec.name, "apply your Puppet code on all nodes")] if is_changed else []
-    change.apply(session, wanted, steps, trial=is_changed)
-    return is_changed
+    loop.run(session, phase.of_command(Wanted(software=wanted)))
+    return wanted.code_sha256 != software.code_sha256
 
 
 def pack(session: Session, folder: str) -> str:

@@ -5,15 +5,16 @@ import stat
 from dataclasses import replace
 from pathlib import Path
 
+from ...core.clusterfile.wanted import Wanted
 from ...core.errors import NotFound, Problem, UsageError, shown
 from ...core.files.transfer import Moved, path_problems, target
-from ...core.preview import Step
 from ...core.puppet.software import applies
 from ...core.report import listed
 from ...core.spec.software import MOST_ENTRIES, KeptEntry, KeptFile
 from ...effects.files import archive, tree
+from .. import loop
 from ..session import Session
-from . import change
+from . import checks, phase
 
 
 def keep(
@@ -27,11 +28,9 @@ def keep(
     software = session.spec.software
     others = [other for other in software.files if (other.path, other.type) != (kept.path, kept.type)]
     wanted = replace(software, files=software.files if kept in software.files else (*others, kept))
-    change.check(session, wanted, node_type)
+    checks.require_valid(session, wanted, node_type)
+    loop.run(session, phase.of_command(Wanted(software=wanted)))
 
-    steps = [] if wanted == software else [Step(kept.path, f"keep {kept.source} there")]
-    is_new = len(others) == len(software.files)
-    change.apply(session, wanted, steps, trial=is_new)
     nodes = [
         node for node in session.members() if node.running and applies(session.spec, node_type, node.index)
     ]
@@ -83,4 +82,4 @@ def remove(session: Session, path: str) -> None:
     if rest == software.files:
         known = listed([kept.path for kept in software.files]) or "none"
         raise NotFound(f"{session.spec.name!r} keeps no file {shown(path)} (known: {known})")
-    change.apply(session, replace(software, files=rest), [Step(path, "no longer keep it")], trial=False)
+    loop.run(session, phase.of_command(Wanted(software=replace(software, files=rest))))

@@ -3,20 +3,13 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
-from ...core.errors import ClusterError, NotFound, Problem, UsageError, shown
-from ...core.look import Question
-from ...core.preview import Step
-from ...core.puppet.software import applies
+from ...core.clusterfile.wanted import Wanted
+from ...core.errors import NotFound, Problem, UsageError, shown
 from ...core.report import listed
-from ...core.services import requirements
 from ...core.spec.software import Kind, Need
-from ...core.templates import script
-from ...effects import changes
+from .. import loop
 from ..session import Session
-from . import change
-
-# Seconds without output: apt may first have to fetch its lists.
-_APT_TIMEOUT = 700
+from . import checks, phase
 
 
 def overview(session: Session, kind: Kind) -> list[Need]:
@@ -35,11 +28,8 @@ def add(session: Session, kind: Kind, names: Sequence[str], node_type: str = "")
     needs = [Need(kind, name, node_type) for name in dict.fromkeys(names)]
     new = [need for need in needs if need not in software.needs]
     wanted = replace(software, needs=(*software.needs, *new))
-    change.check(session, wanted, node_type)
-    if kind == "package" and not changes.active():
-        require_installable(session, new)
-
-    change.apply(session, wanted, [_step("add", need) for need in new], trial=bool(new) and kind == "class")
+    checks.require_valid(session, wanted, node_type)
+    loop.run(session, phase.of_command(Wanted(software=wanted)))
     return new
 
 
@@ -60,63 +50,5 @@ def remove(session: Session, kind: Kind, names: Sequence[str], node_type: str | 
 
     software = session.spec.software
     wanted = replace(software, needs=tuple(need for need in software.needs if need not in gone))
-    remaining = {need.name for need in wanted.needs if need.kind == kind}
-    require_unused(session, [need for need in gone if need.name not in remaining])
-    change.apply(session, wanted, [_step("remove", need) for need in gone], trial=kind == "class")
+    loop.run(session, phase.of_command(Wanted(software=wanted)))
     return gone
-
-
-def _step(action: str, need: Need) -> Step:
-    nodes = f"the nodes of type {need.type}" if need.type else "all nodes"
-    return Step(nodes, f"{action} the {need.kind} {need.name}")
-
-
-def require_installable(session: Session, packages: Sequence[Need]) -> None:
-    """Raise UsageError if apt does not know packages, or would remove others for them."""
-    for node_type in {need.type for need in packages}:
-        nodes = [
-            node
-            for node in session.members()
-            if node.running and applies(session.spec, node_type, node.index)
-        ]
-        if not nodes:
-            continue
-        names = [need.name for need in packages if need.type == node_type]
-        with session.report.step(f"look up {listed(names)}"):
-            check = script("machines/apt-update.sh", "software/installable.sh", packages=names)
-            result = session.remote.sudo(nodes[0], check, timeout=_APT_TIMEOUT)
-        if problems := [Problem("", "package", line) for line in result.out.splitlines()]:
-            raise UsageError(problems)
-
-
-def require_unused(session: Session, needs: Sequence[Need]) -> None:
-    """Raise UsageError if a service runs as one of those users, or from one of those packages."""
-    services = session.spec.services
-    problems = []
-    for need in needs:
-        if need.kind == "user":
-            users = [service.id for service in services if service.user == need.name]
-        elif need.kind == "package" and services:
-            files = _files_of(session, need.name)
-            users = [
-                service.id for service in services if files.intersection(requirements.needs(service, {}))
-            ]
-        else:
-            continue
-        if users:
-            text = f"{need.name} is used by {listed(users)}: change or remove these services first"
-            problems.append(Problem("", need.kind, text))
-    if problems:
-        raise UsageError(problems)
-
-
-def _files_of(session: Session, package: str) -> set[str]:
-    """The files of a package on any running node, as requirements of services."""
-    question = Question(
-        f"dpkg-query --listfiles {package}", lambda result: result.out.splitlines(), checked=False
-    )
-    files = set()
-    for answer in session.ask([node for node in session.members() if node.running], question).values():
-        if not isinstance(answer, ClusterError):
-            files |= {f"program {path}" for path in answer}
-    return files

@@ -1,4 +1,4 @@
-"""The phases for the software of a file: additions before its services, removals after them."""
+"""The phases for wanted software: additions before the services, removals after them."""
 
 from collections.abc import Callable
 from dataclasses import replace
@@ -6,11 +6,13 @@ from functools import partial
 from typing import Any
 
 from ...core.clusterfile.plan import software_steps
+from ...core.clusterfile.wanted import Wanted
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.software import Need, Software
 from ..phase import UNSTATED, Operation, Phase, edit
+from ..puppet import host
 from ..session import Session
-from . import change, needs
+from . import change, checks
 
 
 def is_blank(session: Session) -> bool:
@@ -50,7 +52,7 @@ def additions(wanted: Software | None) -> Phase[None]:
         known = spec.software.needs
         new = [need for need in wanted.needs if need not in known]
         staying = [need for need in known if need in wanted.needs or need.kind != "class"]
-        return _change(spec, replace(wanted, needs=(*staying, *new)), _add)
+        return _change(spec, replace(wanted, needs=(*staying, *new)), _make)
 
     return edit(plan)
 
@@ -62,7 +64,20 @@ def removals(wanted: Software | None) -> Phase[None]:
 
     def plan(spec: ClusterSpec) -> list[Operation]:
         staying = tuple(need for need in spec.software.needs if need in wanted.needs)
-        return _change(spec, replace(spec.software, needs=staying), _remove)
+        return _change(spec, replace(spec.software, needs=staying), _make)
+
+    return edit(plan)
+
+
+def of_command(wanted: Wanted) -> Phase[None]:
+    """Additions and removals at once, since no service changes between them."""
+    software = wanted.software
+    if software is None:
+        return UNSTATED
+
+    def plan(spec: ClusterSpec) -> list[Operation]:
+        [operation] = _change(spec, software, _make)
+        return [replace(operation, rehearse=partial(_rehearse, software=software), repeats=True)]
 
     return edit(plan)
 
@@ -73,19 +88,26 @@ def _change(spec: ClusterSpec, target: Software, run: Callable[[Session, Softwar
 
 
 def _save(session: Session, software: Software) -> None:
-    needs.require_installable(session, [need for need in software.needs if need.kind == "package"])
+    checks.require_installable(session, [need for need in software.needs if need.kind == "package"])
     session.save_spec(replace(session.spec, software=software))
 
 
-def _add(session: Session, software: Software) -> None:
+def _make(session: Session, software: Software) -> None:
     new = [need for need in software.needs if need not in session.spec.software.needs]
-    needs.require_installable(session, [need for need in new if need.kind == "package"])
-    may_not_compile = software.files or software.code or any(need.kind == "class" for need in new)
-    change.apply(session, software, (), trial=bool(may_not_compile))
+    checks.require_installable(session, [need for need in new if need.kind == "package"])
+    checks.require_unused(session, _gone(session.spec.software, software))
+    change.apply(session, software)
 
 
-def _remove(session: Session, software: Software) -> None:
-    remaining = {(need.kind, need.name) for need in software.needs}
-    gone = [need for need in session.spec.software.needs if (need.kind, need.name) not in remaining]
-    needs.require_unused(session, gone)
-    change.apply(session, software, (), trial=False)
+def _rehearse(session: Session, software: Software) -> None:
+    """To look up packages, apt may have to fetch its lists, which a dry run must not do."""
+    checks.require_unused(session, _gone(session.spec.software, software))
+    if any(node.running for node in session.members()):
+        host.require(session)
+    session.save_spec(replace(session.spec, software=software))
+
+
+def _gone(before: Software, after: Software) -> list[Need]:
+    """What no type of node has any more."""
+    remaining = {(need.kind, need.name) for need in after.needs}
+    return [need for need in before.needs if (need.kind, need.name) not in remaining]

@@ -1,21 +1,23 @@
-"""Add and remove the receivers of alerts, and the heartbeat."""
+"""The commands for receivers of alerts and the heartbeat.  Each states a `Wanted`, and runs the loop."""
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from ...core import limits
-from ...core.alerts import monitor, settings, urls
-from ...core.errors import ClusterError, NodeFailures, NotFound, Problem, UsageError, named, shown
-from ...core.preview import Step
-from ...core.report import listed
-from ...core.spec import alerts
-from ...core.spec.alerts import HEARTBEAT, Alert, is_secret_name
-from ...core.spec.cluster import ClusterSpec
-from ...effects import changes, host, keys
-from ...effects.store import log
-from ..releases import secrets
-from ..session import Session
-from . import phase
+from ..core import limits
+from ..core.alerts import monitor, settings, urls
+from ..core.clusterfile.wanted import Wanted
+from ..core.errors import ClusterError, NodeFailures, Problem, UsageError, named
+from ..core.report import listed
+from ..core.spec import alerts
+from ..core.spec.alerts import HEARTBEAT, Alert, is_secret_name
+from ..core.spec.cluster import ClusterSpec
+from ..effects import host, keys
+from ..effects.store import log
+from . import loop
+from . import settings as saving
+from .alerts import phase, views
+from .releases import secrets
+from .session import Session
 
 
 def add(session: Session, alert: Alert, *, overwrite: bool = False) -> bool:
@@ -51,49 +53,15 @@ def set_heartbeat(session: Session, url: str) -> bool:
 def remove(session: Session, receiver_id: str) -> None:
     """Remove a receiver or the heartbeat, with the URL that add() has saved for it.  Raises NotFound."""
     spec = session.spec
-    require_known(spec, receiver_id)
+    views.require_known(spec, receiver_id)
     wanted = replace(spec, alerts=tuple(alert for alert in spec.alerts if alert.id != receiver_id))
     if receiver_id == HEARTBEAT:
         wanted = replace(spec, heartbeat="")
     _require_nodes(session, wanted, {})
 
-    changes.do(lambda: _configure(replace(session, spec=wanted)), Step(receiver_id, "remove this receiver"))
-    # Last, so that an interrupted command can be repeated.
-    session.save_spec(wanted)
+    # It is saved last, so that an interrupted command can be repeated.
+    loop.run(session, phase.of_command(wanted), saving.phase(Wanted(settings=wanted)))
     _forget_unused(session, receiver_id)
-
-
-def ids(spec: ClusterSpec) -> list[str]:
-    """The ids of the receivers, and of the heartbeat."""
-    known = [alert.id for alert in spec.alerts]
-    return [*known, HEARTBEAT] if spec.heartbeat else known
-
-
-def require_known(spec: ClusterSpec, receiver_id: str) -> None:
-    """Raise NotFound, which names the receivers, unless one has that id."""
-    if receiver_id not in ids(spec):
-        known = listed(ids(spec)) or "none"
-        raise NotFound(f"no receiver {shown(receiver_id)} in {spec.name!r} (known: {known})")
-
-
-def check_secret(session: Session, name: str, value: str) -> list[Step]:
-    """The steps for a new value of a secret.  Raises UsageError if a receiver cannot use it."""
-    spec = session.spec
-    users = alerts.users(spec.alerts, spec.heartbeat, name)
-    problems = []
-    for receiver, field, secret in settings.url_secrets(spec):
-        text = urls.form_problem(field, value) or urls.unreachable(spec, value)
-        if secret == name and text:
-            problems.append(Problem(name, "", f"the receiver {receiver} cannot use this value: {text}"))
-    if problems:
-        raise UsageError(problems)
-    return [Step(receiver, "update this receiver") for receiver in users]
-
-
-def update(session: Session) -> None:
-    """Give the nodes the saved receivers and secrets, unless one of these is still missing."""
-    if not settings.problems(session.spec, phase.stored_secrets(session, session.spec)):
-        _configure(session)
 
 
 def _own_secret(receiver_id: str) -> str:
@@ -146,7 +114,7 @@ def _require_nodes(session: Session, wanted: ClusterSpec, unsaved: Mapping[str, 
     """Raise ClusterError if nodes run but cannot get these receivers."""
     if problems := settings.problems(wanted, {**phase.stored_secrets(session, wanted), **unsaved}):
         raise UsageError(problems)
-    if not _has_nodes(session):
+    if not phase.has_nodes(session):
         return
     answers = session.ask(session.running(), monitor.question())
     failures = {name: answer for name, answer in answers.items() if isinstance(answer, ClusterError)}
@@ -157,27 +125,15 @@ def _require_nodes(session: Session, wanted: ClusterSpec, unsaved: Mapping[str, 
         raise ClusterError(f"{listed(outdated)} cannot send alerts yet. To update: fab up {wanted.name}")
 
 
-def _has_nodes(session: Session) -> bool:
-    return not session.unused and any(node.running for node in session.members())
-
-
 def _save(session: Session, wanted: ClusterSpec, receiver_id: str, unsaved: Mapping[str, str]) -> bool:
     _require_nodes(session, wanted, unsaved)
-    is_new = wanted != session.spec or _differs(session, unsaved)
-    secrets.save(session, unsaved)
-    session.save_spec(wanted)
-    _forget_unused(session, receiver_id)
-    changes.begin(*([Step(receiver_id, "send alerts to this receiver")] if is_new else []))
+    changed = {name: value for name, value in unsaved.items() if secrets.value(session, name) != value}
+    is_new = wanted != session.spec or bool(changed)
+    loop.run(session, saving.phase(Wanted(settings=wanted, secrets=changed)), phase.of_command(wanted))
 
-    _configure(session)
+    _forget_unused(session, receiver_id)
     _warn_if_deaf(session, receiver_id)
     return is_new
-
-
-def _configure(session: Session) -> None:
-    """Without running nodes, `up` does this."""
-    if _has_nodes(session):
-        phase.configure(session)
 
 
 def _forget_unused(session: Session, receiver_id: str) -> None:

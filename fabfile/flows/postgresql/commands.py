@@ -1,0 +1,66 @@
+"""The commands that add, change and remove a database.  Each states what is wanted, and runs the loop."""
+
+from collections.abc import Collection, Mapping
+from dataclasses import replace
+from datetime import datetime
+
+from ...core.clusterfile.wanted import Wanted
+from ...core.errors import UsageError
+from ...core.postgresql import options
+from ...core.postgresql.status import DatabaseView
+from ...core.spec.database import Database
+from .. import loop
+from ..session import Session
+from . import edits, views
+from .add import problems_of
+from .remove import require_removable
+
+
+def add(
+    session: Session, given: Database, moment: datetime | None = None, *, unset: Collection[str] = ()
+) -> tuple[DatabaseView, dict[str, str]]:
+    """Run a database with a copy on every node.  Returns it, and the passwords that were made now, by role.
+
+    An existing one loses the options in `unset`, and gets the given ones.  A new one with backups is restored
+    from them, to its state at that `moment`, or the last one.  May be interrupted and repeated.  Raises
+    UsageError with every problem before anything is saved.
+    """
+    wanted = Wanted(databases=[_entry(session, given, unset)])
+    results = []
+
+    def added(view: DatabaseView, passwords: Mapping[str, str]) -> None:
+        results.append((view, dict(passwords)))
+
+    loop.run(session, edits.of_command(wanted, added, moment))
+    return results[0]
+
+
+def remove(session: Session, database_id: str, *, delete_data: bool = False) -> None:
+    """Stop a database, and delete its copies on all nodes.
+
+    Raises UsageError without `delete_data`.  May be interrupted and repeated.
+    """
+    database = views.find(session, database_id)
+    require_removable(session, database, delete_data=delete_data)
+    wanted = Wanted(databases=[other for other in session.spec.databases if other != database])
+    loop.run(session, edits.removals(wanted.databases))
+
+
+def _entry(session: Session, given: Database, unset: Collection[str]) -> Database:
+    """The database with its new options.  Raises UsageError with every problem that needs no node."""
+    known = session.spec.database(given.id)
+    database = given
+    if known:
+        database = options.merged(known, given, unset)
+    elif not (given.databases or given.backup):  # a restored one has its own databases
+        database = replace(given, databases=(given.default_database,))
+
+    unchangeable = options.problems(known, given) if known else ()
+    if refusals := [*unchangeable, *problems_of(session, database)]:
+        raise UsageError(refusals)
+
+    # Only a warning, so that an interrupted command can be repeated.
+    for name in unset:
+        if options.removable(known or given).isdisjoint((name, name.lower())):
+            session.report.warn(f"{database.id} has no setting, file, client or extension {name!r} to unset")
+    return database
