@@ -85,7 +85,9 @@ def plan(
 
 
 def _put_step(known: Database | None, wanted: Database, *, is_lost: bool, restarts: bool) -> Step | None:
-    details = (f"databases: {', '.join(wanted.databases)}",)
+    details: tuple[str, ...] = (f"databases: {', '.join(wanted.databases)}",)
+    if wanted.container_logins:
+        details += (f"container logins: {', '.join(dict(wanted.container_logins))}",)
     if known is None:
         return Step(wanted.id, "add this PostgreSQL server", details)
     if is_lost:
