@@ -17,7 +17,7 @@ from ...core.spec.node import Node
 from ..facts import pacemaker, patroni, postgresql
 from ..phase import Operation, Phase, steps_of
 from ..session import Session
-from . import conversion, copies, declared_extensions, dumps, placement, recovery, relaunch, servers
+from . import conversion, copies, declared_extensions, dumps, placement, recovery, restart, servers
 
 _Action = Callable[[Session], object]
 
@@ -138,7 +138,7 @@ def _gather_database(session: Session, database: Database) -> DatabaseFacts:
         uncreated=declared_extensions.absent(session, database),
         servers=patroni.servers(session, database),
         is_dumped=dumps.is_pending(session, database),
-        restartable=relaunch.is_possible(session, database),
+        restartable=restart.can_spare_server(session, database),
     )
 
 
@@ -163,7 +163,7 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
         if state.unpatched and state.restartable:
             action = f"restart Patroni on {listed(state.unpatched)}, one at a time, to load its bug fixes"
             step = Step(database.id, action, effect="restart")
-            operations.append(Operation([step], partial(relaunch.restart_outdated, database=database)))
+            operations.append(Operation([step], partial(restart.restart_outdated, database=database)))
     return operations
 
 
