@@ -4,6 +4,9 @@ The nodes' package links to this file, so it imports nothing.  A running cluster
 version that has set it up, so a change of one needs a migration.
 """
 
+# Raise it when services get an option that the programs of the former number would ignore or refuse.
+VERSION = 1
+
 # Beyond these limits, the nodes raise an alert and the status names a problem.
 FULL = 0.9  # of the blocks or the inodes of a file system
 BACKUP_OVERDUE = 36 * 3600  # seconds: a backup is made each night, and may take hours

@@ -1,8 +1,9 @@
 """The package of the nodes' programs, which the nodes of an earlier version lack until Puppet has run."""
 
-from ...core.contract import LAUNCH
+from ...core.contract import LAUNCH, VERSION
 from ...core.errors import ClusterError
 from ...core.look import Question
+from ...core.report import listed
 from ..session import Session
 from . import host, provision
 
@@ -11,9 +12,11 @@ _UNIT = "/etc/systemd/system/sirikata-job@.service"
 _AGENT = "/usr/lib/ocf/resource.d/sirikata/address"
 _HAS_PROGRAMS = f"test -x {LAUNCH} && test -e {_UNIT} && test -x {_AGENT}"
 INSTALLED = Question(_HAS_PROGRAMS, lambda done: done.ok, checked=False)
-# The latest of them.  The launcher names the release of the package that is in use.
-_HAS_LATEST = f'test -d "$(grep -o \'/usr/lib/sirikata-cluster/python/[^"]*\' {LAUNCH})/sirikata_node/depot"'
-_COMPLETE = Question(f"{_HAS_PROGRAMS} && {_HAS_LATEST}", lambda done: done.ok, checked=False)
+# The launcher names the release of the package that is in use.
+_PACKAGE = f"$(grep -o '/usr/lib/sirikata-cluster/python/[^\"]*' {LAUNCH})/sirikata_node"
+_COMPLETE = Question(f'{_HAS_PROGRAMS} && test -d "{_PACKAGE}/depot"', lambda done: done.ok, checked=False)
+_VERSION = f"$(sed -n 's/^VERSION = //p' \"{_PACKAGE}/contract.py\")"
+_CURRENT = Question(f'test "{_VERSION}" -ge {VERSION}', lambda done: done.ok, checked=False)
 
 
 def install_programs(session: Session) -> list[str]:
@@ -31,3 +34,29 @@ def install_programs(session: Session) -> list[str]:
         )
     silent = [node.name for node in session.members() if node.name not in installed]
     return provision.provision(session, skipped=silent)
+
+
+def update_programs(session: Session) -> None:
+    """Like install_programs(), and also if a node has an earlier version of the contract.
+
+    Then a failure is only a warning, since these programs run most services as they did before.
+    """
+    session.ask(session.running(), _COMPLETE, _CURRENT)
+    install_programs(session)
+    current = session.answers(session.running(), _CURRENT)
+    outdated = [name for name, is_current in current.items() if not is_current]
+    if not outdated:
+        return
+
+    warning = (
+        f"the programs on {listed(outdated)} are of an earlier version, and may ignore new options of"
+        f" services. To update them: fab up {session.spec.name}"
+    )
+    if host.is_down(session):
+        session.report.warn(warning)
+        return
+    silent = [node.name for node in session.members() if node.name not in current]
+    try:
+        provision.provision(session, skipped=silent)
+    except ClusterError as error:
+        session.report.warn(f"{warning}. The attempt has failed: {error}")

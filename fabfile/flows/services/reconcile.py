@@ -114,7 +114,7 @@ def execute(session: Session, steps: Sequence[Step]) -> Result:
 
     with _giving_up_on_error(session, steps):
         if any(_needs_latest_programs(step.service) for step in of_kind(steps, Save)):
-            programs.install_programs(session)
+            programs.update_programs(session)
         # A migration in a container reaches its database through the proxy.
         if planning.adds_streams(session, steps):
             routing.route(session, routes_of(session.spec.services), planning.coming(steps))
