@@ -133,7 +133,7 @@ def described(home: Home, folder: Path, suite: str, size: str = "200M") -> Bank:
     service = {"source": "./bank", "command": "/usr/bin/python3 app.py", "user": "bank", "ready": "tcp:8000"}
     service |= {"volumes": ["rows:/srv/bank"], "start-timeout": 180, "migrate": "date >>/srv/bank/migrations"}
     document = {
-        "name": f"bank-{suite}",
+        "name": f"bank-{os.getpid()}",
         "suite": suite,
         "fencing": False,
         "packages": ["mariadb-server-core", "python3-pymysql"],
