@@ -237,8 +237,9 @@ def paused_copy(bank: Bank, volume: str) -> Iterator[None]:
     node = bank.machine("node0")
     action = "--full 'launch volumes.admin (copy|commit)$'"
     worker = f"--full '^(cp|find) .*/{volume}.incoming/'"
-    pause = f"for _ in $(seq 50); do pgrep {worker} && exec pkill -STOP {action}; sleep 0.1; done"
-    eventually(lambda: node.sudo(pause).out, within=60, what="the action is paused")
+    # One script watches all the time: the worker runs for a shorter time than eventually() pauses.
+    pause = f"for _ in $(seq 3000); do pgrep {worker} && exec pkill -STOP {action}; sleep 0.1; done"
+    assert node.said(pause), "the action was not seen"
     node.said(f"while pgrep {worker}; do sleep 0.2; done")
     try:
         yield
