@@ -30,9 +30,9 @@ def _plan(spec: ClusterSpec, final: ClusterSpec) -> list[Operation]:
     operations = []
     for application in spec.applications:
         if final.application(application.name) is None:
-            action = "remove this application" + (
-                ", and delete its secrets" if application.has_prefix else ""
-            )
+            action = "remove this application"
+            if application.has_prefix:
+                action += ", and delete its secrets"
             step = Step(application.name, action, effect="delete")
             operations.append(Operation([step], partial(_remove, application=application)))
     return operations

@@ -177,8 +177,8 @@ class Loop:
             changes.announce(*self.steps)
 
 
-def run(session: Session, *phases: Phase[Any]) -> list[Step]:
-    """Take the phases of a command that edits the specification.  Returns the steps; a dry run ends here.
+def run(session: Session, *phases: Phase[Any]) -> None:
+    """Take the phases of a command that edits the specification.  A dry run ends here.
 
     The user has asked for these very steps, so they need no consent.
     """
@@ -186,7 +186,7 @@ def run(session: Session, *phases: Phase[Any]) -> list[Step]:
     if changes.active():
         loop.rehearse()
         changes.begin()
-    return loop.take_once()
+    loop.take_once()
 
 
 def take(session: Session, phase: Phase[Any]) -> list[Step]:

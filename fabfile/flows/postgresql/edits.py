@@ -187,10 +187,9 @@ def of_command(wanted: Wanted, added: Added, moment: datetime | None = None) -> 
 
     def operation(spec: ClusterSpec, database: Database) -> Operation:
         step = _put_step(spec.database(database.id), database, is_lost=False, restarts=False)
+        steps = [step] if step else []
         declare = partial(add.declare, wanted=database, moment=moment)
-        return Operation(
-            [step] if step else [], partial(put, database=database), rehearse=declare, repeats=True
-        )
+        return Operation(steps, partial(put, database=database), rehearse=declare, repeats=True)
 
     return edit(lambda spec: [operation(spec, database) for database in wanted.databases or ()])
 
