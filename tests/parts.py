@@ -111,6 +111,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     ),
     "production": ("production/test_story.py",),
     "production-faults": ("production/test_faults.py",),
+    "production-upgrade": ("production/test_upgrade.py",),
     "visitors": ("test_visitors.py",),
     "rented-hosts": ("test_rented.py",),
     "host-habits": ("test_host_habits.py",),
@@ -201,6 +202,7 @@ ON_ANY_RELEASE = (
     "disaster",
     "upgrade-state",
     "production",
+    "production-upgrade",
 )
 IN_CI = (SLOW, "ec2-api", "production")
 WITHOUT_MACHINES = ("ec2-api", "compose", SLOW)

@@ -175,6 +175,16 @@ class Rig:
         finally:
             assert call(nft, stdin=b"delete table inet cut\n").exit == 0
 
+    def reinstall(self, *names: str) -> None:
+        """Replace those hosts by new ones at the same addresses, with empty disks and other host keys."""
+        for name in names:
+            assert machine("remove", self.hosts[name].cluster, name).exit == 0
+        key = (self.home / ".ssh" / "id_ed25519.pub").read_text().strip()
+        for name in names:
+            _boot(self.hosts[name], key)
+        for name in names:
+            _settle(self, self.hosts[name])
+
     def know(self, *names: str) -> None:
         """Have the owner's known_hosts hold those hosts' keys, and no others."""
         lines = []

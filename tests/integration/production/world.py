@@ -77,6 +77,16 @@ class World:
         push(self.images, version)
         print(self.site.up())
 
+    def lose_everything(self, home: Path) -> None:
+        """The owner keeps only the cluster file and the keys of the backups, and gets new hosts."""
+        self.hosts.reinstall(*HOSTS)
+        _trust(self.images, self.hosts)
+        self.hosts.know(*HOSTS)
+        shutil.rmtree(self.site.folder / ".cluster-secrets")
+        heir = self.hosts.owner(home)
+        heir.environment |= self.bucket.environment
+        self.site.cluster = Cluster(heir, NAME)
+
 
 def install_servers() -> None:
     """Install Debian's packages for the hosts' internet, if this host lacks them."""
@@ -129,6 +139,14 @@ def _converted(hosts: Rig, folder: Path, images: Registry) -> Stores:
 @contextmanager
 def world(folder: Path, suite: str) -> Iterator[World]:
     """All of them, after the first `up`."""
+    with empty_world(folder, suite) as made:
+        print(made.site.up())
+        yield made
+
+
+@contextmanager
+def empty_world(folder: Path, suite: str, *, has_plain_names: bool = False) -> Iterator[World]:
+    """All of them, before the first `up`.  `has_plain_names`: no host is named like a node."""
     install_servers()
     with ExitStack() as stack:
         bucket = stack.enter_context(minio(folder / "s3", Moto))
@@ -136,6 +154,8 @@ def world(folder: Path, suite: str) -> Iterator[World]:
         with ThreadPoolExecutor() as pool:
             pushed = pool.submit(push, images, "first")
             wanted = [{"name": host, "rented": True, "suite": suite} for host in HOSTS]
+            if has_plain_names:
+                wanted = [{**host, "hostname": host["name"]} for host in wanted]
             hosts = stack.enter_context(rig(f"production-{os.getpid()}", folder / "person", *wanted))
             pushed.result()
 
@@ -153,5 +173,4 @@ def world(folder: Path, suite: str) -> Iterator[World]:
         site.document |= {"acme": acme.directory, "acme-root": "ACME_ROOT", "backup": bucket.backup}
         site.cluster.home.environment |= {"DNS_TOKEN": zone.token(), "ACME_ROOT": acme.root}
         site.cluster.home.environment |= bucket.environment
-        print(site.up())
         yield World(hosts, site, images, bucket, zone, Customer(guest))
