@@ -177,9 +177,9 @@ class Machine:
         assert done.exit == 0, f"{self.name}: {script}: {done}"
         return done.out.strip()
 
-    def ask(self, script: str) -> Done:
+    def ask(self, script: str, stdin: bytes = b"") -> Done:
         """Like sudo(), for a script whose failure or silence is an answer: the machine must have run it."""
-        done = self.sudo(script)
+        done = self.sudo(script, stdin)
         assert done.exit != OFF, f"{self.name}: {script}: {done}"
         return done
 
