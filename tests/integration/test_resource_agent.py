@@ -79,6 +79,8 @@ class Result(Protocol):
 class Node(Protocol):
     def sudo(self, script: str, stdin: bytes = b"") -> Result: ...
 
+    def said(self, script: str) -> str: ...
+
 
 def quoted(text: str) -> str:
     return shlex.quote(str(text))
