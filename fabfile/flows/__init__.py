@@ -20,7 +20,6 @@ if TYPE_CHECKING:
     from . import dashboard as dashboard
     from . import data as data
     from . import ec2 as ec2
-    from . import exporters as exporters
     from . import fence_drill as fence_drill
     from . import fencing as fencing
     from . import inventory as inventory
@@ -32,6 +31,7 @@ if TYPE_CHECKING:
     from . import metrics as metrics
     from . import node_types as node_types
     from . import nodes as nodes
+    from . import operators as operators
     from . import overview as overview
     from . import pacemaker as pacemaker
     from . import policies as policies
@@ -47,6 +47,7 @@ if TYPE_CHECKING:
     from . import software as software
     from . import status as status
     from . import storage as storage
+    from . import switches as switches
     from . import team as team
     from . import up as up
     from . import volumes as volumes

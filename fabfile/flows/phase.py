@@ -87,6 +87,11 @@ def edit(plan: Callable[[ClusterSpec], list[Operation]]) -> Phase[None]:
     )
 
 
+def always(run: Callable[[Session], object], rehearse: Callable[[Session], object] = _nothing) -> Phase[None]:
+    """A phase of a command that gives the machines what another phase saves.  It has no steps of its own."""
+    return edit(lambda spec: [Operation([], run, rehearse=rehearse, repeats=True)])
+
+
 def needs_no_puppet(session: Session) -> bool:
     """Whether the image of local nodes has all that the saved services need."""
     spec = session.spec

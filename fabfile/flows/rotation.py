@@ -137,7 +137,7 @@ def _replace_authority_of_puppet(session: Session) -> None:
     provision.discard_authority(session)
     provision.provision(session)
     # The former certificates could still fetch the present key.
-    distribute.rotate_key(session)
+    distribute.replace_key(session)
 
 
 def _deliver(session: Session) -> None:

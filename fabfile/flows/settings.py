@@ -9,9 +9,9 @@ from functools import partial
 
 from ..core.clusterfile.plan import setting_steps
 from ..core.clusterfile.wanted import Wanted
-from ..core.corosync.device import OFF
 from ..core.ec2.account import own_name
 from ..core.errors import UsageError
+from ..core.preview import Step
 from ..core.services.plan import secret_step
 from ..core.services.resize import grown, removal_problems, without
 from ..core.spec.capabilities import by_name
@@ -24,7 +24,7 @@ from .corosync import link
 from .machines import access
 from .membership import add, device
 from .pacemaker import capabilities
-from .phase import Operation, Phase
+from .phase import Operation, Phase, edit
 from .releases import secrets
 from .session import Session
 
@@ -76,7 +76,7 @@ def _withdraw(session: Session, target: ClusterSpec) -> None:
     """Take away what only the former settings know of."""
     saved = session.spec
     if saved.quorum_device not in ("", target.quorum_device):
-        device.change(session, OFF)
+        device.remove(session)
 
     # Services leave a node before Puppet removes the software of its former type.
     after = by_name(target)
@@ -110,3 +110,13 @@ def phase(wanted: Wanted) -> Phase[list[str]]:
 
     phase = Phase(gather=secrets.names, plan=plan, runs_once=True)
     return replace(phase, forecast=phase.operations)
+
+
+def of_command(wanted: Wanted, *steps: Step) -> Phase[None]:
+    """Like phase(), for a command whose steps say more than which setting changes."""
+
+    def plan(spec: ClusterSpec) -> list[Operation]:
+        save = partial(_save, target=wanted.settings or spec, new_secrets=wanted.secrets, renews=False)
+        return [Operation(steps, save, rehearse=save, repeats=True)]
+
+    return edit(plan)

@@ -25,7 +25,7 @@ from .loop import Loop
 from .machines import access, exposure, firewall, names
 from .machines import phase as machines
 from .membership import phase as membership
-from .membership import release, shrink, votes
+from .membership import release, remove, votes
 from .metrics import phase as metrics
 from .pacemaker import capabilities
 from .proxy import routing
@@ -58,7 +58,7 @@ def prepare(
     loop = Loop(session, consent=consent or Consent(), locate=wanted.error)
     loop.phases = [
         settings.phase(wanted),
-        shrink.before_repairs(wanted),
+        remove.before_repairs(wanted),
         account.phase(wanted),
         machines.phase(wanted, timeout),
         operators.PHASE,
@@ -92,7 +92,7 @@ def prepare(
         *(phase for kind in KINDS for phase in kind.after_services(wanted)),
         software.removals(wanted.software),
         applications.removals(wanted.final),
-        shrink.after_services(wanted),
+        remove.after_services(wanted),
         metrics.PHASE,
         rotation.PHASE,
         secrets.PHASE,

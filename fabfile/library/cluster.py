@@ -512,8 +512,8 @@ class Cluster:
         `force`: allow more machines than this host has resources for.
         """
         with self._launch("cluster.nodes.add", force=force) as session:
-            flows.membership.add.nodes(session, count, hosts, force=force)
-            return _status_after(flows.up.prepare(session))
+            wanted = flows.membership.add.nodes(session, count, hosts, force=force)
+            return _status_after(flows.up.prepare(session, wanted))
 
     def remove_node(self, index: int) -> "Status":
         """Remove a node for good, after its services have moved; its name is never used again.
@@ -622,7 +622,7 @@ class Cluster:
         `off` removes it.  With its vote, half of the nodes can keep the quorum.  Returns the device as the
         nodes see it.  Raises UsageError for an odd number of nodes.
         """
-        return self._do("quorum.device", flows.membership.device.change, host)
+        return self._do("quorum.device", flows.switches.quorum_device, host)
 
     # Fencing: a lost node is powered off before its services start elsewhere
 
@@ -650,11 +650,11 @@ class Cluster:
 
     def fencing_on(self) -> None:
         """Enable fencing.  Raises ClusterError with the reasons if the devices do not respond."""
-        self._do("fencing.on", flows.fencing.setup.on)
+        self._do("fencing.on", flows.switches.fencing, on=True)
 
     def fencing_off(self) -> None:
         """Disable fencing until fencing_on() is called."""
-        self._do("fencing.off", flows.fencing.setup.off)
+        self._do("fencing.off", flows.switches.fencing, on=False)
 
     # Puppet: the files of the master, the runs of the agents
 
@@ -666,14 +666,14 @@ class Cluster:
 
     def run_agents(self) -> "dict[str, AgentRun]":
         """Run the Puppet agent of every running node in the foreground; by node name."""
-        return self._do("puppet.agents.restart", flows.puppet.agents.run)
+        return self._do("puppet.agents.restart", flows.puppet.agents.run_all)
 
     def update_puppet(self, show: "Callable[[MasterResult], None]") -> "dict[str, AgentRun]":
         """Configure the master, then run every agent.  `show` receives the master's changes before that."""
         with self._change("puppet.update") as session:
             flows.puppet.master.begin(session, then=flows.puppet.agents.steps(session))
             show(flows.puppet.master.configure(session))
-            return flows.puppet.agents.run(session)
+            return flows.puppet.agents.run_all(session)
 
     # Services: command lines that the cluster keeps running
 
@@ -962,7 +962,7 @@ class Cluster:
         `to`: the place from now on: a folder that all nodes have, or s3://BUCKET/FOLDER.
         `full`: copy every file, not only the changes since the last backup.
         """
-        return self._do("postgresql.backup", flows.postgresql.backups.backup, database_id, to, full=full)
+        return self._do("postgresql.backup", flows.postgresql.commands.backup, database_id, to, full=full)
 
     def check_database_backup(self, database_id: str, moment: "datetime | None" = None) -> "BackupCheck":
         """Restore a moment, or the last one, into a scratch folder and verify it.  Raises ClusterError."""
@@ -1025,11 +1025,11 @@ class Cluster:
 
     def metrics_on(self) -> None:
         """Run Prometheus exporters on every node.  Raises UsageError if other programs have their ports."""
-        self._do("metrics.on", flows.exporters.switch, on=True)
+        self._do("metrics.on", flows.switches.metrics, on=True)
 
     def metrics_off(self) -> None:
         """Stop the exporters; their packages stay."""
-        self._do("metrics.off", flows.exporters.switch, on=False)
+        self._do("metrics.off", flows.switches.metrics, on=False)
 
     def metrics_targets(self) -> "list[Target]":
         """Each exporter of each node, with its labels.  Raises UsageError while metrics are off."""
@@ -1105,11 +1105,11 @@ class Cluster:
 
     def add_operator(self, operator: str, key: str) -> None:
         """Let all machines accept a public key: the line of a .pub file, or the path of that file."""
-        self._do("operators.add", flows.team.operators.add, operator, key)
+        self._do("operators.add", flows.operators.add, operator, key)
 
     def remove_operator(self, operator: str) -> None:
         """Revoke the key of an operator on all machines."""
-        self._do("operators.remove", flows.team.operators.remove, operator)
+        self._do("operators.remove", flows.operators.remove, operator)
 
     # Existing hosts
 

@@ -24,7 +24,7 @@ from fabfile.flows.fencing import phase as fencing
 from fabfile.flows.machines import firewall, names
 from fabfile.flows.machines import phase as machines
 from fabfile.flows.membership import phase as membership
-from fabfile.flows.membership import release, shrink, votes
+from fabfile.flows.membership import release, remove, votes
 from fabfile.flows.pacemaker import capabilities
 from fabfile.flows.phase import Operation, steps_of
 from fabfile.flows.puppet import phase as puppet
@@ -69,7 +69,7 @@ def test_stated_options_are_saved(
     monkeypatch.setattr(settings, "problems_of", lambda session, target: [])  # it asks the provider
     session = opened(spec(**existing))
     wanted = settings.requested(session, new_request("demo", stated), force=True, shrink=True)
-    removals = shrink.plan(session.spec, wanted.leaving)
+    removals = remove.plan(session.spec, wanted.leaving)
     assert lines(settings.phase(wanted).operations(session) + removals) == steps
 
 

@@ -17,7 +17,7 @@ from ...core.templates import script
 from ...effects.store import log
 from ..facts import pacemaker
 from ..pacemaker import configuration
-from ..phase import Operation, Phase, edit
+from ..phase import Operation, Phase, always
 from ..releases import secrets
 from ..session import Session
 
@@ -147,7 +147,7 @@ def of_command(wanted: ClusterSpec) -> Phase[None]:
         if has_nodes(session):
             configure(replace(session, spec=wanted))
 
-    return edit(lambda spec: [Operation([], deliver, repeats=True)])
+    return always(deliver)
 
 
 def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:

@@ -85,12 +85,18 @@ def distribute(session: Session) -> Distribution:
     host.require(session)
     chosen = commands.choose(session)
     nodes = chosen.nodes
-    addresses = corosync.addresses(session, chosen.nodes)
+    addresses = corosync.addresses(session, nodes)
     changes.begin(
         lambda: transaction.steps(session, nodes, render_conf(session), in_force(session, nodes)),
         *(Step(node.name, agents.PLANNED) for node in nodes),
     )
+    return _install(session, chosen, addresses)
 
+
+def _install(
+    session: Session, chosen: commands.Chosen, addresses: Mapping[str, Mapping[str, str]]
+) -> Distribution:
+    nodes = chosen.nodes
     key.resume(session)
     make_way(session, addresses)  # which raises the file's version number
     text = save(session)
@@ -140,11 +146,19 @@ def rotate_key(session: Session, then: Sequence[Step] = ()) -> Distribution | No
         *credentials.renewal(session),
         *then,
     )
+    return replace_key(session)
+
+
+def replace_key(session: Session) -> Distribution:
+    """The work of rotate_key() on a running cluster."""
     if not key.resume(session):
         key.rekey(session, keys.authkey())
     credentials.renew_token(session)
     puppet_master.configure(session)
-    distribution = distribute(session)  # The agents' runs install the token.
+
+    # The agents' runs install the token.
+    chosen = commands.choose(session)
+    distribution = _install(session, chosen, corosync.addresses(session, chosen.nodes))
     rotated = ("~ the members' key", "~ the token for new nodes' certificates")
     return replace(distribution, differences=[*rotated, *distribution.differences])
 

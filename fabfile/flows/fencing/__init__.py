@@ -1,11 +1,10 @@
-"""Fencing: set up, status, tests, and its switch."""
+"""Fencing: its setup, its status and its tests."""
 
 from typing import TYPE_CHECKING
 
 from ...core.lazy import loader
 
 if TYPE_CHECKING:
-    from . import setup as setup
     from . import stopped as stopped
     from . import views as views
 

@@ -13,12 +13,11 @@ from ...core.fencing.metadata import completed, metadata_problems, metadata_scri
 from ...core.files.transfer import Placed
 from ...core.pacemaker import edit
 from ...core.pacemaker.formation import UNFENCED, forget_script
-from ...core.preview import Step
 from ...core.report import listed
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node, members
 from ...core.templates import script
-from ...effects import changes, keys
+from ...effects import keys
 from ..facts import pacemaker
 from ..nodes.transfer import place
 from ..pacemaker import configuration, member, quorum
@@ -41,7 +40,7 @@ def reconcile_fencing(session: Session, nodes: Sequence[Node] = ()) -> list[str]
     nodes = nodes or session.running()
     configured = core.configured(pacemaker.cib(session, nodes))
     if not session.spec.fencing:
-        return _switch_off(session, nodes, configured)
+        return switch_off(session, nodes, configured)
     if configured.others:
         session.report.warn(_foreign_problem(session, configured))
         return []
@@ -56,7 +55,7 @@ def enable(session: Session, configured: core.Configured) -> None:
 
 def disable(session: Session, configured: core.Configured) -> None:
     """Let the cluster run without fencing."""
-    _switch_off(session, session.running(), configured)
+    switch_off(session, session.running(), configured)
 
 
 def retire(session: Session, members: Sequence[Node], joining: Sequence[Node]) -> None:
@@ -80,28 +79,22 @@ def retire(session: Session, members: Sequence[Node], joining: Sequence[Node]) -
     member.run(session, members, settled, seconds=seconds)
 
 
-def on(session: Session) -> None:
-    """Enable fencing, and save that setting.  Raises ClusterError with the reasons if that is impossible."""
-    nodes, configured = _require_own_fencing(session)
-    session.save_spec(replace(session.spec, fencing=True))
-    fencing = provided(session, nodes)
-    if fencing.problems:
-        raise ClusterError("\n".join(fencing.problems))
-    changes.begin(Step(session.spec.name, "enable fencing"))
-    _enable(session, nodes, configured, fencing)
+def switch_on(session: Session, nodes: Sequence[Node], configured: core.Configured) -> None:
+    """Like enable(), but raises ClusterError with the reasons if that is impossible."""
+    _enable(session, nodes, configured, require_devices(session, nodes))
     if not core.configured(pacemaker.cib(session, nodes)).enabled:
         raise ClusterError(f"fencing could not be enabled for {session.spec.name!r}: see the warnings above")
 
 
-def off(session: Session) -> None:
-    """Disable fencing until `on` is called, and save that setting."""
-    nodes, configured = _require_own_fencing(session)
-    session.save_spec(replace(session.spec, fencing=False))
-    changes.begin(Step(session.spec.name, "disable fencing"))
-    _switch_off(session, nodes, configured)
+def require_devices(session: Session, nodes: Sequence[Node]) -> Fencing:
+    """Like provided(), but raises ClusterError with the problems of the devices."""
+    fencing = provided(session, nodes)
+    if fencing.problems:
+        raise ClusterError("\n".join(fencing.problems))
+    return fencing
 
 
-def _require_own_fencing(session: Session) -> tuple[list[Node], core.Configured]:
+def require_own_fencing(session: Session) -> tuple[list[Node], core.Configured]:
     """The nodes that respond, and their fencing.  Raises an error without quorum, or if it is not ours."""
     online = quorum.require(session).online
     # A frozen machine runs, but does not respond.
@@ -130,7 +123,7 @@ def suspend(session: Session, machines: Sequence[Node]) -> None:
             _configure(session, Fencing(), UNFENCED)
 
 
-def _switch_off(session: Session, nodes: Sequence[Node], configured: core.Configured) -> list[str]:
+def switch_off(session: Session, nodes: Sequence[Node], configured: core.Configured) -> list[str]:
     """The devices stay configured, but unused."""
     if configured.enabled and not configured.others:
         _configure(session, provided(session, nodes), UNFENCED)

@@ -6,7 +6,6 @@ from ...core.lazy import loader
 
 if TYPE_CHECKING:
     from . import add as add
-    from . import device as device
     from . import release as release
     from . import remove as remove
     from . import replace as replace

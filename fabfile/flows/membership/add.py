@@ -3,23 +3,22 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
+from ...core.clusterfile.wanted import Wanted
 from ...core.corosync.status import parts
 from ...core.errors import Problem, UsageError, named
-from ...core.preview import Step
 from ...core.report import listed
 from ...core.services.resize import grown
 from ...core.spec.cluster import ClusterSpec, validate
 from ...core.spec.host import Host, parse_host
 from ...core.spec.node import Node, node_name
-from ...effects import changes
 from ...effects.providers import room_problems
 from ..corosync import distribute, form
 from ..fencing import setup as fencing
 from ..session import Session
 
 
-def enlarge(session: Session, count: int, hosts: Sequence[str] = (), *, force: bool = False) -> None:
-    """Add that many nodes to the specification; `up` launches them.
+def enlarge(session: Session, count: int, hosts: Sequence[str] = (), *, force: bool = False) -> Wanted:
+    """The specification with that many more nodes, which `up` saves and launches.
 
     `hosts`: the new hosts of an ad-hoc cluster, `[user@]host[:port]`, reached like its first host unless that
     says otherwise.  `force`: allow more nodes than this host has resources for.  Raises UsageError with every
@@ -35,10 +34,7 @@ def enlarge(session: Session, count: int, hosts: Sequence[str] = (), *, force: b
     wanted = grown(spec, spec.size + count, new_hosts)
     if problems := _growth_problems(wanted, force=force):
         raise UsageError(problems)
-
-    joining = ", ".join(wanted.node_names[spec.size :])
-    changes.announce(Step(spec.name, f"grow to {wanted.size} nodes: {joining} join"))
-    session.save_spec(wanted)
+    return Wanted(settings=wanted)
 
 
 def _request_problems(spec: ClusterSpec, count: int, hosts: Sequence[str]) -> list[Problem]:
@@ -61,7 +57,7 @@ def _shared_ssh_options(spec: ClusterSpec) -> Host:
     return replace(first, host="any", address="", host_key="", workdir="", capabilities=(), fence=None)
 
 
-def nodes(session: Session, count: int, hosts: Sequence[str] = (), *, force: bool = False) -> None:
+def nodes(session: Session, count: int, hosts: Sequence[str] = (), *, force: bool = False) -> Wanted:
     """Like enlarge(), also when it was interrupted: nodes that do not exist yet count, and hosts that joined.
 
     While no node exists at all, none counts.
@@ -73,13 +69,13 @@ def nodes(session: Session, count: int, hosts: Sequence[str] = (), *, force: boo
     joined = [text for text in hosts if parse_host(text, Host(host="any")).host in known_hosts]
     counted = waiting[: max(count, 0)] or joined
     if not counted:
-        enlarge(session, count, hosts, force=force)
-        return
+        return enlarge(session, count, hosts, force=force)
     session.report.note(f"{listed(counted)}: requested before, and counted")
     count -= len(counted)
     hosts = [text for text in hosts if text not in joined]
     if count > 0 or hosts:
-        enlarge(session, count, hosts, force=force)
+        return enlarge(session, count, hosts, force=force)
+    return Wanted()
 
 
 def size_problems(spec: ClusterSpec, size: int, *, shrink: bool, force: bool) -> list[Problem]:

@@ -12,11 +12,10 @@ from dataclasses import replace
 
 from ...core.corosync import device as core
 from ...core.corosync.device import forget_script, login, serve_script
-from ...core.errors import ClusterError, UsageError
+from ...core.errors import ClusterError
 from ...core.preview import Step
 from ...core.report import listed
 from ...core.spec.node import Node
-from ...effects import changes
 from ...effects.ssh.config import destination
 from ..corosync import distribute
 from ..facts.corosync import known_statuses, quorum_device
@@ -29,25 +28,14 @@ from . import roll
 INSTALL_TIMEOUT = 900.0  # seconds without output while the package is installed
 
 
-def change(session: Session, place: str) -> core.DeviceView | None:
-    """Set up or remove the quorum device: `own`, beside the Puppet master, `[user@]host[:port]`, or `off`.
-
-    Returns the device as the members see it; a cluster that is not booted gets it by `up`.  Raises UsageError
-    with every problem, ClusterError if a member is missing or gets no vote; then the cluster runs without the
-    device.
-    """
-    nodes = [] if session.unused else session.members()
-    if place == core.OFF:
-        _remove(session, [node for node in nodes if node.running])
-        return None
-    if problems := core.device_problems(session.spec, place, nodes):
-        raise UsageError(problems)
-    wanted = replace(session.spec, quorum_device=place)
-    changes.begin(Step(session.spec.name, f"set up a quorum device {core.described(wanted)}"))
-    session.save_spec(wanted)
-    if nodes:
+def activate(session: Session) -> None:
+    """Give the members the saved device.  Raises ClusterError; then the cluster runs without the device."""
+    if nodes := members(session):
         _activate(session, nodes)
-    return quorum_device(session, nodes)
+
+
+def members(session: Session) -> list[Node]:
+    return [] if session.unused else session.members()
 
 
 def reconcile_device(session: Session) -> list[str]:
@@ -65,20 +53,22 @@ def reconcile_device(session: Session) -> list[str]:
     return [f"the quorum device {where} votes"]
 
 
-def _remove(session: Session, running: Sequence[Node]) -> None:
+def require_removable(session: Session) -> None:
+    """Raise ClusterError if the members would have no quorum without the device."""
     spec = session.spec
-    if not spec.quorum_device:
-        session.report.note(f"{spec.name} has no quorum device: nothing to do")
-        changes.begin()
-        return
+    running = [node for node in members(session) if node.running]
     if running and spec.size > 2 and len(running) <= spec.size // 2:
         needed = f"more than half of its {spec.size} nodes must be online"
         raise ClusterError(f"without the quorum device {needed}. Bring them back first: fab up {spec.name}")
     if running:
         quorum.require(session)
-    changes.begin(Step(spec.name, "remove the quorum device"), *steps(session))
-    without = replace(spec, quorum_device="")
-    if running:
+
+
+def remove(session: Session) -> None:
+    """Take the saved device from the members, from its host and from the specification."""
+    require_removable(session)
+    without = replace(session.spec, quorum_device="")
+    if running := [node for node in members(session) if node.running]:
         _withdraw(replace(session, spec=without), running)
     forget(session)
     session.save_spec(without)

@@ -1,5 +1,10 @@
-"""Remove a node from a cluster for good, while the others keep running."""
+"""Remove nodes for good, while the others keep running: the command, and the phases of `up`."""
 
+from collections.abc import Sequence
+from dataclasses import replace
+from functools import partial
+
+from ...core.clusterfile.wanted import Wanted
 from ...core.errors import ClusterError, NotFound, Problem, UsageError
 from ...core.pacemaker.formation import forget_node_script
 from ...core.preview import Step
@@ -7,6 +12,7 @@ from ...core.proxy import bundle
 from ...core.puppet.master import forget_script
 from ...core.releases import manifest
 from ...core.services.resize import removal_problems, without
+from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node, certname, members, node_name
 from ...core.spec.routes import routes_of
 from ...core.spec.types import spanned
@@ -19,6 +25,7 @@ from ..fencing import setup as fencing
 from ..machines import hosts, terminate
 from ..nodes import credentials
 from ..pacemaker import member, quorum, settling
+from ..phase import UNSTATED, Operation, Phase, always, edit
 from ..proxy import delivery
 from ..puppet import host, provision
 from ..puppet import master as puppet_master
@@ -39,19 +46,49 @@ def remove(session: Session, index: int) -> None:
     name = node_name(index)
     if index in spec.removed:
         session.report.note(f"{name} was removed before")
-        changes.begin()
-        _adapt_to_size(session, name)
+        loop.run(session, always(partial(_adapt_to_size, name=name)))
         return
     if index not in spec.indexes:
         raise NotFound(f"no node {index} in {spec.name!r}: it has {spanned(spec.indexes)}")
     require_dispensable(session, index)
 
-    steps = [Step(spec.name, f"remove {name}, and never use its name again")]
-    if node := _machine(session, index):
-        action = f"move its services away, then terminate its machine ({node.id}, {node.state})"
-        steps.insert(0, Step(name, action))
-    changes.begin(*steps)
+    changes.announce(Step(spec.name, f"remove {name}, and never use its name again"))
+    loop.run(session, before_repairs(Wanted(leaving=[index])))
+
+
+def plan(spec: ClusterSpec, leaving: Sequence[int], *, rehearses: bool = False) -> list[Operation]:
+    """`rehearses`: whether a dry run checks the first removal, and ends there."""
+    operations = []
+    for index in leaving:
+        if index in spec.indexes:
+            end = f"release {spec.hosts[index]}" if spec.hosts else "terminate its machine"
+            step = Step(node_name(index), f"move its services away, and {end}", effect="delete")
+            operation = Operation([step], partial(_remove, index=index))
+            if rehearses:
+                operation = replace(operation, rehearse=partial(_rehearse, index=index))
+            operations.append(operation)
+    return operations
+
+
+def before_repairs(wanted: Wanted) -> Phase[None]:
+    """Unless services have to leave them first, nodes go before anything is spent on their repair."""
+    if wanted.services is not None:
+        return UNSTATED
+    return edit(partial(plan, leaving=wanted.leaving, rehearses=True))
+
+
+def after_services(wanted: Wanted) -> Phase[None]:
+    return UNSTATED if wanted.services is None else edit(partial(plan, leaving=wanted.leaving))
+
+
+def _remove(session: Session, index: int) -> None:
+    require_dispensable(session, index)
     take_out(session, index)
+
+
+def _rehearse(session: Session, index: int) -> None:
+    require_dispensable(session, index)
+    changes.begin()  # the repairs depend on the nodes that remain
 
 
 def require_dispensable(session: Session, index: int) -> None:

@@ -165,7 +165,8 @@ def _roll_node(session: Session, node: Node, work: Work, hear: Hear | None, agai
 
 def _do_work(session: Session, node: Node, work: Work, hear: Hear | None) -> None:
     if work.kind == "run":
-        result = commands.run(session, work.command, on=node.index, hear=hear)[node.name]
+        chosen = commands.choose(session, node.index)
+        result = commands.execute(session, chosen, work.command, hear=hear)[node.name]
         if not result.ok:
             raise ClusterError(f"{node.name}: the command {result.ending}")
     else:

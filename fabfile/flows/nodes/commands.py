@@ -46,8 +46,21 @@ def run(
     """
     if not command.strip():
         raise UsageError("the command is empty")
-    listen = hear or (lambda name, lines: None)
     chosen = choose(session, on)
+    changes.begin(*(Step(node.name, f"run {command}") for node in chosen.nodes))
+    return execute(session, chosen, command, hear=hear, hide=hide)
+
+
+def execute(
+    session: Session,
+    chosen: "Chosen",
+    command: str,
+    *,
+    hear: Callable[[str, str], None] | None = None,
+    hide: Collection[str] = (),
+) -> dict[str, Result]:
+    """The work of run() on those nodes."""
+    listen = hear or (lambda name, lines: None)
     limit = session.remote.access.options.command_timeout
     kept = max(_KEPT_BYTES // len(chosen.nodes), _MIN_KEPT_BYTES)
 
@@ -64,7 +77,6 @@ def run(
             listen(node.name, "\n")
         return result
 
-    changes.begin(*(Step(node.name, f"run {command}") for node in chosen.nodes))
     results = everywhere(session, "run", chosen, run_on)
     for name, result in results.items():
         if result.left_out and hear is None:

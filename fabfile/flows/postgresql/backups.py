@@ -25,16 +25,6 @@ from . import conversion, copies, servers, views
 from .keeping import back_up
 
 
-def backup(session: Session, database_id: str, to: str = "", *, full: bool = False) -> Repository:
-    """Back up a database now, and from now on continuously.  Returns what the repository has.
-
-    `to`: where the backups are from now on.  `full`: copy every file.  May be interrupted and repeated.
-    """
-    database = declare(session, database_id, to)
-    changes.begin(Step(database_id, f"back it up to {database.backup}"))
-    return make(session, database, full=full)
-
-
 def declare(session: Session, database_id: str, to: str) -> Database:
     """Check the place of a database's backups, and save it.  A dry run may call this.  Raises UsageError."""
     known = views.find(session, database_id)

@@ -1,4 +1,4 @@
-"""The commands that add, change and remove a database.  Each states what is wanted, and runs the loop."""
+"""The commands that add, back up and remove a database.  Each states what is wanted, and runs the loop."""
 
 from collections.abc import Collection, Mapping
 from dataclasses import replace
@@ -7,6 +7,7 @@ from datetime import datetime
 from ...core.clusterfile.wanted import Wanted
 from ...core.errors import UsageError
 from ...core.postgresql import options
+from ...core.postgresql.repository import Repository
 from ...core.postgresql.status import DatabaseView
 from ...core.spec.database import Database
 from .. import loop
@@ -33,6 +34,18 @@ def add(
 
     loop.run(session, edits.of_command(wanted, added, moment))
     return results[0]
+
+
+def backup(session: Session, database_id: str, to: str = "", *, full: bool = False) -> Repository:
+    """Back up a database now, and from now on continuously.  Returns what the repository has.
+
+    `to`: where the backups are from now on.  `full`: copy every file.  May be interrupted and repeated.
+    """
+    known = views.find(session, database_id)
+    wanted = Wanted(databases=[replace(known, backup=to.rstrip("/") or known.backup)])
+    repositories: list[Repository] = []
+    loop.run(session, edits.backups_of_command(wanted, repositories.append, full=full))
+    return repositories[0]
 
 
 def remove(session: Session, database_id: str, *, delete_data: bool = False) -> None:

@@ -1,6 +1,6 @@
 """The phases for wanted databases: additions and changes before the services, removals after them."""
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 from functools import partial
@@ -11,6 +11,7 @@ from ...core.clusterfile.edits import completed
 from ...core.clusterfile.wanted import Wanted
 from ...core.look import Question
 from ...core.postgresql import options, status
+from ...core.postgresql.repository import Repository
 from ...core.postgresql.status import Sight
 from ...core.preview import Recreation, Step
 from ...core.spec.cluster import ClusterSpec
@@ -79,8 +80,7 @@ def plan(
             step = Step(entry.id, "restart its servers for these settings", pending, "restart")
             operations.append(Operation([step], partial(_restart, database_id=entry.id)))
         if wanted.backup != (known.backup if known else ""):
-            back_up = partial(_back_up, database_id=entry.id, to=wanted.backup)
-            operations.append(Operation([Step(entry.id, f"back it up to {wanted.backup}")], back_up))
+            operations.append(_back_up(wanted))
     return operations
 
 
@@ -153,8 +153,14 @@ def _restart(session: Session, database_id: str) -> None:
     restart.in_turn(session, database, restart.order(session, database))
 
 
-def _back_up(session: Session, database_id: str, to: str) -> None:
-    backups.make(session, backups.declare(session, database_id, to))
+def _back_up(
+    wanted: Database, backed_up: Callable[[Repository], None] = lambda repository: None, *, full: bool = False
+) -> Operation:
+    def back_up(session: Session) -> None:
+        database = backups.declare(session, wanted.id, wanted.backup)
+        backed_up(backups.make(session, database, full=full))
+
+    return Operation([Step(wanted.id, f"back it up to {wanted.backup}")], back_up)
 
 
 def _without_releases(spec: ClusterSpec, database_id: str) -> ClusterSpec:
@@ -192,6 +198,16 @@ def of_command(wanted: Wanted, added: Added, moment: datetime | None = None) -> 
         return Operation(steps, partial(put, database=database), rehearse=declare, repeats=True)
 
     return edit(lambda spec: [operation(spec, database) for database in wanted.databases or ()])
+
+
+def backups_of_command(wanted: Wanted, backed_up: Callable[[Repository], None], *, full: bool) -> Phase[None]:
+    """Back up each entry to its place, also if that is the saved one."""
+
+    def operation(database: Database) -> Operation:
+        declare = partial(backups.declare, database_id=database.id, to=database.backup)
+        return replace(_back_up(database, backed_up, full=full), rehearse=declare)
+
+    return edit(lambda spec: [operation(database) for database in wanted.databases or ()])
 
 
 def can_precede_puppet(session: Session, wanted: Wanted) -> bool:

@@ -19,21 +19,25 @@ RUN_TIMEOUT = 900.0  # seconds without output: a first run installs packages
 _SHOWN = 3  # the number of skipped resources that are named
 
 
-def run(
-    session: Session, nodes: Sequence[Node] | None = None, *, new_master: bool = False
-) -> dict[str, AgentRun]:
-    """Run the agents of those nodes, or of all running nodes, at once, and watch each until it ends.
+def run_all(session: Session) -> dict[str, AgentRun]:
+    """The command: like run(), for all running nodes.  Its NodeFailures also have each absent node."""
+    host.require(session)
+    chosen = commands.choose(session)
+    changes.begin(*(Step(node.name, PLANNED) for node in chosen.nodes))
+    return _run(session, chosen, new_master=False)
+
+
+def run(session: Session, nodes: Sequence[Node], *, new_master: bool = False) -> dict[str, AgentRun]:
+    """Run the agents of those nodes at once, and watch each until it ends.
 
     `new_master`: the master is the cluster's own and new, so agents need not ask it for their environment.
-    Returns the runs by node name.  Raises NodeFailures with each node's failures and their reasons, for all
-    nodes also with each that is absent; ClusterError if the cluster's own master does not run.
+    Returns the runs by node name.  Raises NodeFailures with each node's failures and their reasons;
+    ClusterError if the cluster's own master does not run.
     """
-    if nodes is None:
-        host.require(session)
-        chosen = commands.choose(session)
-        changes.begin(*(Step(node.name, PLANNED) for node in chosen.nodes))
-    else:
-        chosen = Chosen(list(nodes))
+    return _run(session, Chosen(list(nodes)), new_master=new_master)
+
+
+def _run(session: Session, chosen: Chosen, *, new_master: bool) -> dict[str, AgentRun]:
     environment = session.spec.environment if new_master else ""
     script = runs.run_script(session.spec, catalog=master.catalog(session), environment=environment)
     token = (session.store.secret("token") or b"").strip() + b"\n"
@@ -69,7 +73,7 @@ def run(
 
 
 def steps(session: Session) -> list[Step]:
-    """The steps of run() on all nodes."""
+    """The steps of run_all()."""
     return [Step(node.name, PLANNED) for node in session.running()]
 
 

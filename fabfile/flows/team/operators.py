@@ -1,21 +1,17 @@
-"""Add and revoke operators; and the phase in which all machines accept exactly their keys."""
+"""The phase in which all machines accept exactly the keys of the operators."""
 
 from collections.abc import Collection, Mapping, Sequence
-from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from ...core.errors import ClusterError, NotFound, UsageError, shown
+from ...core.errors import ClusterError
 from ...core.look import Question
 from ...core.preview import Step
 from ...core.report import listed
-from ...core.spec import operators as specification
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ...core.spec.operators import CREATOR, Operator, public_key
-from ...core.team.operators import actions, keys_script, with_operators
-from ...effects import changes
-from ...effects.files.text import read_text
+from ...core.team.operators import actions, keys_script
 from ..phase import Operation, Phase
 from ..session import Session
 
@@ -25,54 +21,26 @@ Facts = Mapping[str, Sequence[str]]
 
 def overview(session: Session) -> list[Operator]:
     """The operators, after the creator if machines accept the key that its home has generated."""
-    key = _creator_key(session)
+    key = creator_key(session)
     creator = [Operator(CREATOR, key)] if key and key not in session.spec.revoked else []
     return [*creator, *session.spec.operators]
 
 
-def _creator_key(session: Session) -> str:
+def creator_key(session: Session) -> str:
     if session.spec.provider == "adhoc":
         return ""
     return public_key((session.store.secret("ssh_key.pub") or b"").decode())
 
 
-def add(session: Session, name: str, key: str) -> None:
-    """Let all machines accept a key: the line of a .pub file, or its path.  It replaces one of that name."""
-    # Any other text is not shown, since it may be a private key.
-    is_path = key.endswith(".pub") and not public_key(key)
-    operator = Operator(name, public_key(read_text(key) if is_path else key))
-    others = [other for other in session.spec.operators if other.name != name]
-    if problems := specification.problems([*others, operator]):
-        raise UsageError(problems)
-    _change(session, with_operators(session.spec, [*others, operator]), Step(name, "accept its key"))
-
-
-def remove(session: Session, name: str) -> None:
-    """Revoke the key of an operator on all machines.  Raises NotFound, UsageError."""
-    spec = session.spec
-    known = [operator.name for operator in overview(session)]
-    if name not in known:
-        raise NotFound(f"no operator {shown(name)} in {spec.name!r} (known: {listed(known) or 'none'})")
-    if name != CREATOR:
-        wanted = with_operators(spec, [operator for operator in spec.operators if operator.name != name])
-    elif session.store.secret("ssh_key") is None:
-        wanted = replace(spec, revoked=(*spec.revoked, _creator_key(session)))
-    else:
-        raise UsageError(f"you log in with the key of the {CREATOR}. Let another operator revoke it")
-    _change(session, wanted, Step(name, "revoke its key"))
-
-
-def _change(session: Session, wanted: ClusterSpec, step: Step) -> None:
-    steps = [] if wanted == session.spec else [step]
-    session.save_spec(wanted)
-    changes.begin(*steps)
+def deliver(session: Session) -> None:
+    """Give all machines the saved keys.  Raises ClusterError with those that do not respond."""
     machines = [] if session.unused else session.living()
     answers = _ask(session, [node for node in machines if node.running])
     _correct(session, [name for name, answer in answers.items() if isinstance(answer, list)])
     if missed := [node.name for node in machines if not isinstance(answers.get(node.name), list)]:
         raise ClusterError(
             f"the change is saved, but {listed(missed)} did not respond and may accept the former keys. To"
-            f" complete it: fab up {wanted.name}"
+            f" complete it: fab up {session.spec.name}"
         )
 
 

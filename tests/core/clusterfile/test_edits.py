@@ -16,7 +16,7 @@ from fabfile.core.spec.host import Host
 from fabfile.core.spec.redis import REDIS_OPTIONS
 from fabfile.core.spec.service_options import WORDS
 from fabfile.flows.backups import edits as backups
-from fabfile.flows.membership import shrink
+from fabfile.flows.membership import remove
 from fabfile.flows.phase import steps_of
 from fabfile.flows.postgresql import edits as databases
 from fabfile.flows.redis import edits as redis
@@ -48,7 +48,7 @@ def outcome(before: Content, after: Content) -> str:
 
     present = {service.id: service for service in existing.services}
     steps = plan.setting_steps(existing, edited.grown)
-    steps += steps_of(shrink.plan(existing, edited.leaving))
+    steps += steps_of(remove.plan(existing, edited.leaving))
     steps += steps_of(databases.plan(existing, databases.Facts(), entries=edited.databases, added=print))
     steps += steps_of(databases.plan_removals(existing, edited.databases))
     steps += steps_of(volumes.plan_changes(existing, file.spec.volumes))
@@ -352,6 +352,6 @@ def test_steps_that_delete_or_restart_are_marked() -> None:
     present = {service.id: service for service in before.services}
     steps = difference.plan(file.spec.services, present, before.services).steps()
     steps += steps_of(databases.plan_removals(before, file.spec.databases))
-    steps += steps_of(shrink.plan(before, edits(before, file).leaving))
+    steps += steps_of(remove.plan(before, edits(before, file).leaving))
     effects = {step.subject: step.effect for step in steps}
     assert effects == {"a": "restart", "b": "delete", "db": "delete", "node3": "delete"}

@@ -3,6 +3,7 @@
 The members are simulated: they count votes as votequorum(5) does, after each script that runs on one of them.
 """
 
+from contextlib import closing
 from dataclasses import dataclass, replace
 from itertools import count
 from typing import Any, cast
@@ -15,6 +16,8 @@ from fabfile.core.errors import ClusterError, NodeError, UsageError
 from fabfile.core.result import Result
 from fabfile.core.spec.node import Node
 from fabfile.effects.changes import DryRun
+from fabfile.effects.store.store import Store
+from fabfile.flows import switches
 from fabfile.flows.corosync import distribute, transaction
 from fabfile.flows.facts.corosync import quorum_device
 from fabfile.flows.machines import adopt
@@ -159,7 +162,7 @@ def gone(session: Session, lab: Lab) -> bool:
 def test_either_of_two_nodes_goes_on_with_a_device_and_without_the_other(fenced: list[bool]) -> None:
     lab = Lab()
     session = formed(lab)
-    found = device.change(session, "own")
+    found = switches.quorum_device(session, "own")
     assert found == DeviceView(host="own", address=lab.address, voting=("node0", "node1"))
     assert in_force(session, lab)
     lab.dead = {"node0"}
@@ -170,11 +173,11 @@ def test_either_of_two_nodes_goes_on_with_a_device_and_without_the_other(fenced:
 def test_it_goes_while_a_node_is_lost_and_the_other_keeps_its_quorum(fenced: list[bool]) -> None:
     lab = Lab()
     session = formed(lab)
-    device.change(session, "own")
+    switches.quorum_device(session, "own")
     lab.dead = {"node1"}
     puppet, node0, node1 = session.machines()
     cast(Any, session.provider).machines = [puppet, node0, replace(node1, state="stopped")]
-    assert device.change(session, "off") is None
+    assert switches.quorum_device(session, "off") is None
     assert "two_node: 1" in lab.members["node0"].loaded
     assert fenced == [True, False], "of two nodes that both have quorum one is ahead, before they do"
 
@@ -186,17 +189,17 @@ def test_whatever_is_interrupted_is_ended_by_the_same_command_its_opposite_or_up
         lab = Lab()
         session = formed(lab)
         if first == "off":
-            device.change(session, "own")
+            switches.quorum_device(session, "own")
         lab.ran, lab.cut = 0, cut
         try:
-            device.change(again(session, lab), first)
+            switches.quorum_device(again(session, lab), first)
             break
         except KeyboardInterrupt:
             lab.cut = 0
         if ending == "up":
             device.reconcile_device(again(session, lab))
         else:
-            device.change(again(session, lab), ending)
+            switches.quorum_device(again(session, lab), ending)
         wanted = session.store.spec().quorum_device == "own"
         assert (in_force if wanted else gone)(session, lab), (cut, ending)
         session.store.remove()
@@ -206,7 +209,7 @@ def test_whatever_is_interrupted_is_ended_by_the_same_command_its_opposite_or_up
 def test_up_gives_a_node_that_was_replaced_its_certificates_and_restarts_no_other() -> None:
     lab = Lab()
     session = formed(lab)
-    device.change(session, "own")
+    switches.quorum_device(session, "own")
     conf = lab.members["node1"].conf
     lab.members["node1"] = Member(conf=conf, loaded=conf)
     assert device.reconcile_device(again(session, lab)) == [
@@ -220,7 +223,7 @@ def test_up_gives_a_node_that_was_replaced_its_certificates_and_restarts_no_othe
 def test_up_follows_a_master_that_was_rebuilt() -> None:
     lab = Lab()
     session = formed(lab)
-    device.change(session, "own")
+    switches.quorum_device(session, "own")
     lab.served, lab.address = b"QQ==\nQw==\n", "198.18.0.3"
     device.reconcile_device(again(session, lab))
     assert in_force(session, lab)
@@ -231,14 +234,14 @@ def test_a_device_that_does_not_vote_is_removed_again() -> None:
     session = formed(lab)
     lab.mute = True
     with pytest.raises(ClusterError, match="the quorum device does not vote"):
-        device.change(session, "own")
+        switches.quorum_device(session, "own")
     assert "two_node: 1" in lab.members["node0"].loaded
 
 
 def test_up_goes_on_without_a_device_whose_host_is_gone_until_it_is_back() -> None:
     lab = Lab()
     session = formed(lab)
-    device.change(session, "own")
+    switches.quorum_device(session, "own")
     lab.silent = True
     assert device.reconcile_device(again(session, lab)) == []
     assert "is not active: puppet: cannot be reached" in cast(Told, session.report).warnings[-1]
@@ -254,7 +257,7 @@ def test_members_with_a_tie_breaker_are_restarted_first(monkeypatch: pytest.Monk
     lab.members["node0"].tie_breaker = lab.members["node2"].tie_breaker = True
     monkeypatch.setattr(device.roll, "restart_outdated_corosync", lambda session: [])
     with pytest.raises(ClusterError, match="on node0, node2 started with auto_tie_breaker"):
-        device.change(session, "own")
+        switches.quorum_device(session, "own")
 
     def restarted(session: Session) -> list[str]:
         for member in lab.members.values():
@@ -263,7 +266,7 @@ def test_members_with_a_tie_breaker_are_restarted_first(monkeypatch: pytest.Monk
         return ["corosync restarted"]
 
     monkeypatch.setattr(device.roll, "restart_outdated_corosync", restarted)
-    device.change(again(session, lab), "own")
+    switches.quorum_device(again(session, lab), "own")
     assert in_force(session, lab)
 
 
@@ -274,40 +277,48 @@ def test_while_a_member_is_missing_nothing_is_changed() -> None:
     cast(Any, session.provider).machines = [*machines[:2], replace(machines[2], state="stopped")]
     session.list_machines()
     with pytest.raises(ClusterError, match="node1 is not online, and the quorum could be lost"):
-        device.change(session, "own")
+        switches.quorum_device(session, "own")
     assert not config.quorum_device(lab.members["node0"].loaded)
 
 
 def test_half_of_four_nodes_keep_the_device_that_gives_them_their_quorum() -> None:
     lab = Lab(4)
     session = formed(lab)
-    device.change(session, "own")
+    switches.quorum_device(session, "own")
     machines = session.machines()
     lost = [replace(node, state="stopped") for node in machines[3:]]
     cast(Any, session.provider).machines = [*machines[:3], *lost]
     session.list_machines()
     with pytest.raises(ClusterError, match="more than half of its 4 nodes must be online"):
-        device.change(replace(session, spec=session.store.spec()), "off")
+        switches.quorum_device(replace(session, spec=session.store.spec()), "off")
     assert in_force(session, lab)
 
 
 def test_a_cluster_without_machines_gets_it_with_them() -> None:
     session = opened(spec(size=2))
-    assert device.change(session, "own") == DeviceView(host="own", address="")
+    assert switches.quorum_device(session, "own") == DeviceView(host="own", address="")
     assert session.store.spec().quorum_device == "own"
-    assert device.change(replace(session, spec=session.store.spec()), "off") is None
+    assert switches.quorum_device(replace(session, spec=session.store.spec()), "off") is None
     assert session.store.spec().quorum_device == ""
 
 
 def test_a_dry_run_says_what_comes() -> None:
     lab = Lab()
     session = formed(lab)
-    run = DryRun()
-    coming = ["demo: set up a quorum device beside the Puppet master"]
-    assert run.preview(lambda: device.change(session, "own")).lines() == coming
-    device.change(session, "own")
+
+    def previewed(place: str) -> list[str]:
+        def change() -> None:
+            # A store that is opened in a dry run is a copy.
+            switches.quorum_device(replace(session, store=Store("demo")), place)
+
+        with closing(DryRun()) as run:
+            return run.preview(change).lines()
+
+    assert previewed("own") == ["demo: set up a quorum device beside the Puppet master"]
+    assert gone(session, lab)
+    switches.quorum_device(session, "own")
     session = again(session, lab)
-    assert run.preview(lambda: device.change(session, "off")).lines() == ["demo: remove the quorum device"]
+    assert previewed("off") == ["demo: remove the quorum device"]
     assert in_force(session, lab)
 
 
@@ -326,7 +337,7 @@ def test_a_host_that_does_not_respond_is_named_with_what_it_keeps(monkeypatch: p
 def test_the_vote_of_the_device_counts_where_a_node_is_to_go(monkeypatch: pytest.MonkeyPatch) -> None:
     lab = Lab()
     session = formed(lab)
-    device.change(session, "own")
+    switches.quorum_device(session, "own")
     session = again(session, lab)
     seen = quorum.pacemaker.Look(found=None, problems=(), answered=False)
     monkeypatch.setattr(quorum.pacemaker, "look", lambda session, nodes: seen)
@@ -362,4 +373,4 @@ def test_a_host_that_cannot_be_one_is_refused(host: str, changes: dict[str, Any]
     session = opened(spec(**{"size": 2, **changes}), nodes(2))
     session.store.update_state(attempts=1)  # of launches on EC2
     with pytest.raises(UsageError, match=said):
-        device.change(session, host)
+        switches.quorum_device(session, host)

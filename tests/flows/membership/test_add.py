@@ -18,15 +18,13 @@ from tests.flows.simulated import Cluster
 
 
 def added(cluster: session.Session, count: int, hosts: Sequence[str] = ()) -> ClusterSpec:
-    add.nodes(cluster, count, hosts)
-    return cluster.spec
+    return add.nodes(cluster, count, hosts).settings or cluster.spec
 
 
-def test_new_nodes_are_saved_with_the_names_after_the_last() -> None:
+def test_new_nodes_get_the_names_after_the_last() -> None:
     store = Store("demo")
     store.save_spec(spec(size=2, removed=(1,)))
-    add.enlarge(session.reading("demo", Silent()), 2)
-    assert [*store.spec().node_names] == ["node0", "node2", "node3", "node4"]
+    assert [*added(session.reading("demo", Silent()), 2).node_names] == ["node0", "node2", "node3", "node4"]
 
 
 def test_what_was_requested_before_and_does_not_exist_yet_counts() -> None:

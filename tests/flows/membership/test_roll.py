@@ -89,10 +89,12 @@ def test_a_dry_run_shows_the_order() -> None:
 
 
 def test_a_command_that_fails_leaves_its_node_in_standby(monkeypatch: pytest.MonkeyPatch) -> None:
-    def run(session: Session, command: str, *, on: int, hear: object) -> dict[str, Result]:
-        return {f"node{on}": Result(3, "", "")}
+    def execute(
+        session: Session, chosen: commands.Chosen, command: str, *, hear: object
+    ) -> dict[str, Result]:
+        return {node.name: Result(3, "", "") for node in chosen.nodes}
 
-    monkeypatch.setattr(commands, "run", run)
+    monkeypatch.setattr(commands, "execute", execute)
     cluster = Cluster()
     with pytest.raises(ClusterError, match=r"exited with 3\n.* fab cluster.roll demo --run='exit 3' --on=1;"):
         roll.roll(cluster.session, Work("run", "exit 3"), on=1)
