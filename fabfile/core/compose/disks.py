@@ -40,7 +40,7 @@ def options(draft: Draft, source: str) -> dict[str, str]:
     content = draft.disks.get(source)
     if content is None:
         return {}
-    size = _DATABASE_SIZE if content == contents.DATABASE else _OTHER_SIZE
+    size = _DATABASE_SIZE if content in (contents.DATABASE, contents.LIKELY_DATABASE) else _OTHER_SIZE
     text = (
         f"the volume {draft.volumes[source]} has {content}, so it gets a disk. Check that {size} are enough"
     )

@@ -60,6 +60,13 @@ def declared_volumes(project: Project, name: str) -> list[str]:
     return [path.rstrip("/") for path in paths if path.startswith("/") and "$" not in path]
 
 
+def keeps_argument(project: Project, name: str, argument: str) -> bool:
+    """Whether its Dockerfile makes a variable of a build argument, which the service does not replace."""
+    reference = re.compile(rf"\$\{{?{re.escape(argument)}\b")
+    lines = [" ".join(words) for instruction, words in stage(project, name) if instruction == "ENV"]
+    return any(map(reference.search, lines)) and argument not in project.services[name]["environment"]
+
+
 def own_files(project: Project, name: str, folder: str) -> dict[str, str]:
     """The files of the project that a container has below a folder, by their paths in the container."""
     sources = [*_copies(project, name)]

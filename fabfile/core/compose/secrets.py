@@ -1,7 +1,9 @@
 """Which values must stay out of the cluster file."""
 
+import posixpath
 import re
-from collections.abc import Collection
+from collections.abc import Collection, Mapping
+from typing import Any
 
 from ..services.typed import TRUTH
 from . import images
@@ -31,6 +33,8 @@ _INNER_SETTING = re.compile(
     re.VERBOSE,
 )
 _SWITCHES = (*TRUTH, "null")
+# Their arguments are a user, and then a program.
+_USER_SWITCHERS = ("gosu", "su-exec", "setuidgid", "s6-setuidgid")
 _SHORTEST = 4  # a shorter value would be found in any text
 
 
@@ -65,11 +69,28 @@ def passwords(draft: Draft) -> set[str]:
     values = {value for name, value in variables if is_secret(name, value)}
 
     public = {*draft.ids, *(images.program(project, name) for name in project.services)}
+    for service in project.services.values():
+        public.update(_programs_and_users(service))
     public.update(value for name, value in variables if not may_be_private(name, value))
     for server in draft.servers.values():
         values |= server.passwords
         public.update(server.logins, server.options.get("databases", ()))
     return {value for value in values - public if len(value) >= _SHORTEST}
+
+
+def _programs_and_users(service: Mapping[str, Any]) -> list[str]:
+    """The words of a service that stand where no password can."""
+    names = [service.get("user", "").partition(":")[0]]
+    line = [*service.get("entrypoint", ()), *service.get("command", ())]
+    if line and posixpath.basename(line[0]) in _USER_SWITCHERS:
+        return [*names, *line[1:3]]
+    return [*names, *line[:1]]
+
+
+def without_password(url: str, hosts: Collection[str]) -> str:
+    """A URL of one of those hosts without its password.  Any other text stays as it is."""
+    found = re.fullmatch(r"([\w+]+://[^\s/:]*):[^\s/]+(@([\w.-]+)([:/?]\S*)?)", url)
+    return found[1] + found[2] if found and found[3] in hosts else url
 
 
 def private_values(draft: Draft) -> set[str]:

@@ -156,17 +156,28 @@ def _image(draft: Draft, name: str) -> dict[str, Any]:
     if refused or "://" in build["context"]:
         text = f"a build on the nodes cannot have {', '.join(refused) or 'a URL'}"
         project.refuse(name, "build", f"{text}. Remove that, or build the image elsewhere and name it")
-    arguments = project.resolved(build.get("args", {}))
-    for argument, value in arguments.items():
-        if secrets.is_secret(argument, value) or secrets.has_any(value, secrets.passwords(draft)):
-            text = f"{argument} would be readable in the cluster file. Build the image elsewhere and name it"
-            project.refuse(name, "build", text)
     return {
         "image": {"build": draft.path(build["context"])},
         "dockerfile": "" if build["dockerfile"] == "Dockerfile" else build["dockerfile"],
         "build-target": build.get("target", ""),
-        "build-env": arguments,
+        "build-env": _build_arguments(draft, name, project.resolved(build.get("args", {}))),
     }
+
+
+def _build_arguments(draft: Draft, name: str, given: Mapping[str, str]) -> dict[str, str]:
+    """No build reaches a service, so a URL of one needs no password, unless the image keeps it."""
+    project = draft.project
+    arguments = {}
+    for argument, value in given.items():
+        if not images.keeps_argument(project, name, argument):
+            value = secrets.without_password(value, project.services)
+        if value != given[argument]:
+            project.note("left out", f"{name}: the password in the build argument {argument}")
+        if secrets.is_secret(argument, value) or secrets.has_any(value, secrets.passwords(draft)):
+            text = f"{argument} would be readable in the cluster file. Build the image elsewhere and name it"
+            project.refuse(name, "build", text)
+        arguments[argument] = value
+    return arguments
 
 
 def _commands(service: dict[str, Any]) -> dict[str, Any]:

@@ -53,7 +53,7 @@ def test_plain_files_get_a_plain_volume(services: dict[str, Any]) -> None:
 
 def test_the_data_of_an_application_without_a_server_count_as_a_database() -> None:
     file, notes = converted(compose(app={"image": "a", "volumes": ["media:/media", "a:/app/data"]}))
-    assert {volume.name: volume.disk for volume in file.spec.volumes} == {"a": "1G", "media": ""}
+    assert {volume.name: volume.disk for volume in file.spec.volumes} == {"a": "2G", "media": ""}
     assert "the volume a has files that may be a database" in notes["to-do"]
 
 

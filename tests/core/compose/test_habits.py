@@ -125,3 +125,54 @@ def test_files_that_include_each_other_ever_more_often_are_refused() -> None:
     files |= {"compose.yaml": "include: [0.yaml]\n", "9.yaml": compose(web=WEB)["compose.yaml"]}
     with pytest.raises(UsageError, match="more than 1000 times"):
         converted(files)
+
+
+@pytest.mark.parametrize(
+    "keys", [{"command": "gosu orchard orchard tidy"}, {"entrypoint": "orchard"}, {"command": "orchard tidy"}]
+)
+def test_a_program_or_a_user_may_have_the_name_of_a_password(keys: dict[str, str]) -> None:
+    web = WEB | {"environment": {"S3_SECRET_KEY": "orchard"}}
+    file, _ = converted(compose(web=web, tidy={"image": "example/web:1"} | keys))
+    assert file.secrets == {"S3_SECRET_KEY": "orchard"}
+    assert file.spec.service("web").env == ()
+
+
+@pytest.mark.parametrize("command", ["tidy --key orchard", "gosu web tidy orchard"])
+def test_a_password_among_the_arguments_is_refused(command: str) -> None:
+    web = WEB | {"environment": {"S3_SECRET_KEY": "orchard"}}
+    with pytest.raises(UsageError, match="tidy: its command has a password"):
+        converted(compose(web=web, tidy={"image": "example/web:1", "command": command}))
+
+
+def with_build_argument(url: str, recipe: str = "", **keys: Any) -> dict[str, str]:
+    web = {"build": {"context": ".", "args": {"DATABASE_URL": url}}, "ports": ["80:80"]} | keys
+    files = compose(web=web, db={"image": "postgres:17", "environment": LOGIN})
+    return files | {"Dockerfile": f"FROM node:22\nARG DATABASE_URL\n{recipe}\n"}
+
+
+OWN_URL = "postgres://web:quince77@db:5432/web?schema=public"
+KEEPS_URL = "ENV DATABASE_URL=${DATABASE_URL}"
+
+
+@pytest.mark.parametrize(
+    "files",
+    [
+        with_build_argument(OWN_URL),
+        with_build_argument(OWN_URL, KEEPS_URL, environment={"DATABASE_URL": OWN_URL}),
+    ],
+)
+def test_a_build_gets_the_url_of_a_service_without_its_password(files: dict[str, str]) -> None:
+    file, notes = converted(files)
+    assert dict(file.spec.service("web").build_env) == {
+        "DATABASE_URL": "postgres://web@db:5432/web?schema=public"
+    }
+    assert "web: the password in the build argument DATABASE_URL" in notes["left out"]
+
+
+@pytest.mark.parametrize(
+    "files",
+    [with_build_argument("postgres://web:other@db.example.org/web"), with_build_argument(OWN_URL, KEEPS_URL)],
+)
+def test_a_password_that_a_build_or_its_image_may_need_is_refused(files: dict[str, str]) -> None:
+    with pytest.raises(UsageError, match="web: DATABASE_URL would be readable"):
+        converted(files)
