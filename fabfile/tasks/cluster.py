@@ -8,7 +8,6 @@ from invoke.exceptions import Exit
 
 from .. import library
 from ..console import streams
-from ..core.alerts.periods import seconds_of
 from ..core.errors import named, shown
 from ..core.printable import printable_line
 from ..core.spec.ec2 import KEEP_QUORUM
@@ -121,7 +120,7 @@ def timeline(c: Any, name: str, since: str = "", follow: bool = False, json: boo
     """List what has happened: lost nodes, failures, moves, deployments, commands and alerts."""
     cluster = cluster_named(c, name)
     typed = options.parse.Typed()
-    seconds = typed.value(lambda: seconds_of(since, "since"), instead=None) if since else None
+    seconds = typed.value(lambda: options.parse.seconds_of(since, "since"), instead=None) if since else None
     typed.refuse(cluster.spec)
     if follow:
         show.alerts.follow(cluster.follow_timeline(seconds), as_json=json)

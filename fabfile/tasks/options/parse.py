@@ -6,12 +6,12 @@ from contextlib import suppress
 from datetime import datetime
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from ...core.alerts.periods import seconds_of
 from ...core.errors import ClusterError, Problem, UsageError, as_problems, named, shown
 from ...core.pacemaker.rolling import KINDS as KINDS
 from ...core.pacemaker.rolling import Work as Work
 from ...core.pacemaker.rolling import chosen as chosen
 from ...core.services.typed import service as typed_service
+from ...core.spec import amounts
 from ...core.spec.cluster import is_stated, require_valid
 from ...core.spec.request import Request, new_request
 from ...core.spec.service import Service
@@ -177,6 +177,15 @@ def moment(typed: Typed, time: str) -> datetime | None:
             return parsed
     typed.problem("time", f"must be a moment in the past such as '{now:%Y-%m-%d %H:%M}', got {shown(time)}")
     return None
+
+
+def seconds_of(text: str, field: str) -> int:
+    """The seconds of a period, which needs a unit.  Raises UsageError, which names the option `field`."""
+    if text[-1:].isalpha():
+        with suppress(ValueError):
+            return amounts.seconds(text)
+    wanted = "must be a number with the unit s, m, h or d, such as 30m"
+    raise UsageError([Problem("", field, f"{named(field)} {wanted}, got {shown(text)}")])
 
 
 def earliest(typed: Typed, since: str) -> float:
