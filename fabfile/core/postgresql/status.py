@@ -3,18 +3,21 @@
 import json
 import re
 from collections.abc import Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
+from datetime import datetime
 from typing import Any
 
+from ..contract import BACKUP_OVERDUE
 from ..errors import ClusterError
 from ..look import Question
 from ..printable import plural
 from ..report import listed
 from ..result import Result
+from ..spec.cluster import ClusterSpec
 from ..spec.database import Database, majority
 from ..spec.node import Node
 from ..templates import Script, script, text
-from .repository import Backup
+from .repository import Backup, Repository
 from .settings import DURABLE
 
 # A disk counts as nearly full below this part of its size.
@@ -342,3 +345,30 @@ def _warnings(arguments: str, primary: Mapping[str, Any], sights: Mapping[str, S
             f"the database {name} has the encoding SQL_ASCII, so it treats each byte as a character. See"
             ' "Convert SQL_ASCII to UTF8" in docs/reference/old-databases.md'
         )
+
+
+def with_backups(
+    spec: ClusterSpec, view: DatabaseView, content: Repository, restorable: str | None, now: datetime
+) -> DatabaseView:
+    """The status with its backups.  `restorable`: see timelines.restorable_since(); None: not checked."""
+    command = f"fab postgresql.backup {spec.name} {view.id}"
+    if not content.backups:
+        warning = f"{view.backup} has no backup. To make one: {command}"
+        return replace(view, backups=(), warnings=(*view.warnings, warning))
+
+    warnings = list(view.warnings)
+    age = max(0, int((now - datetime.fromisoformat(content.backups[-1].time)).total_seconds()))
+    if content.owner not in ("", spec.id):
+        warnings.append(
+            f"the cluster {content.owner} writes to {view.backup}, too: {command} --to=OTHER_REPOSITORY"
+        )
+    if age > BACKUP_OVERDUE:
+        warnings.append(
+            f"the last backup is {age // 3600} hours old. To make a new backup, or to see what fails:"
+            f" {command}"
+        )
+    if restorable == "":
+        warnings.append(f"WAL is missing in {view.backup}, so the latest writes need a new backup: {command}")
+    return replace(
+        view, backups=content.backups, backup_age=age, restorable=restorable or "", warnings=tuple(warnings)
+    )

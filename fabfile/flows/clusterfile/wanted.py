@@ -36,7 +36,7 @@ from ..backups import secrets as backed_up_secrets
 from ..data import restore as data_restore
 from ..dns import access as dns_access
 from ..machines import boot, memory
-from ..postgresql import container_logins
+from ..postgresql.add import offered_passwords
 from ..proxy import certificates
 from ..releases import secrets
 from ..services import goals
@@ -169,7 +169,7 @@ def _offered_secrets(
     session: Session, file: ClusterFile, edited: Edits, *, restores: bool
 ) -> tuple[dict[str, str], list[Problem]]:
     """The new values of the secrets that no service gets, and the problems of missing ones."""
-    passwords, login_problems = container_logins.offered(session, file.spec.databases, file.secrets)
+    passwords, login_problems = offered_passwords(session, file.spec.databases, file.secrets)
     if not file.has_cluster:
         return passwords, login_problems
 

@@ -1,11 +1,12 @@
 """Add a database to a cluster, or change its options: first in the specification, then on the nodes."""
 
 import json
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping, Sequence
 from contextlib import contextmanager, nullcontext
 from dataclasses import dataclass, field, replace
 from datetime import datetime
 
+from ...core import limits
 from ...core.errors import ClusterError, Problem, UsageError, named
 from ...core.fencing.configuration import in_force
 from ...core.postgresql import options, settings
@@ -15,7 +16,7 @@ from ...core.postgresql.status import DatabaseView
 from ...core.report import listed
 from ...core.services.change import id_problems
 from ...core.spec import streams
-from ...core.spec.database import LEAST_NODES, NO_ADDRESS, Database, problems
+from ...core.spec.database import LEAST_NODES, NO_ADDRESS, NO_PASSWORD, Database, problems
 from ...core.spec.node import Node
 from ...core.spec.routes import routes_of
 from ...effects import changes, keys
@@ -29,7 +30,7 @@ from ..proxy import routing
 from ..releases import secrets
 from ..replicas import places
 from ..session import Session
-from . import container_logins, conversion, copies, declared_extensions, recovery, servers, trial
+from . import conversion, copies, declared_extensions, recovery, servers, trial
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -105,7 +106,7 @@ def provide(session: Session, declared: Declared) -> DatabaseView:
 
 
 def _save_first_login_secrets(session: Session, database: Database) -> None:
-    values, _ = container_logins.offered(session, [database], {})
+    values, _ = offered_passwords(session, [database], {})
     known = secrets.names(session)
     secrets.save(session, {name: value for name, value in values.items() if name not in known})
 
@@ -117,7 +118,7 @@ def problems_of(session: Session, database: Database) -> list[Problem]:
     found = problems((*others, database), {service.id for service in spec.services})
     refusals = [problem for problem in found if problem.subject == database.id]
     refusals += settings.problems(database)
-    refusals += container_logins.offered(session, [database], {})[1]
+    refusals += offered_passwords(session, [database], {})[1]
     if spec.size < LEAST_NODES:
         remedy = f"To add nodes: fab up {spec.name} --size={LEAST_NODES}"
         text = f"a database needs {LEAST_NODES} nodes, and {spec.name!r} has {spec.size}. {remedy}"
@@ -182,3 +183,25 @@ def _members(session: Session, database: Database, *, need_all: bool) -> list[No
         )
     settling.require_free(session, found, ())
     return session.running()
+
+
+def offered_passwords(
+    session: Session, databases: Sequence[Database], filed: Mapping[str, str]
+) -> tuple[dict[str, str], list[Problem]]:
+    """The new passwords of container logins in the environment or the secrets file, and missing ones."""
+    values = {}
+    missing = []
+    for database in databases:
+        for user, name in database.container_logins:
+            if name == NO_PASSWORD:
+                continue
+            stored = secrets.value(session, name)
+            password = keys.of_environment(name) or filed.get(name) or stored
+            if not (password and limits.is_utf8(password)):
+                # Without its name: the user may have written the password itself.
+                text = f"{named('container_login')} names an unknown secret for {user}. Export that variable"
+                missing.append(Problem(database.id, "container_login", text))
+            elif password != stored:
+                values[name] = password
+    log.conceal(values.values())
+    return values, missing

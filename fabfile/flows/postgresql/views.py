@@ -5,10 +5,9 @@ from datetime import UTC, datetime
 
 from ...core.errors import ClusterError, NotFound, UsageError
 from ...core.postgresql import etcd, extensions, timelines
-from ...core.postgresql.backup_status import with_backups
 from ...core.postgresql.patroni import version_warnings
 from ...core.postgresql.repository import Repository
-from ...core.postgresql.status import DatabaseView
+from ...core.postgresql.status import DatabaseView, with_backups
 from ...core.spec.database import Database
 from ...core.spec.node import Node
 from ..facts import backups, pacemaker, patroni

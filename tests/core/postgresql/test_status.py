@@ -7,9 +7,8 @@ from typing import Any
 import pytest
 
 from fabfile.core.errors import ClusterError, NodeError
-from fabfile.core.postgresql.backup_status import with_backups
 from fabfile.core.postgresql.repository import Backup, Repository
-from fabfile.core.postgresql.status import DatabaseView, Sight, last_error, view
+from fabfile.core.postgresql.status import DatabaseView, Sight, last_error, view, with_backups
 from fabfile.core.spec.database import Database
 from tests.builders import spec
 
