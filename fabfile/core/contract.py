@@ -12,16 +12,39 @@ FULL = 0.9  # of the blocks or the inodes of a file system
 BACKUP_OVERDUE = 36 * 3600  # seconds: a backup is made each night, and may take hours
 SLOWEST_HEALING = 2 << 20  # bytes in a second, for the image of a replicated disk
 
+# Seconds for open requests before a stop.  A single instance answers no new one meanwhile.
+DRAIN_COPY = 30
+DRAIN_SINGLE = 5
+
+# Ports on each node.
+DATABASE_PEERS_PORT = 12444
+DEPOT_PORT = 12445  # sirikata-depot.socket has it, too
+GLUSTER_PORT = 24007  # that of glusterd: after a lost connection, a client tries no other one
+# Each service has an address in it, at which the proxy of a node listens for containers.
+SERVICES_NETWORK = "127.128.0.0/9"
+
 # Files and folders on a node.
 LAUNCH = "/usr/lib/sirikata-cluster/launch"
 DEPOT_FOLDER = "/etc/sirikata-cluster/depot"
 DNS_ACCOUNT = "/etc/sirikata-cluster/dns.json"
+DNS_PROBLEM = "/run/sirikata-dns/problem"  # why the records are not kept; only on the node of the keeper
+DNS_UNREACHED = "/run/sirikata-dns/unreached"  # the addresses that do not answer although their nodes work
 ETCD_FOLDER = "/etc/sirikata-cluster/etcd"
 FENCING_KEY = "/etc/sirikata-cluster/fencing.key"
 PROXY_FOLDER = "/etc/sirikata-cluster/proxy"
+REDIS_FOLDER = "/var/lib/sirikata-redis"
+RELEASES_FOLDER = "/opt/sirikata-cluster"
 SAVED_HOSTS = "/etc/sirikata-cluster/hosts"  # our block of /etc/hosts, from templates/machines/names.sh
 SIRIKATA_FOLDER = "/opt/sirikata"
+STATE_FOLDER = "/var/lib/sirikata-cluster"
+VOLUMES_FOLDER = "/var/lib/sirikata-volumes"
 VOLUME_SETTINGS = "/etc/sirikata-cluster/volumes"
+
+# Documents in the depot.
+ACME_DOCUMENT = "acme.json"
+PROXY_DOCUMENT = "proxy.json"
+RELEASES_DOCUMENT = "releases.json"
+SIRIKATA_ENTRY = "Sirikata archive"  # the subject of a node's failure to install it; others are releases
 
 # Addresses of documents.
 HEALTH_PATH = "/.well-known/sirikata-cluster/health"

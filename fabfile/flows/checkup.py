@@ -4,9 +4,10 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
 from ..core.alerts import monitor
-from ..core.alerts.monitor import Danger, Monitor
+from ..core.alerts.monitor import Monitor
 from ..core.errors import ClusterError
 from ..core.fencing.configuration import turned_off
+from ..core.messages import Danger
 from ..core.spec.cluster import ClusterSpec
 from .backups import secrets
 from .session import Session

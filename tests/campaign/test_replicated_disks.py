@@ -8,7 +8,7 @@ from itertools import cycle, islice
 
 import pytest
 
-from fabfile.core.spec.replicas import GLUSTER_PORT
+from fabfile.core.contract import GLUSTER_PORT
 
 from ..integration import test_replicated_disks
 from ..integration.banking import Bank

@@ -4,7 +4,7 @@ import io
 import os
 import time
 from collections.abc import Iterator
-from dataclasses import asdict, replace
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -103,7 +103,7 @@ def backups(way: Gateway, access: Access) -> Iterator[Repository]:
 
 def restored_rows(backups: Repository) -> list[str]:
     content = timelines.inventory(repository.inventory(backups))
-    target = restore.Target(**asdict(timelines.target(content)))
+    target = timelines.target(content)
     restore.prepare(backups, target, {}, spare=False)
     server = replace(backups.server, data=backups.server.etc / "db.restored")
     with scratch.running(server, {}) as restored:

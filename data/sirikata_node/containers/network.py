@@ -15,6 +15,7 @@ from ipaddress import IPv4Address
 from .. import files
 from ..actions import Failure, must
 from ..commands import run
+from ..contract import SERVICES_NETWORK
 from ..proxy.layout import LINKS_SOCKET
 from . import layout
 
@@ -26,8 +27,6 @@ OUTER_NAME_SERVER = "10.253.1.3"
 NAME_SERVER = "127.0.0.11"
 NAME_SERVER_PORT = 12446
 _OUTBOUND_NETWORK = "10.253.1.0/24"
-# As in fabfile/core/spec/streams.py.
-_SERVICES_NETWORK = "127.128.0.0/9"
 _RELAY = "127.0.0.2:12445"
 _POLL_INTERVAL = 0.02  # seconds
 _METADATA = "169.254.169.254"
@@ -85,7 +84,7 @@ def create(name: str, *, reaches_metadata: bool) -> int:
 
     closed = f"{layout.PREFIX}0/24" if reaches_metadata else f"{layout.PREFIX}0/24, {_METADATA}"
     rules = _RULES.format(
-        services=_SERVICES_NETWORK,
+        services=SERVICES_NETWORK,
         relay=_RELAY,
         closed=closed,
         node=layout.NODE_ADDRESS,

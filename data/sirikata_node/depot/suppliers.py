@@ -9,11 +9,11 @@ from http.client import HTTPSConnection
 from typing import TypeVar
 
 from .. import corosync, master
+from ..contract import DEPOT_PORT
 
 T = TypeVar("T")
 
-# As in fabfile/core/spec/routes.py and sirikata-depot.socket.
-PORT = 12445
+PORT = DEPOT_PORT
 
 
 @dataclass(frozen=True)

@@ -12,9 +12,12 @@ from collections.abc import Collection, Sequence
 from pathlib import Path
 
 from ..actions import Failure
-from . import layout, node, wildcards
+from . import node, wildcards
 from .provider import DnsError, Record
 from .zones import UnknownZone, Zones
+
+# Has a file for each record, whose time is that of the record's last removal.
+CHALLENGES = "/etc/sirikata-cluster/acme/removed"
 
 # All in seconds.
 _TIMEOUT = 120
@@ -97,7 +100,7 @@ def _await_authority(zones: Zones, record_name: str, value: str) -> None:
 
 def _removal_time(record_name: str) -> float:
     try:
-        return os.path.getmtime(f"{layout.CHALLENGES}/{record_name}")
+        return os.path.getmtime(f"{CHALLENGES}/{record_name}")
     except FileNotFoundError:
         return 0
 
@@ -115,8 +118,8 @@ def remove(zones: Zones, name: str, value: str) -> None:
             wildcards.remove_copies(zones, name)
 
     # The authority has asked, and its resolver caches the answer, even one without the value.
-    os.makedirs(layout.CHALLENGES, mode=0o700, exist_ok=True)
-    Path(layout.CHALLENGES, record_name).touch()
+    os.makedirs(CHALLENGES, mode=0o700, exist_ok=True)
+    Path(CHALLENGES, record_name).touch()
 
 
 def main(arguments: list[str]) -> int:

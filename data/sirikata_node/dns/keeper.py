@@ -11,7 +11,8 @@ from functools import partial
 
 from .. import files
 from ..actions import Failure
-from . import health, layout, node, rules
+from ..contract import DNS_PROBLEM, DNS_UNREACHED
+from . import health, node, rules
 from .agenda import Agenda, Outcome
 from .cib import Parameters
 from .domain import marker_name
@@ -156,7 +157,7 @@ def main(_arguments: list[str]) -> int:
             problem = keeper.problem
         except Failure as failure:
             problem = str(failure)
-        if files.replace(layout.PROBLEM, problem.encode()):
+        if files.replace(DNS_PROBLEM, problem.encode()):
             logging.info("%s", problem or "the records are kept")
-        files.replace(layout.UNREACHED, " ".join(keeper.unreached).encode())
+        files.replace(DNS_UNREACHED, " ".join(keeper.unreached).encode())
         time.sleep(max(0, next_round - time.monotonic()))

@@ -9,11 +9,10 @@ import os
 from xml.etree.ElementTree import Element
 
 from .. import corosync, files
+from ..contract import STATE_FOLDER
 from . import address_rules as rules
 from .client import filters
 from .interface import Interface
-
-STATE_FOLDER = "/var/lib/sirikata-cluster"
 
 
 class Secondary:

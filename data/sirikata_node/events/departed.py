@@ -13,13 +13,11 @@ from threading import Timer
 
 from .. import corosync
 from ..commands import run
+from ..contract import DATABASE_PEERS_PORT, GLUSTER_PORT
 from ..files import read_text
 from ..volumes import layout
 
 _DATABASES = "/etc/sirikata-cluster/postgresql"
-# fabfile/core/spec/replicas.py and routes.py have the same ports.
-_REPLICA_PORT = 24007
-_DATABASE_PROXY_PORT = 12444
 # Seconds: as long as a mount waits for a silent replica, and longer than a restart of Corosync.
 _PATIENCE = 4
 _TIMEOUT = 5  # seconds for each program
@@ -67,10 +65,10 @@ def _disconnect() -> None:
 
 def _ports() -> list[int]:
     """Those at which other nodes' clients reach the volumes and the databases of this one."""
-    ports = [_REPLICA_PORT] if os.path.exists(layout.SETTINGS) else []
+    ports = [GLUSTER_PORT] if os.path.exists(layout.SETTINGS) else []
     for path in glob.glob(f"{_DATABASES}/*"):
         if port := re.search(r"^port=(\d+)$", read_text(path), re.MULTILINE):
-            ports += [int(port[1]), _DATABASE_PROXY_PORT]
+            ports += [int(port[1]), DATABASE_PEERS_PORT]
     return ports
 
 

@@ -15,6 +15,7 @@ from dataclasses import asdict, replace
 
 from .. import corosync
 from ..fencing.wake import wake_daemons
+from ..messages import Danger
 from ..notify import notify
 from ..service import background, processes
 from ..sirikata import objects
@@ -23,7 +24,7 @@ from .attributes import Attributes
 from .departed import Disconnector
 from .incidents import rules
 from .probing.probes import Probes
-from .review import Danger, Event, Report
+from .review import Event, Report
 from .sending.courier import Courier
 from .sharing.disk import Disk
 from .sharing.group import Disconnected, Group, Membership

@@ -3,6 +3,7 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
+from ..messages import Danger
 from .state import QUORUM, Incident, Message, State
 from .status import Status
 
@@ -22,20 +23,6 @@ class Event:
     user: str = ""
     detail: str = ""
     id: str = ""
-
-
-@dataclass(frozen=True)
-class Danger:
-    """A problem that Pacemaker does not see.
-
-    kind  one of those in incidents/dangers.py
-    node  the node that it concerns
-    """
-
-    kind: str
-    subject: str
-    node: str
-    text: str
 
 
 @dataclass(frozen=True)

@@ -14,6 +14,7 @@ from datetime import datetime
 from typing import Any
 
 from .. import locks
+from ..messages import Target
 from . import dumps, extensions, repository, restore, scratch, trial
 from .repository import Repository
 from .server import Failure, Server, installed, write_file
@@ -65,7 +66,7 @@ def _perform(action: str, server: Server, options: dict[str, Any]) -> object:
             configuration = stack.enter_context(scratch.private_folder()) / "pgbackrest.conf"
             write_file(configuration, options.pop("configuration"))
         if "target" in options:
-            options["target"] = restore.Target(**options["target"])
+            options["target"] = Target(**options["target"])
         return _ACTIONS[action](Repository(server, configuration), **options)
 
 

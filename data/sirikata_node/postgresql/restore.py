@@ -6,10 +6,11 @@ PostgreSQL's manual: "Recovering Using a Continuous Archive Backup".
 import os
 import shutil
 from collections.abc import Callable, Iterable, Mapping
-from dataclasses import dataclass, replace
+from dataclasses import replace
 from pathlib import Path
 
 from ..files import read_text
+from ..messages import Target
 from . import scratch
 from .repository import Repository
 from .server import Failure, Server, make_folder, output, remove_folder, write_file
@@ -21,18 +22,6 @@ _RESERVE = 512 * _MIB
 _TARGET_NOT_REACHED = "recovery ended before configured recovery target"
 # Binds the scratch folder inside each tablespace over that tablespace, for the command after `--` only.
 _BIND = 's=$1; shift; while [ "$1" != -- ]; do mount --bind "$1/$s" "$1"; shift; done; shift; exec "$@"'
-
-
-@dataclass(frozen=True)
-class Target:
-    """What to restore: see Target in the tool's core/postgresql/timelines.py."""
-
-    label: str
-    timeline: int
-    until: str
-    last: int
-    gap: str
-    newest: int
 
 
 def _name(live: Server) -> str:

@@ -1,6 +1,6 @@
 """Where the proxy has its files.  templates/proxy/ and the units have the same paths."""
 
-from ..contract import PROXY_FOLDER
+from ..contract import ACME_DOCUMENT, PROXY_DOCUMENT, PROXY_FOLDER
 
 UNIT = "sirikata-proxy.service"
 WATCH_UNIT = "sirikata-proxy-watch.service"
@@ -9,8 +9,8 @@ SYNC_TIMER = "sirikata-proxy-sync.timer"
 RENEWAL_UNIT = "sirikata-proxy-renewal.service"
 
 # The documents in the depot: bundle.py and acme.py in fabfile/core/proxy/.
-BUNDLE = "proxy.json"
-ACME_CLIENT = "acme.json"
+BUNDLE = PROXY_DOCUMENT
+ACME_CLIENT = ACME_DOCUMENT
 ACME_FOLDER = "/etc/sirikata-cluster/acme"
 
 FOLDER = PROXY_FOLDER

@@ -4,7 +4,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, field
 
 from ..contract import FULL
-from ..events.review import Danger
+from ..messages import Danger
 
 # Seconds for which a failover is an incident.
 RECENT = 300

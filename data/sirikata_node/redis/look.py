@@ -10,7 +10,7 @@ from collections.abc import Iterator
 from dataclasses import asdict, replace
 
 from .. import actions, files
-from ..events.review import Danger
+from ..messages import Danger
 from . import client, health, member, record, rules
 from .health import State
 from .member import Member

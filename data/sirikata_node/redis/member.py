@@ -6,9 +6,10 @@ import os
 from dataclasses import dataclass
 
 from .. import files
+from ..contract import REDIS_FOLDER
 
 ETC = "/etc/sirikata-cluster/redis"
-ROOT = "/var/lib/sirikata-redis"
+ROOT = REDIS_FOLDER
 USER = "sirikata-redis"
 # Identifies the code that runs, since each release of this package has a folder of its own.
 RELEASE = os.path.dirname(__file__)

@@ -1,8 +1,8 @@
 """Where releases and secrets are on a node.  templates/services/lacks.sh has the same paths."""
 
-from ..contract import SIRIKATA_FOLDER
+from ..contract import RELEASES_FOLDER, SIRIKATA_FOLDER
 
-ROOT = "/opt/sirikata-cluster"
+ROOT = RELEASES_FOLDER
 SECRETS = "/etc/sirikata-cluster/secrets"
 BUILD_CACHES = "/var/cache/sirikata-builds"
 SIRIKATA = SIRIKATA_FOLDER

@@ -15,14 +15,14 @@ from .. import files, master
 from ..commands import run
 from ..containers import storage
 from ..containers.layout import BUILD_CACHES as IMAGE_CACHES
+from ..contract import RELEASES_DOCUMENT, SIRIKATA_ENTRY
 from ..depot import refresh, store
 from ..images import blobs, unpack
 from . import archives, freshness, layout, sirikata, tree
 from .archives import Rejected
 
-MANIFEST = "releases.json"
-# As in fabfile/core/releases/manifest.py.
-SIRIKATA = "Sirikata archive"
+MANIFEST = RELEASES_DOCUMENT
+SIRIKATA = SIRIKATA_ENTRY
 
 
 def main(arguments: list[str]) -> int:

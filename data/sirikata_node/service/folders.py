@@ -164,9 +164,9 @@ def _start_direct_mount() -> None:
 
 
 def _await_mount(root: str, seconds: float) -> None:
-    from ..volumes import mount
+    from ..volumes import settle
 
-    if not mount.await_working(seconds, root):
+    if not settle.await_mount(seconds, root):
         raise Missing("volumes: this node reaches no majority of their replicas")
 
 

@@ -8,12 +8,10 @@ import time
 from .. import files
 from ..commands import run
 from ..containers.layout import SLOT
+from ..contract import DRAIN_COPY, DRAIN_SINGLE
 from ..proxy import layout
 from .parameters import Service, parameter
 
-# Seconds.  A single instance answers no new request meanwhile.  As in fabfile/core/spec/service.py.
-_DRAIN_COPY = 30
-_DRAIN_SINGLE = 5
 _POLL_INTERVAL = 0.05  # seconds
 
 
@@ -75,7 +73,7 @@ def drain(service: Service, at_most: float) -> None:
         return
     from ..proxy import copies
 
-    default = _DRAIN_COPY if parameter("CRM_meta_clone") else _DRAIN_SINGLE
+    default = DRAIN_COPY if parameter("CRM_meta_clone") else DRAIN_SINGLE
     stated = parameter("drain_timeout")
     seconds = int(stated) if stated.isdecimal() else 0
     copies.drain(service.name, min(seconds or default, at_most))

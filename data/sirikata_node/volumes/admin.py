@@ -11,7 +11,7 @@ from ..backups import restic
 from ..backups.settings import Repository
 from ..commands import run
 from ..contract import BRICK_UNIT
-from . import backups, brick, changes, compare, layout, mount, settings, users, verdict
+from . import backups, brick, changes, compare, layout, mount, settings, settle, users, verdict
 
 # GF_CLIENT_PID_ADD_REPLICA_MOUNT: by it glusterd announces an empty replica.  It needs no quorum.
 _ANNOUNCER = -12
@@ -62,7 +62,7 @@ def format_replica(volume_id: str) -> None:
 
 def compare_replicas(volume: str = "") -> None:
     """Repair the replicas from their majority.  For one volume, raises Failure if there is none."""
-    mount.require()
+    settle.require_mount()
     compare.call(*(["--volume", volume] if volume else []))
 
 
@@ -104,7 +104,7 @@ def snapshots(repository: Repository) -> list[restic.Snapshot]:
 
 
 def back_up(volume: str, repository: Repository, tag: str = "") -> None:
-    mount.require()
+    settle.require_mount()
     backups.back_up(volume, repository, tag=tag)
 
 

@@ -12,7 +12,7 @@ from ..backups import restic
 from ..backups.nights import NIGHTLY, is_due
 from ..backups.settings import Repository
 from ..service.pause import TooLong
-from . import brick, compare, layout, mount, settings, sizes
+from . import brick, compare, layout, settings, settle, sizes
 from .disks import backups as disk_backups
 from .disks import lock, use
 
@@ -88,7 +88,7 @@ def _record_file(volume: str) -> str:
 
 def main(_arguments: list[str]) -> int:
     known = settings.read()
-    if known is None or not mount.await_working(60):
+    if known is None or not settle.await_mount(60):
         return 0
     code = 0
     for volume, repository in known["volumes"].items():

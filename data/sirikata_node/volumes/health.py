@@ -4,7 +4,8 @@ from collections.abc import Iterator
 from dataclasses import dataclass, field
 
 from ..contract import BACKUP_OVERDUE
-from ..events.review import Danger, listed
+from ..events.review import listed
+from ..messages import Danger, VolumeState
 from . import layout
 from .settings import Settings
 
@@ -12,29 +13,6 @@ from .settings import Settings
 STALLED = 600
 # The part of the disk that should be left for volumes.
 _ROOM = 0.1
-
-
-@dataclass(frozen=True, kw_only=True)
-class VolumeState:
-    """fabfile/core/volumes/state.py describes the fields."""
-
-    size: int | None = None
-    backed_up: float = 0
-    backup_error: str = ""
-    misnumbered: str = ""
-    owner_id: int = 0
-    can_renumber: bool = False
-    disk: int = 0
-    locked: list[int] = field(default_factory=list)
-    free: int | None = None
-    paused: float = 0
-    is_claimed: bool = False
-    is_settling: bool = False
-    compared: int = 0
-
-    def lacks(self, replica: int) -> bool:
-        """Whether this node writes to it as a disk, but not to that replica."""
-        return bool(self.locked) and replica not in self.locked
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -1,4 +1,4 @@
-"""Where volumes are on a node.  fabfile/core/volumes/files.py has the same paths.
+"""Where volumes are on a node.
 
 MOUNT/volumes/NAME/files        what services see; a volume exists once this folder or its image does
                   /disk         the image of a replicated disk, whose own folder `files` then counts
@@ -12,14 +12,22 @@ MOUNT/aside/TIME-NODE/NAME      the versions of a node's replica that have lost 
 MOUNT/.generation-NUMBER        its size is the generation that the replica of that number has reached
 """
 
-from ..contract import BRICK_UNIT, COMPARE_TIMER, HEAL_UNIT, MOUNT_UNIT, VOLUME_BACKUP_TIMER, VOLUME_SETTINGS
+from ..contract import (
+    BRICK_UNIT,
+    COMPARE_TIMER,
+    HEAL_UNIT,
+    MOUNT_UNIT,
+    VOLUME_BACKUP_TIMER,
+    VOLUME_SETTINGS,
+    VOLUMES_FOLDER,
+)
 
 ETC = VOLUME_SETTINGS
 SETTINGS = f"{ETC}/settings.json"
 MOUNT_VOLFILE = f"{ETC}/mount.vol"
 BULK_VOLFILE = f"{ETC}/bulk.vol"
 # Only root may enter it.
-ROOT = "/var/lib/sirikata-volumes"
+ROOT = VOLUMES_FOLDER
 BRICK = f"{ROOT}/brick"
 MOUNT = f"{ROOT}/mount"
 # The same files with direct I/O.  It is mounted once a service needs it.

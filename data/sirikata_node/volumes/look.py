@@ -16,9 +16,10 @@ from .. import actions, files
 from ..backups.settings import Repository
 from ..commands import run
 from ..contract import SLOWEST_HEALING
+from ..messages import VolumeState
 from . import backups, brick, contents, disk, health, layout, mount, settings, sizes, verdict
 from .disks import use
-from .health import State, VolumeState
+from .health import State
 from .settings import Settings
 
 # The most files that are tested for a split brain.  Those stay in the index when all others are healed.
@@ -117,7 +118,7 @@ def _disk(name: str, size: int) -> VolumeState:
     usage = shutil.disk_usage(f"{layout.DISKS}/{name}")
     _, is_claimed = use.users(name)
     return VolumeState(
-        disk=size, locked=json.loads(locked), size=usage.used, free=usage.free, is_claimed=is_claimed
+        disk=size, locked=tuple(json.loads(locked)), size=usage.used, free=usage.free, is_claimed=is_claimed
     )
 
 

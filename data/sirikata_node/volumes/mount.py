@@ -6,13 +6,11 @@ import time
 from collections.abc import Sequence
 
 from .. import files
-from ..actions import Failure
 from ..commands import run
 from .layout import MOUNT, MOUNTS
 
 # Seconds: longer than a client waits for a silent replica.
 _TIMEOUT = 10
-_PATIENCE = 30
 _POLL_INTERVAL = 0.3
 
 
@@ -44,22 +42,13 @@ def works(root: str = MOUNT) -> bool:
 
 
 def await_working(seconds: float, root: str = MOUNT) -> bool:
-    """Wait at most that long until it works, and unfinished writes are settled.  Returns whether it works."""
-    from . import settle  # which imports this module
-
+    """Wait at most that long until it works.  Returns whether it works."""
     deadline = time.monotonic() + seconds
     while not works(root):
         if time.monotonic() >= deadline:
             return False
         time.sleep(_POLL_INTERVAL)
-    if root == MOUNT:
-        settle.await_settled(deadline - time.monotonic())
     return True
-
-
-def require() -> None:
-    if not await_working(_PATIENCE):
-        raise Failure("it reaches no majority of the volumes' replicas")
 
 
 def connected(count: int, roots: Sequence[str] = (MOUNT,)) -> list[int]:

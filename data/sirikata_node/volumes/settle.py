@@ -23,6 +23,7 @@ COMMAND = (*bulk.UNSHARE, LAUNCH, "volumes.settle")
 # All in seconds.
 _POLL_INTERVAL = 0.05
 _RETRY_INTERVAL = 0.5
+_PATIENCE = 30
 # For a node without a replica, while all replicas run: it cannot tell unfinished writes from busy services.
 _GLANCE = 2
 # Makes the file of each id a child of the folder .gfid.
@@ -32,7 +33,22 @@ _BLOCK = 8 << 20  # bytes
 _REQUESTS_PER_BLOCK = 4  # to each replica, counted with GlusterFS 11
 
 
-def await_settled(seconds: float) -> None:
+def await_mount(seconds: float, root: str = layout.MOUNT) -> bool:
+    """Wait at most that long until a mount works, and its files are settled.  Returns whether it works."""
+    deadline = time.monotonic() + seconds
+    if not mount.await_working(seconds, root):
+        return False
+    if root == layout.MOUNT:
+        _await_settled(deadline - time.monotonic())
+    return True
+
+
+def require_mount() -> None:
+    if not await_mount(_PATIENCE):
+        raise Failure("it reaches no majority of the volumes' replicas")
+
+
+def _await_settled(seconds: float) -> None:
     """Return once a program can rely on what it reads, or with a warning after that time."""
     known = settings.read()
     if known is None or len(known["holders"]) == 1:

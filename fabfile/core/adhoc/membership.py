@@ -9,11 +9,11 @@ Man pages: dpkg-query(1), apt-get(8), apt-mark(8), tar(1), systemctl(1).
 
 from typing import Final
 
-from ..contract import SAVED_HOSTS
+from ..contract import SAVED_HOSTS, STATE_FOLDER
 from ..templates import render, script
 
 # The records of a membership; `cluster` is its marker, `before` the host's earlier state.
-HOME: Final = "/var/lib/sirikata-cluster"
+HOME: Final = STATE_FOLDER
 # The program that releases a host.
 RELEASE: Final = f"{HOME}/take-off"
 

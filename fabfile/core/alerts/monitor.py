@@ -11,6 +11,7 @@ import msgspec
 from ..contract import LAUNCH
 from ..errors import ClusterError
 from ..look import Question
+from ..messages import Danger
 from ..pacemaker import edit
 from ..result import Result
 from ..templates import script
@@ -66,16 +67,6 @@ class Monitor:
     serial: int = 0
     digest: str = settings.NONE
     shared: Shared = field(default_factory=Shared)
-
-
-@dataclass(frozen=True, kw_only=True)
-class Danger:
-    """A quiet danger that a node finds; `node` is the one that it concerns."""
-
-    kind: str
-    subject: str
-    node: str
-    text: str
 
 
 def question() -> Question[Monitor]:

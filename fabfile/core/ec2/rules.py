@@ -9,9 +9,9 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, cast
 
+from ..contract import GLUSTER_PORT
 from ..errors import Problem, named, shown
 from ..spec import redis, routes
-from ..spec.replicas import GLUSTER_PORT
 
 if TYPE_CHECKING:
     from types_boto3_ec2.type_defs import IpPermissionOutputTypeDef, IpPermissionTypeDef

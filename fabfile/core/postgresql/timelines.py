@@ -11,6 +11,7 @@ from datetime import UTC, datetime
 from typing import Any
 
 from ..errors import UsageError
+from ..messages import Target
 from . import repository
 from .repository import Backup, Repository, position
 
@@ -73,26 +74,6 @@ class End:
 
     timeline: int
     segment: int
-
-
-@dataclass(frozen=True, kw_only=True)
-class Target:
-    """What to restore.
-
-    label     the backup to start from
-    timeline  the timeline to follow
-    until     the time to stop at, in ISO 8601; empty: the end of the WAL
-    last      the segment that the replay must reach, unless it reaches that time
-    gap       the name of a missing segment, before which the replay must reach that time
-    newest    the highest timeline in the repository
-    """
-
-    label: str
-    timeline: int
-    until: str
-    last: int
-    gap: str
-    newest: int
 
 
 def inventory(answer: Mapping[str, Any]) -> Inventory:

@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
-from ..contract import DEPOT_FOLDER, PROXY_FOLDER
+from ..contract import ACME_DOCUMENT, DEPOT_FOLDER, PROXY_FOLDER
 from ..files import answers
 from ..look import Question
 from ..puppet.master import FOUND
@@ -19,7 +19,7 @@ from ..spec.proxy import acme_directory
 from ..spec.routes import file_stem, is_wildcard
 from ..templates import Script, program, script
 
-FILE: Final = "acme.json"
+FILE: Final = ACME_DOCUMENT
 # The document of a cluster without a client.
 EMPTY: Final = b"{}"
 

@@ -9,7 +9,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Final
 
-from ..contract import HEALTH_PATH
+from ..contract import HEALTH_PATH, PROXY_DOCUMENT
 from ..errors import Problem, named
 from ..metrics import access
 from ..pacemaker.addresses import bracketed
@@ -28,7 +28,7 @@ from ..templates import render as render_template
 from ..templates import text
 from . import acme
 
-FILE: Final = "proxy.json"
+FILE: Final = PROXY_DOCUMENT
 # The bundle of a cluster without a proxy.
 EMPTY: Final = b"{}"
 # The name in the certificate by which the proxies know each other.

@@ -4,6 +4,7 @@ import hashlib
 import json
 from collections.abc import Mapping, Sequence
 
+from ..contract import REDIS_FOLDER
 from ..files.contents import Files
 from ..spec import replicas
 from ..spec.cluster import ClusterSpec
@@ -31,7 +32,7 @@ def files(
     values = {
         "redis": redis,
         "etc": etc,
-        "home": f"/var/lib/sirikata-redis/{redis.id}",
+        "home": f"{REDIS_FOLDER}/{redis.id}",
         "host": host,
         "hosts": hosts,
         "passwords": passwords,

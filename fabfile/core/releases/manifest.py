@@ -4,6 +4,7 @@ import json
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass
 
+from ..contract import RELEASES_DOCUMENT, SIRIKATA_ENTRY
 from ..spec.capabilities import may_run
 from ..spec.cluster import ClusterSpec
 from ..spec.node import node_name
@@ -12,9 +13,9 @@ from ..templates import Script, script
 from . import history
 
 # Its name in the depots and on the Puppet master.
-FILE = "releases.json"
+FILE = RELEASES_DOCUMENT
 # The subject of a node's failure to install Sirikata.  Other subjects are releases.
-SIRIKATA = "Sirikata archive"
+SIRIKATA = SIRIKATA_ENTRY
 
 
 @dataclass(frozen=True)

@@ -9,6 +9,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
+from ..contract import REDIS_FOLDER, RELEASES_FOLDER, VOLUMES_FOLDER
 from ..errors import shown
 
 VOLUME_NAME: Final = r"[a-z][a-z0-9_-]{0,30}"
@@ -23,8 +24,8 @@ _SYSTEM = ("/etc", "/home", "/root", "/usr/local", "/usr/share", "/var/cache", "
 # Nor anything in these.
 _CLOSED = (
     *("/bin", "/boot", "/dev", "/lib", "/lib64", "/proc", "/run", "/sbin", "/sys", "/var/run"),
-    *("/usr/bin", "/usr/lib", "/usr/lib64", "/usr/sbin", "/etc/sirikata-cluster", "/opt/sirikata-cluster"),
-    *("/var/lib/sirikata-volumes", "/var/lib/sirikata-redis", "/var/lib/sirikata-etcd"),
+    *("/usr/bin", "/usr/lib", "/usr/lib64", "/usr/sbin", "/etc/sirikata-cluster", RELEASES_FOLDER),
+    *(VOLUMES_FOLDER, REDIS_FOLDER, "/var/lib/sirikata-etcd"),
 )
 _CLOSED_PREFIXES = tuple(f"{folder}/" for folder in _CLOSED)
 _PROTECTED_PREFIXES = tuple(f"{folder}/" for folder in (*_SYSTEM, *_CLOSED))

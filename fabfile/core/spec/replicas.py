@@ -1,11 +1,7 @@
 """What volumes and Redis need of the nodes with their replicas: host names, packages and ports."""
 
-from typing import Final
-
+from ..contract import GLUSTER_PORT
 from .cluster import ClusterSpec
-
-# That of glusterd: after a lost connection, a client of GlusterFS tries no other one.
-GLUSTER_PORT: Final = 24007
 
 
 def hosts(spec: ClusterSpec) -> dict[str, str]:

@@ -4,6 +4,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass
 from typing import Final
 
+from ..contract import DATABASE_PEERS_PORT, DEPOT_PORT
 from ..errors import Problem, named
 from .service import Service, node_port
 
@@ -11,10 +12,10 @@ from .service import Service, node_port
 HTTP: Final = 80
 HTTPS: Final = 443
 PEERS: Final = 12443
-DATABASE_PEERS: Final = 12444
+DATABASE_PEERS: Final = DATABASE_PEERS_PORT
 METRICS: Final = 9101
 # Where nodes fetch releases, routes and certificates from each other.
-DEPOT: Final = 12445
+DEPOT: Final = DEPOT_PORT
 
 
 @dataclass(frozen=True)

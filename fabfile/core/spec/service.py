@@ -11,6 +11,7 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 from .. import words
+from ..contract import DRAIN_COPY, DRAIN_SINGLE, RELEASES_FOLDER
 from ..errors import Problem, named
 from . import amounts, images, mounts, published, references
 from . import configs as config_files
@@ -39,9 +40,6 @@ else:
 # The variables in which a service gets its database and its Redis.
 DATABASE_URL: Final = "DATABASE_URL"
 REDIS_URL: Final = "REDIS_URL"
-# Seconds.  A single instance answers no new request meanwhile.  As in sirikata_node/service/routing.py.
-_DRAIN_COPY: Final = 30
-_DRAIN_SINGLE: Final = 5
 
 _IDS: Final = {"metavar": "ID", "parameter": False, "relation": True}
 _META: Final = {"parameter": False, "meta": True}
@@ -195,7 +193,7 @@ class Service:
     drain_timeout: int = option(
         0,
         "seconds for its requests and WebSockets to end before it is stopped",
-        unset=f"{_DRAIN_COPY}, or {_DRAIN_SINGLE} without copies",
+        unset=f"{DRAIN_COPY}, or {DRAIN_SINGLE} without copies",
         **_SECONDS,
     )
     copies: str = option(
@@ -464,7 +462,7 @@ def drain_seconds(service: Service) -> int:
     """The longest time for which a stop waits for the requests that the proxy has sent to a service."""
     if not service.port:
         return 0
-    return service.drain_timeout or (_DRAIN_COPY if service.copies else _DRAIN_SINGLE)
+    return service.drain_timeout or (DRAIN_COPY if service.copies else DRAIN_SINGLE)
 
 
 def database_of(service: Service) -> str:
@@ -493,7 +491,7 @@ def release_owner(service: Service) -> str:
 
 def release_folder(service: Service) -> str:
     """The folder of a service's release on the nodes, as in sirikata_node/releases/layout.py."""
-    return f"/opt/sirikata-cluster/releases/{release_owner(service)}/{service.release}"
+    return f"{RELEASES_FOLDER}/releases/{release_owner(service)}/{service.release}"
 
 
 def writable_paths(service: Service) -> list[tuple[str, str]]:

@@ -10,7 +10,16 @@ from collections.abc import Collection, Mapping
 from typing import Final
 
 from ..backups.places import Repository
-from ..contract import BRICK_UNIT, COMPARE_TIMER, HEAL_UNIT, MOUNT_UNIT, VOLUME_BACKUP_TIMER, VOLUME_SETTINGS
+from ..contract import (
+    BRICK_UNIT,
+    COMPARE_TIMER,
+    GLUSTER_PORT,
+    HEAL_UNIT,
+    MOUNT_UNIT,
+    VOLUME_BACKUP_TIMER,
+    VOLUME_SETTINGS,
+    VOLUMES_FOLDER,
+)
 from ..files.contents import Files
 from ..spec import replicas
 from ..spec.cluster import ClusterSpec
@@ -19,9 +28,9 @@ from ..spec.volume import Volume
 from ..templates import render, text
 
 ETC: Final = VOLUME_SETTINGS
-MOUNT: Final = "/var/lib/sirikata-volumes/mount"
-DISKS: Final = "/var/lib/sirikata-volumes/disks"
-_BRICK = "/var/lib/sirikata-volumes/brick"
+MOUNT: Final = f"{VOLUMES_FOLDER}/mount"
+DISKS: Final = f"{VOLUMES_FOLDER}/disks"
+_BRICK = f"{VOLUMES_FOLDER}/brick"
 _UNITS = "/etc/systemd/system"
 
 DIRECT_UNIT_FILE: Final = f"{_UNITS}/sirikata-volumes-direct.service"
@@ -51,7 +60,7 @@ def files(
         "id": volume_id(spec),
         "folder": ETC,
         "brick": _BRICK,
-        "port": replicas.GLUSTER_PORT,
+        "port": GLUSTER_PORT,
         "family": "inet6" if ":" in node.address else "inet",
         "holders": {f"replica-{number}": host for number, host in enumerate(replicas.hosts(spec))},
     }

@@ -6,39 +6,9 @@ from dataclasses import dataclass, field, replace
 from ..backups.times import iso_time
 from ..contract import FULL
 from ..look import Question, json_reader
+from ..messages import VolumeState
 from ..spec.cluster import ClusterSpec
 from ..templates import script
-
-
-@dataclass(frozen=True, kw_only=True)
-class VolumeState:
-    """A volume, as one node sees it.
-
-    size          bytes in the node's replica; None if it has none, or has not counted them
-    backed_up     the time of its last backup, in seconds since 1970; `backup_error`: of a later attempt
-    misnumbered   its owner's name, if that user has another id on this node than `owner_id`
-    can_renumber  whether that user can get the id without harm
-    disk          the bytes of its replicated disk, or 0; `paused`: the seconds of its last backup's pause
-    locked        if this node has that disk, the replicas that get its writes.  `size` and `free` are then
-                  those inside the disk
-    is_claimed    whether something else than a service keeps that disk on this node
-    is_settling   whether this node compares the replicas of that disk before it mounts it
-    compared      an estimate of the bytes that it has done of that
-    """
-
-    size: int | None = None
-    backed_up: float = 0
-    backup_error: str = ""
-    misnumbered: str = ""
-    owner_id: int = 0
-    can_renumber: bool = False
-    disk: int = 0
-    locked: tuple[int, ...] = ()
-    free: int | None = None
-    paused: float = 0
-    is_claimed: bool = False
-    is_settling: bool = False
-    compared: int = 0
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -6,8 +6,9 @@ from datetime import datetime
 from typing import Any
 
 from ...core.errors import NodeError, UsageError
+from ...core.messages import Target
 from ...core.postgresql import repository, status, timelines
-from ...core.postgresql.timelines import End, Inventory, Target
+from ...core.postgresql.timelines import End, Inventory
 from ...core.result import Result
 from ...core.spec.database import VERSIONS, Database
 from ...core.spec.node import Node

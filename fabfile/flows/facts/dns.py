@@ -2,6 +2,7 @@
 
 from collections.abc import Sequence
 
+from ...core.contract import DNS_PROBLEM, DNS_UNREACHED
 from ...core.dns import files
 from ...core.look import Question
 from ...core.pacemaker import edit
@@ -13,8 +14,8 @@ from ..session import Session
 from . import pacemaker
 
 # sirikata_node/dns/layout.py
-_PROBLEM = Question("cat /run/sirikata-dns/problem", lambda done: done.out, checked=False)
-UNREACHED = Question("cat /run/sirikata-dns/unreached", lambda done: done.out.split(), checked=False)
+_PROBLEM = Question(f"cat {DNS_PROBLEM}", lambda done: done.out, checked=False)
+UNREACHED = Question(f"cat {DNS_UNREACHED}", lambda done: done.out.split(), checked=False)
 
 
 def cluster(session: Session) -> Cluster:

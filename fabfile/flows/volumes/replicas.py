@@ -4,12 +4,11 @@ import time
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import nullcontext
 
-from ...core.contract import BRICK_UNIT, MOUNT_UNIT, SLOWEST_HEALING
+from ...core.contract import BRICK_UNIT, GLUSTER_PORT, MOUNT_UNIT, SLOWEST_HEALING
 from ...core.errors import ClusterError
 from ...core.files import answers
 from ...core.report import listed
 from ...core.spec.node import Node
-from ...core.spec.replicas import GLUSTER_PORT
 from ...core.volumes import files, state
 from ...core.volumes.state import State, States
 from ..facts import volumes as facts

@@ -7,10 +7,10 @@ from typing import Any
 import pytest
 
 from fabfile.core.errors import UsageError
+from fabfile.core.messages import VolumeState
 from fabfile.core.services.data import change_problems
 from fabfile.core.spec.service import Service
 from fabfile.core.volumes import state
-from fabfile.core.volumes.state import VolumeState
 from fabfile.flows.phase import steps_of
 from fabfile.flows.volumes import disks
 from tests.core.clusterfile.files import parsed, refusals

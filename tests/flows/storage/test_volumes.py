@@ -6,10 +6,11 @@ from datetime import datetime
 import pytest
 
 from fabfile.core.contract import MOUNT_UNIT
+from fabfile.core.messages import VolumeState
 from fabfile.core.preview import Step
 from fabfile.core.spec.volume import Volume
 from fabfile.core.volumes import backups, files, state
-from fabfile.core.volumes.state import State, VolumeState
+from fabfile.core.volumes.state import State
 from fabfile.flows.phase import steps_of
 from fabfile.flows.volumes import phase
 from tests import builders

@@ -5,7 +5,7 @@ from pathlib import Path
 import pytest
 
 from fabfile.effects.host import free_port
-from sirikata_node.dns import challenge, hetzner, keeper, layout, provider, servers
+from sirikata_node.dns import challenge, hetzner, keeper, provider, servers
 from sirikata_node.dns import zones as zones_module
 from sirikata_node.dns.provider import Account, Record
 from sirikata_node.dns.zones import Zones
@@ -26,7 +26,7 @@ def clock(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> Clock:
     shared = Clock(time.time() // 2 * 2)
     for module in (challenge, hetzner, keeper, provider, zones_module):
         monkeypatch.setattr(module, "time", shared)
-    monkeypatch.setattr(layout, "CHALLENGES", str(tmp_path / "removed"))
+    monkeypatch.setattr(challenge, "CHALLENGES", str(tmp_path / "removed"))
     monkeypatch.setattr(servers, "_PORT", free_port(0))
     return shared
 

@@ -45,8 +45,8 @@ if os.path.exists("lag"):
     os.remove("lag")
     sys.argv[-1] = "former"
 sys.path.insert(0, {data!r})
-from sirikata_node.dns import challenge, cib, layout, node, provider
-layout.CHALLENGES = "removed"
+from sirikata_node.dns import challenge, cib, node, provider
+challenge.CHALLENGES = "removed"
 node.cluster = cib.Cluster
 node.account = lambda parameters: provider.Account(**{account!r})
 node.require_quorum = lambda: None

@@ -5,8 +5,8 @@ from dataclasses import replace
 import pytest
 
 from sirikata_node.events import status
-from sirikata_node.events.review import Danger
 from sirikata_node.events.status import Failure, Node, Resource
+from sirikata_node.messages import Danger
 
 from .scene import NODES, Scene
 

@@ -7,8 +7,8 @@ import pytest
 
 from sirikata_node.events import state
 from sirikata_node.events.incidents import rules
-from sirikata_node.events.review import Danger
 from sirikata_node.events.status import Failure, Node, Resource
+from sirikata_node.messages import Danger
 
 from .scene import NODES, Scene
 

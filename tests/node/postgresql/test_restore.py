@@ -14,6 +14,7 @@ from fabfile.core.errors import UsageError
 from fabfile.core.postgresql import timelines
 from fabfile.core.postgresql.repository import configuration
 from fabfile.core.spec.database import Database
+from sirikata_node.messages import Target
 from sirikata_node.postgresql import gaps, repository, restore, scratch
 from sirikata_node.postgresql.repository import Repository
 from sirikata_node.postgresql.server import Failure, Server, make_folder, output, write_file
@@ -27,10 +28,10 @@ class History:
     segments: dict[int, Path]
     moments: dict[int, datetime]
 
-    def target(self, after_row: int = 0) -> restore.Target:
+    def target(self, after_row: int = 0) -> Target:
         content = timelines.inventory(repository.inventory(self.backups))
         target = replace(timelines.target(content), until=str(self.moments.get(after_row, "")))
-        return restore.Target(**asdict(target))
+        return Target(**asdict(target))
 
 
 def configure(server: Server, owner: str, days: int = 0) -> Repository:

@@ -7,6 +7,7 @@ from typing import Any
 import pytest
 
 from sirikata_node.backups import nights
+from sirikata_node.messages import VolumeState
 from sirikata_node.redis import health as redis
 from sirikata_node.volumes import health as volumes
 from sirikata_node.volumes.settings import Repository, Settings
@@ -36,9 +37,9 @@ PRIMARY = redis.State(
         ({"disputed": ["volumes/media/files/a"]}, ["split-brain"]),
         ({"comparison_error": "No space left on device"}, ["healing"]),
         ({"free": 9}, ["volume-space"]),
-        ({"volumes": {"media": volumes.VolumeState(backed_up=NOW - 25 * 3600)}}, []),
-        ({"volumes": {"media": volumes.VolumeState(backed_up=NOW - 40 * 3600)}}, ["volume-backup"]),
-        ({"volumes": {"media": volumes.VolumeState(backup_error="no room")}}, ["volume-backup"]),
+        ({"volumes": {"media": VolumeState(backed_up=NOW - 25 * 3600)}}, []),
+        ({"volumes": {"media": VolumeState(backed_up=NOW - 40 * 3600)}}, ["volume-backup"]),
+        ({"volumes": {"media": VolumeState(backup_error="no room")}}, ["volume-backup"]),
     ],
 )
 def test_each_fault_of_volumes_is_one_danger(fields: dict[str, Any], kinds: list[str]) -> None:

@@ -1,6 +1,7 @@
 """The rules about the quiet dangers that the nodes report: probing/probes.py."""
 
-from ..review import Danger, Review
+from ...messages import Danger
+from ..review import Review
 from ..state import Incident
 
 # The seconds that each kind has to last.

@@ -4,12 +4,12 @@ import os
 import time
 from contextlib import suppress
 
+from ...messages import Danger
 from ...postgresql import extensions, gaps
 from ...postgresql.patroni import etcd
 from ...postgresql.patroni.https import Unavailable
 from ...postgresql.repository import Repository
 from ...postgresql.server import Failure, Server
-from ..review import Danger
 
 _ETCD_DATA = "/var/lib/sirikata-etcd/member/wal"
 # Seconds between two looks at all catalogs, or at a repository; fewer while there is a problem.

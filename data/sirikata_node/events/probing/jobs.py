@@ -5,8 +5,8 @@ import time
 
 from ... import ocf
 from ...commands import run
+from ...messages import Danger
 from ...schedule import record, timer
-from ..review import Danger
 
 
 class Jobs:

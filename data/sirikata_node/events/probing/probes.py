@@ -16,13 +16,13 @@ from typing import Any
 from ... import corosync
 from ...backups import settings as backups
 from ...commands import one_line, run
-from ...contract import BACKUP_OVERDUE, FULL
-from ...dns import layout as dns
+from ...contract import BACKUP_OVERDUE, DNS_PROBLEM, FULL
 from ...files import read_text
 from ...guard import kills, memory, units
+from ...messages import Danger
 from ...postgresql.repository import Repository
 from ...postgresql.server import Failure, Server, installed
-from ..review import Danger, listed
+from ..review import listed
 from . import filesystems, proxy, puppet, storage, suspensions, updates
 from .databases import SlowChecks, etcd_dangers
 from .filesystems import Usage
@@ -128,7 +128,7 @@ class Probes:
         dangers += [
             Danger("hourly-backup", subject, node, text) for subject, text in backups.problems().items()
         ]
-        if reason := read_text(dns.PROBLEM):
+        if reason := read_text(DNS_PROBLEM):
             dangers.append(Danger("dns", "records", node, f"the DNS records are not updated: {reason}"))
         dangers += updates.dangers(node) + suspensions.dangers(node)
         dangers += kill_dangers(node, kills.recent())

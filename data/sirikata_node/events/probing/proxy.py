@@ -1,7 +1,7 @@
 """The dangers of this node's proxy."""
 
+from ...messages import Danger
 from ...proxy import look
-from ..review import Danger
 
 
 def dangers(node: str) -> list[Danger]:

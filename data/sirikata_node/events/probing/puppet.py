@@ -3,7 +3,7 @@
 import socket
 
 from ... import files, master
-from ..review import Danger
+from ...messages import Danger
 
 TIMEOUT = 5  # seconds
 # The error of the last periodic run: run-agent in the Puppet module.

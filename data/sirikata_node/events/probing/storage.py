@@ -6,12 +6,12 @@ from collections.abc import Iterator
 from contextlib import suppress
 
 from ... import files
+from ...messages import Danger
 from ...redis import member
 from ...redis.health import State as RedisState
 from ...volumes import health, settings
 from ...volumes import look as volumes
 from ...volumes.health import State as VolumesState
-from ..review import Danger
 
 # The folder of the collector `textfile`, which Debian's package of the exporter makes.
 _COLLECTED = "/var/lib/prometheus/node-exporter"

@@ -4,8 +4,8 @@ import os
 from xml.etree import ElementTree
 
 from ... import files, master
+from ...messages import Danger
 from ...proxy.stopped import CONFIGURATION, suspended_ids
-from ..review import Danger
 
 # Its second word is the process that holds the cluster's lock: templates/team/lock.sh.
 HOLDER = "/etc/sirikata-cluster/shared/holder"

@@ -4,9 +4,10 @@ import time
 from collections.abc import Sequence
 
 from ... import files, master
+from ...messages import Danger
 from ...software import updates
 from ...software.updates import Waiting
-from ..review import Danger, listed
+from ..review import listed
 
 _DAY = 24 * 3600
 # Longer than the pause between two rolls a week, so that a schedule that works raises no alert.

@@ -7,7 +7,8 @@ find the same sender, without an election.
 from collections.abc import Collection
 from typing import Any
 
-from ..review import Danger, Report
+from ...messages import Danger
+from ..review import Report
 from ..state import instance
 
 

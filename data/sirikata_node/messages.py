@@ -1,0 +1,1 @@
+../../fabfile/core/messages.py

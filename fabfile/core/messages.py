@@ -1,0 +1,77 @@
+"""The values that the tool and the programs on the nodes send each other as JSON.
+
+They are a part of the contract, and the nodes' package links to this file, too.  They are not in contract.py,
+since the resource agent imports that for each operation, and dataclasses load slowly.  Either side may be
+older than the other, so a new field needs a default.
+"""
+
+from dataclasses import dataclass
+
+
+@dataclass(frozen=True)
+class Danger:
+    """A problem that Pacemaker does not see.
+
+    kind  one of those in the nodes' events/incidents/dangers.py
+    node  the node that it concerns
+    """
+
+    kind: str
+    subject: str
+    node: str
+    text: str
+
+
+@dataclass(frozen=True, kw_only=True)
+class Target:
+    """What to restore.
+
+    label     the backup to start from
+    timeline  the timeline to follow
+    until     the time to stop at, in ISO 8601; empty: the end of the WAL
+    last      the segment that the replay must reach, unless it reaches that time
+    gap       the name of a missing segment, before which the replay must reach that time
+    newest    the highest timeline in the repository
+    """
+
+    label: str
+    timeline: int
+    until: str
+    last: int
+    gap: str
+    newest: int
+
+
+@dataclass(frozen=True, kw_only=True)
+class VolumeState:
+    """A volume, as one node sees it.
+
+    size          bytes in the node's replica; None if it has none, or has not counted them
+    backed_up     the time of its last backup, in seconds since 1970; `backup_error`: of a later attempt
+    misnumbered   its owner's name, if that user has another id on this node than `owner_id`
+    can_renumber  whether that user can get the id without harm
+    disk          the bytes of its replicated disk, or 0; `paused`: the seconds of its last backup's pause
+    locked        if this node has that disk, the replicas that get its writes.  `size` and `free` are then
+                  those inside the disk
+    is_claimed    whether something else than a service keeps that disk on this node
+    is_settling   whether this node compares the replicas of that disk before it mounts it
+    compared      an estimate of the bytes that it has done of that
+    """
+
+    size: int | None = None
+    backed_up: float = 0
+    backup_error: str = ""
+    misnumbered: str = ""
+    owner_id: int = 0
+    can_renumber: bool = False
+    disk: int = 0
+    locked: tuple[int, ...] = ()
+    free: int | None = None
+    paused: float = 0
+    is_claimed: bool = False
+    is_settling: bool = False
+    compared: int = 0
+
+    def lacks(self, replica: int) -> bool:
+        """Whether this node writes to it as a disk, but not to that replica."""
+        return bool(self.locked) and replica not in self.locked
