@@ -51,7 +51,7 @@ if TYPE_CHECKING:
     from .library import Cluster, clusters, preview, read_cluster_file
 
 # The one place of the version: packaging reads it from here.
-__version__ = "1.2.0"
+__version__ = "1.3.0"
 
 __getattr__ = loader(
     __name__,
