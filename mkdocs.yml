@@ -51,6 +51,7 @@ nav:
       - operations/move-data.md
       - operations/alerts.md
       - operations/monitoring.md
+      - operations/sizing.md
       - operations/nodes.md
       - operations/upgrades.md
       - operations/debian-upgrade.md
