@@ -69,8 +69,10 @@ def passwords(draft: Draft) -> set[str]:
     values = {value for name, value in variables if is_secret(name, value)}
 
     public = {*draft.ids, *(images.program(project, name) for name in project.services)}
+    # What a variable has put there may be a token for the image's entrypoint.
+    substituted = {value for _, value in project.substituted}
     for service in project.services.values():
-        public.update(_programs_and_users(service))
+        public |= set(_programs_and_users(service)) - substituted
     public.update(value for name, value in variables if not may_be_private(name, value))
     for server in draft.servers.values():
         values |= server.passwords
@@ -79,7 +81,7 @@ def passwords(draft: Draft) -> set[str]:
 
 
 def _programs_and_users(service: Mapping[str, Any]) -> list[str]:
-    """The words of a service that stand where no password can."""
+    """The words of a service that stand in the place of a program or a user."""
     names = [service.get("user", "").partition(":")[0]]
     line = [*service.get("entrypoint", ()), *service.get("command", ())]
     if line and posixpath.basename(line[0]) in _USER_SWITCHERS:

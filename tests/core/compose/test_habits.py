@@ -144,6 +144,12 @@ def test_a_password_among_the_arguments_is_refused(command: str) -> None:
         converted(compose(web=web, tidy={"image": "example/web:1", "command": command}))
 
 
+def test_a_token_from_a_variable_is_not_taken_for_a_program() -> None:
+    files = compose(web=WEB | {"command": "${TUNNEL_TOKEN}"}) | {".env": "TUNNEL_TOKEN=orchard\n"}
+    with pytest.raises(UsageError, match="web: its command has a password"):
+        converted(files)
+
+
 def with_build_argument(url: str, recipe: str = "", **keys: Any) -> dict[str, str]:
     web = {"build": {"context": ".", "args": {"DATABASE_URL": url}}, "ports": ["80:80"]} | keys
     files = compose(web=web, db={"image": "postgres:17", "environment": LOGIN})
