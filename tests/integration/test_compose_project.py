@@ -104,6 +104,23 @@ def test_a_name_server_knows_the_services(ledger: Ledger) -> None:
     assert "Error" not in ledger.said("app", "busybox nslookup -type=aaaa late 2>&1")
 
 
+def test_a_short_name_is_completed_by_the_search_domains_of_the_node(ledger: Ledger) -> None:
+    nodes = [ledger.cluster.machine(index) for index in range(3)]
+    for node in nodes:
+        node.said("echo 192.0.2.9 vault.corp.test late.corp.test >>/etc/hosts")
+        node.said("echo search my_office corp.test >>/etc/resolv.conf")
+    try:
+        program = "import socket, sys; print(*map(socket.gethostbyname, sys.argv[1:]))"
+        done = ledger.cluster.ok("service.run", "app", f'python3 -c "{program}" vault late')
+    finally:
+        for node in nodes:
+            node.said("sed -i /corp.test/d /etc/hosts /etc/resolv.conf")
+
+    vault, late = done.out.split()
+    assert vault == "192.0.2.9"
+    assert late != vault, "the name of a service comes first"
+
+
 def test_a_container_can_have_thousands_of_outbound_connections(ledger: Ledger) -> None:
     target = (node_addresses(ledger.cluster)[0], 80)
     program = f"import socket; print(len([socket.create_connection({target}, 9) for _ in range(1500)]))"

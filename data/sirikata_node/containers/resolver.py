@@ -10,6 +10,9 @@ from . import layout, network
 
 _PROGRAM = "/usr/sbin/dnsmasq"
 _HOSTS = f"{layout.RESOLVER}/hosts"
+# With any other search domain, Podman starts no container.
+_LABEL = r"[a-z0-9]([a-z0-9-]*[a-z0-9])?"
+_DOMAIN = re.compile(rf"(?=.*[a-z])(?!.{{254}}){_LABEL}(\.{_LABEL})*\.?", re.IGNORECASE | re.ASCII)
 
 
 def is_installed() -> bool:
@@ -41,6 +44,12 @@ def servers(settings: str) -> list[str]:
     """The name servers in a node's resolv.conf(5), as a container reaches them."""
     _, *further = re.findall(r"(?m)^nameserver\s+([0-9.]+)\s*$", settings) or [""]
     return [network.OUTER_NAME_SERVER, *(server for server in further if not server.startswith("127."))]
+
+
+def search_domains(settings: str) -> list[str]:
+    """Those in a node's resolv.conf(5), where the last such line counts."""
+    *_, last = ["", *re.findall(r"(?m)^(?:search|domain)[ \t]+([^#;\n]*)", settings)]
+    return [domain for domain in last.split() if _DOMAIN.fullmatch(domain)]
 
 
 def update_names() -> bool:

@@ -102,6 +102,8 @@ def _start_podman(container: Container, *, has_name_server: bool) -> "subprocess
     options = [f"--network=ns:{network.NAMESPACE}"]
     if has_name_server:
         options += [f"--dns={network.NAME_SERVER}", "--dns-option=ndots:0"]
+        domains = resolver.search_domains(files.read_text("/etc/resolv.conf"))
+        options += [f"--dns-search={domain}" for domain in domains]
     else:
         options.append(f"--dns={network.OUTER_NAME_SERVER}")
     options.append(f"--oom-score-adj={int(files.read_text('/proc/self/oom_score_adj'))}")

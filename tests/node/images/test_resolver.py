@@ -12,6 +12,7 @@ import dns.exception
 import dns.message
 import dns.query
 import dns.rcode
+import pytest
 
 from sirikata_node.containers import network, resolver
 from tests.integration.lab import eventually
@@ -52,3 +53,16 @@ def test_the_first_name_server_answers_although_another_is_faster(tmp_path: Path
                 assert {ask(f"host{number}.corp.test") for number in range(10)} == {dns.rcode.NOERROR}
             finally:
                 server.terminate()
+
+
+@pytest.mark.parametrize(
+    ("settings", "domains"),
+    [
+        ("nameserver 192.0.2.1\n", []),
+        ("domain old.test\nsearch a.test B.test. # c.test\n", ["a.test", "B.test."]),
+        ("search .\n", []),
+        ("search my_office 10.1 -a.test eu-central-1.compute.internal\n", ["eu-central-1.compute.internal"]),
+    ],
+)
+def test_a_container_gets_only_search_domains_that_podman_accepts(settings: str, domains: list[str]) -> None:
+    assert resolver.search_domains(settings) == domains
