@@ -13,8 +13,12 @@ class sirikata_cluster::certificates {
 
   if $trusted['authenticated'] == 'remote' and find_file('/etc/puppet/sirikata-cluster/prolong') {
     $facts.get('sirikata_cluster_expiring', {}).each |String $setting, String $path| {
+      # The agent sets the owner and the mode of these files before each run.
       file { $path:
         content => file($originals[$setting]),
+        owner   => undef,
+        group   => undef,
+        mode    => undef,
       }
     }
   }
