@@ -34,7 +34,8 @@ def test_a_restart_of_the_agents_shows_what_a_run_changed(trixie: Cluster) -> No
 
 def test_a_periodic_run_gives_up_a_dead_master_before_a_command_gives_up_its_lock(trixie: Cluster) -> None:
     node = trixie.machine("node0")
-    options = " ".join(re.findall(r"--http_\S+", node.said("systemctl show -p ExecStart puppet.service")))
+    program = re.findall(r"/\S+/run-agent", node.said("systemctl show -p ExecStart puppet.service"))[0]
+    options = " ".join(re.findall(r"--http_\S+", node.said(f"cat {program}")))
 
     def seconds(setting: str) -> int:
         return int(node.said(f"puppet config print --section agent {options} {setting}"))
