@@ -71,6 +71,8 @@ def test_a_node_gets_its_certificate_whatever_token_and_settings_it_has(trixie: 
         node.said("mv /root/puppet.conf /etc/puppet/puppet.conf")
     token = (trixie.home.path / "clusters/trixie/secrets/token").read_text().strip()
     assert token in node.said(f"stat -c %a {proof} | grep -x 600; cat {proof}")
+    # The revocation has made a list that ends in five years.
+    assert "ca_crl.pem" in trixie.ok("puppet.update").out
 
 
 def test_a_run_that_fails_names_its_node_and_its_reason(trixie: Cluster) -> None:
