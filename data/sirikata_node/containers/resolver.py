@@ -10,7 +10,7 @@ from . import layout, network
 
 _PROGRAM = "/usr/sbin/dnsmasq"
 _HOSTS = f"{layout.RESOLVER}/hosts"
-# With any other search domain, Podman starts no container.
+# Podman starts no container unless each search domain is a host name with a letter, and not too long.
 _LABEL = r"[a-z0-9]([a-z0-9-]*[a-z0-9])?"
 _DOMAIN = re.compile(rf"(?=.*[a-z])(?!.{{254}}){_LABEL}(\.{_LABEL})*\.?", re.IGNORECASE | re.ASCII)
 
@@ -48,8 +48,10 @@ def servers(settings: str) -> list[str]:
 
 def search_domains(settings: str) -> list[str]:
     """Those in a node's resolv.conf(5), where the last such line counts."""
-    *_, last = ["", *re.findall(r"(?m)^(?:search|domain)[ \t]+([^#;\n]*)", settings)]
-    return [domain for domain in last.split() if _DOMAIN.fullmatch(domain)]
+    lines = re.findall(r"(?m)^(?:search|domain)[ \t]+([^#;\n]*)", settings)
+    if not lines:
+        return []
+    return [domain for domain in lines[-1].split() if _DOMAIN.fullmatch(domain)]
 
 
 def update_names() -> bool:

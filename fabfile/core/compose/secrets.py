@@ -23,6 +23,7 @@ _PLAIN_NAME = re.compile(
     re.IGNORECASE,
 )
 _WITH_PASSWORD = re.compile(r"://[^\s/:]*:[^\s/]+@|password=\S", re.IGNORECASE)
+_URL = re.compile(r"(?P<start>[\w+]+://[^\s/:]*):[^\s/]+@(?P<host>[\w.-]+)(?P<rest>(?:[:/?]\S*)?)")
 # A name with its value in YAML, JSON, INI or Ruby, or among the options of a command.
 _INNER_SETTING = re.compile(
     r"""
@@ -91,8 +92,10 @@ def _programs_and_users(service: Mapping[str, Any]) -> list[str]:
 
 def without_password(url: str, hosts: Collection[str]) -> str:
     """A URL of one of those hosts without its password.  Any other text stays as it is."""
-    found = re.fullmatch(r"([\w+]+://[^\s/:]*):[^\s/]+(@([\w.-]+)([:/?]\S*)?)", url)
-    return found[1] + found[2] if found and found[3] in hosts else url
+    parts = _URL.fullmatch(url)
+    if parts is None or parts["host"] not in hosts:
+        return url
+    return f"{parts['start']}@{parts['host']}{parts['rest']}"
 
 
 def private_values(draft: Draft) -> set[str]:

@@ -13,7 +13,6 @@ from ...core.spec.node import Node
 from ..session import Session
 from . import pacemaker
 
-# sirikata_node/dns/layout.py
 _PROBLEM = Question(f"cat {DNS_PROBLEM}", lambda done: done.out, checked=False)
 UNREACHED = Question(f"cat {DNS_UNREACHED}", lambda done: done.out.split(), checked=False)
 
