@@ -46,6 +46,21 @@ def rate(address: str, port: int) -> float:
     return float(re.findall(r"Requests/sec:\s*(\S+)", done.out)[0])
 
 
+def processor_times(cluster: Cluster) -> dict[str, int]:
+    """The microseconds that each program on the way of a request has used so far."""
+
+    def used(unit: str, *indexes: int) -> int:
+        question = f"grep usage_usec /sys/fs/cgroup$(systemctl show -P ControlGroup {unit})/cpu.stat"
+        return sum(int(cluster.machine(index).said(question).split()[1]) for index in indexes)
+
+    return {
+        "the first proxy": used("sirikata-proxy", 0),
+        "the other proxies": used("sirikata-proxy", 1, 2),
+        "the journals": used("systemd-journald", 0, 1, 2),
+        "the copies": used("sirikata-service-web", 0, 1, 2),
+    }
+
+
 @pytest.mark.parametrize("server", SERVERS)
 def test_throughput_and_memory(bench: Cluster, table: list[Row], tmp_path: Path, server: str) -> None:
     programs.require("wrk", "wrk")
@@ -63,6 +78,9 @@ def test_throughput_and_memory(bench: Cluster, table: list[Row], tmp_path: Path,
     try:
         eventually(lambda: entrance.said("ss -Hltn sport = :8443"), within=5, what="it listens")
         rounds = [(rate(addresses[0], 443), rate(addresses[0], 8443)) for _ in range(3)]
+        before = processor_times(bench)
+        rate(addresses[0], 443)
+        used = {program: total - before[program] for program, total in processor_times(bench).items()}
         sizes = entrance.said(
             "for pid in $(cat /sys/fs/cgroup/system.slice/sirikata-proxy.service/cgroup.procs); do"
             " grep ^Pss: /proc/$pid/smaps_rollup; done"
@@ -73,4 +91,7 @@ def test_throughput_and_memory(bench: Cluster, table: list[Row], tmp_path: Path,
 
     ours, plain = (statistics.median(rates) for rates in zip(*rounds, strict=True))
     table.append((f"{server}: requests a second", ours, f"plain HAProxy {plain:.0f}: {ours / plain:.0%}"))
+    for program, microseconds in used.items():
+        share = f"{microseconds / sum(used.values()):.0%}"
+        table.append((f"{server}: processor time of {program}", microseconds / 1e6, share))
     table.append((f"{server}: MB of the proxy", sum(map(int, re.findall(r"\d+", sizes))) / 1000, "aim 40"))

@@ -160,3 +160,7 @@ def test_healing_an_empty_replica(site: Stores, table: list[Row]) -> None:
     )
     memory = ", ".join(megabytes(site.machine(name), "gluster") for name in site.nodes)
     table.append((f"up, until {FILES} files are healed", seconds, f"GlusterFS has had {memory}"))
+
+    restart = node.sudo("systemctl restart sirikata-volumes-brick")
+    assert restart.exit == 0, restart
+    table.append((f"a replica checks {FILES} files and starts", restart.seconds, ""))

@@ -6,6 +6,7 @@ A time never fails the build.
 import time
 from collections.abc import Callable
 from pathlib import Path
+from statistics import median
 
 import pytest
 
@@ -14,6 +15,7 @@ from fabfile.flows.corosync import form
 from fabfile.tasks.show.progress import PlainReport
 
 from ..integration.lab import FAB, Cluster, call, eventually, machine
+from ..integration.test_neighbours import SLEEP, SLOW_TO_START, await_state, held, kill
 from ..measured import Row
 from . import pcs
 
@@ -41,20 +43,32 @@ def test_the_status_is_shown(bench: Cluster, table: list[Row]) -> None:
     table.append(("fab cluster.status", best(lambda: bench.ok("cluster.status").seconds), ""))
 
 
+def outage(cluster: Cluster) -> float:
+    """Seconds until a new service runs again after it is killed."""
+    cluster.ok("service.add", "victim", SLEEP, "--on=2")
+    node, question = cluster.machine(2), "systemctl show -P MainPID sirikata-service-victim"
+    pid = node.said(question)
+    node.said(f"kill -9 {pid}")
+    seconds = eventually(lambda: node.said(question) not in ("0", pid), within=60, what="it is back")
+    cluster.ok("service.remove", "victim")
+    return seconds
+
+
 def test_a_killed_service_is_back(bench: Cluster, table: list[Row]) -> None:
-    bench.ok("service.add", "web", "/usr/bin/sleep 100000", "--on=2")
-    pid = bench.machine(2).said("systemctl show -P MainPID sirikata-service-web")
-    bench.machine(2).said(f"kill -9 {pid}")
+    table.append(("a killed service is back", median(outage(bench) for _ in range(3)), ""))
 
-    def back() -> bool:
-        now = bench.machine(2).sudo("systemctl show -P MainPID sirikata-service-web").out.strip()
-        return now not in ("", "0", pid)
 
-    taken = eventually(back, within=60, what="the service is back")
-    table.append(("a killed service is back, looked at every 10 s", taken, "aim 15"))
+def test_it_is_back_while_another_one_starts(bench: Cluster, table: list[Row]) -> None:
+    bench.ok("service.add", "slow", *SLOW_TO_START)
+    with held(bench, "start"):
+        kill(bench, "slow")
+        await_state(bench, "slow", "starting")
+        table.append(("the same while another one starts", median(outage(bench) for _ in range(3)), ""))
+    bench.ok("service.remove", "slow")
 
 
 def test_a_service_survives_its_node(bench: Cluster, table: list[Row]) -> None:
+    bench.ok("service.add", "web", SLEEP, "--on=2")
     assert machine("off", bench.id, "node2").exit == 0
     taken = eventually(
         lambda: set(bench.runs_on("web")) & {"node0", "node1"}, within=120, what="it runs elsewhere"
