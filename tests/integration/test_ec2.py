@@ -38,7 +38,7 @@ class Cloud:
             f"{self.environment['AWS_ENDPOINT_URL']}/lab/{verb}", data, timeout=300
         ) as answer:
             text = answer.read().decode()
-        return json.loads(text) if text.strip() else None
+        return text if parameters else json.loads(text)
 
     @property
     def ec2(self) -> Any:
