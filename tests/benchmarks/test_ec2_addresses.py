@@ -10,9 +10,11 @@ from statistics import median
 import pytest
 
 from .. import lanes
+from ..campaign.client import Client
 from ..integration.lab import Machine, eventually, machine
 from ..integration.test_ec2 import NAME, Cloud, laboratory
 from ..measured import Row
+from . import test_address
 
 __all__ = ["laboratory"]
 
@@ -60,22 +62,38 @@ def silence(client: Machine, act: Callable[[], object]) -> float:
     return max(later - earlier for earlier, later in pairwise(answers()))
 
 
-@pytest.mark.parametrize("kind", ["in the subnet", "elastic", "outside the VPC"])
-def test_an_address_follows_its_service(cloud: Cloud, table: list[Row], kind: str) -> None:
-    if kind == "elastic":
-        wanted = cloud.ec2.allocate_address(Domain="vpc")["PublicIp"]
-    else:
-        wanted = "auto" if kind == "in the subnet" else "10.255.255.1"
+def outages(cloud: Cloud, kind: str, measure: Callable[[Callable[[], object]], float]) -> list[Row]:
+    """Move the service three times and cut the power of its node."""
+    holder = cloud.machine("node0")
+    moves = [measure(partial(cloud.home.ok, "service.move", NAME, "www", index)) for index in "120"]
+    lost = measure(partial(machine, "off", holder.cluster_id, holder.name))
+    return [
+        (f"no answer while a service is moved: {kind}", median(moves), ""),
+        (f"no answer after its node loses power: {kind}", lost, ""),
+    ]
+
+
+@contextmanager
+def served(cloud: Cloud, wanted: str) -> Iterator[str]:
+    """A server on the first node with that `address`; yields its address and port."""
     added = cloud.home.ok("service.add", NAME, "www", *SERVER, f"--address={wanted}", "--on=0")
-    client, holder = cloud.machine("puppet"), cloud.machine("node0")
-
-    with asking(client, added.out.split()[-1]):
-        moves = [
-            silence(client, partial(cloud.home.ok, "service.move", NAME, "www", index)) for index in "120"
-        ]
-        lost = silence(client, partial(machine, "off", holder.cluster_id, holder.name))
-    table.append((f"no answer while a service is moved: {kind}", median(moves), ""))
-    table.append((f"no answer after its node loses power: {kind}", lost, ""))
-
+    yield added.out.split()[-1]
     cloud.home.ok("cluster.status", NAME, "--wait=300")
     cloud.home.ok("service.remove", NAME, "www")
+
+
+@pytest.mark.parametrize(("kind", "wanted"), [("in the subnet", "auto"), ("outside the VPC", "10.255.255.1")])
+def test_a_private_address_follows_its_service(
+    cloud: Cloud, table: list[Row], kind: str, wanted: str
+) -> None:
+    client = cloud.machine("puppet")
+    with served(cloud, wanted) as address, asking(client, address):
+        table += outages(cloud, kind, partial(silence, client))
+
+
+def test_an_elastic_address_follows_its_service(cloud: Cloud, table: list[Row]) -> None:
+    """The client is on this host, which is the simulator's internet."""
+    address = cloud.ec2.allocate_address(Domain="vpc")["PublicIp"]
+    with served(cloud, address), Client(address, 8080) as client:
+        eventually(lambda: client.answers(0), within=20, what="the address answers")
+        table += outages(cloud, "elastic", partial(test_address.silence, client))
