@@ -95,7 +95,9 @@ def await_idle_pacemaker(cluster: Cluster, node: str = "node0") -> None:
     cluster.machine(node).said("crm_resource --wait --timeout=100s")
 
 
-def test_a_service_is_restarted_added_and_moved_while_another_one_starts(debian: Cluster, add: Adder) -> None:
+def test_a_service_is_restarted_added_moved_and_removed_while_another_one_starts(
+    debian: Cluster, add: Adder
+) -> None:
     add("slow", *SLOW_TO_START)
     add("victim", SLEEP, "--on=0")
     with held(debian, "start"):
@@ -104,6 +106,7 @@ def test_a_service_is_restarted_added_and_moved_while_another_one_starts(debian:
         require_return(debian, "victim", kill(debian, "victim"))
         assert debian.ok("service.move", "victim", "1").seconds < 60
         assert add("new", SLEEP, "--copies=all").seconds < 60
+        assert debian.ok("service.remove", "new").seconds < 60
         assert view(debian, "slow")["state"] == "starting"
     await_state(debian, "slow", "running")
 

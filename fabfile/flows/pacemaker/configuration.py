@@ -65,7 +65,8 @@ def remove(session: Session, ids: Sequence[str], between: Callable[[], object] =
     """
     change(session, partial(suspension.suspend, ids=ids), stopped=ids, seconds=_STOP_TIMEOUT)
     between()
-    change(session, partial(services.drop, ids=ids))
+    change(session, partial(services.drop, ids=ids), seconds=0)
+    settle(session, ids, seconds=TIMEOUT)
 
 
 def until(

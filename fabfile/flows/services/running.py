@@ -76,20 +76,17 @@ def put(
         )
         active = [resource.id for resource in status.resources if resource.id in leaving and resource.active]
         if active:
-            try:
-                configuration.change(session, lambda cib: change.restore(cib, before, [*ids, *leaving]))
-            except ClusterError as error:
-                session.report.warn(f"the change could not be undone: {error}")
+            _undo(session, before, [*ids, *leaving])
             problem = f"{listed(active)} could not be stopped, so nothing was changed"
             raise ClusterError("\n".join([problem, *views.explained(session, active)]))
         if leaving:
-            # These outlive a resource.
-            failed = {count.resource for count in status.fail_counts if count.resource in leaving}
-            failed |= {mark.resource for mark in status.start_failures if mark.resource in leaving}
-            if failed:
-                member.run(session, session.running(), forget_removed_script(failed))
+            _forget_failures(session, status, leaving)
             drop = partial(change.drop, ids=leaving)
-            status = configuration.change(session, drop, running=awaited, seconds=seconds, watch=watch)
+            if awaited:
+                status = configuration.change(session, drop, running=awaited, seconds=seconds, watch=watch)
+            else:
+                configuration.change(session, drop, seconds=0)
+                status = configuration.settle(session, leaving, seconds=seconds, watch=watch)
         reduced = _losing_copies(before, started)
         if reduced:
             # Their former copies have passed for the new instance.
@@ -102,6 +99,22 @@ def put(
     _warn_of_overdue_copies(session, attempts, status)
     reach.warn_of_closed(session, started, status)
     return status
+
+
+def _undo(session: Session, before: ET.Element, ids: Sequence[str]) -> None:
+    """Configure those services as in that CIB again, or warn."""
+    try:
+        configuration.change(session, lambda cib: change.restore(cib, before, ids))
+    except ClusterError as error:
+        session.report.warn(f"the change could not be undone: {error}")
+
+
+def _forget_failures(session: Session, status: ClusterStatus, ids: Sequence[str]) -> None:
+    """Clear the failures of those services, which would outlive their resources."""
+    failed = {count.resource for count in status.fail_counts if count.resource in ids}
+    failed |= {mark.resource for mark in status.start_failures if mark.resource in ids}
+    if failed:
+        member.run(session, session.running(), forget_removed_script(failed))
 
 
 def _losing_copies(before: ET.Element, services: Sequence[Service]) -> list[str]:
