@@ -164,6 +164,7 @@ def configure_script(
     *,
     running: Collection[str] = (),
     stopped: Collection[str] = (),
+    about: Collection[str] = (),
     seconds: float = _SHORT,
 ) -> Script:
     """Apply the differences between two configurations on standard input, with that mark between them.
@@ -177,7 +178,7 @@ def configure_script(
         mark=mark,
         running=running,
         stopped=stopped,
-        about=[*running, *stopped],
+        about=[*running, *stopped, *about],
         seconds=min(int(seconds), _SHORT),
     )
 

@@ -38,6 +38,20 @@ def change(
 
     `seconds=0`: do not wait.  The change is applied completely or not at all.  Raises ClusterError.
     """
+    script_for = partial(configure_script, running=running, stopped=stopped, seconds=seconds)
+    output = _patch(session, edit, script_for)
+    return until(session, running=running, stopped=stopped, seconds=seconds, watch=watch, output=output)
+
+
+def drop(session: Session, ids: Collection[str], *, seconds: float = TIMEOUT) -> ClusterStatus:
+    """Remove stopped services with all that refers to them, and wait like settle()."""
+    script_for = partial(configure_script, about=ids, seconds=seconds)
+    output = _patch(session, partial(services.drop, ids=ids), script_for)
+    return settle(session, ids, seconds=seconds, output=output)
+
+
+def _patch(session: Session, edit: Edit, script_for: Callable[[str], str]) -> str:
+    """Apply an edit with the script for a mark.  Returns the output of the script's wait."""
     nodes = session.running()
     for _ in range(_TRIES):
         before = pacemaker.cib(session, nodes).strip()
@@ -45,14 +59,11 @@ def change(
         edit(after)
 
         mark = keys.mark()
-        script = configure_script(mark, running=running, stopped=stopped, seconds=seconds)
         versions = f"{before}\n{mark}\n{ET.tostring(after, encoding='unicode')}\n"
-        answer = member.run(session, nodes, script, stdin=versions.encode(), silence=_SILENCE)
+        answer = member.run(session, nodes, script_for(mark), stdin=versions.encode(), silence=_SILENCE)
         outcome, _, output = answer.partition("\n")
         if outcome == "changed":
-            return until(
-                session, running=running, stopped=stopped, seconds=seconds, watch=watch, output=output
-            )
+            return output
     raise ClusterError(
         f"other commands keep changing the configuration of {session.spec.name!r}. Run the same command again"
     )
@@ -65,8 +76,7 @@ def remove(session: Session, ids: Sequence[str], between: Callable[[], object] =
     """
     change(session, partial(suspension.suspend, ids=ids), stopped=ids, seconds=_STOP_TIMEOUT)
     between()
-    change(session, partial(services.drop, ids=ids), seconds=0)
-    settle(session, ids, seconds=TIMEOUT)
+    drop(session, ids)
 
 
 def until(
@@ -104,6 +114,7 @@ def settle(
     *,
     seconds: float,
     watch: Callable[[ClusterStatus], bool] = lambda status: False,
+    output: str = "",
 ) -> ClusterStatus:
     """The status once the cluster has settled, apart from slow starts and stops of other services.
 
@@ -111,9 +122,10 @@ def settle(
     """
     deadline = time.monotonic() + seconds
     while True:
-        outcome, status = _outcome(_run(session, until_script(about=ids)))
+        outcome, status = _outcome(output or _run(session, until_script(about=ids)))
         if outcome != WAITING or time.monotonic() >= deadline or watch(status):
             return status
+        output = ""
 
 
 def _run(session: Session, script: str) -> str:

@@ -81,12 +81,11 @@ def put(
             raise ClusterError("\n".join([problem, *views.explained(session, active)]))
         if leaving:
             _forget_failures(session, status, leaving)
-            drop = partial(change.drop, ids=leaving)
             if awaited:
+                drop = partial(change.drop, ids=leaving)
                 status = configuration.change(session, drop, running=awaited, seconds=seconds, watch=watch)
             else:
-                configuration.change(session, drop, seconds=0)
-                status = configuration.settle(session, leaving, seconds=seconds, watch=watch)
+                status = configuration.drop(session, leaving, seconds=seconds)
         reduced = _losing_copies(before, started)
         if reduced:
             # Their former copies have passed for the new instance.
