@@ -39,7 +39,7 @@ _lock: list[IO[str]] = []
 
 def place(item: pytest.Item) -> int:
     """0 for a fast test, -1 for the README's application, which takes longest, then the place in NAMED."""
-    folders = Path(item.path).parts
+    folders = Path(os.path.relpath(item.path, ROOT)).parts
     return -1 if "readme" in folders else next((n + 1 for n, name in enumerate(NAMED) if name in folders), 0)
 
 
