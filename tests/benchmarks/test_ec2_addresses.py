@@ -24,7 +24,7 @@ while sleep 0.1; do
   curl --silent --fail --max-time 0.3 --output /dev/null "$0" && cut -d' ' -f1 /proc/uptime >>/run/answers
 done
 """
-STEADY = 20  # answers in a row
+STEADY = 20  # answers after which an outage has ended
 
 
 @pytest.fixture(scope="module")
