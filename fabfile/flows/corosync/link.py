@@ -3,15 +3,20 @@
 from collections.abc import Mapping, Sequence
 
 from ...core.corosync import config
+from ...core.corosync.status import link_views
 from ...core.errors import Problem, UsageError, named
 from ...core.spec.link import OFF, OWN, address_in, described, format_problems
 from ...core.spec.node import Node
 from ...effects.providers import is_local
+from ...effects.waiting import wait_until
+from ..facts.corosync import STATUS
 from ..session import Session
 from . import distribute
 
 # Prints all addresses of a node, but loopback and link-local ones (hostname(1)).
 _ADDRESSES = "hostname --all-ip-addresses"
+# Seconds.  knet uses a link after two answered pings: knet_pong_count in corosync.conf(5).
+_CONNECT_TIMEOUT = 10
 
 
 def change_problems(session: Session, wanted: str) -> list[Problem]:
@@ -63,6 +68,20 @@ def reconcile_link(session: Session, known: Mapping[str, Mapping[str, str]]) -> 
         return []
     distribute.take_members(session, members, device=session.store.state().quorum_device)
     return ["configured a second link" if any(after.values()) else "removed the second link"]
+
+
+def wait_until_connected(session: Session) -> None:
+    """Give new links the time to connect.  The status names those that do not."""
+    if not session.spec.link:
+        return
+    nodes = [node for node in session.members() if node.running]
+    names = {node.node_id: node.name for node in nodes}
+
+    def connected() -> bool:
+        views = link_views(session.poll(nodes, STATUS), names)
+        return not any(view.apart for view in views)
+
+    wait_until(connected, timeout=_CONNECT_TIMEOUT)
 
 
 def _no_own_network(cluster: str) -> Problem:

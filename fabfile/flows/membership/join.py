@@ -23,6 +23,13 @@ def make_members(session: Session, meanwhile: Callable[[], None]) -> list[str]:
 
     `meanwhile`: what new local nodes do while their Puppet server starts and their agents run.
     """
+    changed = _make_members(session, meanwhile)
+    if changed:
+        link.wait_until_connected(session)
+    return changed
+
+
+def _make_members(session: Session, meanwhile: Callable[[], None]) -> list[str]:
     nodes = session.members()
     changed = key.resume(session)
 

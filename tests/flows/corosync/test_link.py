@@ -1,5 +1,6 @@
 """A second link comes and goes by one reload; nodes that have no address for it are named before."""
 
+import math
 from collections.abc import Iterator
 from dataclasses import dataclass, field, replace
 
@@ -21,9 +22,20 @@ from . import members
 
 @dataclass
 class Cluster(members.Cluster):
-    """Members that are in more networks: their addresses there, by name."""
+    """Members that are in more networks: their addresses there, by name.
+
+    pings  how often node0 still shows its second link to node1 as down
+    """
 
     present: dict[str, str] = field(default_factory=dict)  # type: ignore[assignment]
+    pings: float = 0
+
+    def _corosync(self, name: str, node: Node, stdin: bytes) -> str:
+        status = super()._corosync(name, node, stdin)
+        if (name, node.name) == ("corosync/show-status", "node0") and self.pings:
+            self.pings -= 1
+            return f"{status}link=2 1 down\n"
+        return status
 
     def second_network(self, *, wanted: bool) -> str:
         return "198.51.100.0/24"
@@ -68,6 +80,27 @@ def test_the_members_take_a_second_link_by_one_reload_and_lose_it_by_another() -
         for text in cluster.loaded.values():
             assert {member.link for member in config.members(text)} == links
         assert up(cluster) == []
+
+
+def test_a_new_link_gets_the_time_to_connect() -> None:
+    cluster = linked()
+    choose(cluster.session, "10.1.0.0/24")
+    up(cluster)
+    cluster.pings = 3
+    link.wait_until_connected(cluster.session)
+    assert cluster.pings == 0
+    assert corosync.links(cluster.session, cluster.machines) == []
+
+
+def test_a_link_that_never_connects_is_left_to_the_status(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setattr(link, "_CONNECT_TIMEOUT", 0.3)
+    cluster = linked()
+    choose(cluster.session, "10.1.0.0/24")
+    up(cluster)
+    cluster.pings = math.inf
+    link.wait_until_connected(cluster.session)
+    (view,) = corosync.links(cluster.session, cluster.machines)
+    assert str(view) == "link 1 does not connect node0, node1"
 
 
 def test_each_node_without_an_address_there_is_named_and_nothing_changes() -> None:
