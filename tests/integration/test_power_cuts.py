@@ -71,6 +71,8 @@ def cut_during_up(shop: Stores, names: Sequence[str], condition: str) -> None:
 def set_up_files(shop: Stores) -> set[tuple[str, str]]:
     with ThreadPoolExecutor() as pool:
         listings = list(pool.map(lambda name: shop.machine(name).said(SET_UP), ALL))
+    # The Puppet server creates this copy with mode 640, and gives it Puppet's usual mode at its next start.
+    listings[0] = listings[0].replace("/ssl/certs/ca.pem 640 ", "/ssl/certs/ca.pem 644 ")
     return {(name, line) for name, text in zip(ALL, listings, strict=True) for line in text.splitlines()}
 
 
