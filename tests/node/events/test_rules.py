@@ -342,6 +342,32 @@ def test_a_danger_that_flickers_is_one_incident(scene: Scene, danger: Danger, re
     assert scene.messages == ["firing: text", f"resolved: {resolution}"]
 
 
+def fail_over(scene: Scene, node: str) -> None:
+    failover = Danger("redis-failover", "queue", node, f"queue has failed over to {node}")
+    scene.reports[node] = replace(scene.reports[node], dangers=(failover,))
+
+
+def test_a_second_failover_of_a_redis_within_five_minutes_has_a_message_of_its_own(scene: Scene) -> None:
+    fail_over(scene, "node2")
+    scene.wait(120)
+    report(scene)
+    fail_over(scene, "node0")
+    scene.wait(120)
+    assert scene.messages == [
+        "firing: queue has failed over to node2",
+        "resolved: queue has failed over again",
+        "firing: queue has failed over to node0",
+    ]
+
+
+def test_a_former_primary_that_wakes_up_does_not_repeat_the_failover_of_a_redis(scene: Scene) -> None:
+    fail_over(scene, "node2")
+    scene.wait(60)
+    fail_over(scene, "node0")
+    scene.wait(20)
+    assert scene.messages == ["firing: queue has failed over to node2"]
+
+
 def test_a_node_in_standby_needs_no_standby_of_a_database(scene: Scene) -> None:
     scene.status.nodes["node0"] = Node(held=True)
     report(scene, Danger("standby", "db node0", "node0", "text"))

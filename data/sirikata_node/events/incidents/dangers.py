@@ -80,14 +80,16 @@ _RESOLUTIONS = {
 
 def report(review: Review) -> None:
     """Open and resolve the incidents of dangers."""
+    dangers = [danger for node_report in review.reports.values() for danger in node_report.dangers or ()]
+    _resolve_earlier_failovers(review, dangers)
+
     present = set()
-    for node_report in review.reports.values():
-        for danger in node_report.dangers or ():
-            key = f"{danger.kind} {danger.subject}"
-            present.add(key)
-            if _counts(review, danger) and review.persists(key, _GRACE.get(danger.kind, 0)):
-                severity = "critical" if danger.kind in _CRITICAL else "warning"
-                review.announce(danger.kind, danger.subject, severity, danger.text)
+    for danger in dangers:
+        key = f"{danger.kind} {danger.subject}"
+        present.add(key)
+        if _counts(review, danger) and review.persists(key, _GRACE.get(danger.kind, 0)):
+            severity = "critical" if danger.kind in _CRITICAL else "warning"
+            review.announce(danger.kind, danger.subject, severity, danger.text)
 
     for key, incident in list(review.state.incidents.items()):
         if incident.kind not in _RESOLUTIONS or key in present:
@@ -99,6 +101,17 @@ def report(review: Review) -> None:
             review.resolve(incident.kind, incident.subject, f"{gone[0]} was removed")
         elif _is_watched(review, incident) and review.persists(f"calm {key}", _CALM):
             review.resolve(incident.kind, incident.subject, _RESOLUTIONS[incident.kind].format(*names))
+
+
+def _resolve_earlier_failovers(review: Review, dangers: list[Danger]) -> None:
+    """Each failover of a Redis may lose writes, so the incident of one must not hide the next."""
+    failovers = [danger for danger in dangers if danger.kind == "redis-failover" and _counts(review, danger)]
+    # A former primary that wakes up reports its own failover until its next check.
+    texts = {failover.text for failover in failovers}
+    for failover in failovers:
+        incident = review.state.incidents.get(f"{failover.kind} {failover.subject}")
+        if incident and incident.text not in texts:
+            review.resolve(failover.kind, failover.subject, f"{failover.subject} has failed over again")
 
 
 def _counts(review: Review, danger: Danger) -> bool:
