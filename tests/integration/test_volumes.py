@@ -5,12 +5,13 @@ import re
 import shlex
 import uuid
 from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
 
 from ..pages import DOCS
-from .lab import FAB, Home, eventually, type_in
+from .lab import FAB, Home, Machine, eventually, type_in
 from .prometheus import fetch
 from .rules import await_metrics, metrics_of_the_rules
 from .stores import BRICK, FAULTS, LOSE_REPLICA, MEDIA, Stores, stores
@@ -174,12 +175,27 @@ def test_a_second_loss_during_healing_gives_errors_but_no_stale_file(site: Store
     site.require_no_stale_read()
 
 
+@contextmanager
+def slow_reports(node: Machine) -> Iterator[None]:
+    """As on a busy host, a failure takes longer to reach Pacemaker than Pacemaker takes to stop a service."""
+    slow = "/usr/local/sbin/crm_resource"
+    script = shlex.quote('#!/bin/sh\nsleep 1\nexec /usr/sbin/crm_resource "$@"')
+    node.said(f"echo {script} >{slow}; chmod +x {slow}")
+    try:
+        yield
+    finally:
+        node.said(f"rm {slow}")
+
+
 def test_a_service_never_starts_without_its_mount_and_recovers_by_itself(site: Stores) -> None:
     site.await_whole()
     node = site.machine("node1")
-    node.said("systemctl stop sirikata-volumes")
     failure = "reaches no majority of their replicas"
-    eventually(lambda: failure in str(site.cluster.status()["failures"]), within=45, what="its start fails")
+    with slow_reports(node):
+        node.said("systemctl stop sirikata-volumes")
+        eventually(lambda: failure in str(site.cluster.status()["failures"]), within=45, what="it fails")
+    count = "attrd_updater --query --name='fail-count-files#start_0'"
+    eventually(lambda: "INFINITY" in node.ask(count).out, within=5, what="Pacemaker avoids the node")
     assert node.ask("systemctl is-active sirikata-service-files").exit != 0
     assert node.said("ls /opt/sirikata-cluster/releases/files/*/media") == "first.txt"
     assert node.said("ls -A /var/lib/sirikata-volumes/mount") == ""

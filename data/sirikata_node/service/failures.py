@@ -23,21 +23,22 @@ def log(reason: str) -> None:
     spool.notify(f"reason {resource} {parameter('CRM_meta_on_node')} {' '.join(reason.split())}")
 
 
-def report(node: str, resource: str, start_failure: str = "") -> None:
-    """Tell Pacemaker of a failure that none of its operations has returned."""
-    run(_SERVICE_FAILED, node, resource, start_failure)
+def report(node: str, resource: str, start_failure: str = "") -> bool:
+    """Tell Pacemaker of a failure that none of its operations has returned.  Returns whether it has heard."""
+    return run(_SERVICE_FAILED, node, resource, start_failure).ok
 
 
 def report_start(service: Service, failure: ocf.Failed, seconds: float) -> None:
     """Report a start that has failed in the background, in the form that crm_mon.py reads."""
     log(str(failure))
     logs.note_failed_start(service)
-    if failure.code != ocf.ERR_GENERIC:
-        # As Pacemaker does after such a code, so that the next attempt is on another node.
+    reason = str(failure).encode("unicode_escape").decode()  # Pacemaker 2.1 damages other characters
+    is_heard = report(parameter("CRM_meta_on_node"), service.name, f"{failure.code} {seconds:.1f} {reason}")
+    if is_heard and failure.code != ocf.ERR_GENERIC:
+        # As Pacemaker does after such a code, so that the next attempt is on another node.  This comes last:
+        # the stop that it causes kills this process, and a count without a reported failure never expires.
         count = f"--name=fail-count-{service.name}#start_0"
         run("attrd_updater", count, "--update=INFINITY", timeout=_TIMEOUT)
-    reason = str(failure).encode("unicode_escape").decode()  # Pacemaker 2.1 damages other characters
-    report(parameter("CRM_meta_on_node"), service.name, f"{failure.code} {seconds:.1f} {reason}")
 
 
 def repeat_if_forgotten(service: Service) -> None:
