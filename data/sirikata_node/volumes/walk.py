@@ -59,6 +59,7 @@ class Walk:
     _later: set[str] = field(default_factory=set)
     _looks: Counter[str] = field(default_factory=Counter)
     _suspects: dict[str, tuple[Difference, float]] = field(default_factory=dict)
+    _confirmed: set[str] = field(default_factory=set)
     _steady: list[Difference] = field(default_factory=list)
 
     def run(self, top: str) -> None:
@@ -78,7 +79,13 @@ class Walk:
                 self._repair()
             if not self._later:
                 return
+            self._forget_unconfirmed()
             time.sleep(views.CACHED)
+
+    def _forget_unconfirmed(self) -> None:
+        """A difference must show in every round.  Two changes that are met on their way can look the same."""
+        self._suspects = {path: self._suspects[path] for path in self._confirmed}
+        self._confirmed.clear()
 
     @contextmanager
     def _following_renames(self, path: str, top: str) -> Iterator[None]:
@@ -167,6 +174,7 @@ class Walk:
                 self.unhealed.add(os.path.dirname(path))
             return
         if self._is_too_early(path, entries):
+            self._confirmed.add(path)
             self._later.add(path)
             return
         difference = Difference(path, entries, self._checksums(path, entries))
@@ -185,6 +193,7 @@ class Walk:
         path = difference.path
         before, _ = self._suspects.get(path, (None, 0))
         self._suspects[path] = (difference, time.monotonic())
+        self._confirmed.add(path)
         if difference == before:
             self._steady.append(difference)
         else:

@@ -102,3 +102,48 @@ def test_temporary_files_and_folders_do_not_keep_replicas_incomplete(
 
     volume.disturb = replace_temporary
     assert (volume.doubts(), volume.completed) == ([], [1, 2])
+
+
+@dataclass
+class Clock:
+    """Each sleep takes a second, in which the change of that second happens."""
+
+    changes: dict[int, Callable[[], None]]
+    now: int = 0
+
+    def monotonic(self) -> float:
+        return self.now
+
+    def sleep(self, _seconds: float) -> None:
+        self.now += 1
+        self.changes.pop(self.now, lambda: None)()
+
+
+def test_two_renames_that_are_met_on_their_way_are_no_lasting_difference(
+    volume: Volume, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def rename(old: str, new: str, replicas: str) -> None:
+        for replica in replicas:
+            (volume.folder / replica / old).rename(volume.folder / replica / new)
+
+    # This keeps the walk going, until the move of its folder makes the walk list the top again.
+    volume.create("other", Path.mkdir)
+    volume.create("other/surplus", Path.touch, replicas="0")
+    rename("top", "renamed", "1")
+    clock = Clock(
+        {
+            1: lambda: rename("top", "renamed", "02"),
+            2: lambda: rename("renamed", "top", "012"),
+            4: lambda: rename("other", "moved", "012"),
+            5: lambda: rename("top", "renamed", "1"),
+            6: lambda: rename("top", "renamed", "02"),
+            7: (volume.folder / "0/moved/surplus").unlink,
+        }
+    )
+    monkeypatch.setattr("sirikata_node.volumes.walk.time", clock)
+    monkeypatch.setattr("sirikata_node.volumes.walk._STEADY", 5)
+    walk = Walk(range(3), Repairs(["a", "b", "c"]), lambda _path, _entry: False)
+
+    walk.run("")
+
+    assert (walk.repairs.paths, walk.disputed, clock.changes) == ({}, {}, {})
