@@ -15,6 +15,7 @@ from fabfile import Cluster
 from fabfile.core.clusterfile.read import read_services
 from fabfile.core.clusterfile.surroundings import Surroundings
 from fabfile.core.services import file as service_file
+from fabfile.core.spec.application import CLUSTER
 from fabfile.effects.store.store import Store
 from fabfile.flows.backups.secrets import is_due
 from fabfile.flows.releases.secrets import is_stale, variables
@@ -100,12 +101,14 @@ def test_documents_for_programs_have_every_key(saved: Path, fab: Fab) -> None:
 
 def test_its_services_are_exported_and_read_again(saved: Path) -> None:
     spec = Cluster(saved.name).spec()
-    if spec.services:
-        text = service_file.write(spec.services)
+    # A services file has none of an application's services.
+    exported = [service for service in spec.services if spec.owner(service.id) == CLUSTER]
+    if exported:
+        text = service_file.write(exported)
         again = read_services("services.yaml", text, Surroundings(), spec).spec.services
         assert {service.id: service for service in again} == {
             service.id: replace(service, release="", secrets_version="", config_versions=())
-            for service in spec.services
+            for service in exported
         }
 
 
@@ -157,6 +160,17 @@ def test_a_disk_and_the_options_of_backups_are_kept(saved: Path) -> None:
     assert (rows.disk_bytes, rows.backup_pause, rows.created) == (100 << 20, 30, True)
     assert (session.spec.backup.hours, session.spec.backup.days) == (6, 30)
     assert not is_due(session)
+
+
+@pytest.mark.parametrize("saved", [path for path in CLUSTERS if path.name == "compat-i"], indirect=True)
+def test_applications_keep_their_services_their_secrets_and_what_they_may_use(saved: Path) -> None:
+    session = Cluster(saved.name)._look()
+    owners = [(owner.name, owner.has_prefix, owner.ids) for owner in session.spec.applications]
+    assert owners == [("blog", True, ("blog-web",)), ("wiki", False, ("wiki",))]
+    assert session.spec.allowed == (("queue", "blog"),)
+    [web] = [service for service in session.spec.services if service.id == "blog-web"]
+    assert set(variables(session, web) or ()) == {"REDIS_URL", "SECRET_KEY"}
+    assert not is_stale(session, web)
 
 
 def test_a_service_stays_that_would_be_refused_today(saved: Path, fab: Fab) -> None:
