@@ -241,10 +241,19 @@ def test_a_split_brain_is_named_and_the_pages_remedy_ends_it(site: Stores) -> No
     assert site.run("files", "cat media/split").out == "one\n"
 
 
+def postpone_backup_timer(node: Machine) -> None:
+    """Or the first minutes of an hour would add a backup to those that a test counts."""
+    folder = "/run/systemd/system/sirikata-volumes-backup.timer.d"
+    setting = shlex.quote("[Timer]\nOnCalendar=\nOnCalendar=2100-01-01")
+    node.said(f"mkdir -p {folder} && echo {setting} >{folder}/later.conf && systemctl daemon-reload")
+
+
 def test_a_backup_is_restored_by_path_and_as_a_whole_and_that_can_be_undone(site: Stores) -> None:
     def backups() -> list[dict[str, str]]:
         return json.loads(site.cluster.ok("volume.backups", "media", "--json").out)
 
+    for node in site.nodes:
+        postpone_backup_timer(site.machine(node))
     site.run("files", "mkdir -p media/a/b && echo one >'media/a/b/[x].txt' && echo one >media/other")
     assert "has no backups" in site.cluster.fab("volume.restore", "media").err
     site.document["volumes"]["media"] = {"backup": str(site.folder / "backups")}
