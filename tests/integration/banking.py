@@ -75,7 +75,10 @@ class Bank(Stores):
             node = self.await_commit()
             acknowledged = {name for _, name in self.commits}
             report = request(self.addresses[node], "GET", "/", timeout=60)
-        assert [(verdict, acknowledged - set(names)) for verdict, names in report] == [("ok", set())] * 2
+        findings = [(verdict, acknowledged - set(names)) for verdict, names in report]
+        assert findings == [("ok", set())] * 2, (
+            f"the verdicts and lost rows of MariaDB and SQLite: {findings}"
+        )
 
     def view(self, name: str = "rows") -> dict[str, Any]:
         return next(volume for volume in self.cluster.status()["volumes"] if volume["name"] == name)

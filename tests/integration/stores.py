@@ -16,8 +16,11 @@ from typing import Any
 
 import yaml
 
+from fabfile.core.contract import GLUSTER_PORT
+
 from ..campaign.faults import KINDS, Victim
-from .lab import Cluster, Done, Home, Machine, eventually
+from .lab import SUDO, Cluster, Done, Home, Machine, call, eventually
+from .web import node_addresses
 
 FAULTS = {kind.name: kind for kind in KINDS if kind.name in ("machine frozen", "cable pulled", "power cut")}
 MEDIA = "/var/lib/sirikata-volumes/mount/volumes/media/files"
@@ -77,6 +80,24 @@ class Stores:
 
     def victim(self, node: str) -> Victim:
         return Victim(self.machine(node).cluster_id, self.machine(node).name, ())
+
+    @contextmanager
+    def deaf(self, node: str, other: str) -> Iterator[None]:
+        """The replica of one node gets nothing from another node, which has given it up in the block."""
+        address = node_addresses(self.cluster)[self.nodes.index(other)]
+        rule = f"ip saddr {address} tcp dport {GLUSTER_PORT} drop"
+        chain = f"chain input {{ type filter hook input priority 0; {rule}; }}"
+        nft = [*SUDO, "ip", "netns", "exec", f"sirikata-{self.cluster.id}.{node}", "nft"]
+
+        def is_degraded() -> bool:
+            return self.cluster.status()["volumes"][0]["state"] == "degraded"
+
+        assert call([*nft, f"table ip deaf {{ {chain}; }}"]).exit == 0
+        try:
+            eventually(is_degraded, within=20, what=f"{other} gives up the replica of {node}")
+            yield
+        finally:
+            assert call([*nft, "delete table ip deaf"]).exit == 0
 
     def run(self, service: str, command: str) -> Done:
         return self.cluster.fab("service.run", service, command)
@@ -162,6 +183,9 @@ class Stores:
             memory = self.machine(node).said("cat /proc/$(pidof glusterfsd)/maps")
             assert "gluster-handles.so" in memory
             assert " rwx" not in memory
+            healer = self.machine(node).said("cat /proc/$(pgrep --oldest --full 'heal[.]vol')/maps")
+            assert "gluster-sources.so" in healer
+            assert "gluster-zeros.so" in healer
 
     def primary(self) -> str:
         return self.await_whole()["redis"][0]["primary"]

@@ -1,6 +1,7 @@
 """A volume keeps its data when replicas are new or return in an older state, and when a writer dies."""
 
 import shlex
+import uuid
 from collections.abc import Iterator
 from contextlib import contextmanager
 
@@ -82,6 +83,15 @@ os._exit(0)
 COUNT_ROWS = """
 import sqlite3, sys
 print(*sqlite3.connect(sys.argv[1]).execute("select count(*) from ledger").fetchone())
+"""
+# Changes the end of a file as soon as a healing has begun, which first sets the size of the replica's file.
+LATE_WRITER = """
+import os, sys, time
+replica, path, unchanged = sys.argv[1:]
+file = os.open(path, os.O_WRONLY)
+while os.stat(replica).st_ctime_ns == int(unchanged):
+    time.sleep(0.01)
+os.pwrite(file, b"late", os.stat(replica).st_size - 4)
 """
 
 
@@ -278,3 +288,27 @@ def test_the_survivors_agree_on_an_unfinished_write_and_the_lost_replica_follows
     site.cluster.await_online()
     site.await_whole()
     assert versions(site, "unused.db-wal", site.nodes) == seen
+
+
+def test_a_replica_from_which_the_others_heal_undoes_no_write_that_it_misses_meanwhile(site: Stores) -> None:
+    writer = site.machine("node0")
+    source = site.machine("node2")
+    file = f"{REPLICA}/large"
+    writer.said(f"fallocate --length=500M {MEDIA}/large")
+    gfid = uuid.UUID(source.said(f"getfattr -e hex -n trusted.gfid {file}").partition("=0x")[2])
+
+    def is_dirty() -> bool:
+        return int(source.said(f"getfattr -e hex -n trusted.afr.dirty {file}").partition("=0x")[2], 16) != 0
+
+    with site.deaf("node2", "node0"):
+        unchanged = writer.said(f"stat --format=%.9Z {file}").replace(".", "")
+        # The marks of a write whose last step has not reached this replica.  They make it the source.
+        source.said(f"setfattr -n trusted.afr.dirty -v 0x000000010000000000000000 {file}")
+        source.said(f"touch {BRICK}/.glusterfs/indices/dirty/{gfid}")
+        writer.said(f"timeout 60 {python(LATE_WRITER, file, f'{MEDIA}/large', unchanged)}")
+        assert is_dirty(), "the healing has ended before the write"
+        eventually(lambda: not is_dirty(), within=60, what="the file is healed")
+
+    site.await_whole()
+    assert [site.machine(node).said(f"tail --bytes=4 {file}") for node in site.nodes] == ["late"] * 3
+    writer.said(f"rm {MEDIA}/large")

@@ -18,7 +18,6 @@ from . import brick, compare, disk, generation, layout, mount, settings, settle,
 # -6 is GF_CLIENT_PID_SELF_HEALD, by which the replicas know this daemon.
 # On its port, a client uses TLS only with --secure-mgmt.
 _DAEMON = (
-    *("env", f"LD_PRELOAD={layout.HEALING_PRELOAD}"),
     *("glusterfs", "--secure-mgmt", "--no-daemon", "--log-file=-", "--log-level=ERROR", "--client-pid=-6"),
     f"--volfile={layout.ETC}/heal.vol",
 )

@@ -46,8 +46,11 @@ INCOMPLETE = "trusted.afr.incomplete"
 GENERATION = f"{BRICK}/.glusterfs/generation"
 RUNTIME = "/run/sirikata-volumes"
 PRELOAD = "/usr/local/lib/sirikata-cluster/gluster-handles.so"
-# For clients that heal.  gluster-zeros.c explains it.
-HEALING_PRELOAD = "/usr/local/lib/sirikata-cluster/gluster-zeros.so"
+# For clients that heal.  Their sources explain them, and the healer's unit has the same list.
+HEALING_PRELOADS = (
+    "/usr/local/lib/sirikata-cluster/gluster-sources.so",
+    "/usr/local/lib/sirikata-cluster/gluster-zeros.so",
+)
 
 DIRECT_UNIT = "sirikata-volumes-direct.service"
 BACKUP_UNIT = "sirikata-volumes-backup.service"

@@ -100,7 +100,8 @@ def mount_volfile(name: str, volfile: str, cached: int, *more: str) -> str:
     files.replace(f"{folder}.vol", volfile.encode())
     caches = [f"--attribute-timeout={cached}", f"--entry-timeout={cached}", "--fopen-keep-cache=off"]
     options = ["--secure-mgmt", "--log-file=/dev/null", "--lru-limit=8192", *caches, *more]
-    must("glusterfs", *options, f"--volfile={folder}.vol", folder)
+    preload = f"LD_PRELOAD={':'.join(layout.HEALING_PRELOADS)}"
+    must("env", preload, "glusterfs", *options, f"--volfile={folder}.vol", folder)
     # A service's link must not lead root elsewhere.
     must("mount", "--options=remount,bind,nosymfollow,nodev", folder)
     return folder

@@ -18,7 +18,7 @@ class State:
     files         the checksums of its files, by path
     active        its units that run
     can_compare   whether its version of the nodes' programs compares replicas, and prepares their disks
-    has_preload   whether it has the library that a replica's server preloads
+    has_preload   whether it has the libraries that GlusterFS preloads
     is_formatted  whether it has a replica; `has_data`: that has ever had a volume
     is_outdated   whether its disk has such an older replica, which counts as none
     connected     the replicas that its mount reaches, if they are a majority

@@ -54,7 +54,6 @@ def _settle(disk: str, replicas: Sequence[int]) -> None:
 def _compare(disk: str, path: str, replicas: Sequence[int]) -> None:
     """Meanwhile a file tells the status how many bytes are done."""
     files.replace(layout.settling_file(disk), b"0")
-    os.environ["LD_PRELOAD"] = layout.HEALING_PRELOAD
     clients = settle.Clients(replicas)
     with ThreadPoolExecutor() as pool:
         settling = pool.submit(clients.settle, path, _touch)

@@ -2,7 +2,7 @@
 #
 # @api private
 class sirikata_cluster::gluster {
-  ['gluster-handles', 'gluster-zeros'].each |$library| {
+  ['gluster-handles', 'gluster-sources', 'gluster-zeros'].each |$library| {
     $base = "/usr/local/lib/sirikata-cluster/${library}"
     $steps = [
       "tcc -c -o ${base}.o ${base}.c",
