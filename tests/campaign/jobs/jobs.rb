@@ -2,6 +2,9 @@
 require "securerandom"
 require "sidekiq"
 
+# The setting of docs/guides/redis.md.
+Sidekiq.configure_server { |config| config.redis = { reconnect_attempts: [1] * 20 } }
+
 def log(name, job)
   File.open("#{ENV["LOGS"]}/#{name}", "a") do |file|
     file.write("#{job} #{Time.now.to_f}\n")
