@@ -10,6 +10,9 @@ from ..integration.stores import FAULTS, Stores, described
 from ..measured import Row
 
 SYSTEMS = ("celery", "sidekiq")
+THREADS = 2
+# A worker waits 2 s for a job, so Redis may send one to a dead worker for that long.
+FETCH_SECONDS = 3
 SERVICES = {
     "queue": {"redis": {}},
     "celery": {
@@ -22,7 +25,11 @@ SERVICES = {
         "redis": "queue",
         "copies": "all",
     },
-    "sidekiq": {"extends": "celery", "command": "/usr/bin/sidekiq -r ./jobs.rb -c 2", "copies": "all"},
+    "sidekiq": {
+        "extends": "celery",
+        "command": f"/usr/bin/sidekiq -r ./jobs.rb -c {THREADS}",
+        "copies": "all",
+    },
     "celery-client": {"extends": "celery", "command": "/usr/bin/python3 tasks.py", "copies": "all"},
     "sidekiq-client": {"extends": "celery", "command": "/usr/bin/ruby jobs.rb", "copies": "all"},
 }
@@ -39,20 +46,26 @@ def await_jobs(site: Stores, nodes: list[str]) -> None:
     eventually(lambda: all(map(flows, SYSTEMS)), within=40, what=f"{', '.join(nodes)} do jobs")
 
 
-def count(site: Stores, since: float, until: float, *, is_planned: bool) -> list[str]:
+def count(site: Stores, since: float, until: float, cuts: list[float]) -> list[str]:
     """For each system, the fate of the jobs that were queued between those times.
 
-    A planned change loses none.  A worker that loses power drops its jobs, so one in a hundred may be lost.
+    Only a power cut loses jobs: for each thread of that node, the one that it runs or that Redis sends to it.
     """
     results = []
     for system in SYSTEMS:
-        queued = [job for job, moment in site.all_logs(f"{system}-queued") if since <= float(moment) < until]
+        moments = {job: float(moment) for job, moment in site.all_logs(f"{system}-queued")}
+        queued = [job for job, moment in moments.items() if since <= moment < until]
         runs = Counter(job for job, _ in site.all_logs(f"{system}-done"))
-        lost = sum(runs[job] == 0 for job in queued)
+        lost = [job for job in queued if runs[job] == 0]
         twice = sum(runs[job] > 1 for job in queued)
-        allowed = 0 if is_planned else len(queued) / 100
-        assert lost <= allowed, f"{system} has lost {lost} of {len(queued)} jobs"
-        results.append(f"{system}: of {len(queued)}, {lost} lost and {twice} ran twice")
+        for cut in cuts:
+            dropped = [job for job in lost if abs(moments[job] - cut) < FETCH_SECONDS]
+            assert len(dropped) <= THREADS, f"{system} has lost {len(dropped)} jobs in one power cut"
+        for job in lost:
+            distances = [moments[job] - cut for cut in cuts]
+            is_at_cut = any(abs(distance) < FETCH_SECONDS for distance in distances)
+            assert is_at_cut, f"{system} has lost a job that was queued {distances} s after the power cuts"
+        results.append(f"{system}: of {len(queued)}, {len(lost)} lost and {twice} ran twice")
     return results
 
 
@@ -66,8 +79,11 @@ def test_jobs_flow_through_power_cuts_a_roll_and_a_deployment(
 
     began = time.time()
     primary = site.cluster.status()["redis"][0]["primary"]
+    cuts = []
     for node in (primary, *site.others(primary)):
-        assert FAULTS["power cut"].make(site.victim(node))
+        victim = site.victim(node)
+        cuts.append(time.time())
+        assert FAULTS["power cut"].make(victim)
         await_jobs(site, site.others(node))
         site.cluster.ok("up")
         await_jobs(site, site.nodes)
@@ -88,6 +104,6 @@ def test_jobs_flow_through_power_cuts_a_roll_and_a_deployment(
         ("a roll", rolled, deployed),
         ("a deployment", deployed, ended),
     ):
-        results = count(site, since, until, is_planned=since >= rolled)
+        results = count(site, since, until, cuts)
         table.append((event, until - since, "; ".join(results)))
     site.cluster.ok("down", "--delete-data")
