@@ -55,6 +55,8 @@ def workshop(hosts: Rig, table: list[Row]) -> Workshop:
     folder = hosts.home.parent
     logins = [f"debian@{host}" for host in HOSTS]
     site = described(hosts.owner(folder / "home"), folder, volume=True, hosts=logins, **application(folder))
+    # The customers choose the copy that they ask, so they connect to its port and not to the proxy.
+    site.document["close-ports"] = False
     site.machines = {f"node{index}": hosts[host] for index, host in enumerate(HOSTS)}
 
     with wires.between_hosts(CLUSTER, 60):
