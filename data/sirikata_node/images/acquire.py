@@ -3,13 +3,17 @@
 Standard input is a line of JSON, from fabfile/flows/releases/acquire.py, and then `bytes` of an archive.
 """
 
+import bz2
 import gzip
 import hashlib
 import json
+import lzma
 import os
 import shutil
 import sys
 import zlib
+from collections.abc import Callable
+from io import BufferedIOBase
 from typing import Any
 
 from .. import files, locks
@@ -21,7 +25,12 @@ from . import blobs, build, packages, reuse
 from .skopeo import Skopeo
 
 _UPLOAD = f"{blobs.WORK}/upload"
-_GZIP = b"\x1f\x8b"  # RFC 1952, section 2.3.1
+# By the first bytes of a file.
+_DECOMPRESSORS: dict[bytes, Callable[[str], BufferedIOBase]] = {
+    b"\x1f\x8b": gzip.GzipFile,
+    b"\xfd7zXZ\x00": lzma.LZMAFile,
+    b"BZh": bz2.BZ2File,
+}
 _CHUNK = 16 << 20  # bytes
 
 
@@ -90,19 +99,25 @@ def _build(request: dict[str, Any], skopeo: Skopeo) -> dict[str, Any]:
     return build.build(request["service"], context, options)
 
 
-def _decompress() -> None:
-    """Debian 12's skopeo misreads a compressed archive of Docker."""
-    with open(_UPLOAD, "rb") as upload:
-        if upload.read(len(_GZIP)) != _GZIP:
-            return
-    plain = f"{_UPLOAD}.tar"
+def _read_chunk(packed: BufferedIOBase) -> bytes:
     try:
-        with gzip.open(_UPLOAD) as packed, open(plain, "wb") as file:
-            while chunk := packed.read(_CHUNK):
-                blobs.require_space(len(chunk))
-                file.write(chunk)
-    except (EOFError, gzip.BadGzipFile, zlib.error) as error:
+        return packed.read(_CHUNK)
+    except (EOFError, OSError, zlib.error, lzma.LZMAError) as error:
         raise Rejected(f"the archive is damaged ({error}). Save and compress the image again") from error
+
+
+def _decompress() -> None:
+    """Debian 12's skopeo misreads a compressed archive of Docker, and tar needs programs that nodes lack."""
+    with open(_UPLOAD, "rb") as upload:
+        start = upload.read(max(map(len, _DECOMPRESSORS)))
+    magic = next(filter(start.startswith, _DECOMPRESSORS), None)
+    if magic is None:
+        return
+    plain = f"{_UPLOAD}.tar"
+    with _DECOMPRESSORS[magic](_UPLOAD) as packed, open(plain, "wb") as file:
+        while chunk := _read_chunk(packed):
+            blobs.require_space(len(chunk))
+            file.write(chunk)
     os.replace(plain, _UPLOAD)
     blobs.require_space(2 * os.path.getsize(_UPLOAD))  # its content, and the blobs
 

@@ -14,6 +14,10 @@ from tests.integration.registry import layer, save
 
 from .conftest import Node
 
+each_compression = pytest.mark.parametrize(
+    "compress", [gzip.compress, lzma.compress, bz2.compress], ids=["gzip", "xz", "bzip2"]
+)
+
 
 def archive(node: Node, kind: str) -> bytes:
     layers = [layer({"text": b"text" * 50_000}), layer({"noise": random.Random(1).randbytes(200_000)})]
@@ -28,9 +32,7 @@ def imported(node: Node, content: bytes) -> dict[str, Any]:
 
 
 @pytest.mark.parametrize("kind", ["docker", "oci"])
-@pytest.mark.parametrize(
-    "compress", [gzip.compress, lzma.compress, bz2.compress], ids=["gzip", "xz", "bzip2"]
-)
+@each_compression
 def test_a_compressed_archive_gives_the_same_image(
     node: Node, kind: str, compress: Callable[[bytes], bytes]
 ) -> None:
@@ -40,9 +42,13 @@ def test_a_compressed_archive_gives_the_same_image(
     assert image == imported(node, plain)
 
 
-def test_a_compressed_archive_that_is_cut_off_is_called_damaged(node: Node) -> None:
-    packed = gzip.compress(archive(node, "docker"))
-    assert "the archive is damaged" in imported(node, packed[:-1000])["error"]
+@each_compression
+def test_a_compressed_archive_that_is_cut_off_or_changed_is_called_damaged(
+    node: Node, compress: Callable[[bytes], bytes]
+) -> None:
+    packed = compress(archive(node, "docker"))
+    for damaged in (packed[:-1000], packed[:50_000] + bytes(100) + packed[50_100:]):
+        assert "the archive is damaged" in imported(node, damaged)["error"]
 
 
 def test_a_compressed_file_that_is_no_image_is_named(node: Node) -> None:
