@@ -12,7 +12,6 @@ import os
 import shutil
 import sys
 import zlib
-from collections.abc import Callable
 from io import BufferedIOBase
 from typing import Any
 
@@ -25,12 +24,6 @@ from . import blobs, build, packages, reuse
 from .skopeo import Skopeo
 
 _UPLOAD = f"{blobs.WORK}/upload"
-# By the first bytes of a file.
-_DECOMPRESSORS: dict[bytes, Callable[[str], BufferedIOBase]] = {
-    b"\x1f\x8b": gzip.GzipFile,
-    b"\xfd7zXZ\x00": lzma.LZMAFile,
-    b"BZh": bz2.BZ2File,
-}
 _CHUNK = 16 << 20  # bytes
 
 
@@ -99,6 +92,19 @@ def _build(request: dict[str, Any], skopeo: Skopeo) -> dict[str, Any]:
     return build.build(request["service"], context, options)
 
 
+def _open_compressed() -> BufferedIOBase | None:
+    """The content of the upload, or None if it is not compressed."""
+    with open(_UPLOAD, "rb") as upload:
+        magic = upload.read(6)
+    if magic.startswith(b"\x1f\x8b"):
+        return gzip.GzipFile(_UPLOAD)
+    if magic.startswith(b"\xfd7zXZ\x00"):
+        return lzma.LZMAFile(_UPLOAD)
+    if magic.startswith(b"BZh"):
+        return bz2.BZ2File(_UPLOAD)
+    return None
+
+
 def _read_chunk(packed: BufferedIOBase) -> bytes:
     try:
         return packed.read(_CHUNK)
@@ -108,13 +114,11 @@ def _read_chunk(packed: BufferedIOBase) -> bytes:
 
 def _decompress() -> None:
     """Debian 12's skopeo misreads a compressed archive of Docker, and tar needs programs that nodes lack."""
-    with open(_UPLOAD, "rb") as upload:
-        start = upload.read(max(map(len, _DECOMPRESSORS)))
-    magic = next(filter(start.startswith, _DECOMPRESSORS), None)
-    if magic is None:
+    packed = _open_compressed()
+    if packed is None:
         return
     plain = f"{_UPLOAD}.tar"
-    with _DECOMPRESSORS[magic](_UPLOAD) as packed, open(plain, "wb") as file:
+    with packed, open(plain, "wb") as file:
         while chunk := _read_chunk(packed):
             blobs.require_space(len(chunk))
             file.write(chunk)
