@@ -4,7 +4,6 @@ For a fabfile of your own: `task` makes tasks whose errors are sentences, as our
 progress.
 """
 
-from types import ModuleType
 from typing import TYPE_CHECKING
 
 from .console import program as program  # first: what fails while the rest is imported is a sentence, too
@@ -13,6 +12,7 @@ from .console import program as program  # first: what fails while the rest is i
 from invoke.collection import Collection
 
 from .console import hooks as hooks
+from .core.contract import VERSION
 from .core.errors import ClusterError, NodeError, NodeFailures, NotFound, Preflight, StoreError, UsageError
 from .core.lazy import loader
 from .tasks import (
@@ -50,17 +50,18 @@ if TYPE_CHECKING:
     from .core.spec.service import Service
     from .library import Cluster, clusters, preview, read_cluster_file
 
-# The one place of the version: packaging reads it from here.
-__version__ = "1.3.0"
+__version__ = VERSION
 
 __getattr__ = loader(
     __name__,
     {
-        **dict.fromkeys(("Cluster", "Ec2Options", "Host", "Service", "clusters", "preview"), ".library"),
-        "read_cluster_file": ".library",
+        **dict.fromkeys(("Cluster", "clusters", "preview", "read_cluster_file"), ".library"),
         **dict.fromkeys(("Preview", "Step"), ".core.preview"),
         "Consent": ".core.consent",
         "Alert": ".core.spec.alerts",
+        "Ec2Options": ".core.spec.ec2",
+        "Host": ".core.spec.host",
+        "Service": ".core.spec.service",
     },
 )
 
@@ -100,21 +101,6 @@ ns.add_collection(Collection.from_module(secrets))
 ns.add_collection(Collection.from_module(volumes, name="volume"))
 for collection in (sirikata.collection(), *software.collections()):
     ns.add_collection(collection)
-
-
-def _module(name: str, content: dict[str, object]) -> ModuleType:
-    """A module of tasks, whose name Invoke takes for that of their collection."""
-    module = ModuleType(f"{__name__}.{name}")
-    vars(module).update({key: value for key, value in content.items() if not key.startswith("_")})
-    return module
-
-
-# Other names under which fabfiles import groups of tasks.
-members = _module("members", {"address_list": corosync.address_list, "info": corosync.info})
-quorum = _module("quorum", {"device": corosync.device})
-nodes = _module("nodes", vars(machines))
-service = _module("service", vars(services))
-apply = _module("apply", {"apply": services.apply, "export": services.export})
 
 __all__ = [
     "Alert",

@@ -4,8 +4,8 @@ The nodes' package links to this file, so it imports nothing.  A running cluster
 version that has set it up, so a change of one needs a migration.
 """
 
-# Raise it when services get an option that the programs of the former number would ignore or refuse.
-VERSION = 1
+# The one place of the version.  It is a part of the nodes' package, so each version has a digest of its own.
+VERSION = "2.0.0.dev0"
 
 # Beyond these limits, the nodes raise an alert and the status names a problem.
 FULL = 0.9  # of the blocks or the inodes of a file system

@@ -25,8 +25,9 @@ from .dns import setup as dns_setup
 from .facts import pacemaker
 from .loop import Loop
 from .machines import firewall
+from .phase import always
 from .proxy import routing
-from .puppet import host
+from .puppet import host, programs
 from .releases import phase as releases
 from .services import phase as services
 from .services import views
@@ -115,6 +116,7 @@ def prepare(session: Session, wanted: Wanted, consent: Consent, lost: Sequence[N
     now = parts.now
     loop = Loop(session, consent=consent, locate=wanted.error)
     loop.phases = [
+        always(programs.require_current, rehearse=programs.require_current),
         settings.phase(now),
         operators.PHASE,
         firewall.PHASE,

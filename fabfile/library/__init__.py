@@ -9,15 +9,6 @@ from typing import TYPE_CHECKING
 from ..core.lazy import loader
 
 if TYPE_CHECKING:
-    from ..core.report import Report as Report
-    from ..core.report import Silent as Silent
-    from ..core.spec.cluster import ClusterSpec as ClusterSpec
-    from ..core.spec.cluster import ProviderName as ProviderName
-    from ..core.spec.cluster import new_spec as new_spec
-    from ..core.spec.ec2 import Ec2Options as Ec2Options
-    from ..core.spec.host import Host as Host
-    from ..core.spec.node import Node as Node
-    from ..core.spec.service import Service as Service
     from . import clusterfile as clusterfile
     from . import ec2 as ec2
     from . import local as local
@@ -33,12 +24,6 @@ __getattr__ = loader(
     __name__,
     {
         **dict.fromkeys(("Cluster", "clusters", "overview"), ".cluster"),
-        **dict.fromkeys(("ClusterSpec", "ProviderName", "new_spec"), "..core.spec.cluster"),
-        **dict.fromkeys(("Report", "Silent"), "..core.report"),
-        "Ec2Options": "..core.spec.ec2",
-        "Host": "..core.spec.host",
-        "Node": "..core.spec.node",
-        "Service": "..core.spec.service",
         "read_cluster_file": ".clusterfile",
         "preview": ".previews",
     },

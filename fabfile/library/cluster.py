@@ -80,6 +80,15 @@ T = TypeVar("T")
 _GROUPS = {"package": "packages", "user": "users", "class": "classes"}
 # Seconds.  The pipelines of applications know nothing of each other, so they take turns.
 _APPLICATION_LOCK_WAIT = 3600
+# These run Puppet themselves, or repair what an update of the nodes' programs needs, such as the master.
+_WITH_ANY_PROGRAMS = frozenset(
+    {
+        *("adhoc.fence", "adhoc.forget", "adhoc.replace", "fencing.confirm", "operators.remove"),
+        *("cluster.nodes.import", "cluster.nodes.release", "cluster.nodes.remove", "cluster.nodes.terminate"),
+        *("cluster.nodes.power-off", "cluster.nodes.power-on", "cluster.nodes.reboot"),
+        *("puppet.agents.restart", "puppet.master.config", "puppet.update", "plan"),
+    }
+)
 
 
 def _usual_wait(file: "ClusterFile") -> int:
@@ -124,10 +133,13 @@ class Cluster:
             return flow(session, *args, **kwargs)
 
     @contextmanager
-    def _change(self, task: str, *, ending: bool = False, usual_wait: int = 0) -> "Iterator[Session]":
-        """Open the cluster to change it, locked against other processes.
+    def _change(
+        self, task: str, *, ending: bool = False, runs_up: bool = False, usual_wait: int = 0
+    ) -> "Iterator[Session]":
+        """Open the cluster to change it, locked against other processes, with this version on its nodes.
 
-        `ending`: see flows/session.py.  `usual_wait`: the seconds to wait for the lock, unless the user says.
+        `ending`: see flows/session.py.  `runs_up`: the phases of `up` follow, which update the nodes.
+        `usual_wait`: the seconds to wait for the lock, unless the user says.
         """
         wait = flows.team.lock.lock_wait(usual_wait) if self.lock_wait is None else self.lock_wait
         opened = flows.session.changing(self.name, self.report, task, self.options, ending=ending, wait=wait)
@@ -136,6 +148,9 @@ class Cluster:
             flows.team.lock.held(unshared, task, wait) as session,
             nullcontext() if ending else flows.alerts.history.recording(session, task),
         ):
+            flows.puppet.programs.refuse_newer_cluster(session)
+            if not (ending or runs_up or task in _WITH_ANY_PROGRAMS):
+                flows.puppet.programs.require_current(session)
             before = session.spec
             yield session
             if not ending:
@@ -150,7 +165,7 @@ class Cluster:
         `force`: allow more nodes than the host has resources for.
         """
         with (
-            self._change(task, usual_wait=usual_wait) as session,
+            self._change(task, runs_up=True, usual_wait=usual_wait) as session,
             flows.nodes.charges.report_costs_on_error(session),
         ):
             if not force:

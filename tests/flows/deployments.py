@@ -34,7 +34,6 @@ from fabfile.effects.ssh.options import Access
 from fabfile.effects.store import files
 from fabfile.effects.store.store import Store
 from fabfile.flows import session as sessions
-from fabfile.flows.puppet.programs import INSTALLED
 from fabfile.flows.services import switch
 from fabfile.flows.session import Session
 from tests.builders import nodes
@@ -193,7 +192,7 @@ class Deployments(Cluster):
             return Result(0, self._lacking(summary), "")
         if "archive-receive" in summary:
             self.received.update(re.findall(r"([0-9a-f]{64}):", summary))
-        if script == INSTALLED.script or "archive-" in summary or "last-error" in summary:
+        if "archive-" in summary or "last-error" in summary:
             return Result(0, "", "")
         if "master-publish" in summary:
             self.count_change()

@@ -17,6 +17,7 @@ from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.node import Node, machine_name
 from fabfile.effects.ssh.options import Access
 from fabfile.effects.store.store import Store
+from fabfile.flows.puppet import programs
 from fabfile.flows.session import Session
 
 QUORATE = """<pacemaker-result><summary>
@@ -126,7 +127,7 @@ class FakeRemote:
 
     def look(self, node: Node, scripts: Sequence[str], *, timeout: float) -> list[Result]:
         """What they print; where a test says nothing of Pacemaker, the cluster is quorate."""
-        usual = {STATUS_COMMAND: QUORATE, QUERY: "<cib/>"}
+        usual = {STATUS_COMMAND: QUORATE, QUERY: "<cib/>", programs.INSTALLED.script: programs.package()}
         printed = [self.sudo(node, script, check=False) for script in scripts]
         return [
             replace(done, out=done.out or usual.get(script, ""))

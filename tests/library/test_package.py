@@ -89,7 +89,7 @@ def test_the_version_of_the_package_is_the_one_in_its_sources(python: Path, proj
         "print(version('sirikata-cluster'), sirikata_cluster.__version__)"
     )
     assert run(python, project, "-c", code).stdout.split() == [fabfile.__version__] * 2
-    assert f"## [{fabfile.__version__}] - " in (ROOT / "CHANGELOG.md").read_text()
+    assert f"## [{fabfile.__version__.removesuffix('.dev0')}] - " in (ROOT / "CHANGELOG.md").read_text()
 
 
 def test_the_tasks_are_found_under_the_name_that_a_fabfile_gives_them(python: Path, project: Path) -> None:

@@ -1,4 +1,7 @@
-"""Records what a release offers: `python -m tests.releases.record COMMIT`, once for each release."""
+"""Records what a release offers: `python -m tests.releases.record COMMIT`, once for each release.
+
+Its interface replaces that of the release before.  Its cluster files join those of the earlier releases.
+"""
 
 import json
 import subprocess
@@ -9,6 +12,7 @@ from pathlib import Path
 from tests.paths import ROOT
 
 HERE = Path(__file__).parent
+INTERFACE = HERE / "interface.json"
 _SHOW = """
 import json, sys, fabfile
 sys.path.append(sys.argv[1])
@@ -55,7 +59,7 @@ def record_cluster_files(commit: str, folder: Path) -> None:
 def main(commit: str) -> None:
     with tempfile.TemporaryDirectory() as folder:
         unpack(commit, Path(folder))
-        (HERE / f"{commit}.json").write_text(offered(Path(folder)) + "\n")
+        INTERFACE.write_text(offered(Path(folder)) + "\n")
         record_cluster_files(commit, Path(folder))
 
 

@@ -15,8 +15,6 @@ from .cluster_files import specification
 
 FILES = Path(__file__).with_name("files")
 RELEASES = sorted(path.stem for path in FILES.glob("*.jsonl"))
-# These have only services files, which test_homes.py reads.
-BEFORE_CLUSTER_FILES = {"7b5083f", "577fbf9", "ee0970c"}
 # A file without the key leaves the value of a running cluster alone, so only new clusters notice these.
 NEW_DEFAULTS = {"92cf168": {"/profile is 'cloud', not 'lan'"}}
 
@@ -57,10 +55,6 @@ def spellings(rules: Any, path: str = "") -> Iterator[str]:
         yield from spellings(inner, f"{path}/{key}")
     yield from spellings(rules.get("additionalProperties"), f"{path}/*")
     yield from spellings(rules.get("items"), f"{path}/[]")
-
-
-def test_each_release_with_cluster_files_has_their_record() -> None:
-    assert {path.stem for path in FILES.parent.glob("*.json")} - BEFORE_CLUSTER_FILES == set(RELEASES)
 
 
 @pytest.mark.parametrize("release", RELEASES)

@@ -23,6 +23,8 @@ from tests.ec2lab.laboratory import Laboratory
 from tests.tasks.conftest import Fab
 from tests.tasks.conftest import fab as fab
 
+from .record import INTERFACE
+
 HOMES = Path(__file__).parent / "homes"
 CLUSTERS = sorted(path.parent for path in HOMES.glob("*/clusters/*/spec.json"))
 
@@ -91,11 +93,11 @@ DOCUMENTS = {
 
 @pytest.mark.parametrize("saved", [path for path in CLUSTERS if path.name == "own"], indirect=True)
 def test_documents_for_programs_have_every_key(saved: Path, fab: Fab) -> None:
-    record = json.loads((HOMES.parent / f"{saved.parents[1].name}.json").read_text())
+    record = json.loads(INTERFACE.read_text())
     for command, (kind, more) in DOCUMENTS.items():
         document = json.loads(fab(*command.split(), "--json").stdout)
         found = document[0] if isinstance(document, list) else document
-        fields = {name[:-1] for name in record["attributes"].get(kind, "").split() if name[-1] == ":"}
+        fields = set(record["attributes"].get(kind, "").split())
         assert fields | set(more.split()) <= set(found), command
 
 

@@ -1,4 +1,4 @@
-"""Programs that were written for earlier releases: what they pass, and what they read of what is returned."""
+"""Programs that follow the manual of the last release: what they pass, and what they get."""
 
 import copy
 import pickle
@@ -31,9 +31,8 @@ def members(monkeypatch: pytest.MonkeyPatch) -> simulated.Cluster:
     return found
 
 
-@pytest.mark.parametrize("name", ["service_id", "id"])
-def test_a_service_is_added_by_either_name_of_its_id(members: simulated.Cluster, name: str) -> None:
-    Cluster("demo").add_service(**{name: "web"}, command="/bin/sleep 9", env=None)
+def test_a_service_is_added_by_keywords(members: simulated.Cluster) -> None:
+    Cluster("demo").add_service(id="web", command="/bin/sleep 9", env=None)
     assert members.present["web"] == Service(id="web", command="/bin/sleep 9")
 
 

@@ -1,34 +1,19 @@
-"""What earlier releases offered is still there: FILE.json names all of it, by record.py; more is welcome."""
+"""What the manual of the last release shows is still there: interface.json names it; more is welcome."""
 
 import inspect
 import json
 from collections.abc import Iterator
 from itertools import zip_longest
-from pathlib import Path
 from typing import Any
-
-import pytest
 
 from tests.paths import ROOT
 
-from .record import offered
+from .record import INTERFACE, offered
 from .surface import Surface
 
-RECORDS = sorted(Path(__file__).parent.glob("*.json"))
-# Accepted under another name than the signature says: test_programs.py.
-ALIASES = {"Cluster.add_service": {"service_id": "id"}}
 
-
-@pytest.fixture(scope="module")
-def today() -> Surface:
-    found: Surface = json.loads(offered(ROOT))
-    return found
-
-
-@pytest.mark.parametrize("record", RECORDS, ids=lambda path: path.stem)
-def test_what_a_release_offered_is_still_there(record: Path, today: Surface) -> None:
-    then: Surface = json.loads(record.read_text())
-    assert not list(losses(then, today))
+def test_what_the_last_release_offered_is_still_there() -> None:
+    assert not list(losses(json.loads(INTERFACE.read_text()), json.loads(offered(ROOT))))
 
 
 def losses(then: Surface, now: Surface) -> Iterator[str]:
@@ -42,14 +27,10 @@ def losses(then: Surface, now: Surface) -> Iterator[str]:
         if name not in now["calls"]:
             yield f"there is no {name}"
         elif text.startswith("("):
-            yield from (f"{name}(): {lack}" for lack in _uncallable(name, text, now["calls"][name]))
+            yield from (f"{name}(): {lack}" for lack in _uncallable(text, now["calls"][name]))
     for name, text in then["attributes"].items():
         missing = set(text.split()) - set(now["attributes"].get(name, "").split())
-        yield from (f"{name} has no {_attribute(each)}" for each in sorted(missing))
-
-
-def _attribute(name: str) -> str:
-    return f"field {name[:-1]}, which --json prints too" if name.endswith(":") else name
+        yield from (f"{name} has no {each}" for each in sorted(missing))
 
 
 def _untyped(then: list[str], now: list[str]) -> Iterator[str]:
@@ -61,9 +42,8 @@ def _untyped(then: list[str], now: list[str]) -> Iterator[str]:
     yield from (f"has no {option}" for option in then if option[0] == "-" and option not in now)
 
 
-def _uncallable(name: str, then: str, now: str) -> Iterator[str]:
+def _uncallable(then: str, now: str) -> Iterator[str]:
     """Why calls fail: with all arguments by place, with all by name, with as few as possible."""
-    aliases = ALIASES.get(name, {})
     old, new = _signature(then), _signature(now)
     by_place = [
         each
@@ -78,7 +58,7 @@ def _uncallable(name: str, then: str, now: str) -> Iterator[str]:
     unnamed = [each.name for each in by_place if each not in named]
     for places, names in (
         ([each.name for each in by_place], more),
-        (unnamed, {aliases.get(each.name, each.name): each.name for each in named}),
+        (unnamed, {each.name: each.name for each in named}),
         ([each.name for each in needed], least),
     ):
         try:
@@ -87,7 +67,7 @@ def _uncallable(name: str, then: str, now: str) -> Iterator[str]:
             yield str(error)
             return
         for parameter, value in bound.items():
-            if isinstance(value, str) and aliases.get(value, value) != parameter:
+            if isinstance(value, str) and value != parameter:
                 yield f"{parameter} has the place of {value}"
                 return
 
@@ -108,12 +88,12 @@ def test_a_loss_is_named() -> None:
             "e": "()",
             "ns": "a value",
         },
-        "attributes": {"Node": "name: running state:"},
+        "attributes": {"Node": "name running state"},
     }
     now: Surface = {
         "tasks": {"up": "NAME --size= --more", "run": "COMMAND NAME PLACE"},
         "calls": {"a": "(x, y=..., *, more=...)", "b": "(x, more)", "c": "(x=..., *more)", "d": "(y, x)"},
-        "attributes": {"Node": "name state: more:"},
+        "attributes": {"Node": "state more"},
     }
     assert list(losses(then, now)) == [
         "up has no --json",
@@ -126,7 +106,7 @@ def test_a_loss_is_named() -> None:
         "d(): y has the place of x",
         "there is no e",
         "there is no ns",
-        "Node has no field name, which --json prints too",
+        "Node has no name",
         "Node has no running",
     ]
     assert not list(losses(then, then))

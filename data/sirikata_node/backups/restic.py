@@ -75,17 +75,12 @@ def snapshots(repository: Repository) -> list[Snapshot]:
     return [
         Snapshot(
             id=item["short_id"],
-            time=_seconds(item["time"]),
+            time=int(datetime.fromisoformat(item["time"]).timestamp()),
             cluster=item["hostname"],
             tags=item.get("tags", []),
         )
         for item in listed
     ]
-
-
-def _seconds(text: str) -> int:
-    """Python 3.10 reads neither nanoseconds nor Z."""
-    return int(datetime.fromisoformat(re.sub(r"\.\d+", "", text).replace("Z", "+00:00")).timestamp())
 
 
 def back_up(repository: Repository, folder: str, tag: str = "", *, name: str = "files") -> None:

@@ -112,11 +112,11 @@ def _describe(client: Client, parameters: dict[str, str]) -> list[Instance]:
 
 
 def _parse(item: Element) -> Instance:
-    started = _parse_time(item.findtext("launchTime", ""))
+    started = datetime.fromisoformat(item.findtext("launchTime", ""))
     created = started
     for attachment in item.iterfind("blockDeviceMapping/item/ebs/attachTime"):
         if attachment.text:
-            created = min(created, _parse_time(attachment.text))
+            created = min(created, datetime.fromisoformat(attachment.text))
 
     return Instance(
         id=item.findtext("instanceId", ""),
@@ -127,7 +127,3 @@ def _parse(item: Element) -> Instance:
         launch_index=int(item.findtext("amiLaunchIndex") or 0),
         is_spot=item.findtext("instanceLifecycle") == "spot",
     )
-
-
-def _parse_time(text: str) -> datetime:
-    return datetime.fromisoformat(text.replace("Z", "+00:00"))  # Python 3.10 does not know the letter

@@ -2,7 +2,7 @@
 
 import socket
 import time
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 from .. import corosync
 from ..ec2 import instances
@@ -106,7 +106,7 @@ class Power:
     def _confirm_no_others(self, index: int, shown: list[Instance]) -> None:
         """Raise Failed unless it is certain that the node has no instances but those that EC2 has shown."""
         inventory = self._inventory
-        missing = rules.missing_ids(index, inventory.sightings(index), shown, datetime.now(timezone.utc))
+        missing = rules.missing_ids(index, inventory.sightings(index), shown, datetime.now(UTC))
         if not missing:
             return
 

@@ -8,7 +8,7 @@ passes over some of these times; events/probing/jobs.py then wakes the job.
 import re
 from collections.abc import Collection
 from dataclasses import dataclass
-from datetime import date, datetime, time, timedelta, timezone, tzinfo
+from datetime import UTC, date, datetime, time, timedelta, tzinfo
 from itertools import product
 from zoneinfo import ZoneInfo
 
@@ -45,7 +45,7 @@ def parse(event: str) -> Calendar:
         days=_numbers(days, range(1, 32)),
         hours=_numbers(hours, range(24)),
         minutes=_numbers(minutes, range(60)),
-        zone=timezone.utc if zone == "UTC" else ZoneInfo(zone),
+        zone=UTC if zone == "UTC" else ZoneInfo(zone),
     )
 
 
@@ -60,7 +60,7 @@ def is_interval(schedule: str) -> bool:
 
 def first_after(now: float, calendars: Collection[Calendar], *, interval: bool) -> int:
     """The first time after `now`, both in seconds since 1970.  Raises ValueError if none comes."""
-    day = datetime.fromtimestamp(now, timezone.utc).date() - timedelta(days=2)
+    day = datetime.fromtimestamp(now, UTC).date() - timedelta(days=2)
     last_day = day + _HORIZON
     upcoming: list[int] = []
     while day <= last_day:

@@ -99,10 +99,6 @@ def open_repository(repository: Repository, *, may_create: bool = False) -> str:
     return restic.identity(repository)
 
 
-def snapshots(repository: Repository) -> list[restic.Snapshot]:
-    return restic.snapshots(repository)
-
-
 def back_up(volume: str, repository: Repository, tag: str = "") -> None:
     settle.require_mount()
     backups.back_up(volume, repository, tag=tag)
@@ -123,5 +119,5 @@ def main(arguments: list[str]) -> int:
         changes.clean,
         compare_replicas,
     )
-    repositories = (open_repository, snapshots, back_up, changes.fetch)
+    repositories = (open_repository, back_up, changes.fetch)
     return actions.dispatch((*replicas, *volumes, *repositories, users.await_unused), arguments)

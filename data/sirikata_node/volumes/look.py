@@ -149,8 +149,6 @@ def main(arguments: list[str]) -> int:
     answer: dict[str, object] = {
         "files": actions.checksums([*paths, layout.DISK_UNIT_FILE]),
         "active": actions.active_units(layout.UNITS),
-        "can_compare": True,
-        "has_preload": all(map(os.path.exists, (layout.PRELOAD, *layout.HEALING_PRELOADS))),
     }
     if known:
         found = state(known, float(arguments[0]))

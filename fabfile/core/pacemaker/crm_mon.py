@@ -1,14 +1,14 @@
 """The status of the cluster, from `crm_mon --output-as=xml` of Pacemaker 2.1 and 3.0.
 
 Man page: crm_mon(8); the format: crm_mon-*.rng and api-result-*.rng in /usr/share/pacemaker/api.
-The nodes' package links to this file, so it uses only the standard library of Python 3.10.
+The nodes' package links to this file, so it uses only the standard library.
 """
 
 import re
 import xml.etree.ElementTree as ET
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
-from datetime import datetime, timedelta, timezone
+from datetime import UTC, datetime, timedelta
 
 # Pacemaker's scores for never and always.
 _INFINITY = 1000000
@@ -195,7 +195,7 @@ class FenceEvent:
         """Whether it succeeded within that many seconds."""
         if self.status != "success" or not self.when:
             return False
-        ended = datetime.fromisoformat(self.when).replace(tzinfo=timezone.utc)
+        ended = datetime.fromisoformat(self.when).replace(tzinfo=UTC)
         return now - ended <= timedelta(seconds=seconds)
 
 
@@ -534,4 +534,4 @@ def _timestamp(text: str) -> float:
     match = re.match(r"(\d+-\d+-\d+ \d+:\d+:\d+)(\.\d+)?", text)
     if match is None:
         return 0
-    return datetime.fromisoformat(match[1]).replace(tzinfo=timezone.utc).timestamp() + float(match[2] or 0)
+    return datetime.fromisoformat(match[1]).replace(tzinfo=UTC).timestamp() + float(match[2] or 0)

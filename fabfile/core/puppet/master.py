@@ -84,7 +84,7 @@ def cluster_files(
     for name, content in private.items():  # which only root and the server may read
         files.append(File(path=f"{here}/{name}", content=content, mode=0o640, group="puppet"))
     # Before the modules: manifests/python.pp serves no package of which only a part has arrived.
-    files.append(File(path=f"{environment}/{_PYTHON}.sha256", content=_python_digest(data).encode()))
+    files.append(File(path=f"{environment}/{_PYTHON}.sha256", content=python_digest(data).encode()))
     for path in sorted(data):
         if path.startswith(("environment/", f"modules/{MODULE}/")):
             below = path.removeprefix("environment/")
@@ -92,7 +92,8 @@ def cluster_files(
     return files
 
 
-def _python_digest(data: Mapping[str, bytes]) -> str:
+def python_digest(data: Mapping[str, bytes]) -> str:
+    """The checksum of the nodes' Python package, as manifests/python.pp computes it."""
     sources = {}
     for path, content in data.items():
         if path.startswith(f"{_PYTHON}/") and path.endswith(".py"):

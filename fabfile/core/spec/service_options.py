@@ -70,16 +70,11 @@ def markdown(options: Mapping[str, Option] = OPTIONS) -> str:
 def takes(
     make: Callable[P, Service],
 ) -> Callable[[Callable[[S, Service], R]], Callable[Concatenate[S, P], R]]:
-    """Give a method that takes a service the parameters of its class, also for type checkers and help().
-
-    It accepts `service_id` for `id`, like the other methods.
-    """
+    """Give a method that takes a service the parameters of its class, also for type checkers and help()."""
 
     def decorate(method: Callable[[S, Service], R]) -> Callable[Concatenate[S, P], R]:
         @functools.wraps(method)
         def call(self: S, /, *args: P.args, **kwargs: P.kwargs) -> R:
-            if "service_id" in kwargs:
-                kwargs["id"] = kwargs.pop("service_id")
             return method(self, make(*args, **kwargs))
 
         signature = inspect.signature(method)

@@ -14,7 +14,7 @@ from ..errors import StoreError
 from ..spec.cluster import ClusterSpec
 from ..spec.host import AdhocOptions, Host
 
-FORMAT: Final = 1
+FORMAT: Final = 2
 SPEC: Final = "spec.json"
 # Corosync's key.  A home without it is incomplete.
 KEY: Final = "secrets/authkey"

@@ -128,5 +128,5 @@ def home(volume: str) -> str:
 
 
 def arguments(volume: Volume) -> dict[str, object]:
-    """A volume for the nodes' actions that give it new files.  Nodes of an earlier version take no `disk`."""
-    return {"volume": volume.name, "disk": volume.disk_bytes} if volume.disk else {"volume": volume.name}
+    """A volume for the nodes' actions that give it new files."""
+    return {"volume": volume.name, "disk": volume.disk_bytes}

@@ -17,8 +17,6 @@ class State:
 
     files         the checksums of its files, by path
     active        its units that run
-    can_compare   whether its version of the nodes' programs compares replicas, and prepares their disks
-    has_preload   whether it has the libraries that GlusterFS preloads
     is_formatted  whether it has a replica; `has_data`: that has ever had a volume
     is_outdated   whether its disk has such an older replica, which counts as none
     connected     the replicas that its mount reaches, if they are a majority
@@ -34,8 +32,6 @@ class State:
 
     files: Mapping[str, str] = field(default_factory=dict)
     active: tuple[str, ...] = ()
-    can_compare: bool = False
-    has_preload: bool = False
     is_formatted: bool = False
     is_outdated: bool = False
     has_data: bool = False

@@ -20,7 +20,7 @@ if TYPE_CHECKING:
 T = TypeVar("T")
 
 # The format of documents.  One with a higher number was written by a newer version of this tool.
-FORMAT = 1
+FORMAT = 2
 
 
 def private_folder(path: Path) -> None:

@@ -38,6 +38,7 @@ _state_lock = threading.Lock()
 class ClusterState:
     """The state of a cluster since its creation.
 
+    version          of the tool that has last given its files to the Puppet master; empty: before 2.0
     config_version   the number that the last corosync.conf put into place carries
     keyed            machines whose own host key is in known_hosts: its name there, by machine id
     certified        ids of the machines whose certificates were seen to work
@@ -51,6 +52,7 @@ class ClusterState:
     account          whether a security group or an instance profile was created for it on EC2
     """
 
+    version: str = ""
     config_version: int = 0
     keyed: dict[str, str] = field(default_factory=dict)
     certified: tuple[str, ...] = ()
@@ -72,6 +74,7 @@ class ClusterState:
 class StateChanges(TypedDict, total=False):
     """Fields of a ClusterState with new values."""
 
+    version: str
     config_version: int
     keyed: dict[str, str]
     certified: tuple[str, ...]

@@ -17,7 +17,7 @@ from ..fencing import setup as fencing
 from ..nodes import charges
 from ..pacemaker import quorum, settling
 from ..proxy import acme
-from ..puppet import cleanup
+from ..puppet import cleanup, programs
 from ..replicas.kind import Kind
 from ..session import Session
 
@@ -40,6 +40,8 @@ def terminate(
 
         changes.leave(session.spec.name, ())
         changes.begin(*saving, *deletions, lambda: _steps(session, machines))
+        if saving:
+            programs.update_if_possible(session)
         if keep:
             storage.save(session, kinds)
         if machines:
@@ -128,6 +130,7 @@ def terminate_node(session: Session, index: int, *, force: bool = False, delete_
 
     changes.leave(name, [machine for machine in machines if machine.id != node.id])
     changes.begin(*data_steps, _step(node, "terminate"))
+    programs.update_if_possible(session)
     if delete_data:
         data_save.give_up(session, given_up)
     else:

@@ -27,7 +27,7 @@ from ..nodes import credentials
 from ..pacemaker import member, quorum, settling
 from ..phase import UNSTATED, Operation, Phase, always, edit
 from ..proxy import delivery
-from ..puppet import host, provision
+from ..puppet import host, programs, provision
 from ..puppet import master as puppet_master
 from ..releases import staging
 from ..session import Session
@@ -83,6 +83,7 @@ def after_services(wanted: Wanted) -> Phase[None]:
 
 def _remove(session: Session, index: int) -> None:
     require_dispensable(session, index)
+    programs.update_if_possible(session)
     take_out(session, index)
 
 

@@ -9,6 +9,7 @@ from ..data import restore as data_restore
 from ..data import save as data_save
 from ..machines import terminate
 from ..pacemaker import quorum, settling
+from ..puppet import programs
 from ..session import Session
 from . import add
 
@@ -53,6 +54,7 @@ def clear(session: Session, index: int, *, host: str = "", instance_type: str = 
             raise UsageError(problem)
         data_save.check(session, [node])
         settling.require_leave(session, node)
+        programs.update_if_possible(session)
         data_save.save(session, [node])
         terminate.end_node(session, node)
     adhoc.substitute(session, index, host)

@@ -18,7 +18,6 @@ from .. import account
 from ..facts import backups, patroni
 from ..facts import postgresql as facts
 from ..pacemaker import quorum, settling
-from ..puppet import programs
 from ..replicas import places
 from ..session import Session
 from . import conversion, copies, servers, views
@@ -115,7 +114,6 @@ def check(session: Session, database_id: str, moment: datetime | None = None) ->
     node = max(session.running(), key=lambda node: standby_room.get(node.name, 0))
     changes.begin(Step(node.name, f"restore {database_id} into a scratch folder, verify it, and delete it"))
 
-    programs.install_programs(session)
     with session.report.step(f"restore {database_id} into a scratch folder on {node.name}, and verify it"):
         content = backups.inventory(session, database, node)
         target = backups.target(database, content, moment)

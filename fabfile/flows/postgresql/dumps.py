@@ -12,7 +12,6 @@ from ...core.spec.relations import needed_by
 from ..facts import backups, pacemaker, patroni
 from ..facts import postgresql as facts
 from ..pacemaker import configuration
-from ..puppet import programs
 from ..replicas.archives import Archive
 from ..session import Session
 from . import conversion, views
@@ -90,7 +89,6 @@ def export(session: Session, database: Database) -> None:
     """Stop the clients of a database, save its dump, and stop it.  `up` undoes that."""
     if _is_exported(session, database):
         return
-    programs.install_programs(session)
     nodes = session.running()
     delete(session, database)
 

@@ -15,7 +15,6 @@ from ...core.spec.node import Node
 from ..facts import backups, pacemaker, postgresql
 from ..facts.backups import PendingRestore
 from ..pacemaker import configuration
-from ..puppet import programs
 from ..session import Session
 
 _STOP_TIMEOUT = 300  # seconds
@@ -70,8 +69,6 @@ def store(session: Session, databases: Sequence[Database]) -> None:
 
     If that fails, or is interrupted, `up` starts them again.
     """
-    if databases:
-        programs.install_programs(session)
     for database in databases:
         back_up(session, database)
     for database in databases:

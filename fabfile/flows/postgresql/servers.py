@@ -17,7 +17,6 @@ from ...core.templates import script
 from ..facts import patroni as facts
 from ..facts import postgresql, subnets
 from ..pacemaker import configuration
-from ..puppet import programs
 from ..replicas import places
 from ..session import Session
 
@@ -114,7 +113,6 @@ def _new_ports(session: Session, database: Database) -> dict[str, set[int]]:
 
 def install(session: Session, database: Database, nodes: Sequence[Node]) -> list[str]:
     """Install the packages and locales that those nodes lack; nothing is started.  Returns the changes."""
-    changed = programs.install_programs(session)
     servers = facts.servers(session, database)
     lacking = [node for node in nodes if node.name in servers and not servers[node.name].installed]
     files = ("puppet/applied.sh", "postgresql/install.sh")
@@ -126,7 +124,7 @@ def install(session: Session, database: Database, nodes: Sequence[Node]) -> list
     if lacking:
         with session.report.step("install PostgreSQL, Patroni and etcd"):
             session.remote.fan_out(lacking, "install PostgreSQL", run)
-    return changed + [f"installed PostgreSQL on {node.name}" for node in lacking]
+    return [f"installed PostgreSQL on {node.name}" for node in lacking]
 
 
 def outdated(session: Session, database: Database) -> dict[str, list[str]]:

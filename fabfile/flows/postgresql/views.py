@@ -94,6 +94,6 @@ def _backups(session: Session, database: Database, node: Node) -> tuple[Reposito
     try:
         content = backups.inventory(session, database, node, _LISTING_TIMEOUT)
     except ClusterError:
-        # Listing the WAL can take too long, and a node of an earlier version lacks the program for it.
+        # Listing the WAL can take too long.
         return facts.backups(session, database, [node])[node.name], None
     return content.repository, timelines.restorable_since(content)

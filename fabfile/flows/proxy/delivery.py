@@ -15,7 +15,6 @@ from ...core.spec.service import Service
 from ...effects.providers import own_hosts
 from ..facts import postgresql
 from ..facts import redis as redis_facts
-from ..puppet import programs
 from ..releases import depot, secrets
 from ..session import Session
 from . import acme, certificates
@@ -92,7 +91,6 @@ def _cause(spec: ClusterSpec, routes: Sequence[Route], port: int) -> tuple[str, 
 
 def deliver(session: Session, routes: Sequence[Route], coming: Sequence[Service] = ()) -> None:
     """Let all running nodes route so; or remove a proxy without a use.  Raises ClusterError."""
-    programs.install_programs(session)
     ordered = acme.save(session, certificates.to_order(session, names_of(routes)))
     nodes = depot.publish(session, bundle.FILE, render(session, routes, coming), ordered)
     is_needed = bundle.is_needed(with_services(session.spec, coming), routes)

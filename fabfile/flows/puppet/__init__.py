@@ -7,6 +7,7 @@ from ...core.lazy import loader
 if TYPE_CHECKING:
     from . import agents as agents
     from . import master as master
+    from . import programs as programs
 
 
 __getattr__ = loader(__name__)

@@ -6,6 +6,7 @@ from dataclasses import dataclass
 from functools import cache
 from pathlib import Path
 
+from ...core.contract import VERSION
 from ...core.errors import ClusterError, UsageError
 from ...core.look import Question
 from ...core.preview import Step
@@ -66,6 +67,8 @@ def prepare(session: Session) -> MasterResult:
     _secrets(session)  # raises an error if there are no keys
     spec = session.spec
     machine = host.find(session)
+    # From here on, an older tool would take the nodes back to its own programs.
+    session.store.update_state(version=VERSION)
     with session.report.step("configure the Puppet master"):
         layout, certname, settings = _settings(session, machine)
         session.report.node(machine.name, "configuring the Puppet server")

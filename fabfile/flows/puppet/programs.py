@@ -1,62 +1,78 @@
-"""The package of the nodes' programs, which the nodes of an earlier version lack until Puppet has run."""
+"""One version for the tool and the nodes: a change first brings the nodes' programs to this version."""
+
+from functools import partial
 
 from ...core.contract import LAUNCH, VERSION
-from ...core.errors import ClusterError
+from ...core.errors import ClusterError, StoreError
 from ...core.look import Question
+from ...core.preview import Step
+from ...core.puppet.master import python_digest
 from ...core.report import listed
+from ...core.spec.node import Node
+from ...core.team import versions
+from ...effects import changes
 from ..session import Session
-from . import host, provision
+from . import agents, host, master
 
-# Puppet installs these files and the latest programs in one run.
-_UNIT = "/etc/systemd/system/sirikata-job@.service"
-_AGENT = "/usr/lib/ocf/resource.d/sirikata/address"
-_HAS_PROGRAMS = f"test -x {LAUNCH} && test -e {_UNIT} && test -x {_AGENT}"
-INSTALLED = Question(_HAS_PROGRAMS, lambda done: done.ok, checked=False)
-# The launcher names the release of the package that is in use.
-_PACKAGE = f"$(grep -o '/usr/lib/sirikata-cluster/python/[^\"]*' {LAUNCH})/sirikata_node"
-_COMPLETE = Question(f'{_HAS_PROGRAMS} && test -d "{_PACKAGE}/depot"', lambda done: done.ok, checked=False)
-_VERSION = f"$(sed -n 's/^VERSION = //p' \"{_PACKAGE}/contract.py\")"
-_CURRENT = Question(f'test "{_VERSION}" -ge {VERSION}', lambda done: done.ok, checked=False)
+# The launcher names the folder of its package, which manifests/python.pp names after the package's digest.
+INSTALLED = Question(
+    f"grep -o 'python/[0-9a-f]*' {LAUNCH}",
+    lambda done: done.out.strip().removeprefix("python/"),
+    checked=False,
+)
 
 
-def install_programs(session: Session) -> list[str]:
-    """Run Puppet if a running node lacks a part of the package.  Returns the changes.
+def refuse_newer_cluster(session: Session) -> None:
+    """Raise StoreError if a newer version of this tool has set the cluster up."""
+    version = session.store.state().version
+    if versions.is_newer(version, VERSION):
+        raise StoreError(
+            f"{session.spec.name!r} runs sirikata-cluster {version}, which this version ({VERSION}) must not"
+            f" change. Install version {version} or later"
+        )
 
-    A dead node does not prevent that: it gets the package from its next Puppet run.
+
+def require_current(session: Session) -> None:
+    """Give this version's programs to the nodes that respond; a lost node gets them from its next Puppet run.
+
+    Raises ClusterError if that is necessary and fails.
     """
-    installed = session.answers(session.running(), _COMPLETE)
-    if all(installed.values()):
-        return []
+    nodes = _outdated_nodes(session)
+    if not nodes:
+        return
     if host.is_down(session):
         raise ClusterError(
-            "the nodes have the programs of an earlier version, and the Puppet master is down."
-            f" Once it is back or replaced: fab up {session.spec.name}"
+            f"{listed([node.name for node in nodes])} must first get the programs of this version"
+            f" ({VERSION}), but the Puppet master is down. Use the version that has set the cluster up, or,"
+            f" once the master is back or replaced: fab up {session.spec.name}"
         )
-    silent = [node.name for node in session.members() if node.name not in installed]
-    return provision.provision(session, skipped=silent)
+    steps = [Step(node.name, f"update its programs to version {VERSION}") for node in nodes]
+    changes.do(partial(_update, session, nodes), *steps)
 
 
-def update_programs(session: Session) -> None:
-    """Like install_programs(), and also if a node has an earlier version of the contract.
-
-    Then a failure is only a warning, since these programs run most services as they did before.
-    """
-    session.ask(session.running(), _COMPLETE, _CURRENT)
-    install_programs(session)
-    current = session.answers(session.running(), _CURRENT)
-    outdated = [name for name, is_current in current.items() if not is_current]
-    if not outdated:
-        return
-
-    warning = (
-        f"the programs on {listed(outdated)} are of an earlier version, and may ignore new options of"
-        f" services. To update them: fab up {session.spec.name}"
-    )
-    if host.is_down(session):
-        session.report.warn(warning)
-        return
-    silent = [node.name for node in session.members() if node.name not in current]
+def update_if_possible(session: Session) -> None:
+    """Like require_current(), for the removal of machines, which must also work in a broken cluster."""
     try:
-        provision.provision(session, skipped=silent)
+        require_current(session)
     except ClusterError as error:
-        session.report.warn(f"{warning}. The attempt has failed: {error}")
+        session.report.warn(f"going on with the programs that the nodes have: {error}")
+
+
+def _outdated_nodes(session: Session) -> list[Node]:
+    """The nodes that Puppet has set up, and that respond with the digest of another package."""
+    certified = session.store.state().certified
+    if not certified:
+        return []
+    nodes = [node for node in session.members() if node.running and node.id in certified]
+    installed = session.answers(nodes, INSTALLED)
+    return [node for node in nodes if installed.get(node.name, package()) != package()]
+
+
+def package() -> str:
+    """The name of this version's package on the nodes: the start of its digest."""
+    return python_digest(master.data())[:16]
+
+
+def _update(session: Session, nodes: list[Node]) -> None:
+    master.configure(session)
+    agents.run(session, nodes)

@@ -15,7 +15,7 @@ from ...core.spec.node import Node
 from ...core.spec.release import Content, Image
 from ...core.spec.service import Service
 from ...effects.files import archive, context, image_archive, objects
-from ..puppet import host, programs
+from ..puppet import host
 from ..session import Session
 from . import archives, images, secrets
 
@@ -29,7 +29,6 @@ def acquire(session: Session, service: Service, origin: str, unsaved: secrets.Un
 
     Raises UsageError for an image that cannot be used, ClusterError if its build fails.
     """
-    programs.install_programs(session)
     with session.store.scratch() as scratch:
         request, uploads = _request(service, origin, scratch)
         request["logins"] = images.logins(session, service, unsaved)
@@ -82,8 +81,8 @@ def _request(service: Service, origin: str, scratch: Path) -> tuple[dict[str, An
 
 
 def _without_known_layers(session: Session, node: Node, path: Path, scratch: Path) -> Path:
-    """A node of an earlier version names none, and so gets the whole archive."""
-    known = session.remote.sudo(node, manifest.known_layers_script(), check=False, timeout=_SILENCE)
+    """The path of an archive that lacks the layers which that node has already."""
+    known = session.remote.sudo(node, manifest.known_layers_script(), timeout=_SILENCE)
     return image_archive.without_layers(path, known.out.split(), scratch / "image")
 
 

@@ -14,7 +14,6 @@ from ...core.spec.node import Node
 from ...core.spec.release import Release
 from ...core.spec.service import Service
 from ..facts import volumes
-from ..puppet import programs
 from ..session import Session
 from . import archives, depot, secrets
 
@@ -90,7 +89,6 @@ def stage(
     A lost node catches up when it is back.  Raises NodeFailures if a node fails to stage one of the
     `subjects`, UsageError if that is only for lack of space.
     """
-    programs.install_programs(session)
     nodes = publish(session, candidates, unsaved)
     with session.report.step(f"stage {title}"):
         built = [service for service in candidates or session.spec.services if service.build]

@@ -11,7 +11,6 @@ from ...effects import keys
 from ...effects.providers import is_local
 from ..facts import pacemaker
 from ..facts import places as facts
-from ..puppet import programs
 from ..session import Session
 from .actions import BACKUPS
 
@@ -84,7 +83,6 @@ def for_entry(session: Session, place: str, subject: str, field: str) -> Access:
 
 def connect(session: Session, place: str, access: Access, repository: str, *, writes: bool) -> None:
     """Try an access on every node, in the repository of that name, and then store it.  Raises UsageError."""
-    programs.install_programs(session)
     share(session, place)
     if places.is_bucket(place):
         nodes = [node.name for node in pacemaker.responsive(session)]

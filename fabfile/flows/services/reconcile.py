@@ -44,10 +44,9 @@ from ..dns import keeper
 from ..machines import access
 from ..pacemaker import addresses, configuration, quorum, settling
 from ..proxy import routing
-from ..puppet import programs
 from ..releases import configs, secrets, staging
 from ..session import Session
-from . import direct, failures, goals, handover, hosts, planning, running, switch, views
+from . import failures, goals, handover, hosts, planning, running, switch, views
 
 
 @dataclass(frozen=True)
@@ -104,7 +103,6 @@ def execute(session: Session, steps: Sequence[Step]) -> Result:
     Raises ClusterError if one fails, after the deployments were undone.  Services that were only added or
     changed stay, whether they run or not: see require_running().
     """
-    direct.require_support(session, [step.service for step in of_kind(steps, Save)])
     if any(step.service.data for step in of_kind(steps, Save)):
         data_backups.forget_others(session)
     before = copy(session)
@@ -113,8 +111,6 @@ def execute(session: Session, steps: Sequence[Step]) -> Result:
         session.report.note(line)
 
     with _giving_up_on_error(session, steps):
-        if any(_needs_latest_programs(step.service) for step in of_kind(steps, Save)):
-            programs.update_programs(session)
         # A migration in a container reaches its database through the proxy.
         if planning.adds_streams(session, steps):
             routing.route(session, routes_of(session.spec.services), planning.coming(steps))
@@ -193,13 +189,6 @@ def _giving_up_on_error(session: Session, steps: Sequence[Step]) -> Iterator[Non
             with suppress(ClusterError):  # `up` closes the ports, too
                 routing.route(session, routes_of(session.spec.services))
         raise
-
-
-def _needs_latest_programs(service: Service) -> bool:
-    """Whether a node of an earlier version would lack an agent for a service, or ignore an option."""
-    has_limits = service.open_files or service.low_ports or service.kill_mode == "mixed"
-    has_options = has_limits or service.scratch or service.expose
-    return bool(service.address or service.schedule or service.extends or has_options)
 
 
 def _record(session: Session, steps: Sequence[Step]) -> None:

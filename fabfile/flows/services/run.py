@@ -19,7 +19,6 @@ from ...effects.ssh import openssh
 from ..alerts import history
 from ..facts import pacemaker, volumes
 from ..facts import redis as redis_facts
-from ..puppet import programs
 from ..session import Session
 from . import views
 
@@ -122,9 +121,8 @@ def _choose_node(session: Session, service: Service, on: int | None) -> Node:
     name = session.spec.name
     allowed = _allowed_nodes(session, service, on)
     lacking = requirements.lacking(requirements.staged(service))
-    answers = session.ask(allowed, lacking, programs.INSTALLED, pacemaker.STATUS)
-    installed = session.answers(allowed, programs.INSTALLED)
-    able = [node for node in allowed if installed.get(node.name) and answers[node.name] == frozenset()]
+    answers = session.ask(allowed, lacking, pacemaker.STATUS)
+    able = [node for node in allowed if answers[node.name] == frozenset()]
     if not able:
         lack = "no running node has" if on is None else f"{allowed[0].name} is silent, or does not have"
         raise ClusterError(f"{lack} all that {service.id} needs. To repair it: fab up {name}")

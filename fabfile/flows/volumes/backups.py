@@ -7,7 +7,6 @@ from ...core.errors import ClusterError, NotFound, Problem, UsageError, named
 from ...core.preview import Step
 from ...core.report import listed
 from ...core.spec.volume import Volume
-from ...core.volumes import backups
 from ...core.volumes.backups import VolumeBackup
 from ...effects import changes
 from ..facts import pacemaker
@@ -79,20 +78,11 @@ def _prepare(session: Session, volume: Volume, repository: Repository) -> None:
         )
 
 
-def listing(session: Session, repository: Repository) -> list[VolumeBackup]:
-    """The backups in a repository, oldest first.  Raises ClusterError.
-
-    Unlike snapshots.listing(), this works on nodes of an earlier version.
-    """
-    node = pacemaker.responsive(session)[0]
-    return backups.parse(VOLUMES.call(session, node.name, "snapshots", repository=repository))
-
-
 def listed_backups(session: Session, name: str) -> list[VolumeBackup]:
     """The backups of a volume, oldest first.  Raises NotFound, UsageError if it has none, ClusterError."""
     volume = find(session, name)
     require_backups(volume)
-    return listing(session, facts.repository(session, volume))
+    return snapshots.listing(session, facts.repository(session, volume))
 
 
 def back_up_now(session: Session, name: str) -> list[VolumeBackup]:

@@ -47,8 +47,7 @@ def save(session: Session, volume: Volume) -> None:
         return
     with session.report.step(f"save the {volume.subject}"):
         node = replicas.working_node(session, volume.name)
-        if facts.states(session)[node].can_compare:
-            VOLUMES.call(session, node, "compare_replicas", volume=volume.name)
+        VOLUMES.call(session, node, "compare_replicas", volume=volume.name)
         is_disk = facts.states(session)[node].volumes[volume.name].disk
         folder = f"{files.DISKS}/{volume.name}" if is_disk else files.home(volume.name)
         Archive("volume", volume.name).download(session, node, folder)

@@ -12,7 +12,6 @@ from ...core.spec.node import Node
 from ...core.volumes import files, state
 from ...core.volumes.state import State, States
 from ..facts import volumes as facts
-from ..puppet import provision
 from ..replicas import places, ports
 from ..replicas.actions import VOLUMES
 from ..session import Session
@@ -43,7 +42,6 @@ def outdated(session: Session, states: States) -> dict[str, list[str]]:
 def configure(session: Session, differences: Mapping[str, Sequence[str]]) -> None:
     """Write the files on the nodes of those names, and restart the units that read those paths."""
     spec = session.spec
-    _install_programs(session)
     newcomers = [name for name, paths in differences.items() if f"{files.ETC}/brick.vol" in paths]
     idle = [name for name in newcomers if BRICK_UNIT not in facts.states(session)[name].active]
     if idle:
@@ -101,21 +99,11 @@ def _await_return(session: Session, holders: Collection[str], mount: str = "") -
 
 def compare(session: Session) -> None:
     """Compare all files of the replicas, and repair them.  After a failure, the nodes try it again."""
-    _install_programs(session)
     with session.report.step("compare the replicas of the volumes"):
         try:
             VOLUMES.call(session, files.comparer(session.spec), "compare_replicas")
         except ClusterError as error:
             session.report.warn(f"the replicas of the volumes are not compared yet: {error}")
-
-
-def _install_programs(session: Session) -> None:
-    """The removal of a node configures the volumes too, and may come before an upgrade by `up`."""
-    states = facts.states(session)
-    if any(found.files and not (found.can_compare and found.has_preload) for found in states.values()):
-        provision.provision(
-            session, skipped=[node.name for node in session.members() if node.name not in states]
-        )
 
 
 def fill(session: Session, empty: Sequence[str]) -> None:

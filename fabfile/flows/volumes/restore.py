@@ -99,7 +99,7 @@ def _checked_path(volume: Volume, path: str, source: str) -> str:
 def _choose(
     session: Session, volume: Volume, repository: Repository, moment: datetime | None
 ) -> VolumeBackup:
-    listed = backups.listing(session, repository)
+    listed = snapshots.listing(session, repository)
     return snapshots.choose(listed, moment, volume.subject, repository["place"])
 
 

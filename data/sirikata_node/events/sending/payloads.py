@@ -1,7 +1,7 @@
 """A message in the form that each kind of receiver expects."""
 
 from collections.abc import Sequence
-from datetime import datetime, timezone
+from datetime import UTC, datetime
 
 from ..state import Message
 
@@ -81,6 +81,4 @@ def mail_body(cluster: str, message: Message) -> str:
 
 def _timestamp(time: float) -> str:
     """RFC 3339."""
-    return (
-        datetime.fromtimestamp(time, timezone.utc).isoformat(timespec="milliseconds").replace("+00:00", "Z")
-    )
+    return datetime.fromtimestamp(time, UTC).isoformat(timespec="milliseconds").replace("+00:00", "Z")

@@ -2,15 +2,11 @@
 #
 # @api private
 class sirikata_cluster::install {
-  # Debian 13 and Ubuntu 23.04 split the package of all fence agents.
-  $split = $facts['os']['name'] ? {
-    'Ubuntu' => '23.04',
-    default  => '13',
-  }
+  # Debian 13 has split the package of all fence agents.
   $agents = $sirikata_cluster::fence_packages
   $fencing = $agents.empty ? {
     true    => [],
-    default => versioncmp($facts['os']['release']['full'], $split) ? {
+    default => versioncmp($facts['os']['release']['full'], '13') ? {
       -1      => ['fence-agents'] + $agents.values.flatten,
       default => $agents.keys,
     },
