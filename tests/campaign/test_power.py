@@ -22,7 +22,7 @@ import pytest
 
 from ..integration.database import Running
 from ..integration.lab import Home, eventually
-from ..integration.stores import BRICK, FAULTS, MEDIA, WINDOW, Stores, stores
+from ..integration.stores import BRICK, FAULTS, MEDIA, Stores, stores
 from ..integration.unfenced import sql
 from ..integration.web import node_addresses, own_authority
 from .customers import DOMAIN, Customers, NotSent, Unanswered
@@ -134,13 +134,9 @@ class Workshop:
 
         eventually(have_all_rows, within=5, what="every node has every row")
 
-    def require_keys(self, began: float, ended: float) -> int:
-        """Assert that only writes around a fault between those times are lost.  Returns their number."""
-        keys = self.customers.keys
-        present = self.customers.ask("node0", "command", "SMEMBERS", "ledger")
-        lost = [keys.pop(entry) for entry in keys.keys() - present]
-        assert [sent - began for sent in lost if not began - WINDOW[0] <= sent <= ended + WINDOW[1]] == []
-        return len(lost)
+    def require_keys(self) -> None:
+        present = set(self.customers.ask("node0", "command", "SMEMBERS", "ledger"))
+        assert {entry: sent for entry, sent in self.customers.keys.items() if entry not in present} == {}
 
     def play(self, fault: str, generator: random.Random) -> str:
         """Play and check a round.  Returns its story."""
@@ -158,13 +154,10 @@ class Workshop:
                 black_out(victims)
             else:
                 assert FAULTS[fault].make(victims[0])
-            ended = time.time()
             # Some nodes return before the others have missed them.
             self.await_operations(survivors, generator.choice([0, 15, 15]))
             for victim in victims:
                 assert FAULTS.get(fault, FAULTS["power cut"]).lift(victim)
-            if fault == "machine frozen":
-                ended = time.time()  # it may take itself for the primary of Redis when it wakes
             self.await_operations(site.nodes, 3)
 
         self.await_git()
@@ -172,12 +165,12 @@ class Workshop:
         self.require_files()
         self.require_commits()
         self.require_rows()
-        lost_keys = self.require_keys(began, ended)
+        self.require_keys()
         errors = [text for node, text in customers.errors if node in survivors]
         return (
             f"{fault} of {', '.join(lost)}; kept {sum(customers.counts.values())} operations on files,"
-            f" {len(customers.branches)} pushes and {len(customers.rows)} rows; {lost_keys} writes to Redis"
-            f" lost; errors of other nodes: {errors}; {time.time() - began:.0f} s"
+            f" {len(customers.branches)} pushes, {len(customers.rows)} rows and {len(customers.keys)} writes"
+            f" to Redis; errors of other nodes: {errors}; {time.time() - began:.0f} s"
         )
 
     def push_large_commits(self) -> None:

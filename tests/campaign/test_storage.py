@@ -40,35 +40,29 @@ def play(site: Stores, primary: str, generator: random.Random) -> str:
     first = primary if generator.random() < 0.7 else generator.choice(site.others(primary))
     victims = [first, generator.choice(site.others(first))] if generator.random() < 1 / 3 else [first]
     began = time.time()
-    moments = []
     story = []
     for node in victims:
         kind = generator.choice(KINDS)
-        moments.append(time.time())
         assert kind.make(site.victim(node))
-        moments.append(time.time())  # on a busy host, making a fault takes seconds
         story.append(f"{kind.name} on {node}{' (primary)' if node == primary else ''}")
         if node == first:
             site.await_writes(site.others(node))
             pauses = [f"{name} {site.pause(name, site.others(node), began):.1f} s" for name in site.log_names]
         time.sleep(generator.uniform(0, LATEST) if node == first else generator.uniform(LATEST, 3 * LATEST))
-        if kind.name == "machine frozen":
-            moments.append(time.time())  # it may take itself for the primary when it wakes
         kind.lift(site.victim(node))
         time.sleep(generator.uniform(0, LATEST) if len(victims) > 1 else 0)
 
     files = site.require_all_files()
     reads = site.require_no_stale_read()
-    lost = site.require_keys_outside_window(began - 3, *moments)
-    distances = f", sent {min(lost):+.1f} to {max(lost):+.1f} s after a fault" if lost else ""
+    keys = site.require_all_keys()
     return (
         f"{', then '.join(story)}; pauses: {', '.join(pauses)}; all {files} files on every node, none of"
-        f" {reads} reads stale; {len(lost)} writes to Redis lost{distances}"
+        f" {reads} reads stale; all {keys} writes to Redis"
     )
 
 
 @pytest.mark.parametrize("suite", ["bookworm", "trixie"])
-def test_no_fault_loses_a_synced_file_or_an_older_write_to_redis(
+def test_no_fault_loses_a_synced_file_or_an_acknowledged_write_to_redis(
     home: Home, suite: str, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
     with (

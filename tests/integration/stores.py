@@ -29,8 +29,6 @@ BRICK = "/var/lib/sirikata-volumes/brick"
 LOSE_REPLICA = (
     f"systemctl stop sirikata-volumes-brick; mv {BRICK} {BRICK}.lost; mkdir {BRICK}; rm -r {BRICK}.lost"
 )
-# The seconds around a failure of the primary in which docs/reference/redis-servers.md allows a lost write.
-WINDOW = (2, 3)
 
 _LOGS = "/var/lib/sirikata-cluster/work"
 LEDGERS = Path(__file__).with_name("ledgers")
@@ -201,18 +199,17 @@ class Stores:
             float(sent) for entry, sent, _ in acknowledged if entry not in present and float(sent) > since
         )
 
-    def require_keys_outside_window(self, since: float, *failures: float) -> list[float]:
-        """Assert that only writes around those moments are lost.  Returns their distances in seconds."""
-        distances = [min((sent - moment for moment in failures), key=abs) for sent in self.lost_keys(since)]
-        assert all(-WINDOW[0] <= distance <= WINDOW[1] for distance in distances), (
-            f"{distances}\n{self.cluster.fab('service.logs', 'queue', '--lines=1000').out}"
-        )
-        return distances
+    def require_all_keys(self) -> int:
+        """Assert that Redis has every write that it has acknowledged.  Returns their number."""
+        lost = self.lost_keys()
+        assert not lost, f"{lost}\n{self.cluster.fab('service.logs', 'queue', '--lines=1000').out}"
+        return len(self.kept["keys"])
 
     def redis_cli(self, node: str, *words: str) -> Done:
         """A command for the server of a node itself, with the rights of the cluster."""
         password = "$(sed -n 's/^masterauth //p' /etc/sirikata-cluster/redis/queue/server.conf)"
-        client = f"REDISCLI_AUTH={password} redis-cli --user cluster -s /run/sirikata-redis-queue/redis.sock"
+        socket = "$(sed -n 's/^unixsocket //p' /etc/sirikata-cluster/redis/queue/server.conf)"
+        client = f"REDISCLI_AUTH={password} redis-cli --user cluster -s {socket}"
         return self.machine(node).sudo(f"{client} {shlex.join(words)}")
 
 

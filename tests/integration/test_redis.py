@@ -5,6 +5,7 @@ from collections.abc import Iterator
 
 import pytest
 
+from ..campaign.faults import black_out
 from .lab import Home, eventually
 from .prometheus import fetch
 from .rules import await_metrics, metrics_of_the_rules
@@ -102,6 +103,36 @@ def test_a_command_of_some_seconds_causes_no_failover(site: Stores, seconds: int
     assert site.lost_keys(began) == []
 
 
+def test_a_primary_that_is_cut_off_with_a_client_loses_none_of_its_writes(site: Stores) -> None:
+    former = site.primary()
+    assert FAULTS["cable pulled"].make(site.victim(former))
+    site.await_writes(site.others(former))
+    FAULTS["cable pulled"].lift(site.victim(former))
+
+    assert site.primary() != former
+    site.require_all_keys()
+
+
+def test_a_blackout_loses_no_write(site: Stores) -> None:
+    site.await_whole()
+    victims = [site.victim(node) for node in site.nodes]
+    black_out(victims)
+    for victim in victims:
+        assert FAULTS["power cut"].lift(victim)
+
+    site.cluster.ok("up")
+    site.await_whole()
+    site.require_all_keys()
+
+
+def test_clients_go_on_after_the_relay_is_killed(site: Stores) -> None:
+    primary = site.primary()
+    site.machine(primary).said("systemctl kill --signal=KILL sirikata-redis-relay@queue")
+
+    assert site.primary() == primary
+    site.require_all_keys()
+
+
 def test_a_primary_that_is_lost_just_after_another_node_was_frozen_is_replaced(site: Stores) -> None:
     former = site.primary()
     woken = site.others(former)[0]
@@ -121,7 +152,6 @@ def test_a_former_primary_that_returns_while_its_successor_is_lost_replaces_noth
     site: Stores, fault: str
 ) -> None:
     former = site.primary()
-    began = time.time()
     assert FAULTS[fault].make(site.victim(former))
     site.await_writes(site.others(former))
     since = time.time()
@@ -129,7 +159,6 @@ def test_a_former_primary_that_returns_while_its_successor_is_lost_replaces_noth
     [replica] = set(site.others(former)) - {successor}
     eventually(lambda: float(site.log(replica, "keys")[-1][-1]) > since + 4, within=5, what="more is written")
 
-    cut = time.time()
     assert FAULTS["power cut"].make(site.victim(successor))
     eventually(
         lambda: "slave_priority:0" in site.redis_cli(replica, "info", "replication").out,
@@ -148,7 +177,7 @@ def test_a_former_primary_that_returns_while_its_successor_is_lost_replaces_noth
 
     FAULTS["power cut"].lift(site.victim(successor))
     primary = site.primary()
-    site.require_keys_outside_window(began - 3, began, cut, returned)
+    site.require_all_keys()
     assert primary == successor
 
 
@@ -158,13 +187,12 @@ def test_a_former_primary_that_returns_while_its_successor_is_lost_replaces_noth
 )
 def test_a_primary_that_restarts_at_once_with_less_data_replaces_nothing(site: Stores, damage: str) -> None:
     former = site.primary()
-    began = time.time()
     site.machine(former).said(
         f"cd {HOME}; systemctl kill --signal=KILL sirikata-redis-server@queue; {damage}"
     )
     site.await_writes(site.nodes)
     assert site.primary() != former
-    site.require_keys_outside_window(began - 3, began)
+    site.require_all_keys()
 
 
 def test_a_restarted_primary_does_not_resume_while_its_only_eligible_replica_is_promoted(
@@ -172,14 +200,16 @@ def test_a_restarted_primary_does_not_resume_while_its_only_eligible_replica_is_
 ) -> None:
     former = site.primary()
     restarted, successor = site.others(former)
-    site.machine(restarted).said("systemctl restart sirikata-redis-server@queue")
+    site.machine(restarted).said("systemctl stop sirikata-redis-server@queue")
+    site.await_writes(site.nodes)
     began = time.time()
     site.machine(former).said("systemctl kill --signal=KILL sirikata-redis-server@queue")
+    site.machine(restarted).said("systemctl start sirikata-redis-server@queue")
 
     assert site.primary() == successor
     journal = site.machine(former).said(f"journalctl --since=@{began} -u sirikata-redis-monitor@queue")
     assert "this server gets the clients" not in journal
-    site.require_keys_outside_window(began - 3, began)
+    site.require_all_keys()
 
 
 def test_a_restarted_replica_with_old_data_is_not_promoted(site: Stores) -> None:
@@ -214,7 +244,6 @@ def test_after_a_blackout_in_which_the_primary_lost_its_disk_up_takes_the_latest
     site.machine(stale).said(f"systemctl stop {UNITS}")
     since = time.time()
     eventually(lambda: float(site.log(current, "keys")[-1][-1]) > since + 4, within=5, what="more is written")
-    began = time.time()
     site.machine(current).said(f"systemctl stop {UNITS}")
     site.machine(primary).said(f"systemctl stop {UNITS}; rm -r {HOME}")
     for node in site.nodes:
@@ -222,7 +251,7 @@ def test_after_a_blackout_in_which_the_primary_lost_its_disk_up_takes_the_latest
 
     assert "make the server with the latest data its primary" in site.cluster.ok("up").err
     assert site.primary() == current
-    site.require_keys_outside_window(since - 5, began)
+    site.require_all_keys()
 
 
 def test_servers_whose_files_all_end_in_nuls_start_with_their_data(site: Stores) -> None:
@@ -270,6 +299,12 @@ def test_options_change_without_a_loss_and_a_second_redis_comes_and_goes(site: S
     assert "OOM" in site.run("cache", fill).out
     assert "MiB, and then refuses writes" in problems(site)
     assert site.run("queue", "redis-cli exists 1").out == "0\n"
+
+    services["cache"]["redis"]["eviction"] = "allkeys-lru"
+    site.up()
+    assert "OOM" not in site.run("cache", fill).out
+    assert site.run("cache", "redis-cli config get appendfsync").out.split() == ["appendfsync", "everysec"]
+    assert site.machine("node0").sudo("systemctl is-active sirikata-redis-relay@cache").out == "inactive\n"
 
     del services["cache"]
     assert site.fab("up", "--yes").exit == 2

@@ -14,7 +14,7 @@ from .member import Member
 from .rules import Opinion
 
 TIMEOUT = 1.5  # seconds
-_ADMINISTRATOR = "cluster"
+ADMINISTRATOR = "cluster"
 
 
 class Unavailable(Exception):
@@ -96,7 +96,7 @@ def read_response(stream: IO[bytes]) -> Any:
 
 
 def server(member: Member, host: str, timeout: float = TIMEOUT) -> Client:
-    return Client(member, host, member.port, _ADMINISTRATOR, timeout)
+    return Client(member, host, member.port, ADMINISTRATOR, timeout)
 
 
 def sentinel(member: Member, host: str) -> Client:

@@ -16,6 +16,7 @@ class State:
 
     sentinels  the hosts whose Sentinels answer
     evicts     whether keys go when the memory is full
+    has_relay  whether its replies wait until a replica has their writes
     unsaved    whether the last write to the append-only file, or its last rewrite, has failed
     promoted   seconds since the failover that has made it the primary; None if there was none
     """
@@ -37,6 +38,7 @@ class State:
     sentinels: list[str] = field(default_factory=list)
     is_down: bool = False
     evicts: bool = False
+    has_relay: bool = False
     unsaved: bool = False
     promoted: float | None = None
 
@@ -68,5 +70,7 @@ def dangers(redis_id: str, node: str, holders: Mapping[str, str], state: State) 
         text = f"{redis_id} uses {state.memory >> 20} of its {state.limit >> 20} MiB, and then refuses writes"
         yield Danger("memory", redis_id, node, text)
     if state.promoted is not None and state.promoted < RECENT:
-        text = f"{redis_id} has failed over to {node}, and may have lost its last writes"
+        text = f"{redis_id} has failed over to {node}"
+        if not state.has_relay:
+            text += ", and may have lost its last writes"
         yield Danger("redis-failover", redis_id, node, text)

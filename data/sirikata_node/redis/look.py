@@ -3,7 +3,6 @@
 import glob
 import json
 import os
-import re
 import sys
 import time
 from collections.abc import Iterator
@@ -38,6 +37,7 @@ def state(own: Member) -> State:
         is_down=bool(elected and elected.is_down),
         sentinels=[host for host, opinion in opinions.items() if opinion],
         outdated=outdated,
+        has_relay=own.has_relay,
     )
     if known := record.parse(files.read_text(own.sentinel_file)):
         found = replace(found, recorded=known.primary, epoch=known.epoch, current_epoch=known.current_epoch)
@@ -51,10 +51,7 @@ def _with_server(found: State, own: Member, info: Info, elected: Opinion | None)
     elif rules.follows(info, elected) and rules.is_eligible(info):
         role = "replica"
     offset = int(info["master_repl_offset"])
-    behind = {}
-    for line in info.values():
-        if replica := re.match(r"ip=([^,]+),.*state=online,offset=(\d+),lag=[0-3]$", line):
-            behind[replica[1]] = max(offset - int(replica[2]), 0)
+    behind = {host: max(offset - confirmed, 0) for host, confirmed in rules.confirmed_offsets(info).items()}
     promoted = files.read_text(own.promoted_file)
     return replace(
         found,

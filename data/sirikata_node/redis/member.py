@@ -10,6 +10,7 @@ from ..contract import REDIS_FOLDER
 
 ETC = "/etc/sirikata-cluster/redis"
 ROOT = REDIS_FOLDER
+RUN = "/run"
 USER = "sirikata-redis"
 # Identifies the code that runs, since each release of this package has a folder of its own.
 RELEASE = os.path.dirname(__file__)
@@ -22,12 +23,15 @@ _READ_AT_START = {
 
 
 def unit(program: str, redis_id: str) -> str:
-    """That of the `server`, the `sentinel` or the `monitor`."""
+    """That of the `server`, the `sentinel`, the `relay` or the `monitor`."""
     return f"sirikata-redis-{program}@{redis_id}.service"
 
 
 def units(redis_id: str) -> list[str]:
-    return [unit(program, redis_id) for program in ("sentinel", "server", "monitor")]
+    """Those that are to run on this node."""
+    has_relay = redis_id in ids() and Member.load(redis_id).has_relay
+    programs = ["sentinel", "server", "monitor", *(["relay"] if has_relay else [])]
+    return [unit(program, redis_id) for program in programs]
 
 
 def ids() -> list[str]:
@@ -40,8 +44,9 @@ def ids() -> list[str]:
 class Member:
     """The settings.
 
-    hosts     the host name of each replica, which stays when another node takes it; `host` is this node's
-    password  that of the replication and of the Sentinels
+    hosts      the host name of each replica, which stays when another node takes it; `host` is this node's
+    password   that of the replication and of the Sentinels
+    has_relay  whether it is a queue with replicas, whose replies wait until one of these has their writes
     """
 
     id: str
@@ -50,6 +55,7 @@ class Member:
     port: int
     sentinel_port: int
     password: str
+    has_relay: bool = False
 
     @classmethod
     def load(cls, redis_id: str) -> "Member":
@@ -71,7 +77,17 @@ class Member:
     @property
     def runtime(self) -> str:
         """Exists while the unit of the server runs."""
-        return f"/run/sirikata-redis-{self.id}"
+        return f"{RUN}/sirikata-redis-{self.id}"
+
+    @property
+    def proxy_socket(self) -> str:
+        """Where the proxy reaches the relay, or a server that has none."""
+        return f"{self.runtime}/redis.sock"
+
+    @property
+    def server_socket(self) -> str:
+        """Where the relay reaches the server."""
+        return f"{self.runtime}/server.sock"
 
     @property
     def aof_folder(self) -> str:

@@ -13,7 +13,7 @@ from typing import NoReturn
 from .. import files
 from ..contract import LAUNCH
 from ..proxy import copies
-from . import client, rules
+from . import client, rules, succession
 from .client import Unavailable
 from .member import RELEASE, Member
 from .rules import Currency, Info, Opinion
@@ -24,9 +24,12 @@ _INTERVAL = 0.25
 _CALM_INTERVAL = 1.0
 # An older answer does not count: a primary that is cut off loses its clients before another one is elected.
 _FRESH = 2.0
+_PEER_INTERVAL = 0.5
 _SYNCED_INTERVAL = 1
 _PLANNED = 60
 _PLANNED_DOWN_AFTER = 3
+
+_UNKNOWN_USER = "awaiting-failover"
 
 
 class Sentinels:
@@ -70,6 +73,69 @@ class Sentinels:
                 self._urgent.wait(_CALM_INTERVAL)
 
 
+class Peer:
+    """The latest answer of another server, which a thread asks for while this one is a replica."""
+
+    def __init__(self, member: Member, host: str, is_wanted: threading.Event) -> None:
+        self.asked = 0.0
+        self.last: Info = {}
+        self._server = client.server(member, host)
+        threading.Thread(target=self._follow, args=(is_wanted,), daemon=True).start()
+
+    def fresh(self) -> Info:
+        return self.last if time.monotonic() - self.asked <= _FRESH else {}
+
+    def _follow(self, is_wanted: threading.Event) -> None:
+        while is_wanted.wait():
+            asked = time.monotonic()
+            if info := client.info(self._server):
+                self.last = info
+                self.asked = asked
+            time.sleep(_PEER_INTERVAL)
+
+
+class Succession:
+    """Applies the rules of succession.py to a server of a queue."""
+
+    def __init__(self, member: Member, server: client.Client) -> None:
+        self._host = member.host
+        self._server = server
+        self._is_replica = threading.Event()
+        others = [host for host in member.hosts if host != member.host]
+        self._peers = {host: Peer(member, host, self._is_replica) for host in others}
+        self._doubt = succession.Doubt()
+        # The run of the server, and the user by which it replicates.
+        self._login = ("", "")
+
+    def review(self, info: Info, elected: Opinion | None, *, is_recent: bool) -> bool:
+        """Returns whether the server may be promoted.  `is_recent`: whether a cache's server might."""
+        followed = info.get("master_host", "")
+        primary = self._peers.get(followed)
+        is_doubted = self._doubt.review(followed, primary.asked if primary else 0, elected, time.monotonic())
+        with suppress(Unavailable):
+            self._set_refusal(info, refuses=is_doubted)
+        if primary is None:
+            self._is_replica.clear()
+            return is_recent
+
+        self._is_replica.set()
+        if rules.follows(info, elected):
+            return is_recent
+        [other] = [peer for peer in self._peers.values() if peer is not primary]
+        return succession.may_succeed(self._host, info, other.fresh(), primary.last, is_recent=is_recent)
+
+    def _set_refusal(self, info: Info, *, refuses: bool) -> None:
+        """A replica that cannot log in confirms nothing.  Unlike REPLICAOF, this cannot undo a promotion."""
+        user = _UNKNOWN_USER if refuses else client.ADMINISTRATOR
+        if self._login != (info["run_id"], user):
+            self._server.call("CONFIG", "SET", "masteruser", user)
+            if refuses:
+                print(f"this server refuses {info['master_host']}, which may be replaced", flush=True)
+            self._login = (info["run_id"], user)
+        if refuses and info["master_link_status"] == "up":
+            self._server.call("CLIENT", "KILL", "TYPE", "master")
+
+
 class Monitor:
     def __init__(self, member: Member, sentinels: Sentinels) -> None:
         self._member = member
@@ -80,6 +146,7 @@ class Monitor:
         self._down_after = 0
         self._last: Info = {}
         self._currency = Currency(member.host)
+        self._succession = Succession(member, self._server) if member.has_relay else None
         self._priority = ""
         self._leads = copies.is_served(member.id)
         self._synced = 0.0
@@ -103,6 +170,8 @@ class Monitor:
         self._last = info
 
         is_current = self._currency.review(info, elected, time.monotonic(), self._others(info, elected))
+        if self._succession:
+            is_current = self._succession.review(info, elected, is_recent=is_current)
         if is_current and (self._leads or rules.follows(info, elected)):
             self._note_synced()
         with suppress(Unavailable):

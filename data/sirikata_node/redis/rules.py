@@ -4,6 +4,7 @@ Sentinel compares replicas by their offsets, which a restart resets, and accepts
 for half a minute.  So a server has `replica-priority 0`, which excludes it, unless it is known to be current.
 """
 
+import re
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
 from typing import NamedTuple
@@ -62,6 +63,20 @@ def is_eligible(info: Info) -> bool:
     return info.get("slave_priority", "0") != "0"
 
 
+def is_saved(info: Info) -> bool:
+    """After a full synchronization, the data is on the disk only when that has been rewritten."""
+    return info["aof_rewrite_in_progress"] == info["aof_rewrite_scheduled"] == "0"
+
+
+def confirmed_offsets(primary: Info) -> dict[str, int]:
+    """What each replica that a primary hears has confirmed, by its host."""
+    offsets = {}
+    for line in primary.values():
+        if replica := re.match(r"ip=([^,]+),.*state=online,offset=(\d+),lag=[0-3]$", line):
+            offsets[replica[1]] = int(replica[2])
+    return offsets
+
+
 def are_cut_off(replicas: Sequence[Info], elected: Opinion | None) -> bool:
     """Whether all those replicas answer, and none hears the primary, which then takes no writes."""
     if elected is None or not replicas:
@@ -89,12 +104,10 @@ class Currency:
             self._follows_since = now
 
         has_settled = self._follows_since is not None and now - self._follows_since >= SETTLING
-        # After a full synchronization, the data is on the disk only when that has been rewritten.
-        is_saved = info["aof_rewrite_in_progress"] == info["aof_rewrite_scheduled"] == "0"
         # For 30 s after a freeze, a Sentinel calls no primary down.
         is_idle = (elected is not None and elected.is_down) or are_cut_off(others, elected)
         misses_nothing = was_current and (follows(info, elected) or is_idle)
-        if leads(self._host, info, elected) or (has_settled and is_saved) or misses_nothing:
+        if leads(self._host, info, elected) or (has_settled and is_saved(info)) or misses_nothing:
             self._confirmed = now
             return True
         return was_current
@@ -116,7 +129,8 @@ class Currency:
 def may_resume(others: Iterable[Info], *, has_data: bool, waited: float) -> bool:
     """Whether a server that is still the elected one may start as the primary, which the others then copy.
 
-    Its disk may lack the last second, so a replica that has kept running is the better one.
+    A replica that has kept running is the better one: a cache's disk may lack the last second, and any disk
+    may have lost more than its files show.
     """
     has_successor = any(is_eligible(info) or info.get("role") == "master" for info in others)
     return has_data and (not has_successor or waited >= PATIENCE)

@@ -13,8 +13,16 @@ from ..spec.redis import Redis
 from ..templates import render, text
 
 _UNITS = "/etc/systemd/system"
-# Sentinels, servers and monitors.
-UNITS_OF_A_NODE = 3
+
+
+def has_relay(spec: ClusterSpec, redis: Redis) -> bool:
+    """Whether replies wait until a replica has their writes: sirikata_node/redis/relay.py."""
+    return redis.is_queue and len(spec.holders) > 1
+
+
+def unit_count(spec: ClusterSpec, redis: Redis) -> int:
+    """The units that run on a node: a Sentinel, a server, a monitor, and perhaps a relay."""
+    return 4 if has_relay(spec, redis) else 3
 
 
 def files(
@@ -35,6 +43,7 @@ def files(
         "home": f"{REDIS_FOLDER}/{redis.id}",
         "host": host,
         "hosts": hosts,
+        "has_relay": has_relay(spec, redis),
         "passwords": passwords,
         "settings": settings_text(redis),
         "addresses": [other.address for other in nodes if other.index in spec.holders],
@@ -51,6 +60,9 @@ def files(
         "sentinel_port": redis.sentinel_port,
         "password": passwords["cluster"],
     }
+    # Any change of this file restarts the server.
+    if has_relay(spec, redis):
+        settings["has_relay"] = True
     private = {
         **tls,
         "server.conf": render("redis/server.conf.j2", **values),
@@ -62,6 +74,7 @@ def files(
         f"{_UNITS}/sirikata-redis-server@.service": render("redis/program.service.j2", program="server"),
         f"{_UNITS}/sirikata-redis-sentinel@.service": render("redis/program.service.j2", program="sentinel"),
         f"{_UNITS}/sirikata-redis-monitor@.service": text("redis/monitor.service"),
+        f"{_UNITS}/sirikata-redis-relay@.service": text("redis/relay.service"),
     }
     # The settings come last: with them, the node counts as a member.
     return {

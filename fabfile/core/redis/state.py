@@ -128,7 +128,7 @@ def view(spec: ClusterSpec, redis: Redis, states: States) -> RedisView:
     host, port = redis.endpoint
     return RedisView(
         id=redis.id,
-        state=_protection(spec, states),
+        state=_protection(spec, redis, states),
         address=f"{host}:{port}",
         primary=primary(states),
         roles={node: states[node].role if node in states else "unknown" for node in hosts.values()},
@@ -138,12 +138,13 @@ def view(spec: ClusterSpec, redis: Redis, states: States) -> RedisView:
     )
 
 
-def _protection(spec: ClusterSpec, states: States) -> str:
+def _protection(spec: ClusterSpec, redis: Redis, states: States) -> str:
     leader = primary(states)
     if not leader:
         return "unavailable"
     if len(spec.holders) == 1:
         return "unprotected"
     if not states[leader].behind:
-        return "read-only"
+        # A queue holds the replies to reads, too.
+        return "unavailable" if redis.is_queue else "read-only"
     return "protected" if len(current(spec, states)) == len(spec.holders) else "degraded"

@@ -63,6 +63,11 @@ class Redis:
     created: bool = False
 
     @property
+    def is_queue(self) -> bool:
+        """Whether it keeps every acknowledged write.  A cache, which may drop any key, is faster instead."""
+        return self.eviction == "noeviction"
+
+    @property
     def endpoint(self) -> tuple[str, int]:
         """The host and the port at which services reach its primary."""
         return "127.0.0.1", _FIRST_CLIENT_PORT + self.number
@@ -83,7 +88,7 @@ class Redis:
 
     @property
     def socket(self) -> str:
-        """Where the proxy reaches the server of its node."""
+        """Where the proxy reaches the relay of its node, or a server that has none."""
         return f"/run/sirikata-redis-{self.id}/redis.sock"
 
 

@@ -8,7 +8,7 @@ from typing import Any
 from ...core.look import Question
 from ...core.preview import Step
 from ...core.redis import state
-from ...core.redis.files import UNITS_OF_A_NODE
+from ...core.redis.files import unit_count
 from ...core.redis.state import States
 from ...core.report import listed
 from ...core.spec.cluster import ClusterSpec
@@ -71,7 +71,7 @@ def _plan_one(spec: ClusterSpec, redis: Redis, found: RedisFacts) -> list[Operat
         operations.append(Operation([step], Archive("redis", redis.id).set_aside))
 
     is_whole = len(state.current(spec, found.states)) == len(spec.holders)
-    has_all_units = all(len(node.active) == UNITS_OF_A_NODE for node in found.states.values())
+    has_all_units = all(len(node.active) == unit_count(spec, redis) for node in found.states.values())
     has_changed = any(operation.steps for operation in operations)
     if _restarts_server(found):
         steps = [Step(redis.id, "restart its servers, one at a time", effect="restart")]

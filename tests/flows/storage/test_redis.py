@@ -6,6 +6,7 @@ import pytest
 
 from fabfile.core.preview import Step
 from fabfile.core.redis import state
+from fabfile.core.redis.files import files
 from fabfile.core.redis.state import State
 from fabfile.core.spec import replicas
 from fabfile.core.spec.redis import Redis
@@ -16,7 +17,9 @@ from tests import builders
 QUEUE = Redis(id="queue", created=True)
 SPEC = builders.spec(redis=(QUEUE,))
 HOSTS = tuple(replicas.hosts(SPEC))
-REPLICA = State(active=("a", "b", "c"), has_data=True, recorded=HOSTS[0], role="replica", sentinels=HOSTS)
+REPLICA = State(
+    active=("a", "b", "c", "d"), has_data=True, recorded=HOSTS[0], role="replica", sentinels=HOSTS
+)
 PRIMARY = replace(REPLICA, role="primary", behind=dict.fromkeys(HOSTS[1:], 0))
 
 
@@ -36,12 +39,36 @@ def steps(*states: State, is_archived: bool = False) -> list[Step]:
         ([PRIMARY, REPLICA], "degraded"),
         ([PRIMARY, REPLICA, replace(REPLICA, role="syncing")], "degraded"),
         ([replace(PRIMARY, sentinels=HOSTS[:2]), REPLICA, REPLICA], "degraded"),
-        ([replace(PRIMARY, behind={})], "read-only"),
+        ([replace(PRIMARY, behind={})], "unavailable"),
         ([REPLICA] * 3, "unavailable"),
     ],
 )
 def test_it_is_protected_only_by_three_current_servers_with_sentinels(states: list[State], word: str) -> None:
     assert state.view(SPEC, QUEUE, by_node(*states)).state == word
+
+
+def test_a_cache_without_replicas_can_be_read() -> None:
+    cache = replace(QUEUE, eviction="allkeys-lru")
+    assert state.view(SPEC, cache, by_node(replace(PRIMARY, behind={}))).state == "read-only"
+
+
+@pytest.mark.parametrize(
+    ("eviction", "size", "fsync", "has_relay"),
+    [
+        ("noeviction", 3, "always", True),
+        ("noeviction", 1, "always", False),
+        ("allkeys-lru", 3, "everysec", False),
+    ],
+)
+def test_only_a_queue_waits_for_its_disk_and_its_replicas(
+    eviction: str, size: int, fsync: str, has_relay: bool
+) -> None:
+    redis = replace(QUEUE, eviction=eviction)
+    spec = builders.spec(redis=(redis,), size=size)
+    written = files(spec, redis, "node0", builders.nodes(size), {}, {"services": "a", "cluster": "b"})
+    lines = written["/etc/sirikata-cluster/redis/queue/server.conf"][0].splitlines()
+    assert f"appendfsync {fsync}" in lines
+    assert (f"unixsocket {redis.socket}" not in lines) == has_relay
 
 
 def test_current_servers_need_no_step() -> None:

@@ -41,21 +41,16 @@ def production(tmp_path_factory: pytest.TempPathFactory, suite: str) -> Iterator
 
 
 @contextmanager
-def failed(production: World, node: str, fault: str) -> Iterator[float]:
-    """The visitor keeps ordering.  Afterwards, the node has returned, and no confirmed order is lost.
-
-    Yields the time.time() of the fault.
-    """
+def failed(production: World, node: str, fault: str) -> Iterator[None]:
+    """The visitor keeps ordering.  Afterwards, the node has returned, and no confirmed order is lost."""
     customer = production.customer
     victim = production.site.victim(node)
     survivor = production.hosts.hosts[NODES[production.site.others(node)[0]]]
     began = time.monotonic()
     with customer.ordering(), customer.reading(at=survivor.address):
-        # A power cut takes effect at once, but its command may need seconds to end.
-        moment = time.time()
         assert FAULTS[fault].make(victim)
         try:
-            yield moment
+            yield
         finally:
             FAULTS[fault].lift(victim)
         production.await_whole()
@@ -111,9 +106,7 @@ def test_a_host_with_every_primary_the_disk_and_a_lock_is_lost_and_returns(
     eventually(lambda: lock_is_free(site, survivors[0], lock) is False, within=10, what="it holds a lock")
     earlier_timeline = timeline(site)
 
-    with failed(production, lost, fault) as moment:
-        # Redis may lose the writes around these moments.
-        moments = [moment]
+    with failed(production, lost, fault):
         production.await_records(*survivors, within=20)
         eventually(lambda: lock_is_free(site, survivors[0], lock), within=20, what="its lock is free")
         site.await_writes(survivors)
@@ -123,11 +116,9 @@ def test_a_host_with_every_primary_the_disk_and_a_lock_is_lost_and_returns(
             assert "NOREPLICAS" in site.redis_cli(lost, "set", "cut", "off").out
             eventually(lambda: site.machine(lost).sudo(f"ls {MEDIA}").exit, within=10, what="it gets errors")
         require_noticed(site, lost, earlier_timeline)
-        if fault == "machine frozen":
-            moments.append(time.time())
 
     assert site.primary() != lost
-    site.require_keys_outside_window(moments[0] - 3, *moments)
+    site.require_all_keys()
     site.require_all_files()
     site.require_no_stale_read()
 
