@@ -129,11 +129,16 @@ def _redis(project: Project, name: str, server_id: str) -> Server:
     server = Server(server_id, "redis", names.host_names(project, name))
     environment = service["environment"]
     server.passwords = {environment.get("REDIS_PASSWORD", ""), environment.get("VALKEY_PASSWORD", "")}
-    for option, value in re.findall(r"--([a-z-]+) ['\"]?([^\s'\"]*)", " ".join(service.get("command", ()))):
+    arguments = dict(re.findall(r"--([a-z-]+) ['\"]?([^\s'\"]*)", " ".join(service.get("command", ()))))
+    for option, value in arguments.items():
         if option == "requirepass":
             server.passwords.add(environment.get(value.strip("${}"), "") if value.startswith("$") else value)
         elif option in _REDIS_KEYS:
             server.options[_REDIS_KEYS[option]] = value
+        elif (option, value) == ("appendfsync", "always"):
+            # A queue has that anyway.
+            if arguments.get("maxmemory-policy", Redis.eviction) != Redis.eviction:
+                server.options["settings"] = {option: value}
         elif option == "port" and value != "6379":
             project.note("to-do", f"{name} has the port 6379, not {value}. Change that in its clients")
         elif option not in (*_REDIS_IDLE, "port"):

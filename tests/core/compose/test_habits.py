@@ -81,6 +81,16 @@ def test_the_entrypoint_of_redis_with_only_options_starts_a_server() -> None:
     assert [redis.id for redis in file.spec.redis] == ["cache"]
 
 
+@pytest.mark.parametrize(
+    ("policy", "settings"), [("noeviction", ()), ("allkeys-lru", (("appendfsync", "always"),))]
+)
+def test_a_redis_that_synced_each_write_still_does(policy: str, settings: tuple[Any, ...]) -> None:
+    command = f"redis-server --appendonly yes --appendfsync always --maxmemory-policy {policy}"
+    file, notes = converted(compose(web=WEB, jobs={"image": "redis:7", "command": command}))
+    assert [redis.settings for redis in file.spec.redis] == [settings]
+    assert "appendfsync" not in notes["left out"]
+
+
 @pytest.mark.parametrize(("condition", "runs_once"), [("none", True), ("any", False)])
 def test_a_restart_policy_says_whether_a_service_runs_once(condition: str, runs_once: bool) -> None:
     tenant = {"image": "example/web:1", "deploy": {"restart_policy": {"condition": condition}}}
