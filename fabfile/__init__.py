@@ -13,7 +13,16 @@ from invoke.collection import Collection
 
 from .console import hooks as hooks
 from .core.contract import VERSION
-from .core.errors import ClusterError, NodeError, NodeFailures, NotFound, Preflight, StoreError, UsageError
+from .core.errors import (
+    ClusterError,
+    NodeError,
+    NodeFailures,
+    NotFound,
+    Preflight,
+    StoreError,
+    Unfinished,
+    UsageError,
+)
 from .core.lazy import loader
 from .tasks import (
     adhoc,
@@ -117,6 +126,7 @@ __all__ = [
     "Service",
     "Step",
     "StoreError",
+    "Unfinished",
     "UsageError",
     "clusters",
     "ns",

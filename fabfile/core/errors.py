@@ -5,6 +5,7 @@ import difflib
 import re
 from collections.abc import Callable, Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
+from typing import Any
 
 # Around the name of a field inside a text: characters that no text holds (Unicode 23.7, Noncharacters).
 _FIELD = re.compile("\ufdd0([^\ufdd1]*)\ufdd1")
@@ -98,6 +99,19 @@ class Preflight(UsageError):
 
 class StoreError(ClusterError):
     """A specification or state file that cannot be used, or that another process holds."""
+
+
+class Unfinished(ClusterError):
+    """A command has done all that it could, but not all that was wanted.
+
+    shortfalls  a sentence for each part that was left out, with the reason
+    result      what the method would have returned, if that has new passwords; else None
+    """
+
+    def __init__(self, shortfalls: Sequence[str]) -> None:
+        self.shortfalls = list(shortfalls)
+        self.result: Any = None
+        super().__init__("\n".join(["everything else is done, but:", *(f"  {text}" for text in shortfalls)]))
 
 
 class NodeError(ClusterError):

@@ -36,10 +36,6 @@ class Step:
         return Step(self.subject, self.action, self.details, self.effect, self.consent)
 
 
-class Recreation(Step):
-    """Creates something empty whose data are lost.  `delete_data` allows it; `yes` does so with a warning."""
-
-
 Kind = TypeVar("Kind", bound=Step)
 
 
@@ -90,9 +86,11 @@ class FilePlan(Preview):
     """The steps that make a cluster match a file.
 
     unmanaged  what other tools have made, which stays
+    unchecked  why parts of the file could not be compared with the cluster
     survival   of the cluster that the file describes, while all of it works
     """
 
     name: str
     unmanaged: tuple[str, ...] = ()
+    unchecked: tuple[str, ...] = ()
     survival: Survival = field(default_factory=Survival)

@@ -34,6 +34,7 @@ class Loop:
     steps: list[Step] = field(default_factory=list)
     edits: list[Step] = field(default_factory=list)
     _warnings: dict[Phase[Any], Sequence[str]] = field(default_factory=dict)
+    _shortfalls: dict[Phase[Any], Sequence[str]] = field(default_factory=dict)
 
     def rehearse(self) -> None:
         """In a dry run, announce the steps of all phases.  Raises the refusals of their operations.
@@ -58,7 +59,7 @@ class Loop:
 
     def ask(self) -> None:
         """Raise UsageError unless the user allows all steps that can be foreseen."""
-        self._require_consent(self.foresee())
+        self.consent.require(self.foresee())
 
     def foresee(self) -> list[Step]:
         """The steps from the saved specification to the wanted one, without the repairs."""
@@ -90,25 +91,24 @@ class Loop:
                 self._take(phase, self.session)
 
     def warn(self) -> None:
-        """Report the warnings of all phases, from their last facts."""
+        """Report the warnings and the shortfalls of all phases, from their last facts."""
         for phase in self.phases:
             for text in self._warnings.get(phase, ()):
                 self.session.report.warn(text)
-
-    def _require_consent(self, steps: Sequence[Step]) -> None:
-        for warning in self.consent.require(steps):
-            self.session.report.warn(warning)
+            for text in self._shortfalls.get(phase, ()):
+                self.session.fall_short(text)
 
     def _plan(self, phase: Phase[Any], session: Session) -> list[Operation]:
         facts = phase.gather(session)
         self._warnings[phase] = phase.warnings(session.spec, facts)
+        self._shortfalls[phase] = phase.shortfalls(session.spec, facts)
         return phase.plan(session.spec, facts)
 
     def _take(self, phase: Phase[Any], looking: Session) -> None:
         """Plan a phase, and run its operations.  A step that could not be foreseen needs consent, too."""
         with self._locating(phase):
             operations = [operation for operation in self._plan(phase, looking) if operation.is_due]
-        self._require_consent(steps_of(operations))
+        self.consent.require(steps_of(operations))
 
         for operation in operations:
             shown = [step.shown() for step in operation.steps]

@@ -54,7 +54,8 @@ class Phase(Generic[Facts]):
                      phases are sent in one SSH command
     gather           reads the facts from the answers, the store and the provider; changes nothing
     plan             pure: the operations for all differences; steps that remain after them make `up` fail
-    warnings         pure: shortcomings that no step can remove, and that do not make `up` fail
+    warnings         pure: risks and advice, which do not make `up` fail
+    shortfalls       pure: what is wanted, but no step can achieve; `up` does the rest, and then fails
     forecast         if it applies a part of what the user wants: its operations before any phase has run, for
                      the plan and the question; machines may be missing
     precedes_puppet  whether new local nodes can take it beside their first Puppet run
@@ -65,6 +66,7 @@ class Phase(Generic[Facts]):
     gather: Callable[[Session], Facts]
     plan: Callable[[ClusterSpec, Facts], list[Operation]]
     warnings: Callable[[ClusterSpec, Facts], Sequence[str]] = _nothing
+    shortfalls: Callable[[ClusterSpec, Facts], Sequence[str]] = _nothing
     forecast: Callable[[Session], list[Operation]] | None = None
     precedes_puppet: Callable[[Session], bool] = lambda session: False
     runs_once: bool = False

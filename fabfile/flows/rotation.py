@@ -60,7 +60,7 @@ def rotate(session: Session, *, keep_authorities: bool = False) -> Distribution 
 
     if absent := _absent(session):
         name = session.spec.name
-        session.report.warn(
+        session.fall_short(
             f"the certificate authorities are not replaced, since that would lock out {listed(absent)}. To"
             f" replace them: fab up {name}, then: fab corosync.rotate-key {name}"
         )

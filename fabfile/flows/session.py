@@ -6,7 +6,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
 from typing import Any, TypeVar
 
-from ..core.errors import ClusterError, NodeError, NotFound, StoreError
+from ..core.errors import ClusterError, NodeError, NotFound, StoreError, Unfinished
 from ..core.look import Question
 from ..core.printable import plural
 from ..core.report import Report
@@ -66,6 +66,7 @@ class Session:
     Answers of nodes are cached until a command may have changed something.  They and the machines are also
     forgotten by changing_machines() and list_machines(), and between rounds().
     `batch` names more questions for each running machine, which are sent along whenever an answer is missing.
+    `shortfalls` is shared by all sessions of one command: see fall_short().
     """
 
     spec: ClusterSpec
@@ -75,6 +76,18 @@ class Session:
     report: Report
     known: Known = field(default_factory=Known, compare=False, repr=False)
     batch: Sequence[Callable[["Session", Node], Sequence[Question[Any]]]] = ()
+    shortfalls: list[str] = field(default_factory=list, compare=False, repr=False)
+
+    def fall_short(self, text: str) -> None:
+        """Warn that a wanted part is left out.  The command goes on with the rest, and fails at its end."""
+        if text not in self.shortfalls:
+            self.shortfalls.append(text)
+            self.report.warn(text)
+
+    def require_finished(self) -> None:
+        """Raise Unfinished if the command has fallen short."""
+        if self.shortfalls:
+            raise Unfinished(self.shortfalls)
 
     def _forget(self) -> None:
         self.known.machines = None
@@ -338,6 +351,7 @@ class Session:
         """A session with that specification, which knows nothing of the machines yet."""
         session = _open(spec, self.store, self.report, self.remote.access.options)
         session.remote.guard = self.remote.guard
+        session.shortfalls = self.shortfalls
         return session
 
 

@@ -1,6 +1,6 @@
 """Create, change or repair a whole cluster: the list of its phases, and the course of `up`."""
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from contextlib import suppress
 
 from ..core.clusterfile.wanted import Wanted
@@ -100,11 +100,12 @@ def prepare(
     return loop
 
 
-def bring_up(loop: Loop) -> None:
+def bring_up(loop: Loop, foreign: Collection[str] = ()) -> None:
     """Make the cluster as it is wanted, and report the steps.  May be interrupted and repeated.
 
     Raises UsageError before any change, unless only the nodes can find the problem; ClusterError with the
     differences that remain.  A dry run announces the same steps, and ends here.
+    `foreign`: the ids of the services of other files, whose failures are no shortfall of this command.
     """
     if changes.active():
         loop.rehearse()
@@ -129,6 +130,10 @@ def bring_up(loop: Loop) -> None:
     deployed = {step.subject for step in loop.steps if isinstance(step, Add | Switch)}
     if broken := [service_id for service_id in failed if service_id in deployed]:
         raise failures.not_running(loop.session, broken)
+    for service_id in failed:
+        if service_id not in foreign:
+            logs = f"fab service.logs {loop.session.spec.name} {service_id}"
+            loop.session.fall_short(f"{service_id} has failed, and does not run. To see why: {logs}")
     _report(loop, failed, is_new=is_new)
 
 
@@ -143,7 +148,12 @@ def _report(loop: Loop, failed: Sequence[str], *, is_new: bool) -> None:
     """The setup of new machines is always the same, so only the timeline lists it."""
     spec = loop.session.spec
     report = loop.session.report
-    state = f"{spec.name} runs without {listed(failed)}" if failed else f"{spec.name} is up"
+    if failed:
+        state = f"{spec.name} runs without {listed(failed)}"
+    elif loop.session.shortfalls:
+        state = f"{spec.name} is only partly as wanted"
+    else:
+        state = f"{spec.name} is up"
     if not loop.steps:
         report.note(f"{state}: no changes")
         return

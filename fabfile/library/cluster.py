@@ -11,7 +11,7 @@ from fabric import Group, ThreadingGroup
 
 from .. import flows
 from ..core.consent import Consent
-from ..core.errors import NotFound, UsageError
+from ..core.errors import NotFound, Unfinished, UsageError
 from ..core.pacemaker.rolling import Kind, Work
 from ..core.preview import FilePlan, summary
 from ..core.report import Report, Silent
@@ -132,6 +132,18 @@ class Cluster:
         with self._change(task) as session:
             return flow(session, *args, **kwargs)
 
+    def _do_with_passwords(
+        self, task: str, flow: "Callable[Concatenate[Session, P], T]", *args: P.args, **kwargs: P.kwargs
+    ) -> T:
+        """Like _do(), for a result that no later call returns again: Unfinished carries it."""
+        try:
+            with self._change(task) as session:
+                result = flow(session, *args, **kwargs)
+        except Unfinished as error:
+            error.result = result
+            raise
+        return result
+
     @contextmanager
     def _change(
         self, task: str, *, ending: bool = False, runs_up: bool = False, usual_wait: int = 0
@@ -140,6 +152,7 @@ class Cluster:
 
         `ending`: see flows/session.py.  `runs_up`: the phases of `up` follow, which update the nodes.
         `usual_wait`: the seconds to wait for the lock, unless the user says.
+        Raises Unfinished at the end if the block has left out a part of its work.
         """
         wait = flows.team.lock.lock_wait(usual_wait) if self.lock_wait is None else self.lock_wait
         opened = flows.session.changing(self.name, self.report, task, self.options, ending=ending, wait=wait)
@@ -152,11 +165,15 @@ class Cluster:
             if not (ending or runs_up or task in _WITH_ANY_PROGRAMS):
                 flows.puppet.programs.require_current(session)
             before = session.spec
+            secrets_before = "" if ending else flows.backups.secrets.mark(session)
             yield session
             if not ending:
                 flows.machines.firewall.follow(session, before)
-                flows.backups.secrets.follow(session)
+                flows.backups.secrets.follow(session, secrets_before)
+            if not changes.active():
+                session.require_finished()  # here, so that the timeline records a failure
         changes.begin()  # a dry run ends here if the flow had nothing to do
+        session.require_finished()  # the release of the lock may have fallen short, too
 
     @contextmanager
     def _launch(self, task: str, *, force: bool = False, usual_wait: int = 0) -> "Iterator[Session]":
@@ -269,8 +286,9 @@ class Cluster:
         """Make the cluster match the result of read_cluster_file(); create or adopt it if this home lacks it.
 
         `yes`: allow the steps that delete something or undo a command; otherwise `confirm` is asked,
-        also before a secret is replaced.  `delete_data`: allow the removal of data.  `added` receives
-        each new database with its passwords.  Raises UsageError with every edit that cannot be applied.
+        also before a secret is replaced.  `delete_data`: allow the loss of data.  `added` receives
+        each new database with its passwords.  Raises UsageError with every edit that cannot be applied,
+        and Unfinished after the rest is applied if a source, a file or an image could not be read.
         """
         consent = Consent(yes=yes, delete_data=delete_data, confirm=confirm)
         return self.apply_with(file, consent, force=force, added=added)
@@ -285,7 +303,7 @@ class Cluster:
         force: bool = False,
         added: "Callable[[DatabaseView, Mapping[str, str]], None]" = lambda found, passwords: None,
     ) -> "Status":
-        """Like apply(), with the user's answers as one value, which can also say `keep_data`.
+        """Like apply(), with the user's answers as one value.
 
         `restore`: make a new cluster from the file's backups, as they were at a `time`, or at their end.
         The result of `clusterfile.drill()` implies that.
@@ -309,7 +327,13 @@ class Cluster:
 
         steps = preview(compare).steps
         review = plans[-1]
-        return FilePlan(name=self.name, steps=steps, unmanaged=review.unmanaged, survival=review.survival)
+        return FilePlan(
+            name=self.name,
+            steps=steps,
+            unmanaged=review.unmanaged,
+            unchecked=review.unchecked,
+            survival=review.survival,
+        )
 
     def _open_for(
         self, file: "ClusterFile", restore: RestoreRequest | None = None, *, delete_data: bool = False
@@ -946,14 +970,16 @@ class Cluster:
     # PostgreSQL: a server with a copy on every node
 
     def add_database(
-        self, database: Database, *, unset: Sequence[str] = ()
+        self, database: Database, *, unset: Sequence[str] = (), delete_data: bool = False
     ) -> "tuple[DatabaseView, dict[str, str]]":
         """Run PostgreSQL with a replica on every node, and an address that follows the primary.
 
         Returns it, and the passwords that were made, by role.  An existing one gets the given options, and
         loses those in `unset`: names of settings and files, client networks, or `port`.
+        `delete_data`: create it again, empty, if its data are lost.
         """
-        return self._do("postgresql.add", flows.postgresql.commands.add, database, unset=unset)
+        add = flows.postgresql.commands.add
+        return self._do_with_passwords("postgresql.add", add, database, unset=unset, delete_data=delete_data)
 
     def database(self, database_id: str) -> "DatabaseView":
         """The primary of a database, the state of each copy, and what a loss would cost now."""
@@ -1001,7 +1027,7 @@ class Cluster:
         """
         wanted = Database(id=database, address="auto") if isinstance(database, str) else database
         restore = flows.postgresql.restore.restore
-        return self._do("postgresql.restore", restore, wanted, moment, delete_data=delete_data)
+        return self._do_with_passwords("postgresql.restore", restore, wanted, moment, delete_data=delete_data)
 
     def remove_database(self, database_id: str, *, delete_data: bool = False) -> None:
         """Stop a database, and delete its copies.  Raises UsageError without `delete_data`."""

@@ -9,6 +9,7 @@ from invoke.exceptions import Exit
 
 from .. import library
 from ..console import streams
+from ..core.errors import ClusterError
 from ..core.preview import Preview, Step
 from ..core.printable import plural
 from . import cluster_named, show, task
@@ -60,6 +61,7 @@ def plan(c: Any, file: str = FILE, json: bool = False, check: bool = False) -> N
                 "differs": not found.empty,
                 "steps": found.steps,
                 "unmanaged": found.unmanaged,
+                "unchecked": found.unchecked,
                 "survival": found.survival,
             }
         )
@@ -70,9 +72,12 @@ def plan(c: Any, file: str = FILE, json: bool = False, check: bool = False) -> N
             line(f"created by other tools, and left as it is: {phrase}")
         for survival_line in found.survival.lines("as described, it "):
             line(survival_line)
-        line(f"{found.name}: {_summary(found.steps)}")
+        caveat = ", as far as it was checked" if found.unchecked else ""
+        line(f"{found.name}: {_summary(found.steps)}{caveat}")
     if check and not found.empty:
         raise Exit(code=DIFFERS)
+    if check and found.unchecked:
+        raise ClusterError(f"{file} could not be compared in full: {'; '.join(found.unchecked)}")
 
 
 def _summary(steps: Sequence[Step]) -> str:

@@ -1,11 +1,16 @@
 """PostgreSQL: a database with a copy on every node and an address that follows the primary."""
 
-from typing import Any
+from collections.abc import Callable
+from typing import TYPE_CHECKING, Any
 
+from ..core.errors import Unfinished
 from ..core.spec.database import PORT, Database
 from . import accepts, cluster_named, node_named, options, show, task
 from .options import database as flags
 from .show.output import line
+
+if TYPE_CHECKING:
+    from ..core.postgresql.status import DatabaseView
 
 _ID = {"id": "the database's id"}
 
@@ -17,11 +22,12 @@ _ID = {"id": "the database's id"}
         **flags.helps(),
         "unset": "remove a setting, a file of --conf, a client, an extension or a container login, by its"
         " name; may be repeated",
+        "delete_data": "create it again, empty, if its data is lost and it has no backups",
     },
     iterable=[*flags.REPEATABLE, "unset"],
 )
-@accepts({**flags.DEFAULTS, "unset": []})
-def add(c: Any, name: str, id: str, *, unset: list[str], **arguments: Any) -> None:
+@accepts({**flags.DEFAULTS, "unset": [], "delete_data": False})
+def add(c: Any, name: str, id: str, *, unset: list[str], delete_data: bool, **arguments: Any) -> None:
     """Run PostgreSQL with a replica on every node.
 
     If the primary is lost, a standby takes over within seconds, with its address and every
@@ -33,7 +39,16 @@ def add(c: Any, name: str, id: str, *, unset: list[str], **arguments: Any) -> No
     if arguments["port"]:
         removed.append("port")  # so that the default replaces another port, too
     typed.refuse(cluster.spec)
-    show.postgresql.added(*cluster.add_database(wanted, unset=removed))
+    _show_added(lambda: cluster.add_database(wanted, unset=removed, delete_data=delete_data))
+
+
+def _show_added(add: "Callable[[], tuple[DatabaseView, dict[str, str]]]") -> None:
+    """New passwords are shown only once, so also when the command fails after it has made them."""
+    try:
+        show.postgresql.added(*add())
+    except Unfinished as error:
+        show.postgresql.added(*error.result)
+        raise
 
 
 @task(help=_ID)
@@ -131,7 +146,7 @@ def restore(
         id=id, address=address, port=typed.number(port, "port", instead=PORT), backup=source.rstrip("/")
     )
     typed.refuse(cluster.spec)
-    show.postgresql.added(*cluster.restore_database(wanted, moment, delete_data=delete_data))
+    _show_added(lambda: cluster.restore_database(wanted, moment, delete_data=delete_data))
 
 
 @task(changes=True, help=_ID)

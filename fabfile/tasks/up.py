@@ -23,9 +23,9 @@ if TYPE_CHECKING:
         " several, with commas between them",
         "yes": "confirm the steps of --size or --file that delete something, or undo a command",
         "delete_data": (
-            "confirm deleting the data of entries that you removed from --file, or giving up saved data"
+            "confirm deleting the data of entries that you removed from --file, or going on without lost data"
         ),
-        "keep_data": "never replace a lost database with an empty one, even with --yes",
+        "keep_data": "refuse --delete-data",
         "restore": "make a new cluster from the backups that --file names",
         "drill": (
             "restore those backups into the local cluster NAME-drill, without jobs, alerts, a heartbeat or"

@@ -189,7 +189,7 @@ def test_a_running_service_returns_to_its_backup_only_with_consent(ledger: Ledge
     assert "has no record of these backups" in team.refused("alice", "up", team.name)
     assert ledger.pid() == pid
 
-    assert f"which are now in {FOLDER}.replaced-" in ledger.up("--yes").err
+    assert f"which are now in {FOLDER}.replaced-" in ledger.up("--delete-data").err
     assert ledger.rows() >= acknowledged
 
 

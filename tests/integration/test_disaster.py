@@ -116,8 +116,8 @@ def test_up_replaces_a_revoked_access_key_and_backs_up_what_was_missed(origin: O
     cluster = origin.shop.cluster
     s3.stop()
     s3.start()
-    missed = Home(cluster.home.path, {"SPARE": "spare-token"}).ok("secrets.set", cluster.name, "SPARE")
-    assert "the secrets were not backed up" in missed.err
+    missed = Home(cluster.home.path, {"SPARE": "spare-token"}).fab("secrets.set", cluster.name, "SPARE")
+    assert (missed.exit, "the secrets were not backed up" in missed.err) == (1, True), missed
     assert "the latest secrets are not backed up" in str(cluster.fab("cluster.status", "--check"))
 
     assert "try the new access key" in origin.shop.up(home=Home(cluster.home.path, s3.environment)).err

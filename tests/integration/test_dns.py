@@ -299,7 +299,8 @@ def restore_on_the_free_host(world: World, folder: Path) -> None:
         assert world.published() == {"three"}
         before = world.zone.lines()
         world.await_alert(f"has taken over {DOMAIN}", since)
-        assert f"keeps the records of {DOMAIN}" in world.owner.up("--yes").err
+        done = world.owner.fab("up", "--yes")
+        assert (done.exit, f"keeps the records of {DOMAIN}" in done.err) == (1, True), done
         assert world.zone.lines() == before
 
 

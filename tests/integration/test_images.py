@@ -183,7 +183,9 @@ def test_a_service_that_requires_the_current_image_fails_without_its_registry(si
         site.cluster.ok("up")
 
         del site.services["web"]["require-current-image"]
-        assert "web keeps its image" in site.up().err
+        done = site.fab("up")
+        assert (done.exit, "web keeps its image" in done.err) == (1, True), done
+        assert site.fab("plan", "--check").exit == 1
     assert [site.machine(node).said(started) for node in site.nodes] == before
 
 

@@ -197,10 +197,11 @@ def test_up_does_not_call_a_cluster_up_whose_service_has_failed_on_all_nodes(sit
         return all(node in failures for node in site.nodes)
 
     eventually(has_failed_everywhere, within=60, what="it has failed on all nodes")
-    done = site.up()
+    done = site.fab("up")
     del site.document["services"]["brittle"]
     site.up("--yes")
     assert f"{site.cluster.name} runs without brittle: no changes" in done.err
+    assert done.exit == 1
 
 
 def test_up_waits_until_a_service_that_loses_its_copies_runs_once(site: Stores) -> None:

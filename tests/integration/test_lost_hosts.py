@@ -77,9 +77,9 @@ def test_the_last_host_gives_its_data_to_two_new_hosts(rental: Rental) -> None:
     for index, name in enumerate(("five", "six")):
         site.cluster.ok("adhoc.replace", str(index), f"debian@{name}")
         rental.list_host(index, name)
-    stopped = site.fab("up", "--yes", "--keep-data")
+    stopped = site.fab("up", "--yes")
     assert stopped.exit == 1 and "postgresql.promote" in stopped.err, stopped
     site.cluster.ok("postgresql.promote", "db", "2")
-    site.up("--yes", "--keep-data")
+    site.up("--yes")
 
     rental.require_whole(content)

@@ -43,7 +43,7 @@ class Rental:
         """The job of docs/operations/teams.md, whose state directory is empty."""
         home = self.hosts.owner(folder)
         home.environment.update(variables)
-        return self.shop.fab("up", "--yes", "--keep-data", home=home)
+        return self.shop.fab("up", "--yes", home=home)
 
     @contextmanager
     def without(self, index: int, fault: str) -> Iterator[None]:

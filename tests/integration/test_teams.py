@@ -156,9 +156,7 @@ def test_the_size_follows_the_file_and_a_stale_home_learns_of_it(alice: Checkout
 def test_the_file_rebuilds_a_cluster_that_has_lost_all_machines(alice: Checkout, bob: Checkout) -> None:
     sign(alice)
     alice.cluster.ok("down", "--delete-data")
-    refused = alice.fab("up")
-    assert (refused.exit, "db: create it again, empty" in refused.err) == (2, True), refused
-    alice.up("--yes")
+    assert "db: create it, empty" in alice.up().err
     assert alice.page()["entries"] == []
     assert alice.steps() == []
     # Bob knows none of these machines.

@@ -44,9 +44,7 @@ class DataFolder:
         return min((service.backup_pause for service in self.services if service.backup_pause), default=0)
 
     def entry(self, place: str) -> Entry:
-        return Entry(
-            subject=self.subject, repository=self.repository, place=place, created=True, optional=True
-        )
+        return Entry(subject=self.subject, repository=self.repository, place=place, created=True)
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -40,7 +40,6 @@ class Entry:
     repository  the name of its folder at the `place`; that is empty if it has no backups
     created     whether the cluster has had its data
     command     the command that restores it alone, with `{name}` for the cluster; empty if there is none
-    optional    whether a restore only warns if it has no backup: earlier versions have made none of its kind
     """
 
     subject: str
@@ -48,7 +47,6 @@ class Entry:
     place: str
     created: bool
     command: str = ""
-    optional: bool = False
 
 
 class Repository(TypedDict):

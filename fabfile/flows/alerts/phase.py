@@ -151,10 +151,11 @@ def of_command(wanted: ClusterSpec) -> Phase[None]:
 
 
 def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
-    texts = [f"the alerts were not updated: {problem}" for problem in settings.problems(spec, facts.secrets)]
-    return texts + [
-        f"no alerts arrive at {problem}" for problem in settings.reach_problems(spec, facts.secrets)
-    ]
+    return [f"no alerts arrive at {problem}" for problem in settings.reach_problems(spec, facts.secrets)]
 
 
-PHASE = Phase(questions=questions, gather=gather, plan=plan, warnings=warnings)
+def shortfalls(spec: ClusterSpec, facts: Facts) -> list[str]:
+    return [f"the alerts were not updated: {problem}" for problem in settings.problems(spec, facts.secrets)]
+
+
+PHASE = Phase(questions=questions, gather=gather, plan=plan, warnings=warnings, shortfalls=shortfalls)

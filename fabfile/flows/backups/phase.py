@@ -77,4 +77,4 @@ def follow(session: Session, before: ClusterSpec) -> None:
     try:
         Loop(session, [PHASE, FIRST_BACKUPS]).take_once()
     except ClusterError as error:
-        session.report.warn(f"the backups are not up to date ({error}). To repair it: fab up {before.name}")
+        session.fall_short(f"the backups are not up to date ({error}). To repair it: fab up {before.name}")

@@ -69,7 +69,8 @@ def steps(final: ClusterSpec, request: RestoreRequest) -> list[Step]:
         if entry.place:
             planned.append(Step(entry.subject, f"restore it: {entry.place}", when))
         else:
-            planned.append(Step(entry.subject, "create it empty, since the file gives it no backups"))
+            action = "create it empty, since the file gives it no backups"
+            planned.append(Step(entry.subject, action, consent="" if request.drill else "delete_data"))
     return planned
 
 
@@ -108,11 +109,6 @@ def begin(session: Session, wanted: Wanted) -> None:
     refusals += _lacking_applications(final, content, wanted.restore)
     if refusals:
         raise UsageError(refusals)
-    for entry in _without_backups(final, writers):
-        if entry.optional:
-            session.report.warn(
-                f"{entry.subject} starts without its data: {entry.place} has no backup of them"
-            )
 
     read_only = {entry.place for entry, writer in writers.items() if writer.rpartition("-")[0] != final.name}
     if restore.drill:
@@ -137,7 +133,7 @@ def _lacking_data(final: ClusterSpec, writers: Mapping[Entry, str], request: Res
     if request.may_lack:
         return []
     remedy = f"Check its name. To create it empty, add {named('delete_data')}"
-    lacking = [entry for entry in _without_backups(final, writers) if not entry.optional]
+    lacking = [entry for entry in entries(final) if entry.place and entry not in writers]
     return [Problem(entry.subject, "", f"{entry.place} has no backup of it. {remedy}") for entry in lacking]
 
 
@@ -153,10 +149,6 @@ def _lacking_applications(
         f" --file=cluster.yaml,{lacking[0]}.yaml. To go on without them, add {named('delete_data')}"
     )
     return [Problem("", "backup", text)]
-
-
-def _without_backups(final: ClusterSpec, writers: Mapping[Entry, str]) -> list[Entry]:
-    return [entry for entry in entries(final) if entry.place and entry not in writers]
 
 
 def _lacking_secrets(session: Session, final: ClusterSpec, content: secrets.Content) -> list[Problem]:
@@ -186,21 +178,20 @@ def end(final: ClusterSpec | None) -> Phase[None]:
         step = Step(spec.name, "record what is restored")
         return [Operation([step], lambda session: session.save_spec(replace(session.spec, restore=rest)))]
 
-    return Phase(gather=lambda session: None, plan=plan, warnings=_warnings)
+    return Phase(gather=lambda session: None, plan=plan, warnings=_warnings, shortfalls=_shortfalls)
 
 
-def _drill_warning(spec: ClusterSpec, restore: Restore) -> str:
-    if restore.sources:
-        return f"{spec.name} is not restored yet. To go on: fab up --file=FILE --drill"
-    return f"{spec.name} is a drill, with the real data and secrets. To remove it: {_removal(spec)}"
+def _shortfalls(spec: ClusterSpec, _: None) -> list[str]:
+    if not (spec.restore and spec.restore.sources):
+        return []
+    flag = " --drill" if spec.restore.drill else ""
+    return [f"{spec.name} is not restored yet. To go on: fab up --file=FILE{flag}"]
 
 
 def _warnings(spec: ClusterSpec, _: None) -> list[str]:
     if spec.restore and spec.restore.drill:
-        return [_drill_warning(spec, spec.restore)]
+        return [f"{spec.name} is a drill, with the real data and secrets. To remove it: {_removal(spec)}"]
     lines = []
-    if spec.restore and spec.restore.sources:
-        lines.append(f"{spec.name} is not restored yet. To go on: fab up --file=FILE")
     if spec.restore and spec.restore.read_only and not spec.writable(spec.backup.to):
         lines.append(
             f"{spec.name} only reads {listed(spec.restore.read_only)}, which belongs to a cluster with"

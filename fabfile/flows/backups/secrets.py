@@ -72,7 +72,8 @@ def _document(session: Session) -> dict[str, Any]:
     return document
 
 
-def _mark(session: Session) -> str:
+def mark(session: Session) -> str:
+    """A checksum of what a backup would have now, and of its place."""
     text = json.dumps([session.spec.backup.to, _document(session)], sort_keys=True)
     return hashlib.sha256(text.encode()).hexdigest()
 
@@ -82,7 +83,7 @@ def is_due(session: Session) -> bool:
     spec = session.spec
     if not spec.writable(spec.backup.to) or (spec.restore and spec.restore.sources):
         return False
-    return places.last_made(session, SECRETS) != _mark(session)
+    return places.last_made(session, SECRETS) != mark(session)
 
 
 def problems(session: Session) -> list[str]:
@@ -99,17 +100,21 @@ def back_up(session: Session) -> None:
     repository = places.repository(session, session.spec.backup.to, SECRETS)
     with session.report.step(f"{_action(session.spec)}: {session.spec.backup.to}"):
         snapshots.call(session, "put", repository, document=_document(session), tag="secrets")
-    places.note_made(session, SECRETS, _mark(session))
+    places.note_made(session, SECRETS, mark(session))
 
 
-def follow(session: Session) -> None:
-    """Make a backup if one is due.  A failure does not undo the command: the next one tries again."""
+def follow(session: Session, mark_before: str = "") -> None:
+    """Make a backup if one is due.  A failure does not undo the command: the next one tries again.
+
+    It is a shortfall unless the command has changed no secret, as `mark_before` shows.
+    """
     if changes.active() or not is_due(session) or not any(node.running for node in session.members()):
         return
     try:
         back_up(session)
     except ClusterError as error:
-        session.report.warn(f"the secrets were not backed up: {error}")
+        report = session.report.warn if mark(session) == mark_before else session.fall_short
+        report(f"the secrets were not backed up: {error}")
 
 
 def _action(spec: ClusterSpec) -> str:

@@ -93,7 +93,7 @@ def apply(
     loop, waiting = _prepare(session, stated, consent, added)
     try:
         with session.store.keeping_archives():
-            up.bring_up(loop)
+            up.bring_up(loop, foreign=set(session.spec.ids).difference(file.spec.ids))
     except BaseException as error:
         # A missing package may be the reason.
         if waiting.steps and isinstance(error, ClusterError):
@@ -118,7 +118,7 @@ def remove_application(session: Session, name: str, *, delete_data: bool) -> Non
     apply(
         session,
         file,
-        Consent(yes=True, delete_data=delete_data, keep_data=True),
+        Consent(yes=True, delete_data=delete_data),
         lambda view, passwords: None,
         force=True,
     )

@@ -22,4 +22,9 @@ def plan(session: Session, file: ClusterFile) -> FilePlan:
         final = account.with_profile(file.spec, file.spec, to_fence=True)
     else:
         final = edits(saved, file, is_new=is_new).final
-    return FilePlan(name=saved.name, unmanaged=tuple(unmanaged), survival=design.survival(final))
+    return FilePlan(
+        name=saved.name,
+        unmanaged=tuple(unmanaged),
+        unchecked=tuple(session.shortfalls),
+        survival=design.survival(final),
+    )

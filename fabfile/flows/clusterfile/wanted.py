@@ -294,5 +294,5 @@ def _read_file(session: Session, entry: KeptFile) -> KeptFile:
 def _is_gone(session: Session, source: str) -> bool:
     if Path(source).exists():
         return False
-    session.report.warn(f"{source} does not exist, so the nodes keep what was read from there")
+    session.fall_short(f"{source} does not exist, so the nodes keep what was read from there")
     return True

@@ -113,7 +113,7 @@ def _plan_restores(spec: ClusterSpec, lacks: Sequence[_Lack]) -> list[Operation]
                 f"{lack.data.node} has no record of these backups, so its files are moved aside",
                 "to keep those files instead, remove the service and add it again",
             )
-            step = replace(step, details=details, effect="delete")
+            step = replace(step, details=details, effect="delete", consent="delete_data")
         operations.append(Operation([step], partial(_restore, data=lack.data, place=lack.place)))
     return operations
 
@@ -121,23 +121,29 @@ def _plan_restores(spec: ClusterSpec, lacks: Sequence[_Lack]) -> list[Operation]
 def _restore(session: Session, data: DataFolder, place: str) -> None:
     _prepare_node(session, data.node, place)
     repository = facts.repository(session, place, data.repository)
-    if not BACKUPS.call(session, data.node, "identity", repository=repository):
+    has_repository = BACKUPS.call(session, data.node, "identity", repository=repository)
+    listed = BACKUPS.call(session, data.node, "snapshots", repository=repository) if has_repository else []
+    if listed:
+        _put_back(session, data, place, listed)
+    elif has_repository and _is_given_up(session, data):
+        session.report.warn(f"{data.subject} starts without its data, since no backup of them has succeeded")
+    else:
         raise ClusterError(
             f"{data.node} finds no backup of the data of {data.subject} in {place}. If that is a file server,"
             f" mount it. To go on without the data: fab service.remove {session.spec.name} {data.subject}"
         )
-
-    listed = BACKUPS.call(session, data.node, "snapshots", repository=repository)
-    if listed:
-        _put_back(session, data, place, listed)
-    else:
-        session.report.warn(f"{data.subject} starts without its data, since no backup of them has succeeded")
 
     if _has_backups(session, data):
         _FOLDERS.call(session, data.node, "adopt", folder=_settings(session, data, place))
     if restore := session.spec.restore:
         rest = tuple(source for source in restore.sources if source[0] != data.repository)
         session.save_spec(replace(session.spec, restore=replace(restore, sources=rest)))
+
+
+def _is_given_up(session: Session, data: DataFolder) -> bool:
+    """Whether the user has removed the machine of a folder with `delete_data`."""
+    removal = removals.load(session, session.spec.services).get(data.folder)
+    return removal is not None and not removal.archive
 
 
 def _prepare_node(session: Session, node: str, place: str) -> None:
@@ -191,9 +197,9 @@ def _without_backup(session: Session) -> list[DataFolder]:
     """Also those with another pause, whose length the user wants to see now."""
     due = []
     for data, record in records(session):
-        is_untried = record and not (record.time or record.error)
+        has_none = record and not record.time
         has_other_pause = record and record.limit != data.pause
-        if is_untried or has_other_pause or not _has_backups(session, data):
+        if has_none or has_other_pause or not _has_backups(session, data):
             due.append(data)
     return due
 
@@ -208,7 +214,7 @@ def _plan_backups(spec: ClusterSpec, due: Sequence[DataFolder]) -> list[Operatio
 
 
 def _back_up(session: Session, data: DataFolder) -> None:
-    """A failure is only a warning, since the service works.  The status reports it, too."""
+    """The command goes on after a failure, since the service works."""
     place = session.spec.backup.to
     folder = _settings(session, data, place)
     try:
@@ -217,7 +223,7 @@ def _back_up(session: Session, data: DataFolder) -> None:
             facts.note_made(session, data.repository, _mark(place, data))
             _FOLDERS.call(session, data.node, "back_up", folder=folder)
     except ClusterError as error:
-        session.report.warn(f"the data of {data.subject} were not backed up: {error}")
+        session.fall_short(f"the data of {data.subject} were not backed up: {error}")
 
 
 def _forecast_backups(session: Session, final: ClusterSpec) -> list[Operation]:

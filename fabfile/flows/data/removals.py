@@ -84,9 +84,10 @@ def leave_note(session: Session, cluster_id: str, waiting: Sequence[Removal]) ->
         # An older IAM policy must not keep `down` from ending machines that cost money.
         text = f"the note that tells other operators of saved data was not updated ({error})"
         if waiting:
-            name = session.spec.name
-            text += f". They may start the services without their data, so run here next: fab up {name}"
-        session.report.warn(text)
+            remedy = f"so run here next: fab up {session.spec.name}"
+            session.fall_short(f"{text}. They may start the services without their data, {remedy}")
+        else:
+            session.report.warn(text)
 
 
 def machine_of(session: Session, folder: Folder) -> Node | None:

@@ -78,7 +78,7 @@ def plan(spec: ClusterSpec, found: Facts) -> list[Operation]:
     return [Operation(steps, partial(_claim, names=names, addresses=found.addresses))]
 
 
-def warnings(spec: ClusterSpec, found: Facts) -> list[str]:
+def shortfalls(spec: ClusterSpec, found: Facts) -> list[str]:
     sentences = [f"the DNS records cannot be checked: {found.error}"] if found.error else []
     for domain in found.domains:
         step = _step(spec, found, domain)
@@ -118,7 +118,7 @@ def _forecast(session: Session, wanted: Wanted) -> list[Operation]:
     assert final
     found = _read(session, final, wanted)
     if found.error:
-        session.report.warn(warnings(final, found)[0])
+        session.fall_short(shortfalls(final, found)[0])
     if not found.domains:
         return []
     by_host = at_once([host.host for host in final.adhoc.hosts], partial(facts.ssh_addresses, session))
@@ -130,7 +130,7 @@ def phase(wanted: Wanted) -> Phase[Facts]:
     return Phase(
         gather=lambda session: _read(session, session.spec, wanted),
         plan=plan,
-        warnings=warnings,
+        shortfalls=shortfalls,
         forecast=partial(_forecast, wanted=wanted) if wanted.final else None,
         runs_once=True,
     )

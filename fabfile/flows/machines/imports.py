@@ -200,7 +200,7 @@ def release(session: Session, index: int, *, user: str = "", pem: str = "") -> N
         try:
             host.find(session).sudo(forget_script([node.certname(name)]))
         except ClusterError as error:
-            session.report.warn(f"the Puppet master may still have the certificate of {node.name}: {error}")
+            session.fall_short(f"the Puppet master may still have the certificate of {node.name}: {error}")
         with session.changing_machines():
             ec2.release_node(node)
     session.remote.forget(node)

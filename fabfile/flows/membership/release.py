@@ -141,7 +141,7 @@ def restore(session: Session) -> list[str]:
             seconds = settling.seconds_for(session.spec.services)
             configuration.change(session, lambda cib: edit.put(cib, ET.fromstring(text)), seconds=seconds)
     except ClusterError as error:
-        session.report.warn(
+        session.fall_short(
             f"other tools' settings in Pacemaker were not restored: {error}. They are in"
             f" {session.store.secret_path(KEPT)}; delete that file to continue without them"
         )

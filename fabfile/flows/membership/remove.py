@@ -142,7 +142,7 @@ def _adapt_to_size(session: Session, name: str) -> None:
     try:
         host.find(session).sudo(forget_script([certname(name, session.spec.name)]))
     except ClusterError as error:
-        session.report.warn(f"the Puppet master may still have the certificate of {name}: {error}")
+        session.fall_short(f"the Puppet master may still have the certificate of {name}: {error}")
     hosts.write_names(session, running, machines)
     changed = puppet_master.configure(session).changed
     if any(not path.endswith("/nodes") for path in changed):  # only the server reads the list of its nodes

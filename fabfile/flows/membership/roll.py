@@ -110,7 +110,7 @@ def restart_outdated_corosync(session: Session) -> list[str]:
         for node in old:
             settling.require_leave(session, node)
     except ClusterError as error:
-        session.report.warn(
+        session.fall_short(
             f"{error}\nThen restart corosync on {names}, which uses the old tie-breaking rule until then: fab"
             f" cluster.roll {name} --restart"
         )

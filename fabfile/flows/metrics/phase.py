@@ -171,13 +171,13 @@ PHASE = Phase(questions=questions, gather=gather, plan=plan)
 def follow_databases(session: Session) -> None:
     """Adapt the exporters to a database that has changed.
 
-    A failure is only a warning: the database is complete, and its new passwords have yet to be shown.
+    The command goes on after a failure: the database is complete, and its new passwords have yet to be shown.
     """
     if not session.spec.metrics or not any(node.running for node in session.members()):
         return
     try:
         loop.take(session, PHASE)
     except ClusterError as error:
-        session.report.warn(
+        session.fall_short(
             f"the exporters are not up to date (fab up {session.spec.name} repeats it): {error}"
         )

@@ -68,6 +68,7 @@ def declare(session: Session, wanted: Database, moment: datetime | None) -> Decl
     _prepare(session, known, database, nodes)
     if known is None:
         backups.forget_pending(session, database)
+        recovery.note_blank(session, database)
         if database.backup and not changes.active():
             database = recovery.plan_from_source(session, database, moment, access)
 

@@ -5,28 +5,35 @@ from dataclasses import replace
 from datetime import datetime
 
 from ...core.clusterfile.wanted import Wanted
-from ...core.errors import UsageError
+from ...core.errors import Problem, UsageError, named
 from ...core.postgresql import options
 from ...core.postgresql.repository import Repository
 from ...core.postgresql.status import DatabaseView
 from ...core.spec.database import Database
 from .. import loop
 from ..session import Session
-from . import edits, views
+from . import edits, phase, recovery, views
 from .add import problems_of
 from .remove import require_removable
 
 
 def add(
-    session: Session, given: Database, moment: datetime | None = None, *, unset: Collection[str] = ()
+    session: Session,
+    given: Database,
+    moment: datetime | None = None,
+    *,
+    unset: Collection[str] = (),
+    delete_data: bool = False,
 ) -> tuple[DatabaseView, dict[str, str]]:
     """Run a database with a copy on every node.  Returns it, and the passwords that were made now, by role.
 
     An existing one loses the options in `unset`, and gets the given ones.  A new one with backups is restored
     from them, to its state at that `moment`, or the last one.  May be interrupted and repeated.  Raises
-    UsageError with every problem before anything is saved.
+    UsageError with every problem before anything is saved, and without `delete_data` if its data are lost.
     """
     wanted = Wanted(databases=[_entry(session, given, unset)])
+    if not delete_data:
+        _require_data(session, given.id)
     results = []
 
     def added(view: DatabaseView, passwords: Mapping[str, str]) -> None:
@@ -34,6 +41,14 @@ def add(
 
     loop.run(session, edits.of_command(wanted, added, moment))
     return results[0]
+
+
+def _require_data(session: Session, database_id: str) -> None:
+    known = session.spec.database(database_id)
+    if known and not recovery.is_blank(session, known) and phase.is_lost(session, known):
+        remedy = f"To create it again, empty, add {named('delete_data')}"
+        text = f"no machine has its data, and it has no backups. {remedy}"
+        raise UsageError(Problem(database_id, "delete_data", text))
 
 
 def backup(session: Session, database_id: str, to: str = "", *, full: bool = False) -> Repository:

@@ -44,6 +44,7 @@ def start(session: Session, database: Database) -> list[str]:
     recovery.discard_replaced(session, database)
     if not exists(session, database):
         _fill(session, database)
+    recovery.forget_blank(session, database)
     backups.forget_pending(session, database)
     if patroni.election(session, database).config != patroni.config(session, database):
         patroni.configure(session, database)

@@ -13,7 +13,7 @@ from ...core.look import Question
 from ...core.postgresql import options, status
 from ...core.postgresql.repository import Repository
 from ...core.postgresql.status import Sight
-from ...core.preview import Recreation, Step
+from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.database import NO_ADDRESS, Database
 from ...core.spec.node import Node
@@ -32,11 +32,13 @@ class Facts:
     """The databases of the specification.
 
     lost     the ids of those with neither data nor backups
+    blank    the ids of those that have no data to lose
     pending  the settings that wait for a restart, by the id of their database
     """
 
     lost: Sequence[str] = ()
     pending: Mapping[str, Sequence[str]] = field(default_factory=dict)
+    blank: Sequence[str] = ()
 
 
 def questions(session: Session, node: Node) -> list[Question[Sight]]:
@@ -50,14 +52,19 @@ def gather(session: Session) -> Facts:
     if not databases:
         return Facts()
     pending = {database.id: postgresql.view(session, database).restart for database in databases}
-    return Facts(repairs.gather(session).lost, pending)
+    return Facts(repairs.gather(session).lost, pending, blank(session))
+
+
+def blank(session: Session) -> list[str]:
+    return [database.id for database in session.spec.databases if recovery.is_blank(session, database)]
 
 
 def _gather_early(session: Session) -> Facts:
     """The facts that are known before the machines are repaired."""
     databases = session.spec.databases
     if databases and not session.members():
-        return Facts([database.id for database in databases if not recovery.is_possible(session, database)])
+        lost = [database.id for database in databases if not recovery.is_possible(session, database)]
+        return Facts(lost, blank=blank(session))
     return gather(session) if pacemaker.cib_if_formed(session) else Facts()
 
 
@@ -71,7 +78,10 @@ def plan(
         # Completed now, since new local machines may be in another network, with other addresses.
         wanted = completed(spec, entry)
         is_lost = entry.id in facts.lost
-        step = _put_step(known, wanted, is_lost=is_lost, restarts=restarts)
+        if is_lost:
+            step: Step | None = _recreation_step(spec, wanted, is_blank=entry.id in facts.blank)
+        else:
+            step = _put_step(known, wanted, restarts=restarts)
         if step:
             operations.append(_put(step, wanted, added, is_lost=is_lost, restarts=restarts))
 
@@ -84,16 +94,21 @@ def plan(
     return operations
 
 
-def _put_step(known: Database | None, wanted: Database, *, is_lost: bool, restarts: bool) -> Step | None:
+def _recreation_step(spec: ClusterSpec, database: Database, *, is_blank: bool) -> Step:
+    if is_blank:
+        return Step(database.id, "create it, empty")
+    hint = f"without a cluster file: fab postgresql.add {spec.name} {database.id} --delete-data"
+    return Step(
+        database.id, "create it again, empty: no machine has its data", (hint,), consent="delete_data"
+    )
+
+
+def _put_step(known: Database | None, wanted: Database, *, restarts: bool) -> Step | None:
     details: tuple[str, ...] = (f"databases: {', '.join(wanted.databases)}",)
     if wanted.container_logins:
         details += (f"container logins: {', '.join(dict(wanted.container_logins))}",)
     if known is None:
         return Step(wanted.id, "add this PostgreSQL server", details)
-    if is_lost:
-        return Recreation(
-            wanted.id, "create it again, empty: no machine has its data", details, consent="yes"
-        )
     differences = tuple(options.differences(known, wanted))
     if not differences:
         return None
@@ -192,7 +207,7 @@ def of_command(wanted: Wanted, added: Added, moment: datetime | None = None) -> 
         added(add.provide(session, declared), declared.passwords)
 
     def operation(spec: ClusterSpec, database: Database) -> Operation:
-        step = _put_step(spec.database(database.id), database, is_lost=False, restarts=False)
+        step = _put_step(spec.database(database.id), database, restarts=False)
         steps = [step] if step else []
         declare = partial(add.declare, wanted=database, moment=moment)
         return Operation(steps, partial(put, database=database), rehearse=declare, repeats=True)

@@ -51,6 +51,11 @@ class Databases(Kind):
     def save(self, session: Session) -> None:
         keeping.store(session, session.spec.databases)
 
+    def give_up(self, session: Session) -> None:
+        for database in session.spec.databases:
+            if not recovery.is_possible(session, database):
+                recovery.note_blank(session, database)
+
     def release_problems(self, session: Session, release: str) -> list[str]:
         return [
             text for database in session.spec.databases for text in dumps.problems(session, database, release)

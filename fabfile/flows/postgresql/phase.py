@@ -101,10 +101,10 @@ def gather(session: Session) -> Facts:
     for database in session.spec.databases:
         if conversion.is_left_alone(session, database):
             unconverted.append(database.id)
-        elif recovery.is_possible(session, database) or copies.exists(session, database):
-            databases[database.id] = _gather_database(session, database)
-        else:
+        elif is_lost(session, database):
             lost.append(database.id)
+        else:
+            databases[database.id] = _gather_database(session, database)
 
     members = patroni.etcd_states(session) if databases else {}
     outdated = [
@@ -115,6 +115,11 @@ def gather(session: Session) -> Facts:
     return Facts(
         databases=databases, unconverted=unconverted, lost=lost, members=members, etcd_outdated=outdated
     )
+
+
+def is_lost(session: Session, database: Database) -> bool:
+    """Whether a database has neither data on the nodes nor backups."""
+    return not (recovery.is_possible(session, database) or copies.exists(session, database))
 
 
 def _gather_database(session: Session, database: Database) -> DatabaseFacts:
@@ -241,13 +246,16 @@ def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
             f"{database_id} is not converted to Patroni, and can lose acknowledged writes if two faults"
             f" overlap. To convert it: fab postgresql.convert {spec.name} {database_id}"
         )
-    for database_id in facts.lost:
-        lines.append(
-            f"the machines of {spec.name} have no data of the database {database_id}. To create it again,"
-            f" empty: fab postgresql.add {spec.name} {database_id}; to forget it: fab postgresql.remove"
-            f" {spec.name} {database_id} --delete-data"
-        )
     return lines
+
+
+def shortfalls(spec: ClusterSpec, facts: Facts) -> list[str]:
+    return [
+        f"the database {database_id} and its services do not run, since no machine has its data. To create it"
+        f" again, empty: fab up --file=FILE --delete-data, or fab postgresql.add {spec.name} {database_id}"
+        " --delete-data"
+        for database_id in facts.lost
+    ]
 
 
 def _run_all(session: Session, actions: Sequence[_Action]) -> None:
@@ -261,4 +269,4 @@ def _await_writes(session: Session, database: Database) -> None:
     copies.create_absent(session, database)
 
 
-PHASE = Phase(questions=questions, gather=gather, plan=plan, warnings=warnings)
+PHASE = Phase(questions=questions, gather=gather, plan=plan, warnings=warnings, shortfalls=shortfalls)

@@ -60,6 +60,23 @@ def is_possible(session: Session, database: Database) -> bool:
     return bool(database.backup or backups.pending(session, database) or dumps.exists(session, database))
 
 
+def _blank_mark(database: Database) -> str:
+    return f"postgresql-{database.id}-blank"
+
+
+def is_blank(session: Session, database: Database) -> bool:
+    """Whether a database has no data to lose: it was never created, or the user has deleted its data."""
+    return session.store.secret(_blank_mark(database)) is not None
+
+
+def note_blank(session: Session, database: Database) -> None:
+    session.store.save_secret(_blank_mark(database), b"\n")
+
+
+def forget_blank(session: Session, database: Database) -> None:
+    session.store.forget_secret(_blank_mark(database))
+
+
 def discard_replaced(session: Session, database: Database) -> None:
     """Give up the data of a stopped database, if a restore that has succeeded is to replace it."""
     pending = backups.pending(session, database)

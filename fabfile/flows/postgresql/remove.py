@@ -13,7 +13,7 @@ from ..metrics.phase import follow_databases
 from ..pacemaker import addresses, configuration, quorum, settling
 from ..proxy import routing
 from ..session import Session
-from . import conversion, dumps, etcd
+from . import conversion, dumps, etcd, recovery
 
 
 def require_removable(session: Session, database: Database, *, delete_data: bool) -> None:
@@ -44,7 +44,7 @@ def delete(session: Session, database: Database) -> None:
                 lambda node: facts.run(session, database, node, "stop.sh", "delete.sh"),
             )
     if off := [node.name for node in session.members() if not (node.running or node.gone)]:
-        session.report.warn(
+        session.fall_short(
             f"the files of {database.id} stay on {listed(off)}, which must run for their deletion. To get rid"
             f" of them: fab cluster.nodes.replace {session.spec.name} INDEX"
         )
@@ -57,6 +57,7 @@ def delete(session: Session, database: Database) -> None:
     session.save_spec(replace(session.spec, databases=rest))
     addresses.release(session, [database])
     backups.forget_pending(session, database)
+    recovery.forget_blank(session, database)
     session.store.forget_secret(facts.secret(database))
     session.store.forget_secret(places.key_file(database.id))
     dumps.delete(session, database)

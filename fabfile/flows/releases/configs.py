@@ -47,7 +47,7 @@ def read(session: Session, service: Service, key: bytes) -> Service:
     for path, file in service.configs:
         source = file.removeprefix(TEMPLATE)
         if (path, file) in saved.configs and not Path(source).exists():
-            session.report.warn(f"{source} does not exist, so {service.id} keeps its {path}")
+            session.fall_short(f"{source} does not exist, so {service.id} keeps its {path}")
             versions[path] = dict(saved.config_versions)[path]
             continue
         try:

@@ -70,11 +70,14 @@ def read(session: Session, service: Service, answers: Answers, unsaved: secrets.
     answer = answers.get(service.id, {})
     origin, obstacle = _origin(service, answer, current.image if current else None)
     has_new_login = not unsaved.keys().isdisjoint(dict(service.registry_login).values())
-    may_keep = not service.require_current_image and not (obstacle and has_new_login)
-    if not origin and deployed and may_keep and is_kept(session, deployed):
-        reason = obstacle or "no node can ask its registry now"
-        session.report.warn(f"{service.id} keeps its image, since {service.image} was not checked: {reason}")
-        return deployed
+    if not origin and deployed and is_kept(session, deployed):
+        if session.spec.restore and session.spec.restore.isolated:  # a drill is not meant to reach registries
+            return deployed
+        if obstacle and not (service.require_current_image or has_new_login):
+            session.fall_short(
+                f"{service.id} keeps its image, since {service.image} was not checked: {obstacle}"
+            )
+            return deployed
     # The same file may bring what a node needs to reach a new registry.
     may_be_reached = answer.get("is_unreached") and not (deployed and service.require_current_image)
     if obstacle and not may_be_reached:

@@ -167,7 +167,7 @@ def _read_source(session: Session, service: Service) -> Content:
         if is_url(service.source):
             return deployed
         if not Path(service.source).exists():
-            session.report.warn(f"{service.source} does not exist, so {service.id} keeps its files")
+            session.fall_short(f"{service.source} does not exist, so {service.id} keeps its files")
             return deployed
     return sources.read(session, service.source, service.id)
 

@@ -198,7 +198,7 @@ def _finish(session: Session, replica: Replica, leases: Leases) -> None:
         is_saved = leases.flush()
     if not is_saved:
         name = session.spec.name
-        session.report.warn(
+        session.fall_short(
             f"no machine has saved this change for other operators; a disk may be full. To try again: fab up"
             f" {name}"
         )

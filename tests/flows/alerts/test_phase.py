@@ -36,7 +36,7 @@ def test_the_nodes_get_the_receivers(wanted: ClusterSpec, facts: Facts, steps: l
 
 
 def test_a_missing_secret_is_a_warning_with_the_next_step() -> None:
-    [warning] = phase.warnings(HOOKED, Facts(monitors=CURRENT))
+    [warning] = phase.shortfalls(HOOKED, Facts(monitors=CURRENT))
     assert warning.endswith("fab secrets.set demo OPS")
 
 

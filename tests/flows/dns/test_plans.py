@@ -26,7 +26,7 @@ def facts(record: str, marker: str) -> claims.Facts:
 
 def outcome(found: claims.Facts) -> str:
     steps = ["consent" if step.consent else "step" for step in steps_of(claims.plan(SPEC, found))]
-    return " ".join(steps + ["warning" for _ in claims.warnings(SPEC, found)])
+    return " ".join(steps + ["warning" for _ in claims.shortfalls(SPEC, found)])
 
 
 @pytest.mark.parametrize(

@@ -10,7 +10,7 @@ from fabfile.core.preview import Step
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.database import Database
 from fabfile.flows.phase import steps_of
-from fabfile.flows.postgresql.phase import DatabaseFacts, Facts, plan, warnings
+from fabfile.flows.postgresql.phase import PHASE, DatabaseFacts, Facts, plan, warnings
 
 SPEC = ClusterSpec(databases=(Database(id="db", address="198.18.0.100"),), name="demo", uid="3f2a", size=3)
 MEMBERS = dict.fromkeys(SPEC.node_names, State(data=True, members=tuple(SPEC.node_names), keys={}))
@@ -43,8 +43,15 @@ def test_a_new_machine_joins_etcd_and_gets_a_server() -> None:
     ]
 
 
-@pytest.mark.parametrize("facts", [Facts(unconverted=["shop"]), Facts(lost=["shop"])])
-def test_an_unconverted_or_lost_database_is_left_alone_with_a_warning(facts: Facts) -> None:
+def test_a_lost_database_is_left_alone_and_makes_up_fail() -> None:
+    facts = Facts(lost=["shop"])
+    assert steps_of(plan(SPEC, facts)) == []
+    [shortfall] = PHASE.shortfalls(SPEC, facts)
+    assert "fab postgresql.add demo shop --delete-data" in shortfall
+
+
+def test_an_unconverted_database_is_left_alone_with_a_warning() -> None:
+    facts = Facts(unconverted=["shop"])
     assert steps_of(plan(SPEC, facts)) == []
     [warning] = warnings(SPEC, facts)
     assert "shop" in warning

@@ -8,9 +8,10 @@ from typing import Any
 
 import pytest
 
-from fabfile.core.errors import UsageError
+from fabfile.core.errors import ClusterError, UsageError
 from fabfile.core.spec.release import Content, Image, Release
 from fabfile.flows.releases import images
+from fabfile.flows.session import Session
 from tests.builders import service
 from tests.flows.simulated import Cluster
 from tests.integration.registry import layer, save
@@ -26,12 +27,17 @@ UNCHECKED = [
 
 
 def read(
-    image: str, answer: dict[str, Any], *, is_required: bool = False, deployed: Content = DEPLOYED
+    image: str,
+    answer: dict[str, Any],
+    *,
+    is_required: bool = False,
+    deployed: Content = DEPLOYED,
+    session: Session | None = None,
 ) -> Content:
     web = service("web", image=image, release="a")
-    session = Cluster().with_services(web).session
+    session = session or Cluster().session
     release = Release(number=1, time="2026-01-31 18:00:00", status="current", service=web, content=deployed)
-    session.save_spec(replace(session.spec, releases=(release,)))
+    session.save_spec(replace(session.spec, services=(web,), releases=(release,)))
     return images.read(session, replace(web, require_current_image=is_required), {"web": answer}, {})
 
 
@@ -44,9 +50,16 @@ def test_it_keeps_its_image_unless_it_requires_the_current_one(
         read(image, answer, is_required=True)
 
 
-def test_a_required_image_is_pulled_if_no_node_could_ask_its_registry() -> None:
-    assert read("wiki:2", {}, is_required=False) == DEPLOYED
-    assert read("wiki:2", {}, is_required=True).is_awaited
+def test_an_image_that_was_not_checked_makes_the_command_fail() -> None:
+    session = Cluster().session
+    read("wiki:2", {"error": "it limits requests"}, session=session)
+    with pytest.raises(ClusterError, match=r"web keeps its image.*it limits requests"):
+        session.require_finished()
+
+
+@pytest.mark.parametrize("is_required", [False, True])
+def test_an_image_is_pulled_if_no_node_could_ask_its_registry(is_required: bool) -> None:
+    assert read("wiki:2", {}, is_required=is_required).is_awaited
 
 
 def test_a_required_image_whose_tag_has_not_moved_is_not_pulled_again() -> None:
