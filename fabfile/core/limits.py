@@ -7,6 +7,8 @@ STRING = 131_000
 PATH, NAME = 4095, 255
 # The bytes of a text file that a user names, which is read into memory.
 FILE = 4 << 20
+# The bytes of a password or a key.
+SECRET = 65536
 
 
 def is_utf8(text: str) -> bool:
@@ -21,6 +23,15 @@ def is_utf8(text: str) -> bool:
 def is_line(text: str) -> bool:
     """Whether a text is one line of UTF-8, without control characters, valid for a file or an argument."""
     return is_utf8(text) and not any(letter < " " or letter == "\x7f" for letter in text)
+
+
+def secret_problem(value: str) -> str:
+    """Why a text cannot be the value of a secret, as a predicate; empty if it can."""
+    if "\0" in value or not is_utf8(value):
+        return "must be UTF-8 text without NUL. Encode it with base64"
+    if len(value.encode()) > SECRET:
+        return f"must have at most {SECRET} bytes, but has {len(value.encode())}"
+    return ""
 
 
 def is_path(text: str) -> bool:

@@ -8,6 +8,7 @@ import re
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
+from .. import limits
 from ..errors import Problem, UsageError
 from .variables import Unset, expand
 
@@ -26,6 +27,7 @@ _ENTRY = re.compile(
 )
 _LINE = re.compile(".*")
 _NEXT = re.compile(r"(?:\s|#.*)*+")
+_CURLY_QUOTES = tuple("\u2018\u2019\u201a\u201c\u201d\u201e")
 # In double quotes.  `$$` is the dollar sign of expand().
 _ESCAPES = dict(zip('abfnrtv"\\', '\a\b\f\n\r\t\v"\\', strict=True)) | {"$": "$$"}
 
@@ -36,11 +38,13 @@ class Dotenv:
 
     problems  of the lines that cannot be read, by the variables that these may have meant to set
     allows_unset  whether a variable that is not set is empty, as in Compose
+    has_secrets   whether its values are secrets, in which nobody would see a mistake
     """
 
     values: dict[str, str] = field(default_factory=dict, repr=False)
     problems: dict[str, Problem] = field(default_factory=dict)
     allows_unset: bool = False
+    has_secrets: bool = False
 
     def get(self, name: str) -> str | None:
         """The value of a variable; None if it has none.  Raises UsageError if its line cannot be read."""
@@ -49,12 +53,19 @@ class Dotenv:
         return self.values.get(name)
 
 
-def parse(path: str, text: str, environment: Mapping[str, str], *, allows_unset: bool = False) -> Dotenv:
+def parse(
+    path: str,
+    text: str,
+    environment: Mapping[str, str],
+    *,
+    allows_unset: bool = False,
+    has_secrets: bool = False,
+) -> Dotenv:
     """The variables of a text with Unix line ends; `path` is what problems call it.  They show no value.
 
     Values may refer to `environment`, and else to earlier lines.
     """
-    dotenv = Dotenv(allows_unset=allows_unset)
+    dotenv = Dotenv(allows_unset=allows_unset, has_secrets=has_secrets)
     position = 0
     line = 1
     while True:
@@ -104,11 +115,30 @@ def _add(dotenv: Dotenv, place: str, entry: re.Match[str], environment: Mapping[
 
     if dotenv.allows_unset:
         errors = [error for error in errors if not isinstance(error, Unset)]
+    if dotenv.has_secrets and value is not None:
+        errors += _secret_errors(entry, value)
     if errors:
         dotenv.problems[name] = Problem(place, "", f"{name}: {errors[0]}")
     elif value is not None:
         dotenv.values[name] = value
         dotenv.problems.pop(name, None)
+
+
+def _secret_errors(entry: re.Match[str], value: str) -> list[str]:
+    """Why a value is unlikely to be the secret that was meant, or cannot be one."""
+    errors = []
+    if entry["plain"] is not None:
+        written = entry["plain"].partition(" #")[0].rstrip()
+        follows_blank = entry.string[entry.start("plain") - 1].isspace()
+        if follows_blank and written.startswith("#"):
+            errors.append("it has a comment, but no value. Write the value, in quotes if it starts with #")
+        elif re.search(r"\s#", written):
+            errors.append("a comment needs a space before its #. If the # belongs to the value, add quotes")
+        elif written.startswith(_CURLY_QUOTES):
+            errors.append("its value starts with a curly quote. Use ' or \" instead")
+    if predicate := limits.secret_problem(value):
+        errors.append(f"its value {predicate}")
+    return errors
 
 
 def _unescaped(text: str, escapes: Mapping[str, str]) -> str:

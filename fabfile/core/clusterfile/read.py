@@ -213,7 +213,7 @@ def _secrets(reader: Reader, surroundings: Surroundings) -> dict[str, str]:
     path = reader.values.text(("secrets-file",), reader.top.get("secrets-file"))
     if not path or not surroundings.exists(surroundings.absolute(path)):
         return {}
-    parsed = dotenv.parse(path, surroundings.read(surroundings.absolute(path)), {})
+    parsed = dotenv.parse(path, surroundings.read(surroundings.absolute(path)), {}, has_secrets=True)
     for problem in dict.fromkeys(parsed.problems.values()):
         reader.values.refuse(("secrets-file",), f"secrets-file: {problem}")
     return parsed.values

@@ -8,13 +8,9 @@ import shlex
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
-from typing import Final
 
 from ...core import limits
 from ...core.errors import ClusterError, Problem, UsageError
-
-# The bytes of a password or a key at most.
-SECRET: Final = 65536
 
 
 @contextmanager
@@ -75,12 +71,14 @@ def read_secret(path: str) -> bytes:
                 f"{path} contains a secret, but has mode {mode:04o}: chmod 600 {shlex.quote(path)}"
             )
         if (size := file.stat().st_size) > limits.FILE:
-            raise UsageError(f"{path} must contain a secret of 1 to {SECRET} bytes, but has {size}")
+            raise UsageError(f"{path} must contain a secret of 1 to {limits.SECRET} bytes, but has {size}")
         content = file.read_bytes()
     except OSError as error:
         raise UsageError(f"cannot read {path}: {error.strerror or error}") from error
-    if not 0 < len(content.strip()) <= SECRET:
-        raise UsageError(f"{path} must contain a secret of 1 to {SECRET} bytes, but has {len(content)}")
+    if not 0 < len(content.strip()) <= limits.SECRET:
+        raise UsageError(
+            f"{path} must contain a secret of 1 to {limits.SECRET} bytes, but has {len(content)}"
+        )
     return content
 
 

@@ -1,5 +1,6 @@
 """The keys that the environment offers for the places of a cluster file."""
 
+from collections.abc import Mapping
 from dataclasses import replace
 
 from ...core.backups.places import Access, in_use, is_bucket
@@ -18,10 +19,11 @@ _SHORTEST_KEY = 16
 
 
 def read(
-    session: Session, final: ClusterSpec, *, only_new: bool = False
+    session: Session, final: ClusterSpec, filed: Mapping[str, str], *, only_new: bool = False
 ) -> tuple[dict[str, Access], list[Problem]]:
     """The access to each place of a file, and every problem of that.
 
+    `filed`: values for the secrets that the environment lacks.
     `only_new`: the places in use keep their access, whatever the environment has.
     """
     by_place = {}
@@ -37,7 +39,7 @@ def read(
         except UsageError as error:
             problems += error.problems
         if place == final.backup.to:
-            access = _with_secrets(session, final.backup, access)
+            access = _with_secrets(session, final.backup, access, filed)
             problems += _problems(session, final.backup, access)
         elif place not in in_use(session.spec):
             access = Access(key=access.key)
@@ -56,7 +58,7 @@ def _unused_key_problems(final: ClusterSpec) -> list[Problem]:
     return []
 
 
-def _with_secrets(session: Session, backup: Backup, access: Access) -> Access:
+def _with_secrets(session: Session, backup: Backup, access: Access, filed: Mapping[str, str]) -> Access:
     """A secret that is neither exported nor set keeps its value at the cluster's present place."""
     saved = session.spec.backup
     present = facts.access(session, saved.to)
@@ -65,7 +67,7 @@ def _with_secrets(session: Session, backup: Backup, access: Access) -> Access:
         if not name:
             return ""
         kept = saved_value if name == saved_name else ""
-        return keys.of_environment(name) or secrets.value(session, name) or kept
+        return keys.of_environment(name) or filed.get(name) or secrets.value(session, name) or kept
 
     passphrase = value(backup.key, saved.key, present.passphrase).strip()
     access = replace(access, passphrase=passphrase, ca=value(backup.ca, saved.ca, present.ca))

@@ -1,7 +1,7 @@
 """Turn a cluster file into what `up` is to make of a cluster: read all that the file names, and check it."""
 
 import json
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
@@ -109,7 +109,7 @@ def read(session: Session, file: ClusterFile, restore: RestoreRequest | None = N
     existing = session.spec
     edited = edits(existing, file, is_new=session.unused)
     problems = data_restore.change_problems(session, file.spec.services)
-    access, refusals = backup_access.read(session, edited.final, only_new=not file.has_cluster)
+    access, refusals = backup_access.read(session, edited.final, file.secrets, only_new=not file.has_cluster)
     problems += refusals
     if restore:
         problems += restores.problems(existing, edited.final, restore)
@@ -173,8 +173,8 @@ def _offered_secrets(
     if not file.has_cluster:
         return passwords, login_problems
 
-    offered, problems = certificates.offered(session, edited.grown)
-    offered |= _alert_secrets(session, edited, problems)
+    offered, problems = certificates.offered(session, edited.grown, file.secrets)
+    offered |= _alert_secrets(session, edited, file.secrets, problems)
     token, dns_problems = dns_access.offered(session, edited.final, file.secrets, restores=restores)
     return offered | token | passwords, problems + dns_problems + login_problems
 
@@ -237,12 +237,14 @@ def _collecting(problems: list[Problem], field: str = "") -> Iterator[None]:
             problems.append(Problem("", field, problem.spelled()) if field else problem)
 
 
-def _alert_secrets(session: Session, edited: Edits, problems: list[Problem]) -> dict[str, str]:
-    """The values in the environment that differ from the stored secrets of the receivers."""
+def _alert_secrets(
+    session: Session, edited: Edits, filed: Mapping[str, str], problems: list[Problem]
+) -> dict[str, str]:
+    """The exported or filed values that differ from the stored secrets of the receivers."""
     stored = alerts.stored_secrets(session, edited.grown)
     offered = {}
     for _, _, name in alert_settings.needed_secrets(edited.grown):
-        value = keys.of_environment(name)
+        value = keys.of_environment(name) or filed.get(name)
         if value and value != stored.get(name):
             offered[name] = value
     log.conceal(offered.values())

@@ -137,13 +137,15 @@ def _refusal_of_haproxy(session: Session, certificate: Certificate) -> str:
     return ""
 
 
-def offered(session: Session, target: ClusterSpec) -> tuple[dict[str, str], list[Problem]]:
-    """The new values that the environment has for the proxy's secrets, and the problems of these secrets."""
+def offered(
+    session: Session, target: ClusterSpec, filed: Mapping[str, str]
+) -> tuple[dict[str, str], list[Problem]]:
+    """The new values of the proxy's secrets, exported or `filed`, and the problems of these secrets."""
     values = {}
     problems = []
     for name, field in secret_fields(target).items():
         stored = secrets.value(session, name)
-        value = keys.of_environment(name) or stored
+        value = keys.of_environment(name) or filed.get(name) or stored
         command = f"fab secrets.set {target.name} {name} --file=FILE"
         is_in_use = value == stored and name in secret_fields(session.spec)
         if not value:

@@ -147,10 +147,13 @@ def _take_secrets(
         stored = secrets.value(session, name)
         offered = keys.of_environment(name) or filed.get(name, "")
         command = f"fab secrets.set {session.spec.name} {name}"
-        if (stored is None or renew) and offered not in ("", stored) and limits.is_utf8(offered):
-            unsaved[name] = offered
+        field = "secrets" if name in service.secrets else "registry_login"
+        if (stored is None or renew) and offered not in ("", stored):
+            if predicate := limits.secret_problem(offered):
+                problems.append(Problem(service.id, field, f"the variable {variable_of(name)} {predicate}"))
+            else:
+                unsaved[name] = offered
         elif stored is None:
-            field = "secrets" if name in service.secrets else "registry_login"
             text = f"{named(field)} names {variable_of(name)}, which is unknown. Export that variable"
             problems.append(Problem(service.id, field, f"{text}, or: {command} --file=FILE"))
         elif offered and offered != stored:

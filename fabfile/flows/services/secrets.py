@@ -4,21 +4,24 @@ from collections.abc import Mapping
 from dataclasses import dataclass, replace
 
 from ...core import limits
+from ...core.alerts import settings as alert_settings
 from ...core.clusterfile.keys import word
 from ...core.errors import NotFound, Problem, UsageError, named, shown
 from ...core.preview import Step
 from ...core.report import listed
 from ...core.services.plan import Goal, secret_step
 from ...core.spec import alerts
+from ...core.spec.cluster import ClusterSpec
 from ...core.spec.service import Service, needed_secrets
 from ...core.spec.service_checks import secret_names, variable_of
 from ...effects import changes, keys
-from ...effects.files.text import SECRET, expanded, read_secret
+from ...effects.files.text import expanded, read_secret
 from ...effects.store import log
 from .. import loop
 from ..alerts import phase as receivers
 from ..dns import access as dns_access
 from ..dns import setup as dns_setup
+from ..facts import places
 from ..proxy import certificates, routing
 from ..releases import secrets
 from ..session import Session
@@ -60,8 +63,10 @@ def set_secret(session: Session, name: str, value: str = "", file: str = "") -> 
     Returns the ids of the restarted services; None if it had this value.  If one of them fails, the secret
     and all services return to the former value, and this raises ClusterError.
     """
+    _require_right_name(session, name)
     value = _checked_value(name, value, file)
     log.conceal([value])
+    _require_same_backup_key(session, name, value)
     proxy_field = certificates.secret_fields(session.spec).get(name)
     if proxy_field and (problem := certificates.value_problem(session, proxy_field, value)):
         raise UsageError(f"the new value of {name} {problem}")
@@ -77,7 +82,49 @@ def set_secret(session: Session, name: str, value: str = "", file: str = "") -> 
         loop.take(session, routing.PHASE)
     if _is_dns_token(session, name) and any(node.running for node in session.members()):
         loop.take(session, dns_setup.PHASE)
+    if name not in _needed(session.spec):
+        session.report.note(f"nothing in {session.spec.name} uses {name} yet")
     return restarted
+
+
+def _needed(spec: ClusterSpec) -> set[str]:
+    """The names of the secrets that a cluster uses."""
+    names = {name for service in spec.services for name in needed_secrets(service)}
+    names.update(name for database in spec.databases for name in database.login_secrets)
+    names.update(name for _, _, name in alert_settings.needed_secrets(spec))
+    names.update(certificates.secret_fields(spec), (spec.dns.token, spec.backup.key, spec.backup.ca))
+    return names - {""}
+
+
+def _require_right_name(session: Session, name: str) -> None:
+    """Raise UsageError if nothing uses a name, and a secret in use is more likely meant than a new one."""
+    spec = session.spec
+    needed = _needed(spec)
+    if name in needed:
+        return
+    variable = variable_of(name)
+    namesakes = sorted(other for other in needed if variable_of(other).upper() == variable.upper())
+    if variable != name:
+        # The name of an application is no accident, and that application may be about to come.
+        application = spec.application(name.partition(".")[0])
+        prefix = application.secret_prefix if application else name.removesuffix(variable)
+        namesakes = [other for other in namesakes if other == prefix + variable_of(other)]
+    if namesakes:
+        raise UsageError(
+            f"nothing in {spec.name} uses a secret named {name}. Did you mean {' or '.join(namesakes)}? To"
+            f" change that one: fab secrets.set {spec.name} {namesakes[0]}. For a new service, export"
+            f" {variable} when you add the service"
+        )
+
+
+def _require_same_backup_key(session: Session, name: str, value: str) -> None:
+    """A user who believed that the key has changed would throw away the only one that opens the backups."""
+    backup = session.spec.backup
+    if name == backup.key and value.strip() != places.access(session, backup.to).passphrase:
+        raise UsageError(
+            f"{name} encrypts the backups in {backup.to}, and cannot change. For a new key, export it, name a"
+            " new folder in 'backup', and apply the cluster file"
+        )
 
 
 def _is_dns_token(session: Session, name: str) -> bool:
@@ -161,8 +208,6 @@ def _checked_value(name: str, value: str, file: str) -> str:
     if not value:
         text = f"the variable {variable_of(name)} is not set, or is empty. Export it, or add {named('file')}"
         raise UsageError(Problem("", "file", text))
-    if "\0" in value or not limits.is_utf8(value) or len(value.encode()) > SECRET:
-        raise UsageError(
-            f"{name} must be UTF-8 text of at most {SECRET} bytes, without NUL. Encode it with base64"
-        )
+    if predicate := limits.secret_problem(value):
+        raise UsageError(f"{name} {predicate}")
     return value

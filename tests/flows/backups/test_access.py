@@ -41,7 +41,7 @@ def cluster(keys: dict[str, Any]) -> Session:
 def read(session: Session, keys: dict[str, Any]) -> tuple[list[Any], list[str]]:
     """The key for each place, and the sentences of the problems."""
     file = parsed({"name": "demo", **keys})
-    by_place, problems = access.read(session, file.spec)
+    by_place, problems = access.read(session, file.spec, file.secrets)
     return [offered.key for offered in by_place.values()], [file.locate(problem)[1] for problem in problems]
 
 
