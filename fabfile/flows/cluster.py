@@ -1,6 +1,7 @@
 """Create and destroy clusters."""
 
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
 
 from ..core.errors import ClusterError, Problem, UsageError, named
@@ -15,9 +16,11 @@ from ..effects import changes, keys
 from ..effects.providers import provider_for
 from ..effects.ssh.options import Pem
 from ..effects.ssh.private_keys import check_pem
+from ..effects.store import backup_keys
 from ..effects.store.store import Store
 from . import account
 from .data import save as data_save
+from .facts import places
 from .membership import device
 from .puppet import cleanup
 from .session import Session
@@ -101,7 +104,10 @@ def create(wanted: ClusterSpec, store: Store, report: Report) -> ClusterSpec:
 
 
 def destroy(session: Session) -> None:
-    """Delete the cluster's files.  Raises ClusterError, which lists the machines, if any exist."""
+    """Delete the cluster's files, except for the keys of its backups.
+
+    Raises ClusterError, which lists the machines, if any exist.
+    """
     name = session.spec.name
     machines = [] if session.unused else session.machines()
     if living := [f"{node.name} ({node.state})" for node in machines if node.state != "terminated"]:
@@ -110,6 +116,7 @@ def destroy(session: Session) -> None:
             f"Terminate them first: fab cluster.nodes.terminate {name}"
         )
     data_save.require_no_archives(session)
+    _keep_backup_keys(session)
 
     def clean() -> None:
         cleanup.forget_cluster(session)
@@ -127,3 +134,14 @@ def destroy(session: Session) -> None:
         forget,
     )
     session.store.destroy(session.spec.id)
+
+
+def _keep_backup_keys(session: Session) -> None:
+    """The backups outlive the cluster, and this may be the last copy of their key."""
+    spec = session.spec
+    for place, passphrase in places.passphrases(session).items():
+        path = backup_keys.path(spec.id, place)
+        step = Step(spec.name, f"keep the key of the backups in {place}: {path}")
+        changes.do(partial(backup_keys.keep, path, passphrase), step)
+        if not changes.active():
+            session.report.note(f"the backups in {place} stay, and their key is in {path}")

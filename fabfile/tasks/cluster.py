@@ -244,7 +244,7 @@ def export(c: Any, name: str, app: str = "") -> None:
 def destroy(c: Any, name: str) -> None:
     """Delete a cluster's specification and keys.
 
-    Refuses while the cluster still has machines.
+    Refuses while the cluster still has machines.  Its backups stay, and their key is kept in a file.
     """
     cluster_named(c, name).destroy()
     line(f"{name} is destroyed")

@@ -5,9 +5,12 @@ from pathlib import Path
 
 import pytest
 
+from fabfile.core.backups.places import Access
 from fabfile.core.errors import ClusterError, UsageError
+from fabfile.core.spec.backup import Backup, Restore
 from fabfile.effects.store.store import Store
 from fabfile.flows import cluster
+from fabfile.flows.facts import places
 from tests.builders import nodes, spec
 
 from .fakes import Told, opened
@@ -59,3 +62,17 @@ def test_a_cluster_without_machines_is_forgotten_with_all_its_files() -> None:
     cluster.destroy(session)
     assert session.provider.done == ["release"]  # type: ignore[attr-defined]
     assert not session.store.folder.exists()
+
+
+def test_the_key_of_the_backups_outlives_the_cluster() -> None:
+    session = opened(
+        spec(backup=Backup(to="/srv/backups", key="BACKUP_KEY"), restore=Restore(read_only=("/srv/other",)))
+    )
+    places.save_access(session, "/srv/backups", Access(passphrase="the only copy of the key"))
+    places.save_access(session, "/srv/other", Access(passphrase="the key of another cluster"))
+    session.report = report = Told()
+    cluster.destroy(session)
+
+    [note] = report.notes
+    file = Path(note.rpartition(" ")[2])
+    assert (file.read_text(), file.stat().st_mode & 0o777) == ("the only copy of the key\n", 0o600)

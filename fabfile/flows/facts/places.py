@@ -68,6 +68,16 @@ def save_access(session: Session, place: str, new: Access) -> None:
     _write(session, replace(known, access=known.access | {place: new}))
 
 
+def passphrases(session: Session) -> dict[str, str]:
+    """The key of each encrypted place that a cluster has written to, also of its former ones."""
+    stored = _read(session).access
+    return {
+        place: known.passphrase
+        for place, known in stored.items()
+        if known.passphrase and session.spec.writable(place)
+    }
+
+
 def repository(session: Session, place: str, name: str) -> Repository:
     """The repository of that name, with the stored access and the cluster's schedule."""
     plain = places.repository(place, name, session.spec.id, access(session, place, name))
