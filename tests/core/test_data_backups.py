@@ -4,6 +4,7 @@ import pytest
 
 from fabfile.core.backups import folders
 from fabfile.core.backups.folders import Record
+from fabfile.core.backups.places import Repository
 from tests.builders import service
 
 NOW = 1_800_000_000
@@ -25,3 +26,13 @@ def test_a_missing_failed_or_overdue_backup_is_a_problem(record: Record, sentenc
 
 def test_the_backup_of_last_night_is_no_problem() -> None:
     assert folders.problem("demo", DATA, Record(folder=FOLDER, time=NOW - 86400), NOW) == ""
+
+
+@pytest.mark.parametrize(("stated", "limit"), [((0, 0), 20), ((0, 60), 60), ((5, 60), 5)])
+def test_a_backup_pauses_every_service_of_its_folder(stated: tuple[int, int], limit: int) -> None:
+    bound = {"on": 1, "failover": False, "data": "/srv/db"}
+    [data] = folders.of(
+        [service("a", backup_pause=stated[0], **bound), service("b", backup_pause=stated[1], **bound)]
+    )
+    settings = folders.settings(data, Repository(place="/srv/backups", cluster="demo-1", variables={}))
+    assert (settings["paused"], settings["limit"]) == (["a", "b"], limit)

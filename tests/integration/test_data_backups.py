@@ -118,15 +118,15 @@ def ledger(real_machines: None, suite: str, tmp_path_factory: pytest.TempPathFac
         team.end()
 
 
-def test_a_service_is_not_paused_unasked_and_the_status_doubts_its_backup(ledger: Ledger) -> None:
+def test_a_backup_pauses_the_service_unasked(ledger: Ledger) -> None:
     ledger.start_writing()
     ledger.service.pop("backup-pause", None)
     ledger.up()
 
     status = ledger.status()
     [data] = status["data"]
-    assert (data["service"], data["pause"], data["consistent"]) == ("ledger", 0, False)
-    assert "add 'backup-pause: 20' to ledger" in str(status["warnings"])
+    assert data["consistent"] and 0 < data["pause"] < 20
+    assert status["warnings"] == []
     assert "no changes" in ledger.up().err
 
 

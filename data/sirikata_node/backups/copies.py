@@ -24,6 +24,10 @@ _TICK = 0.02
 _RESERVE = 0.1
 
 
+class NoRoom(Failure):
+    """The disk cannot hold a copy."""
+
+
 @dataclass(frozen=True)
 class Outcome:
     """The seconds for which the services were `paused`, and whether no file has changed meanwhile."""
@@ -56,7 +60,7 @@ def changed(folder: str, since: float) -> list[str]:
 
 
 def make(source: str, target: str, services: Sequence[str], limit: int) -> Outcome:
-    """Copy a folder, with a pause of its services.  Raises pause.TooLong, Failure, OSError."""
+    """Copy a folder, with a pause of its services.  Raises pause.TooLong, NoRoom, Failure, OSError."""
     if not os.path.exists(RSYNC):
         must("/usr/local/lib/sirikata-cluster/install-packages", "rsync")
     _require_room(source, os.path.dirname(target))
@@ -86,7 +90,7 @@ def _require_room(source: str, folder: str) -> None:
     needed = sum(status.st_blocks * 512 for _, status in entries(source) if stat.S_ISREG(status.st_mode))
     disk = shutil.disk_usage(folder)
     if needed > disk.free - _RESERVE * disk.total:
-        raise Failure(f"{folder} has no room for a copy of {needed >> 20} MiB, which a short pause needs")
+        raise NoRoom(f"{folder} has no room for a copy of {needed >> 20} MiB, which a short pause needs")
 
 
 def _synchronise(source: str, target: str, timeout: float | None = None) -> None:

@@ -93,6 +93,11 @@ def _attempt(folder: Folder, record: Record, *, is_hourly: bool) -> None:
         record.paused = outcome.paused
         record.consistent = outcome.consistent
         restic.maintain(folder["repository"], *_RETENTION, only_if_due=is_hourly)
+        if not (outcome.paused or outcome.consistent):
+            raise Failure(
+                f"{HOME} has no room for the copy that a short pause needs, and files changed while they were"
+                " read, so a database may not start from this backup. Free some space"
+            )
         record.error = ""
     except pause.TooLong as error:
         record.gave_up = began
@@ -114,17 +119,20 @@ def _make_snapshot(folder: Folder) -> copies.Outcome:
         raise Failure(f"{folder['path']} is not a folder. Create it, or correct 'data'")
     tags = owners.tags(path) if folder["has_node_users"] else []
 
-    if not folder["paused"]:
-        began = copies.watch(path)
-        restic.back_up(
-            folder["repository"], os.path.dirname(path), ",".join(tags), name=os.path.basename(path)
-        )
-        return copies.Outcome(0, consistent=not copies.changed(path, began))
-
     scratch = _new_scratch(_COPY)
-    outcome = copies.make(path, f"{scratch}/files", folder["paused"], folder["limit"])
+    try:
+        outcome = copies.make(path, f"{scratch}/files", folder["paused"], folder["limit"])
+    except copies.NoRoom:
+        return _snapshot_without_pause(folder, path, tags)
     restic.back_up(folder["repository"], scratch, ",".join(tags))
     return outcome
+
+
+def _snapshot_without_pause(folder: Folder, path: str, tags: list[str]) -> copies.Outcome:
+    """A backup of the live files, which is as good as any if none of them changes meanwhile."""
+    began = copies.watch(path)
+    restic.back_up(folder["repository"], os.path.dirname(path), ",".join(tags), name=os.path.basename(path))
+    return copies.Outcome(0, consistent=not copies.changed(path, began))
 
 
 def _new_scratch(name: str) -> str:

@@ -7,7 +7,6 @@ from typing import Final
 
 from ..contract import BACKUP_OVERDUE
 from ..look import Question, json_reader
-from ..report import listed
 from ..services.data import Folder, folder_of, folders
 from ..spec.cluster import ClusterSpec
 from ..spec.node import node_name
@@ -17,6 +16,8 @@ from .times import age_text, iso_time
 
 # The start of the names of their repositories.
 PREFIX: Final = "data."
+# Seconds, as for a replicated disk.
+_DEFAULT_PAUSE: Final = 20
 
 
 @dataclass(frozen=True)
@@ -40,8 +41,9 @@ class DataFolder:
 
     @property
     def pause(self) -> int:
-        """The most seconds for which a backup pauses the services that allow it; 0 if none does."""
-        return min((service.backup_pause for service in self.services if service.backup_pause), default=0)
+        """The most seconds for which a backup pauses the services: the shortest limit that one states."""
+        stated = [service.backup_pause for service in self.services if service.backup_pause]
+        return min(stated, default=_DEFAULT_PAUSE)
 
     def entry(self, place: str) -> Entry:
         return Entry(subject=self.subject, repository=self.repository, place=place, created=True)
@@ -111,7 +113,7 @@ def settings(data: DataFolder, repository: Repository) -> dict[str, object]:
         "folder": str(data.folder),
         "path": data.folder.path,
         "service": data.subject,
-        "paused": [service.id for service in data.services if service.backup_pause],
+        "paused": [service.id for service in data.services],
         "limit": data.pause,
         "has_node_users": not any(service.image for service in data.services),
         "repository": repository,
@@ -155,6 +157,4 @@ def doubt(data: DataFolder, record: Record | None) -> str:
     if record is None or not record.time or record.consistent:
         return ""
     text = f"files of {data.subject} changed during their last backup, so a database may not start from it"
-    if unpaused := [service.id for service in data.services if not service.backup_pause]:
-        return f"{text}. To allow a short pause, add 'backup-pause: 20' to {listed(unpaused)}"
     return f"{text}. Check what else writes to {data.folder}"

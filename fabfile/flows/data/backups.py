@@ -207,7 +207,7 @@ def _without_backup(session: Session) -> list[DataFolder]:
 def _plan_backups(spec: ClusterSpec, due: Sequence[DataFolder]) -> list[Operation]:
     operations = []
     for data in due:
-        details = (f"this pauses it, for {data.pause} s at most",) if data.pause else ()
+        details = (f"this pauses it, for {data.pause} s at most",)
         step = Step(data.subject, "make a backup of its data", details)
         operations.append(Operation([step], partial(_back_up, data=data)))
     return operations

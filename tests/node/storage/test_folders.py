@@ -3,10 +3,10 @@
 import os
 import pwd
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from datetime import UTC, datetime
 from pathlib import Path
-from time import monotonic
+from time import monotonic, sleep, time
 
 import pytest
 
@@ -142,3 +142,42 @@ def test_a_backup_leaves_the_fetched_files_of_a_restore_alone(
 
     folders.discard()
     assert not os.path.exists(fetched)
+
+
+@pytest.mark.parametrize("is_written", [False, True])
+def test_without_room_for_a_copy_a_backup_counts_only_if_no_file_has_changed(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, is_written: bool
+) -> None:
+    data = tmp_path / "data"
+    data.mkdir()
+    snapshots = []
+
+    def refuse(*_: object) -> None:
+        raise copies.NoRoom("no room")
+
+    def back_up(*_: object, name: str) -> None:
+        snapshots.append(name)
+        if is_written:
+            sleep(0.02)  # the times of files lag behind the clock
+            (data / "page").write_text("new")
+
+    monkeypatch.setattr(folders, "HOME", str(tmp_path))
+    monkeypatch.setattr(copies, "make", refuse)
+    monkeypatch.setattr(copies, "watch", lambda path: time())
+    monkeypatch.setattr(restic, "back_up", back_up)
+    monkeypatch.setattr(restic, "create", lambda repository: None)
+    monkeypatch.setattr(restic, "maintain", lambda *_, **options: None)
+    folder = Folder(
+        name="data.db",
+        folder=f"{data} on node0",
+        path=str(data),
+        service="db",
+        paused=["db"],
+        limit=20,
+        has_node_users=False,
+        repository=Repository(place="/srv/backups", cluster="demo-1", variables={}),
+    )
+    folders.adopt(folder)
+    with pytest.raises(Failure, match="may not start from this backup") if is_written else nullcontext():
+        folders.back_up(folder)
+    assert snapshots == ["data"]
