@@ -7,11 +7,12 @@ from ..core import limits
 from ..core.alerts import monitor, settings, urls
 from ..core.clusterfile.wanted import Wanted
 from ..core.errors import ClusterError, NodeFailures, Problem, UsageError, named
+from ..core.preview import Step
 from ..core.report import listed
 from ..core.spec import alerts
 from ..core.spec.alerts import HEARTBEAT, Alert, is_secret_name
 from ..core.spec.cluster import ClusterSpec
-from ..effects import host, keys
+from ..effects import changes, host, keys
 from ..effects.store import log
 from . import loop
 from . import settings as saving
@@ -47,7 +48,15 @@ def set_heartbeat(session: Session, url: str) -> bool:
     wanted = replace(session.spec, heartbeat=_as_secret(HEARTBEAT, url, unsaved))
     problems = [] if url else [Problem("", "heartbeat", f"{named('heartbeat')} needs a URL")]
     _require_valid(session, replace(wanted, alerts=()), unsaved, problems)
-    return _save(session, wanted, HEARTBEAT, unsaved)
+
+    was_held = wanted.holds_heartbeat
+    if wanted.restore and was_held:
+        changes.announce(Step(wanted.name, "start its heartbeat"))
+        wanted = replace(wanted, restore=replace(wanted.restore, holds_heartbeat=False))
+    is_new = _save(session, wanted, HEARTBEAT, unsaved)
+    if was_held:
+        session.save_spec(replace(session.spec, restore=wanted.restore))
+    return is_new
 
 
 def remove(session: Session, receiver_id: str) -> None:

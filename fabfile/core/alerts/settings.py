@@ -55,6 +55,12 @@ def reach_problems(spec: ClusterSpec, secrets: Secrets) -> list[Problem]:
     return found
 
 
+def held_heartbeat(spec: ClusterSpec) -> str:
+    """The sentence for a restored copy whose heartbeat is stopped."""
+    command = f"fab alerts.add {spec.name} --heartbeat={spec.heartbeat}"
+    return f"the heartbeat of this copy is stopped. Give it a URL of its own, and start it: {command}"
+
+
 def render(spec: ClusterSpec, secrets: Secrets, host: str = "") -> str:
     """The settings as one line; `host` is the address at which local nodes reach this host."""
 
@@ -74,7 +80,8 @@ def render(spec: ClusterSpec, secrets: Secrets, host: str = "") -> str:
             "variables": {name: secrets[name] for name in alert.secrets},
         }
         receivers.append(receiver)
-    return json.dumps({"receivers": receivers, "heartbeat": url(spec.heartbeat)}) + "\n"
+    heartbeat = "" if spec.holds_heartbeat else url(spec.heartbeat)
+    return json.dumps({"receivers": receivers, "heartbeat": heartbeat}) + "\n"
 
 
 def digest(text: str) -> str:

@@ -77,17 +77,12 @@ def _local_service(service: Service, drill: ClusterSpec) -> Service:
 
 def dangers(copy: ClusterSpec) -> list[str]:
     """What a restored copy that is no drill does in the name of the real cluster, each as a predicate."""
-    jobs = [service.id for service in copy.services if service.schedule]
     others = [service.id for service in copy.services if not service.schedule]
     predicates = []
     if others:
         predicates.append(f"runs {listed(others)} with the real data and secrets")
-    if jobs:
-        predicates.append(f"runs {listed(jobs)} on the same schedule")
     if copy.alerts:
         predicates.append(f"sends alerts to {listed([alert.id for alert in copy.alerts])}")
-    if copy.heartbeat:
-        predicates.append(f"requests {copy.heartbeat}, which can hide an outage of the real cluster")
     if copy.acme:
         predicates.append("orders certificates for its domains")
     return predicates

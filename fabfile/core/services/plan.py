@@ -175,7 +175,7 @@ def _removal_steps(spec: ClusterSpec, goal: Goal, facts: Facts) -> list[Step]:
 
 def differences(spec: ClusterSpec, goal: Goal, facts: Facts) -> difference.Plan:
     """How the goal differs from Pacemaker's configuration."""
-    halted = facts.halted if goal.start_stopped else ()
+    halted = set(facts.halted).difference(spec.held_jobs) if goal.start_stopped else ()
     known = dict(facts.present) if goal.remove_strays else {}
     known |= {service.id: service for service in spec.services}
     removable = [service for service in known.values() if service.id not in goal.untouched]
@@ -304,6 +304,7 @@ def _change_steps(transition: Transition, goal: Goal, facts: Facts, service: Ser
     saved = spec.service(service.id)
     present = None if service.id in facts.on_trial else facts.present.get(service.id)
     is_halted = service.id in facts.halted
+    may_start = goal.start_stopped and service.id not in spec.held_jobs
 
     if present is None and goal.add_missing:
         is_late = _awaits_base(spec, goal, service)
@@ -311,14 +312,14 @@ def _change_steps(transition: Transition, goal: Goal, facts: Facts, service: Ser
     if present and saved and not is_halted and _needs_switch(saved, present, service, facts):
         placement = _placement_steps(transition, saved, present, service)
         return [*placement, _switch_step(spec, facts, saved, service)]
-    if present and is_halted and not goal.start_stopped and differing(present, service):
+    if present and is_halted and not may_start and differing(present, service):
         change = Changed(before=present, after=service)
         action = "change it, and leave it stopped"
         details = tuple(change.lines())
         return [
             Change(service.id, action, details, service=service, configured=change.merged, stays_stopped=True)
         ]
-    if present and (differing(present, service) or (is_halted and goal.start_stopped)):
+    if present and (differing(present, service) or (is_halted and may_start)):
         return [_plain_change(Changed(before=present, after=service, halted=is_halted), service)]
 
     is_released = goal.rollbacks or _is_new_release(spec, goal, facts, service)

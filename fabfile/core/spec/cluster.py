@@ -427,6 +427,16 @@ class ClusterSpec(DurableState, Specification):
         """That place of backups; empty if this cluster only reads it."""
         return "" if self.restore and place in self.restore.read_only else place
 
+    @property
+    def held_jobs(self) -> tuple[str, ...]:
+        """The ids of the jobs that no command starts except by name, since this is a restored copy."""
+        return self.restore.held_jobs if self.restore else ()
+
+    @property
+    def holds_heartbeat(self) -> bool:
+        """Whether this is a restored copy whose heartbeat the user has yet to start."""
+        return bool(self.heartbeat and self.restore and self.restore.holds_heartbeat)
+
     def source(self, repository: str) -> str:
         """The place from which `up --restore` has yet to restore the repository of that name, if any."""
         return dict(self.restore.sources).get(repository, "") if self.restore else ""

@@ -79,7 +79,8 @@ def overview(session: Session) -> list[ReceiverView]:
 
     views = [view(alert.id, alert.kind, _target(alert, values), alert.secret_names) for alert in spec.alerts]
     if spec.heartbeat:
-        views.append(view(HEARTBEAT, HEARTBEAT, _server(spec.heartbeat, values), (spec.heartbeat,)))
+        target = _server(spec.heartbeat, values) + (" (stopped)" if spec.holds_heartbeat else "")
+        views.append(view(HEARTBEAT, HEARTBEAT, target, (spec.heartbeat,)))
     return views
 
 
@@ -104,6 +105,11 @@ def try_out(session: Session, receiver_id: str = "") -> list[Trial]:
     if receiver_id:
         require_known(spec, receiver_id)
     ids = [receiver_id] if receiver_id else _ids(spec)
+    if spec.holds_heartbeat and HEARTBEAT in ids:
+        if ids == [HEARTBEAT]:
+            raise UsageError(settings.held_heartbeat(spec))
+        session.report.warn(settings.held_heartbeat(spec))
+        ids.remove(HEARTBEAT)
     if not ids:
         raise UsageError(
             f"{spec.name!r} has no receivers. To add one: fab alerts.add {spec.name} --webhook=URL"

@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from dataclasses import replace
 
+from ...core.alerts import settings as alert_settings
 from ...core.backups.places import Entry
 from ...core.clusterfile import drill
 from ...core.clusterfile.wanted import Wanted
@@ -11,6 +12,7 @@ from ...core.preview import Step
 from ...core.report import listed
 from ...core.spec.backup import Restore, RestoreRequest
 from ...core.spec.cluster import ClusterSpec
+from ...core.spec.relations import in_start_order
 from ..facts import places
 from ..phase import Operation, Phase
 from ..replicas import snapshots
@@ -62,7 +64,10 @@ def steps(final: ClusterSpec, request: RestoreRequest) -> list[Step]:
     else:
         action = "take over the backups if their cluster has this name; otherwise only read them"
         warning = _copy_warning(final, "warning: if it only reads them, it is a copy, which")
-        planned = [Step(final.name, action, (warning,) if warning else ())]
+        details = [warning] if warning else []
+        if _jobs(final) or final.heartbeat:
+            details.append("in a copy, jobs and the heartbeat stay stopped until you start them")
+        planned = [Step(final.name, action, tuple(details))]
     if final.backup.key:
         planned.append(Step(final.name, f"restore its secrets: {final.backup.to}"))
     for entry in entries(final):
@@ -72,6 +77,15 @@ def steps(final: ClusterSpec, request: RestoreRequest) -> list[Step]:
             action = "create it empty, since the file gives it no backups"
             planned.append(Step(entry.subject, action, consent="" if request.drill else "delete_data"))
     return planned
+
+
+def _jobs(final: ClusterSpec) -> tuple[str, ...]:
+    """The ids of the jobs, and of the services that cannot start without one."""
+    ids: list[str] = []
+    for service in in_start_order(final.services):
+        if service.schedule or not {*service.after, *service.beside}.isdisjoint(ids):
+            ids.append(service.id)
+    return tuple(ids)
 
 
 def _copy_warning(final: ClusterSpec, subject: str) -> str:
@@ -113,8 +127,10 @@ def begin(session: Session, wanted: Wanted) -> None:
     read_only = {entry.place for entry, writer in writers.items() if writer.rpartition("-")[0] != final.name}
     if restore.drill:
         read_only = set(wanted.access)
-    elif read_only and (warning := _copy_warning(final, f"{final.name} is a copy, which")):
-        session.report.warn(warning)
+    elif read_only:
+        restore = replace(restore, held_jobs=_jobs(final), holds_heartbeat=bool(final.heartbeat))
+        if warning := _copy_warning(final, f"{final.name} is a copy, which"):
+            session.report.warn(warning)
 
     # Before the data are read: what a returning cluster added later would be a second history.
     for entry in writers:
@@ -192,6 +208,11 @@ def _warnings(spec: ClusterSpec, _: None) -> list[str]:
     if spec.restore and spec.restore.drill:
         return [f"{spec.name} is a drill, with the real data and secrets. To remove it: {_removal(spec)}"]
     lines = []
+    if held := [job for job in _jobs(spec) if job in spec.held_jobs]:
+        command = f"fab service.start {spec.name} {held[0]}"
+        lines.append(f"these jobs of this copy are stopped: {listed(held)}. To start one: {command}")
+    if spec.holds_heartbeat:
+        lines.append(alert_settings.held_heartbeat(spec))
     if spec.restore and spec.restore.read_only and not spec.writable(spec.backup.to):
         lines.append(
             f"{spec.name} only reads {listed(spec.restore.read_only)}, which belongs to a cluster with"

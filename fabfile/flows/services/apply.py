@@ -55,7 +55,8 @@ def apply(
     show(differences)
     result = reconcile.execute(session, reconcile.with_images(session, goal, steps))
     # Unchanged services have to run, too.
-    reconcile.require_running(session, result, [service.id for service in wanted])
+    ids = [service.id for service in wanted if service.id not in session.spec.held_jobs]
+    reconcile.require_running(session, result, ids)
     keeper.follow(session)
     return differences
 

@@ -3,6 +3,7 @@
 import xml.etree.ElementTree as ET
 from collections.abc import Sequence
 from contextlib import suppress
+from dataclasses import replace
 from functools import partial
 
 from ...core.errors import ClusterError, NodeError, UsageError
@@ -148,6 +149,7 @@ def restart(session: Session, service_id: str) -> ServiceView:
     followers = [other for other in session.spec.services if "after" in others.get(other.id, ())]
     ids = [service_id, *(follower.id for follower in followers)]
     changes.begin(*(Step(affected_id, "stop and start again") for affected_id in ids))
+    _release_job(session, service_id)
     restarting = restart_script(service_id, seconds=seconds)
     if _is_running(session, service_id):
         return running.run(session, "restart", service, restarting, seconds, followers)
@@ -161,6 +163,14 @@ def restart(session: Session, service_id: str) -> ServiceView:
         with suppress(ClusterError):  # the first error is the reason
             configuration.change(session, partial(_as_before, before=before, ids=[service_id]), seconds=0)
         raise
+
+
+def _release_job(session: Session, service_id: str) -> None:
+    """Let later commands treat a job of a restored copy like any other, since the user has started it."""
+    restore = session.spec.restore
+    if restore and service_id in restore.held_jobs:
+        others = tuple(job for job in restore.held_jobs if job != service_id)
+        session.save_spec(replace(session.spec, restore=replace(restore, held_jobs=others)))
 
 
 def _as_before(cib: ET.Element, before: ET.Element, ids: Sequence[str]) -> None:

@@ -48,7 +48,8 @@ def put(
     ids = [service.id for service in new]
     leaving = [service.id for service in gone]
     agent = addresses.agent(session)
-    started = [service for service in new if service.id not in keep_stopped]
+    held = [service_id for service_id in ids if service_id in session.spec.held_jobs]
+    started = [service for service in new if service.id not in (*keep_stopped, *held)]
     awaited = [service.id for service in started]
     awaited += {resource_id(service.address) for service in started if service.address}
     former = _status(session)
@@ -66,6 +67,7 @@ def put(
         orders.await_dependencies(cib, dependents)
         change.raise_timeouts(cib, new, advised)
         change.resume(cib, before, keep_stopped)
+        change.halt(cib, held)
         change.halt(cib, leaving, before=ids)
         also(cib)
 

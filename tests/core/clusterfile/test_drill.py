@@ -93,8 +93,6 @@ def test_its_release_is_that_of_the_file_unless_another_is_chosen() -> None:
 def test_a_copy_that_is_no_drill_has_these_dangers() -> None:
     assert drill.dangers(parsed(FILE).spec) == [
         "runs web with the real data and secrets",
-        "runs invoices on the same schedule",
         "sends alerts to ops",
-        "requests PING_URL, which can hide an outage of the real cluster",
         "orders certificates for its domains",
     ]

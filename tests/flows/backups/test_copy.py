@@ -1,0 +1,89 @@
+"""A cluster that is restored under another name does nothing on a schedule until the user starts it."""
+
+import json
+from dataclasses import replace
+
+import pytest
+
+from fabfile.core.alerts import settings
+from fabfile.core.consent import Consent
+from fabfile.core.services import change
+from fabfile.core.spec.backup import Backup, RestoreRequest
+from fabfile.flows import loop, receivers
+from fabfile.flows.alerts import phase as alerts
+from fabfile.flows.backups import edits, secrets, survey
+from fabfile.flows.clusterfile import apply, text
+from fabfile.flows.replicas import snapshots
+from fabfile.flows.services import phase
+from fabfile.flows.session import Session
+from tests.flows import test_file
+from tests.flows.test_file import Project
+
+project = test_file.project
+
+URL = "http://localhost:8000/ping"
+JOB = {"command": "/bin/true", "schedule": "* * * * *"}
+SERVICES = {
+    "web": {"command": "/bin/true"},
+    "invoices": JOB,
+    "mails": {"command": "/bin/true", "after": "invoices"},
+}
+FILE = {"backup": {"to": "/srv/backups"}, "heartbeat": "PING", "services": SERVICES}
+
+
+def restore(project: Project, monkeypatch: pytest.MonkeyPatch, writer: str) -> None:
+    """Restore the file from backups that the cluster with that id has made.  The nodes have no restic."""
+
+    def save(session: Session, backup: Backup) -> None:
+        session.save_spec(replace(session.spec, backup=backup))
+
+    monkeypatch.setenv("PING", URL)
+    monkeypatch.setattr(survey, "writers", lambda *_: {secrets.entry("/srv/backups"): writer})
+    monkeypatch.setattr(snapshots, "call", lambda *_, **options: None)
+    monkeypatch.setattr(edits, "_check", lambda *_, **options: None)
+    monkeypatch.setattr(edits, "_save", save)
+    project.write(FILE)
+    file = text.load(str(project.folder / "cluster.yaml"))
+    apply.apply(project.cluster.session, file, Consent(), print, force=True, restore=RestoreRequest())
+
+
+def running(project: Project) -> set[str]:
+    return {service_id for service_id in SERVICES if project.cluster.running(service_id)}
+
+
+def heartbeat(project: Project) -> object:
+    """The URL that the nodes get."""
+    return json.loads(settings.render(project.cluster.saved, {"PING": URL}, ""))["heartbeat"]
+
+
+def test_a_successor_runs_everything(project: Project, monkeypatch: pytest.MonkeyPatch) -> None:
+    restore(project, monkeypatch, "demo-0a0a")
+    assert (running(project), heartbeat(project)) == (set(SERVICES), URL)
+
+
+def test_the_jobs_of_a_copy_stay_stopped_until_the_user_starts_them(
+    project: Project, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    restore(project, monkeypatch, "production-0a0a")
+    assert running(project) == {"web"}
+    assert project.plan() == []
+
+    project.write(FILE | {"services": SERVICES | {"invoices": JOB | {"schedule": "0 * * * *"}}})
+    project.up()
+    project.cluster.edit(lambda cib: change.drop(cib, list(SERVICES)))  # as on new machines
+    loop.take(project.cluster.session, phase.PHASE)
+    assert running(project) == {"web"}
+
+
+def test_the_heartbeat_of_a_copy_stays_stopped_until_the_user_starts_it(
+    project: Project, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    restore(project, monkeypatch, "production-0a0a")
+    project.up()
+    assert heartbeat(project) == ""
+
+    monkeypatch.setattr(alerts, "has_nodes", lambda session: False)
+    monkeypatch.setattr(alerts, "host_address", lambda session: "")
+    assert receivers.set_heartbeat(project.cluster.session, "PING")
+    project.up()
+    assert heartbeat(project) == URL
