@@ -1,5 +1,6 @@
 """Lost data are replaced with nothing only if the user says `delete_data`."""
 
+from dataclasses import replace
 from typing import Any
 
 import pytest
@@ -11,8 +12,9 @@ from fabfile.core.services.plan import Goal
 from fabfile.core.spec.backup import RestoreRequest
 from fabfile.core.spec.database import Database
 from fabfile.flows.backups import restore, survey
-from fabfile.flows.postgresql import commands, copies, edits
+from fabfile.flows.postgresql import commands, copies, edits, phase
 from fabfile.flows.storage import KINDS, entries
+from tests.builders import service
 from tests.core.clusterfile.files import parsed
 
 from . import test_file
@@ -20,6 +22,7 @@ from .test_file import Project
 
 project = test_file.project
 
+REAL_GATHER = edits.gather
 WEB = {"command": "/bin/true", "source": "one", "database": "db", "migrate": "schema"}
 
 
@@ -30,11 +33,12 @@ def lost(project: Project, monkeypatch: pytest.MonkeyPatch) -> Project:
     project.up()
     project.cluster.migrations.clear()
 
-    def gather(session: Any) -> edits.Facts:
+    def gather(session: Any) -> phase.Facts:
         is_created = bool(project.cluster.migrations)
-        return edits.Facts() if is_created else edits.Facts(["db"], blank=edits.blank(session))
+        return phase.Facts(lost=[] if is_created else ["db"])
 
-    monkeypatch.setattr(edits, "gather", gather)
+    monkeypatch.setattr(edits, "gather", REAL_GATHER)
+    monkeypatch.setattr(phase, "gather", gather)
     monkeypatch.setattr(copies, "exists", lambda session, database: False)
     return project
 
@@ -91,3 +95,17 @@ def test_a_restore_asks_before_it_creates_an_entry_without_backups() -> None:
     with pytest.raises(UsageError, match="files: create it empty"):
         Consent(yes=True).require(steps)
     Consent().require(restore.steps(final, RestoreRequest(drill=True)))
+
+
+def test_yes_does_not_delete_the_machine_of_a_data_folder(project: Project) -> None:
+    project.write({"size": 4})
+    project.up()
+    saved = project.cluster.saved
+    files = service("files", on=3, failover=False, data="/srv/files")
+    project.cluster.session.save_spec(replace(saved, services=(files,)))
+
+    project.write({"size": 3})
+    with pytest.raises(UsageError, match=r"node3: .*deletes the data folder /srv/files.*add delete_data"):
+        project.up(yes=True)
+    project.up(yes=True, delete_data=True)
+    assert project.cluster.saved.size == 3

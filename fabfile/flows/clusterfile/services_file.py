@@ -16,6 +16,7 @@ from ...effects import changes
 from ...effects.files import surroundings
 from ...effects.files import text as files
 from ..loop import Loop
+from ..metrics.phase import follow_databases
 from ..postgresql import edits
 from ..postgresql import phase as repairs
 from ..replicas.kind import Added
@@ -51,6 +52,8 @@ def apply_file(
             loop.rehearse()
     else:
         steps = loop.take_once()
+        if steps:
+            follow_databases(session)
 
     def with_databases(plan: Plan) -> Plan:
         return replace(plan, others=(*steps, *plan.others))

@@ -11,6 +11,7 @@ from ...core.clusterfile.wanted import Wanted
 from ...core.dns import files
 from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
+from ...effects import changes
 from ...effects.dns.domain import Domain, marker_name
 from ...effects.dns.provider import DnsError
 from ...effects.ssh.fan_out import at_once
@@ -118,7 +119,9 @@ def _forecast(session: Session, wanted: Wanted) -> list[Operation]:
     assert final
     found = _read(session, final, wanted)
     if found.error:
-        session.fall_short(shortfalls(final, found)[0])
+        # A real run asks the provider again.
+        report = session.fall_short if changes.active() else session.report.warn
+        report(shortfalls(final, found)[0])
     if not found.domains:
         return []
     by_host = at_once([host.host for host in final.adhoc.hosts], partial(facts.ssh_addresses, session))

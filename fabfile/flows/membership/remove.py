@@ -11,6 +11,7 @@ from ...core.preview import Step
 from ...core.proxy import bundle
 from ...core.puppet.master import forget_script
 from ...core.releases import manifest
+from ...core.services import data
 from ...core.services.resize import removal_problems, without
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node, certname, members, node_name
@@ -78,7 +79,25 @@ def before_repairs(wanted: Wanted) -> Phase[None]:
 
 
 def after_services(wanted: Wanted) -> Phase[None]:
-    return UNSTATED if wanted.services is None else edit(partial(plan, leaving=wanted.leaving))
+    if wanted.services is None:
+        return UNSTATED
+    removals = edit(partial(plan, leaving=wanted.leaving))
+    return replace(removals, forecast=partial(_forecast, leaving=wanted.leaving))
+
+
+def _forecast(session: Session, leaving: Sequence[int]) -> list[Operation]:
+    """A service that the same file removes leaves its data folder, which then goes with the machine."""
+    saved = session.store.spec()
+    operations = []
+    for index in leaving:
+        paths = [folder.path for folder in data.folders(saved.services) if folder.index == index]
+        for operation in plan(session.spec, [index]):
+            if paths and not saved.hosts:  # a released host keeps its files
+                [step] = operation.steps
+                details = tuple(f"this deletes the data folder {path}" for path in paths)
+                operation = replace(operation, steps=[replace(step, details=details, consent="delete_data")])
+            operations.append(operation)
+    return operations
 
 
 def _remove(session: Session, index: int) -> None:

@@ -24,7 +24,6 @@ from ...effects.store import log
 from .. import loop
 from ..facts import backups, pacemaker
 from ..facts import postgresql as facts
-from ..metrics.phase import follow_databases
 from ..pacemaker import addresses, quorum, settling
 from ..proxy import routing
 from ..releases import secrets
@@ -87,7 +86,7 @@ def declare(session: Session, wanted: Database, moment: datetime | None) -> Decl
 
 
 def provide(session: Session, declared: Declared) -> DatabaseView:
-    """Run a declared database, with its roles, routes and exporter.  May be interrupted and repeated."""
+    """Run a declared database, with its roles and routes.  May be interrupted and repeated."""
     database = declared.database
     known = declared.known
     with nullcontext() if known else _explain_failure(session, database):
@@ -102,7 +101,6 @@ def provide(session: Session, declared: Declared) -> DatabaseView:
     has_logins = database.container_logins or (known and known.container_logins)
     if not database.ip or (has_logins and streams.of(session.spec.services).has_containers):
         loop.take(session, routing.PHASE)
-    follow_databases(session)
     return view
 
 

@@ -11,6 +11,7 @@ from ...core.postgresql.repository import Repository
 from ...core.postgresql.status import DatabaseView
 from ...core.spec.database import Database
 from .. import loop
+from ..metrics.phase import follow_databases
 from ..session import Session
 from . import edits, phase, recovery, views
 from .add import problems_of
@@ -40,6 +41,7 @@ def add(
         results.append((view, dict(passwords)))
 
     loop.run(session, edits.of_command(wanted, added, moment))
+    follow_databases(session)
     return results[0]
 
 

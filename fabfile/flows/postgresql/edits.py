@@ -52,10 +52,10 @@ def gather(session: Session) -> Facts:
     if not databases:
         return Facts()
     pending = {database.id: postgresql.view(session, database).restart for database in databases}
-    return Facts(repairs.gather(session).lost, pending, blank(session))
+    return Facts(repairs.gather(session).lost, pending, _blank(session))
 
 
-def blank(session: Session) -> list[str]:
+def _blank(session: Session) -> list[str]:
     return [database.id for database in session.spec.databases if recovery.is_blank(session, database)]
 
 
@@ -64,7 +64,7 @@ def _gather_early(session: Session) -> Facts:
     databases = session.spec.databases
     if databases and not session.members():
         lost = [database.id for database in databases if not recovery.is_possible(session, database)]
-        return Facts(lost, blank=blank(session))
+        return Facts(lost, blank=_blank(session))
     return gather(session) if pacemaker.cib_if_formed(session) else Facts()
 
 

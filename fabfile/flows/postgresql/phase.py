@@ -235,12 +235,6 @@ def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
     for database_id, database in facts.databases.items():
         lines += extensions.warnings(spec.name, database_id, database.extensions)
         lines += version_warnings(database.servers)
-        if database.unpatched:
-            lines.append(
-                f"Patroni on {listed(database.unpatched)} runs without its latest bug fixes, so {database_id}"
-                " can lose acknowledged writes. To load them, end any maintenance, and once all servers are"
-                f" current: fab up {spec.name}"
-            )
     for database_id in facts.unconverted:
         lines.append(
             f"{database_id} is not converted to Patroni, and can lose acknowledged writes if two faults"
@@ -250,12 +244,21 @@ def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
 
 
 def shortfalls(spec: ClusterSpec, facts: Facts) -> list[str]:
-    return [
-        f"the database {database_id} and its services do not run, since no machine has its data. To create it"
-        f" again, empty: fab up --file=FILE --delete-data, or fab postgresql.add {spec.name} {database_id}"
-        " --delete-data"
-        for database_id in facts.lost
-    ]
+    lines = []
+    for database_id in facts.lost:
+        lines.append(
+            f"the database {database_id} and its services do not run, since no machine has its data. To"
+            " create it again, empty: fab up --file=FILE --delete-data, or fab postgresql.add"
+            f" {spec.name} {database_id} --delete-data"
+        )
+    for database_id, database in facts.databases.items():
+        if database.unpatched:
+            lines.append(
+                f"Patroni on {listed(database.unpatched)} runs without its latest bug fixes, so {database_id}"
+                " can lose acknowledged writes. To load them, end any maintenance, and once all servers are"
+                f" current: fab up {spec.name}"
+            )
+    return lines
 
 
 def _run_all(session: Session, actions: Sequence[_Action]) -> None:

@@ -8,15 +8,17 @@ import pytest
 from fabfile.core.alerts import settings
 from fabfile.core.consent import Consent
 from fabfile.core.services import change
-from fabfile.core.spec.backup import Backup, RestoreRequest
+from fabfile.core.spec.backup import Backup, Restore, RestoreRequest
 from fabfile.flows import loop, receivers
 from fabfile.flows.alerts import phase as alerts
 from fabfile.flows.backups import edits, secrets, survey
 from fabfile.flows.clusterfile import apply, text
 from fabfile.flows.replicas import snapshots
-from fabfile.flows.services import phase
+from fabfile.flows.services import phase, stop
 from fabfile.flows.session import Session
+from tests.builders import service
 from tests.flows import test_file
+from tests.flows.simulated import Cluster
 from tests.flows.test_file import Project
 
 project = test_file.project
@@ -87,3 +89,13 @@ def test_the_heartbeat_of_a_copy_stays_stopped_until_the_user_starts_it(
     assert receivers.set_heartbeat(project.cluster.session, "PING")
     project.up()
     assert heartbeat(project) == URL
+
+
+def test_a_job_that_the_user_has_started_is_held_no_longer() -> None:
+    cluster = Cluster().with_services(service("invoices", schedule="* * * * *"))
+    cluster.spec = replace(cluster.spec, restore=Restore(held_jobs=("invoices", "mails")))
+    cluster.stopped.add("invoices")
+    del cluster.places["invoices"]
+
+    assert stop.start(cluster.session, "invoices").running
+    assert cluster.spec.held_jobs == ("mails",)

@@ -77,8 +77,8 @@ def test_a_patroni_of_an_earlier_launcher_is_restarted_or_named() -> None:
 
     incomplete = Facts(databases={"db": replace(database, restartable=False)}, members=MEMBERS)
     assert steps_of(plan(SPEC, incomplete)) == []
-    [warning] = warnings(SPEC, incomplete)
-    assert "Patroni on node1 runs without its latest bug fixes" in warning
+    [shortfall] = PHASE.shortfalls(SPEC, incomplete)
+    assert "Patroni on node1 runs without its latest bug fixes" in shortfall
 
 
 def test_a_version_of_patroni_that_was_not_tested_is_a_warning() -> None:
