@@ -59,8 +59,18 @@ MOUNT_UNIT = "sirikata-volumes.service"
 VOLUME_BACKUP_TIMER = "sirikata-volumes-backup.timer"
 COMPARE_TIMER = "sirikata-volumes-compare.timer"
 
+# What `env-from` offers of the node that runs a service, each with the placeholder of the same value.
+NODE_REFERENCES = {
+    "node.name": "NODE",
+    "node.fqdn": "FQDN",
+    "node.ip": "ADDRESS",
+    "node.workdir": "WORKDIR",
+    "node.pidfile": "PIDFILE",
+}
+
 # Sets of attributes in the CIB.  The id of a service cannot have a dot.
 JOBS_SET = "sirikata.jobs"
+COMPLETED_PREFIX = "sirikata-completed-"  # in that set, with the id of a container that has run once
 PLACES_SET = "sirikata.places"
 
 # The attribute of a service that is stopped only for a switch, and that the next command starts.

@@ -7,6 +7,7 @@ from ..core.backups.places import Entry
 from ..core.errors import UsageError
 from ..core.pacemaker.views import ServiceView
 from ..core.preview import Step
+from ..core.services import image_volumes
 from ..core.spec.cluster import ClusterSpec
 from ..core.spec.node import Node
 from ..effects import changes
@@ -90,7 +91,9 @@ def switch_standby(session: Session, index: int, *, on: bool) -> list[ServiceVie
 
 def saving_steps(session: Session, kinds: Sequence[Kind]) -> list[Step]:
     """The steps of save().  Raises UsageError with all data that cannot be saved."""
-    if problems := [problem for kind in kinds for problem in kind.saving_problems(session)]:
+    problems = [problem for kind in kinds for problem in kind.saving_problems(session)]
+    problems += image_volumes.saving_problems(session.spec)
+    if problems:
         raise UsageError(problems)
     return [step for kind in kinds for step in kind.saving_steps(session)]
 

@@ -18,10 +18,8 @@ SERVICES = {
     "celery": {
         "source": "./jobs",
         "command": "/usr/bin/celery -A tasks worker --concurrency=1",
-        "kill-mode": "mixed",
-        "stop-timeout": 60,
         "user": "shop",
-        "env": {"LOGS": "WORKDIR"},
+        "env-from": {"LOGS": "node.workdir"},
         "redis": "queue",
         "copies": "all",
     },

@@ -14,6 +14,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+import yaml
 
 from ..campaign.faults import Victim
 from .checkout import NAME, Checkout
@@ -57,6 +58,10 @@ def ledger(home: Home, suite: str, tmp_path_factory: pytest.TempPathFactory) -> 
     home.ok("local.prepare", "--outbound")
     home.ok("init", f"--file={made.file}")
     made.edit("outbound: true", f"outbound: true\nsuite: {suite}")
+    refused = made.fab("up")
+    assert (refused.exit, refused.err.count("its image keeps data in /state")) == (2, 2), refused
+    made.edit("hostname: fixed", "hostname: fixed\n    local-volumes: true")
+    made.edit("hostname: other", "hostname: other\n    scratch: [/state]")
     made.up()
     yield made
     made.cluster.ok("down", "--delete-data")
@@ -156,6 +161,31 @@ def test_a_stopped_service_stays_stopped_without_an_alert_and_keeps_its_files(le
     assert [event for event in events if event["subject"] == "late" and event["severity"] != "info"] == []
 
 
+def test_files_that_one_node_has_count_as_data_until_they_move_to_a_volume(ledger: Ledger) -> None:
+    ledger.said("late", "touch /state/local")
+    assert "the files of late in /state are on one node" in ledger.fab("plan").out
+    refused = ledger.cluster.fab("down")
+    assert (refused.exit, "its files in /state would be deleted" in refused.err) == (2, True), refused
+
+    content = yaml.safe_load(ledger.file.read_text())
+    content["volumes"]["late-data"] = {}
+    content["services"]["late"]["volumes"].append("late-data:/state")
+    del content["services"]["late"]["local-volumes"]
+    ledger.file.write_text(yaml.safe_dump(content))
+    ledger.up()
+    assert {"local", "seed"} <= set(ledger.said("late", "ls /state").split())
+    assert "the files of late" not in ledger.fab("plan").out
+
+
+def test_a_preparation_runs_again_only_on_request(ledger: Ledger) -> None:
+    runs = len(ledger.site().json("/entries")["prepared"])
+    ledger.cluster.ok("service.stop", "prepare")
+    ledger.cluster.ok("service.start", "prepare")
+    assert len(ledger.site().json("/entries")["prepared"]) == runs
+    ledger.cluster.ok("service.restart", "prepare")
+    assert len(ledger.site().json("/entries")["prepared"]) == runs + 1
+
+
 def test_a_tunnel_reaches_a_private_port_and_the_logs_of_all_services_show_that(ledger: Ledger) -> None:
     with ledger.home.start("service.open", NAME, "app", "--port=8000") as tunnel:
         address = tunnel.stdout.readline().strip()
@@ -196,10 +226,18 @@ def test_a_release_starts_only_after_its_preparation_has_succeeded(ledger: Ledge
 
 
 @pytest.mark.last
-def test_the_rows_outlive_the_node_of_the_primary(ledger: Ledger) -> None:
-    ledger.site().json("/entries", b"last")
+def test_the_rows_outlive_the_node_of_the_primary_and_no_preparation_is_repeated(ledger: Ledger) -> None:
+    prepared = ledger.site().json("/entries", b"last")["prepared"]
     primary = json.loads(ledger.cluster.ok("postgresql.status", "store", "--json").out)["primary"]
+    ledger.cluster.ok("service.move", "prepare", primary.removeprefix("node"))
     site = ledger.site(0 if primary != "node0" else 1)
     assert Victim(ledger.cluster.id, primary, ()).cut_power()
     eventually(lambda: "last" in page(site, "/entries").get("entries", ()), within=60, what="it is read")
     assert "after" in site.json("/entries", b"after")["entries"]
+
+    def has_moved() -> bool:
+        view = json.loads(ledger.cluster.fab("service.status", "prepare", "--json").out)
+        return view["node"] not in ("", primary) and view["state"] == "running"
+
+    eventually(has_moved, within=60, what="the preparation is on another node")
+    assert site.json("/entries")["prepared"] == prepared

@@ -66,8 +66,6 @@ def test_an_image_runs_as_it_says_and_the_plan_is_empty(site: Wiki) -> None:
 
     plan = site.fab("plan", "--json")
     assert json.loads(plan.out)["steps"] == []
-    assert "search: its image keeps data in /index" in plan.err
-    assert "web: its image" not in plan.err
 
 
 def test_a_container_reaches_the_others_by_their_ids_from_every_node(site: Wiki) -> None:
@@ -213,6 +211,8 @@ def test_an_image_that_cannot_be_used_is_named_before_the_service_is_touched(sit
     assert "refuses the login" in refusal("wiki:2", REGISTRY_LOGIN="shipper:wrong")
     site.registry.push("wiki:foreign", [layer({"start": b""})], architecture="s390x")
     assert "the image is for s390x" in refusal("wiki:foreign")
+    site.registry.push("wiki:stateful", [layer({"start": b""})], Volumes={"/data": {}, "/index": {}})
+    assert "its image keeps data in /index, which" in refusal("wiki:stateful")
 
     site.push("large", "wiki:large", layer({"zeros": bytes(200 << 20)}))
     node = site.machine("node2")

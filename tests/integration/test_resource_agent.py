@@ -1007,6 +1007,75 @@ def test_a_child_finishes_its_work_if_only_the_main_process_gets_the_signal(
     assert node.sudo(f"cat {place}/got").out == f"{code}\n"
 
 
+# Like Celery: it waits for the job of its child, which the signal would end.
+WORKER = """#!/usr/bin/python3
+import os, signal, subprocess, sys
+os.chdir(sys.argv[1])
+signal.signal(signal.SIGTERM, lambda *_: open("stopping", "w").close())
+job = subprocess.Popen([sys.executable, "-c", '''
+import os, time
+open("up", "w").close()
+while not os.path.exists("stopping"): time.sleep(0.1)
+time.sleep(float(os.environ["JOB_SECONDS"]))
+'''])
+code = job.wait()
+open("got", "w").write(str(code))
+"""
+
+
+@pytest.mark.parametrize(
+    "command",
+    [
+        "{worker}",
+        "/bin/sh -c '{worker}; touch {place}/next'",
+        "/bin/bash -c '({worker}; touch {place}/next) | cat'",
+        "/bin/sh -c 'trap wait TERM; {worker} & wait'",
+    ],
+)
+def test_a_worker_finishes_its_job_also_below_a_shell_whose_script_does_not_go_on(
+    node: Node, service: Callable[..., Service], place: str, command: str
+) -> None:
+    program = write(node, f"{place}/worker", WORKER)
+    command = command.format(worker=f"{program} {place}", place=place)
+    worker = service(command, env="JOB_SECONDS=1", ready=f"test -e {place}/up")
+    worker.must("start")
+    worker.must("stop")
+    assert node.said(f"cat {place}/got") == "0"
+    assert "next" not in node.said(f"ls {place}")
+
+
+def test_a_worker_that_needs_too_long_is_killed_before_it_can_drop_its_job(
+    node: Node, service: Callable[..., Service], place: str
+) -> None:
+    program = write(node, f"{place}/worker", WORKER)
+    worker = service(
+        f"{program} {place}", env="JOB_SECONDS=600", stop_timeout="2", ready=f"test -e {place}/up"
+    )
+    worker.must("start")
+    worker.must("stop")
+    assert node.said(f"ls {place}").split() == ["stopping", "up", "worker"]
+
+
+def test_the_children_that_a_main_program_leaves_get_the_signal(
+    node: Node, service: Callable[..., Service], place: str
+) -> None:
+    child = f"trap 'echo TERM >{place}/got; exit' TERM; : >{place}/up; while :; do sleep 0.1; done"
+    parent = "import subprocess, sys; subprocess.run(sys.argv[1], shell=True)"
+    careless = service(shlex.join(["/usr/bin/python3", "-c", parent, child]), ready=f"test -e {place}/up")
+    careless.must("start")
+    careless.must("stop")
+    assert node.said(f"cat {place}/got") == "TERM"
+
+
+def test_variables_stay_text_or_get_the_values_of_the_node(
+    node: Node, service: Callable[..., Service], place: str
+) -> None:
+    program = write(node, f"{place}/show", f'#!/bin/sh\necho "$FIELDS $AT" >{place}/out\nexec sleep 1000\n')
+    options = {"text_env": "FIELDS=NAME,ADDRESS", "node_env": "AT=x{node.name},NODE"}
+    service(program, ready=f"test -s {place}/out", **options).must("start")
+    assert node.said(f"cat {place}/out") == "NAME,ADDRESS xnode2,NODE"
+
+
 @pytest.mark.parametrize(
     ("stop_timeout", "limit"), [("1", 40), ("60", 4)], ids=["own limit", "limit of the operation"]
 )

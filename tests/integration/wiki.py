@@ -80,7 +80,8 @@ def search(folder: Path) -> dict[str, Any]:
         User="1000",
         Volumes={"/index": {}},
     )
-    return {"image": "./search.tar", "publish": ["2222:7700"], "ready": "tcp:7700", "stop-timeout": 1}
+    options = {"publish": ["2222:7700"], "ready": "tcp:7700", "scratch": ["/index"], "stop-timeout": 1}
+    return {"image": "./search.tar", **options}
 
 
 @contextmanager

@@ -17,6 +17,8 @@ FILES = Path(__file__).with_name("files")
 RELEASES = sorted(path.stem for path in FILES.glob("*.jsonl"))
 # A file without the key leaves the value of a running cluster alone, so only new clusters notice these.
 NEW_DEFAULTS = {"92cf168": {"/profile is 'cloud', not 'lan'"}}
+# The specification no longer spells these defaults out.
+UNSET_NOW = ("/kill_mode is '', not 'control-group'", "/stop_timeout is None, not 20")
 
 
 def files_of(release: str) -> list[dict[str, Any]]:
@@ -63,6 +65,7 @@ def test_its_files_describe_the_same_clusters(release: str) -> None:
     assert files
     for file in files:
         changed = set(changes(file["specification"], specification(file["text"])))
+        changed = {change for change in changed if not change.endswith(UNSET_NOW)}
         assert changed <= NEW_DEFAULTS.get(release, set()), file["text"]
 
 

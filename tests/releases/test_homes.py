@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import socket
 from collections.abc import Mapping
@@ -67,7 +68,10 @@ def holds(now: Any, then: Any) -> bool:
 def written(folder: Path, name: str) -> dict[str, Any]:
     """A document of the release, without the number of its form; empty if it wrote none."""
     path = folder / name
-    found: dict[str, Any] = json.loads(path.read_text()) if path.exists() else {}
+    text = path.read_text() if path.exists() else "{}"
+    # Format 2 leaves these defaults unset.
+    text = text.replace('"kill_mode": "control-group"', '"kill_mode": ""')
+    found: dict[str, Any] = json.loads(re.sub(r'"stop_timeout": 20\b', '"stop_timeout": null', text))
     return {key: value for key, value in found.items() if key != "format"}
 
 

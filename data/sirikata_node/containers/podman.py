@@ -52,6 +52,7 @@ class Container(TypedDict):
     mounts            values of --volume
     scratch           the options of each tmpfs, by its path
     is_run_once       whether its unit stays active after it has succeeded
+    is_completed      whether it has succeeded before, so that only its unit starts
     has_probe         whether the agent learns from a probe when it listens
     is_script         whether it runs a command that does not expect to be process 1
     reaches_metadata  whether it may ask the metadata service of EC2
@@ -68,6 +69,7 @@ class Container(TypedDict):
     mounts: list[str]
     scratch: dict[str, str]
     is_run_once: bool
+    is_completed: bool
     has_probe: bool
     is_script: bool
     reaches_metadata: bool

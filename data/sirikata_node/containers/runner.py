@@ -30,6 +30,9 @@ _UPDATE_INTERVAL = 0.25
 def main(_arguments: list[str]) -> int:
     container: Container = json.loads(files.read_text(f"{layout.RUNTIME}/{layout.REQUEST}"))
     systemd_socket = os.environ.pop("NOTIFY_SOCKET", "")
+    if container["is_completed"]:
+        _notify_ready(systemd_socket)
+        _stay_completed()
     is_stopped = False
 
     def stop(*_: object) -> None:

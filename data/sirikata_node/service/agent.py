@@ -6,6 +6,7 @@ from contextlib import suppress
 
 from .. import files, ocf
 from ..commands import run
+from ..containers.layout import COMPLETED
 from . import (
     detaching,
     doubts,
@@ -18,6 +19,7 @@ from . import (
     readiness,
     routing,
     shortcut,
+    signals,
     startup,
 )
 from .parameters import Service, megabytes, parameter
@@ -49,6 +51,10 @@ def start(service: Service) -> None:
         raise ocf.Failed(_abandon_start(service, unit, deadline, output, _reason(service, error))) from error
 
     files.remove(service.environment_file)  # systemd has read it
+    if service.container_value(COMPLETED):
+        from . import completion  # slow to load
+
+        completion.record(service.name)
     # Until a stop removes this file, the end of the service is a failure, which service-ended reports.
     node = parameter("CRM_meta_on_node")
     if node:
@@ -106,7 +112,11 @@ def monitor(service: Service) -> None:
     ready = readiness.check(service, state, deadline)
     doubts.review(service, state)
 
-    with suppress(OSError):
+    with suppress(OSError, ocf.Failed):
+        if service.container_value(COMPLETED):
+            from . import completion  # slow to load
+
+            completion.record_if_unknown(service.name)
         startup.note_listening(service)
         if ready:
             shortcut.save(service, state, [health, ready])
@@ -172,9 +182,24 @@ def stop(service: Service) -> None:
         pause.end(service)
         startup.note_listening(service)
         routing.drain(service, at_most=deadline.remaining() - 1)
-    if not unit.stop(kill_after=deadline.remaining()):
+    if not _stop_unit(service, unit, deadline):
         raise ocf.Failed(f"processes of {unit.name} do not end, not even by SIGKILL")
     _remove_files(service)
+
+
+def _stop_unit(service: Service, unit: Unit, deadline: Deadline) -> bool:
+    """End its main programs and then the rest, unless it has a kill mode.  Returns whether all have."""
+    stop_signal = signals.number(service.stop_signal)
+    seconds = parameter("stop_timeout")
+    is_valid = stop_signal and seconds.isdecimal()
+    if parameter("kill_mode") or service.is_container or not is_valid or not unit.may_exist():
+        return unit.stop(kill_after=deadline.remaining())
+
+    kill_at = min(time.monotonic() + int(seconds), deadline.at)
+    if not signals.end_main_programs(unit.state(), stop_signal, kill_at - time.monotonic()):
+        # Not the stop signal: a worker would report the job of that child as failed, and never repeat it.
+        unit.kill()
+    return unit.stop(kill_after=kill_at - time.monotonic())
 
 
 def _remove_files(service: Service) -> None:

@@ -12,7 +12,7 @@ from ..containers import layout, podman, storage
 from ..containers.image import Image, opened
 from ..contract import LAUNCH
 from ..volumes import contents
-from . import configs, environment, folders, words
+from . import completion, configs, environment, folders, signals, words
 from .parameters import Invalid, Missing, Service, megabytes, parameter, unit_folder
 from .program import STRICT, Program
 
@@ -54,6 +54,7 @@ def _prepare(service: Service, image: Image, unit: str, script: str | None, pati
     if script is None:
         in_its_file = service.name.removeprefix(parameter("prefix"))
         names = [parameter("hostname") or own_name, *dict.fromkeys([service.name, in_its_file])]
+    is_run_once = script is None and parameter("run_once") == "true"
     container = podman.Container(
         service=service.name,
         image_root=image.lowerdir,
@@ -65,7 +66,8 @@ def _prepare(service: Service, image: Image, unit: str, script: str | None, pati
         stop_signal=stop_signal,
         mounts=mounts,
         scratch={path: _scratch_options(owner, mode) for path, mode in folders.scratch(service).items()},
-        is_run_once=script is None and parameter("run_once") == "true",
+        is_run_once=is_run_once,
+        is_completed=is_run_once and completion.is_recorded(service.name),
         has_probe=bool(service.port or parameter("ready") or parameter("health") or image.health_check),
         is_script=script is not None,
         reaches_metadata=environment.needs_metadata(service.variables()),
@@ -107,13 +109,11 @@ def _script_command(image: Image, script: str) -> list[str]:
 
 
 def _stop_signal(image: Image) -> int:
-    name = (ocf.parameter("stop_signal") or image.stop_signal).upper().removeprefix("SIG")
-    if name.isdecimal():
-        return int(name)
-    match = re.fullmatch(r"(\w+)([+-][0-9]+)?", name)
-    if not match or f"SIG{match[1]}" not in signal.Signals.__members__:
+    name = ocf.parameter("stop_signal") or image.stop_signal
+    number = signals.number(name)
+    if not number:
         raise Missing(f"stop_signal: the image names no signal of this node: {name}")
-    return signal.Signals[f"SIG{match[1]}"] + int(match[2] or 0)
+    return number
 
 
 def _scratch_options(owner: tuple[int, int], mode: str) -> str:
@@ -134,6 +134,8 @@ def _volume_mounts(service: Service, image: Image, owner: tuple[int, int], patie
             folders.make_mount_point(data)
             contents.fill_once(volume, data)
             data = ""
+        elif os.path.isdir(_local_volume(service, path)):
+            contents.fill_once(volume, _local_volume(service, path))
         elif os.path.isdir(image.locate(path)):
             contents.fill_once(volume, image.locate(path))
         if not is_read_only:
@@ -156,10 +158,15 @@ def _local_volume_mounts(service: Service, image: Image, others: list[str]) -> l
         is_mounted = any(f"{path}/".startswith(f"{folder}/") for folder in mounted)
         if is_mounted or not re.fullmatch("/[^:,]+", path):
             continue
-        folder = f"{layout.LOCAL_VOLUMES}/{service.name}/{path[1:].replace('/', '+')}"
+        folder = _local_volume(service, path)
         storage.create_volume(folder, image.locate(path))
         mounts.append(f"{folder}:{path}:nodev")
     return mounts
+
+
+def _local_volume(service: Service, path: str) -> str:
+    """The folder in which this node keeps a VOLUME of the image."""
+    return f"{layout.LOCAL_VOLUMES}/{service.name}/{path[1:].replace('/', '+')}"
 
 
 def _hand_over(folder: str, original: str, owner: tuple[int, int]) -> None:

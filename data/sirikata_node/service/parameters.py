@@ -7,7 +7,7 @@ from functools import cached_property
 
 from .. import corosync, ocf
 from ..commands import run
-from ..contract import SERVICE_UNIT_PREFIX
+from ..contract import NODE_REFERENCES, SERVICE_UNIT_PREFIX
 from ..files import read_text
 from ..releases import layout
 from . import words
@@ -15,7 +15,6 @@ from . import words
 DEFAULTS = {
     "user": "root",
     "stop_signal": "TERM",
-    "kill_mode": "control-group",
     "stop_timeout": "20",
     "start_timeout": "60",
 }
@@ -24,6 +23,7 @@ UNIT_FOLDERS = "/run/sirikata-units"
 SHORTEST_SECRET = 4  # a shorter one would be found in any text
 # As in fabfile/core/spec/placeholders.py.
 PLACEHOLDER = re.compile(r"(?<![A-Za-z0-9_$])(?<!\$\{)(PIDFILE|FQDN|NODE|ADDRESS|WORKDIR)(?![A-Za-z0-9_])")
+_REFERENCE = re.compile(r"\{(" + "|".join(map(re.escape, NODE_REFERENCES)) + r")\}")
 
 
 class Invalid(ocf.Failed):
@@ -137,16 +137,27 @@ class Service:
         return command
 
     def variables(self) -> dict[str, str]:
-        """Its environment variables.  Their values have placeholders, those of secrets have none."""
+        """Its environment variables, with its secrets."""
         variables = self.default_variables | self._secrets()
         if self.release_folder:
             variables["SIRIKATA_RELEASE"] = parameter("release")
-        for number, word in enumerate(_split("env"), 1):
+        for name, value in self._assignments("env").items():
+            variables[name] = self._fill("env", value)
+        for name, value in self._assignments("node_env").items():
+            variables[name] = _REFERENCE.sub(
+                lambda match: self._value("env-from", NODE_REFERENCES[match[1]]), value
+            )
+        return variables | self._assignments("text_env")
+
+    def _assignments(self, key: str) -> dict[str, str]:
+        """The variables in one parameter."""
+        variables = {}
+        for number, word in enumerate(_split(key), 1):
             name, equals, value = word.partition("=")
             is_name = bool(name) if self.is_container else name.isascii() and name.isidentifier()
             if not (equals and is_name):
-                raise Invalid(f"env: word {number} is not NAME=VALUE")
-            variables[name] = self._fill("env", value)
+                raise Invalid(f"{key}: word {number} is not NAME=VALUE")
+            variables[name] = value
         return variables
 
     def masked(self, text: str) -> str:
@@ -193,13 +204,16 @@ class Service:
             return str(error).removeprefix(f"{name}: ")
 
     def _fill(self, name: str, text: str) -> str:
-        def value_of(match: re.Match[str]) -> str:
-            value = self.pidfile if match[0] == "PIDFILE" else self._node_values[match[0]]
-            if not value:
-                raise Invalid(f"{name}: the value of {match[0]} is not known on this node")
-            return value
+        if parameter("literal") == "true":
+            return text
+        return PLACEHOLDER.sub(lambda match: self._value(name, match[0]), text)
 
-        return text if parameter("literal") == "true" else PLACEHOLDER.sub(value_of, text)
+    def _value(self, name: str, placeholder: str) -> str:
+        """The value of a placeholder in the parameter of that name.  Raises Invalid."""
+        value = self.pidfile if placeholder == "PIDFILE" else self._node_values[placeholder]
+        if not value:
+            raise Invalid(f"{name}: the value of {placeholder} is not known on this node")
+        return value
 
     @cached_property
     def _node_values(self) -> dict[str, str]:

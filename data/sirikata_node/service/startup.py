@@ -64,7 +64,7 @@ def unit_properties(service: Service) -> dict[str, str]:
     """The settings of the unit that keeps it running, apart from those for its log."""
     properties = execution_properties() | program_properties(service)
     properties["TimeoutStartSec"] = "infinity"
-    properties["KillMode"] = parameter("kill_mode")
+    properties["KillMode"] = parameter("kill_mode") or "control-group"
     properties["ExecStopPost"] = f"-+/usr/lib/sirikata-cluster/service-ended {service.running_file}"
     if service.pidfile:
         properties["Type"] = "forking"

@@ -51,6 +51,10 @@ class Unit:
     def reset_failed(self) -> None:
         run("systemctl", "reset-failed", "--", self.name)
 
+    def kill(self) -> bool:
+        """Send SIGKILL to all of its processes.  Returns whether systemd has done so."""
+        return run("systemctl", "kill", "--signal=SIGKILL", "--", self.name).ok
+
     def stop(self, kill_after: float) -> bool:
         """Stop and unload it.  Returns whether none of its processes is left.
 
@@ -69,7 +73,7 @@ class Unit:
             now = time.monotonic()
             if now >= give_up_at:
                 return False
-            if now >= kill_at and run("systemctl", "kill", "--signal=SIGKILL", "--", self.name).ok:
+            if now >= kill_at and self.kill():
                 give_up_at = self._deadline.at + self._deadline.margin / 2
             time.sleep(POLL_INTERVAL)
 

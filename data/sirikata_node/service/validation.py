@@ -60,7 +60,7 @@ def _check_paths(service: Service) -> None:
 def _check_limits(service: Service) -> None:
     if not _is_signal(service.stop_signal):
         raise Invalid(f"stop_signal: no such signal: {parameter('stop_signal')}")
-    if parameter("kill_mode") not in ("control-group", "mixed"):
+    if parameter("kill_mode") not in ("", "control-group", "mixed"):
         raise Invalid(f"kill_mode: neither control-group nor mixed: {parameter('kill_mode')}")
     for name in ("start_timeout", "stop_timeout"):
         seconds = parameter(name)

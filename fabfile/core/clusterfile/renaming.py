@@ -4,6 +4,7 @@ import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 
+from ..contract import NODE_REFERENCES
 from ..spec import references
 from ..spec.application import Application
 from ..spec.cluster import ClusterSpec
@@ -113,7 +114,7 @@ def _service(service: Service, names: _Names) -> Service:
 def _references(text: str, names: _Names) -> str:
     def renamed(reference: str) -> str:
         owner, _, part = reference.partition(".")
-        is_keyword = owner in _KEYWORDS and part != "address"
+        is_keyword = reference in NODE_REFERENCES or (owner in _KEYWORDS and part != "address")
         return reference if is_keyword else names.id(reference, ".")
 
     if references.used(text) == [text]:

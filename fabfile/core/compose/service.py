@@ -83,12 +83,10 @@ def _run_once(project: Project, name: str) -> dict[str, Any]:
 def _docker_defaults(draft: Draft, name: str, entry: Mapping[str, Any]) -> dict[str, Any]:
     """The keys without which a container would find something else than under Docker."""
     service = draft.project.services[name]
-    texts = list(settings.variables(draft.project, name).values())
-    texts += [text for key in ("command", "entrypoint", "ready") for text in syntax.texts(entry.get(key))]
+    texts = [text for key in ("command", "entrypoint", "ready") for text in syntax.texts(entry.get(key))]
     return {
         "literal": True if placeholders.used("\n".join(texts)) else "",
         "hostname": service.get("hostname") or ("" if entry.get("copies") else draft.ids[name]),
-        "local-volumes": True,
         "start-timeout": _START_TIMEOUT,
         "stop-timeout": entry.get("stop-timeout", _DOCKER_STOP_TIMEOUT),
     }

@@ -8,6 +8,7 @@ import xml.etree.ElementTree as ET
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
+from ..spec import references
 from ..spec.placeholders import used
 from ..spec.routes import is_wildcard, routes_of
 from ..spec.service import Service, ip_of
@@ -76,9 +77,13 @@ def address_of(primitive: ET.Element) -> str:
 
 def binds(service: Service) -> bool:
     """Whether a service can start only where its address is."""
-    texts = [*(getattr(service, name) for name in _TEXTS), *(value for _, value in service.env)]
+    texts = [getattr(service, name) for name in _TEXTS]
+    if any("ADDRESS" in used(text) for text in texts):
+        return True
+    if any("node.ip" in references.used(value) for _, value in service.env_from):
+        return True
     ip = ip_of(service.address)
-    return any("ADDRESS" in used(text) or (ip != AUTO and ip in text) for text in texts)
+    return ip != AUTO and any(ip in text for text in (*texts, *dict(service.env).values()))
 
 
 def endpoint(service: Service) -> tuple[str, str]:

@@ -4,15 +4,16 @@ import shlex
 import xml.etree.ElementTree as ET
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
+from dataclasses import replace
 from typing import Any
 
 from .. import words
 from ..errors import ClusterError
 from ..printable import is_printable
-from ..spec import schedule
+from ..spec import placeholders, references, schedule
 from ..spec.agents import agent_of, parameters, written
 from ..spec.node import Node
-from ..spec.service import Ids, Service, Variables, drain_seconds
+from ..spec.service import STOP_TIMEOUT, Ids, Service, Variables, drain_seconds, stop_seconds
 from ..spec.service_options import FIELDS
 from . import addresses, edit
 from .addresses import IPADDR2, Agent
@@ -66,7 +67,7 @@ def service_resource(service: Service) -> ET.Element:
         values = agent_parameters(service)
 
     start = {"interval": "0s", "timeout": f"{service.start_timeout + MARGIN}s"}
-    stop = {"interval": "0s", "timeout": f"{drain_seconds(service) + service.stop_timeout + STOP_MARGIN}s"}
+    stop = {"interval": "0s", "timeout": f"{drain_seconds(service) + stop_seconds(service) + STOP_MARGIN}s"}
     monitor = {"interval": f"{service.monitor}s", "timeout": f"{MONITOR_TIMEOUT}s"}
     operations = {"start": start, "stop": stop, "monitor": monitor}
     if service.copies == "promotable":
@@ -96,11 +97,23 @@ def agent_parameters(service: Service) -> dict[str, str]:
     values |= {name: " ".join(getattr(service, name)) for name in _LISTS if getattr(service, name)}
     if service.image:
         values["container"] = "true"
-    if service.env:
-        values["env"] = variables(service.env)
+    values |= {name: variables(pairs) for name, pairs in _variable_parameters(service).items() if pairs}
+    values.pop("stop_timeout", None)
+    if stop_seconds(service) != STOP_TIMEOUT:
+        values["stop_timeout"] = str(stop_seconds(service))
     if service.schedule and not schedule.problems(service.schedule):
         values["calendar"] = ";".join(schedule.calendars(service.schedule, service.timezone))
     return values
+
+
+def _variable_parameters(service: Service) -> dict[str, list[tuple[str, str]]]:
+    """The variables in each parameter of the agent, which replaces placeholders only in `env`."""
+    texts = [] if service.literal else [pair for pair in service.env if placeholders.used(pair[1])]
+    return {
+        "env": [pair for pair in service.env if pair not in texts],
+        "text_env": texts,
+        "node_env": list(references.of_node(service.env_from).items()),
+    }
 
 
 def _meta_attributes(service: Service) -> dict[str, str]:
@@ -174,7 +187,7 @@ def _service(primitive: ET.Element, root: ET.Element, places: Mapping[str, int])
         for action, margin in {"start": MARGIN, "stop": STOP_MARGIN}.items():
             if primitive.find(f"operations/op[@name='{action}'][@description='{ADVISED}']") is None:
                 given[f"{action}_timeout"] = seconds(action, "timeout", margin) - margin
-        return constrained(Service(service_id, **given), root, places)
+        return constrained(_without_usual_timeout(Service(service_id, **given)), root, places)
     given |= _meta_options(primitive)
     given |= {name: values[name] for name in _TEXTS if name in values}
     given |= {name: values.get(name) == "true" for name in _SWITCHES}
@@ -183,12 +196,25 @@ def _service(primitive: ET.Element, root: ET.Element, places: Mapping[str, int])
     given |= {
         name: int(values[name]) for name in _NUMBERS if values.get(name, "").removeprefix("-").isdecimal()
     }
+    service = Service(service_id, **given, env=_parse_variables(service_id, values.get("env", "")))
+    service = placeholders.with_node_references(service)
+    service = replace(service, env=(*service.env, *_parse_variables(service_id, values.get("text_env", ""))))
+    return constrained(_without_usual_timeout(service), root, places)
+
+
+def _without_usual_timeout(service: Service) -> Service:
+    """The service of a resource, whose stop timeout is only stated if the service would get another one."""
+    seconds = service.stop_timeout or STOP_TIMEOUT
+    unstated = replace(service, stop_timeout=None)
+    return unstated if stop_seconds(unstated) == seconds else replace(service, stop_timeout=seconds)
+
+
+def _parse_variables(service_id: str, text: str) -> list[tuple[str, str]]:
+    """The reverse of variables().  Raises ClusterError."""
     try:
-        variables = [word.partition("=") for word in words.split(values.get("env", ""), ansi=True)]
+        return [word.partition("=")[::2] for word in words.split(text, ansi=True)]
     except ValueError as error:
         raise ClusterError(f"service {service_id}: its environment in the cluster {error}") from error
-    env = tuple((name, value) for name, _, value in variables)
-    return constrained(Service(service_id, **given, env=env), root, places)
 
 
 _NAMES = {10: r"\n", 9: r"\t", 13: r"\r", 39: r"\'", 92: r"\\"}

@@ -10,7 +10,7 @@ from dataclasses import replace
 from ..report import listed
 from ..spec.capabilities import names_of
 from ..spec.cluster import ClusterSpec
-from ..spec.service import Service, database_of
+from ..spec.service import Service, database_of, stop_seconds
 from ..spec.types import required_capability
 from .addresses import resource_id
 from .constraints import CAPABLE
@@ -178,7 +178,7 @@ def _in_flight(spec: ClusterSpec, service: Service, found: ClusterStatus) -> lis
         if resource.id == service.id or resource.role not in ("Starting", "Stopping") or resource.is_detached:
             continue
         other, starts = spec.service(resource.id), resource.role == "Starting"
-        limit = f" (at most {other.start_timeout if starts else other.stop_timeout} s)" if other else ""
+        limit = f" (at most {other.start_timeout if starts else stop_seconds(other)} s)" if other else ""
         place = f" on {' '.join(resource.nodes)}" if resource.nodes else ""
         what = "start" if starts else "stop"
         lines.append(f"{service.id} waits for the {what} of {resource.id}{place} to finish{limit}")

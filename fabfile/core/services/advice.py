@@ -5,8 +5,8 @@ from collections.abc import Iterable, Iterator, Sequence
 
 from ..spec import mounts
 from ..spec.cluster import ClusterSpec
-from ..spec.release import Image
-from ..spec.service import Service, writable_paths
+from ..spec.service import Service
+from . import variables
 
 _URL_HOST = re.compile(r"://(?:[^/@\s]*@)?([\w-]+)(?::[0-9]+)?(?=[/?\s'\",]|$)")
 _HOST_AND_PORT = re.compile(r"([\w-]+):[0-9]{2,5}")
@@ -40,18 +40,9 @@ def of_files(services: Iterable[Service]) -> list[str]:
     return lines
 
 
-def of_image(service: Service, image: Image) -> list[str]:
-    """A sentence for each VOLUME of an image that its service leaves in the container."""
-    folders = [path for _, path in writable_paths(service)]
-    if service.data:
-        folders.append(service.data_mount or service.data)
-    fate = "stay on one node, and are in no backup" if service.local_volumes else "are lost at each restart"
-    return [
-        f"{service.id}: its image keeps data in {path}, which {fate}. Give it a volume there, as"
-        f" 'volumes: [data:{path}]', or name the path in 'scratch'"
-        for path in image.volumes
-        if not any(mounts.contains(folder, path) for folder in folders)
-    ]
+def of_settings(spec: ClusterSpec, services: Sequence[Service]) -> list[str]:
+    """A sentence for each word in a command or a variable that does not mean what it seems to."""
+    return of_host_names(spec, services) + variables.warnings(spec, services)
 
 
 def of_host_names(spec: ClusterSpec, services: Sequence[Service]) -> list[str]:

@@ -83,7 +83,7 @@ def length_problems(service: Service) -> list[Problem]:
         each = (fill(word, WIDEST).replace("$", "$$") for word in words.split(value))
         passed[field] = [cib.encode(value), *each]
     # The agent hands variables to a probe as one text, quoted.
-    pairs = (f" '{name}={fill(value, WIDEST)}'" for name, value in service.env)
+    pairs = (f" '{name}={value}'" for name, value in service.env)
     passed["env"] = [cib.variables(service.env), "".join(pairs).replace("'", r"'\''")]
     for field, texts in passed.items():
         longest = max(len(text.encode()) for text in texts)

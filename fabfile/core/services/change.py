@@ -142,7 +142,7 @@ def chosen_timeouts(service: Service) -> dict[str, int]:
     chosen = {}
     if service.start_timeout != Service.start_timeout:
         chosen["start"] = service.start_timeout
-    if service.stop_timeout != Service.stop_timeout:
+    if service.stop_timeout:
         chosen["stop"] = service.stop_timeout
     return chosen
 

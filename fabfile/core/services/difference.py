@@ -7,8 +7,9 @@ from typing import Any
 from .. import words
 from ..pacemaker import cib
 from ..preview import Step
+from ..spec import placeholders
 from ..spec.agents import agent_of, visible
-from ..spec.service import Service, Variables
+from ..spec.service import Service, Variables, stop_seconds
 from ..spec.service_options import FIELDS, OPTIONS, WORDS
 from .file import plain
 
@@ -67,10 +68,12 @@ class Changed:
                 found += [f"{_VARIABLES[field]} {name}: {deeds[name in old, name in new]}" for name in names]
             elif field == "secrets_version":
                 found.append("secrets: other values")
+            elif field == "stop_timeout":
+                found.append(f"stop-timeout: {stop_seconds(self.before)} -> {stop_seconds(self.after)}")
             else:
                 word = WORDS.get(field, field)
                 found.append(f"{word}: {_shown(word, old)} -> {_shown(word, new)}")
-        return found
+        return found + _placeholder_lines(self.after, differing(self.before, self.after))
 
     @property
     def merged(self) -> Service:
@@ -130,7 +133,16 @@ class Plan:
 
 def described(service: Service) -> list[str]:
     """The options of a service as text: a line for each option that is set."""
-    return [f"{word}: {_shown(word, value)}" for word, value in plain(service).items()]
+    lines = [f"{word}: {_shown(word, value)}" for word, value in plain(service).items()]
+    return lines + _placeholder_lines(service, _COMMANDS)
+
+
+def _placeholder_lines(service: Service, changed: Collection[str]) -> list[str]:
+    """A line for each word that the node replaces in the command lines among those fields."""
+    if service.literal or agent_of(service.command):
+        return []
+    used = placeholders.used("\n".join(getattr(service, field) for field in _COMMANDS.intersection(changed)))
+    return [f"{word} becomes {placeholders.MEANINGS[word]}" for word in sorted(used)]
 
 
 def plan(
@@ -181,6 +193,8 @@ def _meaning(service: Service, field: str) -> Any:
             return value
     if field in _VARIABLES:
         return dict(value)
+    if field == "stop_timeout":
+        return stop_seconds(service)
     return frozenset(value) if isinstance(value, tuple) else value
 
 

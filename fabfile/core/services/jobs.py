@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 
 import msgspec
 
-from ..contract import JOBS_SET
+from ..contract import COMPLETED_PREFIX, JOBS_SET
 from ..pacemaker import edit
 
 _PREFIX = "sirikata-job-"
@@ -54,8 +54,14 @@ def runs(cib: str) -> dict[str, Runs]:
     return found
 
 
+def allow_another_run(cib: ET.Element, service_id: str) -> None:
+    """Let a container that runs once do so at its next start: sirikata_node/service/completion.py."""
+    for pair in cib.iterfind(f".//nvpair[@name='{COMPLETED_PREFIX}{service_id}']"):
+        pair.set("value", "again")
+
+
 def forget(cib: ET.Element, ids: Collection[str]) -> None:
-    """Remove the records of those jobs."""
-    names = {_PREFIX + job_id for job_id in ids}
+    """Remove the records of those jobs, and of those containers that run once."""
+    names = {prefix + job_id for job_id in ids for prefix in (_PREFIX, COMPLETED_PREFIX)}
     edit.erase(cib, lambda element: element.tag == "nvpair" and element.get("name") in names)
     edit.erase(cib, lambda element: element.get("id") == JOBS_SET and not len(element))

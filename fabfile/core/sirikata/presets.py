@@ -71,7 +71,7 @@ class Preset:
     log: str = ""
     monitor: int = 4
     start_timeout: int = 90
-    stop_timeout: int = Service.stop_timeout
+    stop_timeout: int | None = None
 
     @property
     def numbered(self) -> bool:

@@ -178,13 +178,12 @@ def declared(owner: type, section: str = "") -> list[Option]:
             continue
         required = member.default is MISSING
         details = {
+            "type": member.type,
             "default": None if required else member.default,
             "word": member.name.replace("_", "-"),
             **member.metadata["option"],
         }
-        options.append(
-            Option(name=member.name, section=section, type=member.type, required=required, **details)
-        )
+        options.append(Option(name=member.name, section=section, required=required, **details))
     return options
 
 

@@ -6,7 +6,7 @@
     WORKDIR   the node's folder for data of services: /var/lib/sirikata-cluster/work
     PIDFILE   the service's PID file; a command with this word goes to the background by itself
 
-They are replaced in the command line, in the values of the environment, in both probes and in the paths:
+They are replaced in the command line, in both probes and in the paths, but not in the values of variables:
 wherever one is a whole word, with none of [A-Za-z0-9_] at either side.  A shell's variable, `$NODE` or
 `${NODE}`, is left alone.  To pass such a word unchanged, let a shell combine it: /bin/sh -c 'exec
 /usr/bin/program NO""DE'.  The resource agent (service.py) does the same: keep the two alike.
@@ -14,8 +14,10 @@ wherever one is a whole word, with none of [A-Za-z0-9_] at either side.  A shell
 
 import re
 from collections.abc import Mapping
+from dataclasses import replace
 from typing import Final
 
+from ..contract import NODE_REFERENCES
 from .node import Node
 from .service import Service, ip_of
 
@@ -32,6 +34,13 @@ WIDEST: Final[Mapping[str, str]] = {
     "ADDRESS": "x" * 55,
     "WORKDIR": _LONG_PATH,
 }
+MEANINGS: Final[Mapping[str, str]] = {
+    "PIDFILE": "the path of its PID file",
+    "FQDN": "the full name of its node",
+    "NODE": "the name of its node",
+    "ADDRESS": "its floating address, or else that of its node",
+    "WORKDIR": "its node's folder for data",
+}
 _PLACE = re.compile(r"(?<![A-Za-z0-9_$])(?<!\$\{)(" + "|".join(NAMES) + r")(?![A-Za-z0-9_])")
 
 
@@ -43,6 +52,20 @@ def used(text: str) -> set[str]:
 def fill(text: str, values: Mapping[str, str]) -> str:
     """The text with the placeholders replaced; those without a value stay."""
     return _PLACE.sub(lambda match: values.get(match.group(), match.group()), text)
+
+
+def as_references(text: str) -> str:
+    """The text with a reference of `env-from` for each placeholder."""
+    return fill(text, {word: f"{{{reference}}}" for reference, word in NODE_REFERENCES.items()})
+
+
+def with_node_references(service: Service) -> Service:
+    """The service that gets the same variables as this one would if `env` had placeholders."""
+    filled = (
+        {} if service.literal else {name: as_references(text) for name, text in service.env if used(text)}
+    )
+    env = [(name, text) for name, text in service.env if name not in filled]
+    return replace(service, env=env, env_from=(*service.env_from, *filled.items()))
 
 
 def values(service: Service, node: Node, cluster: str, workdir: str = WORKDIR) -> dict[str, str]:

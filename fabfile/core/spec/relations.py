@@ -67,6 +67,8 @@ def set_problems(
             if other not in known or not known[other].address:
                 lack = "has no address" if other in known else "is not a service"
                 text = f"{named('env_from')} needs the address of {other}, which {lack}"
+                if other == "node" and other not in known:
+                    text += ". The address of its own node is node.ip"
                 problems.append(Problem(service.id, "env_from", text))
     problems += family.problems(services)
     problems += _cycle_problems(known, *_ORDERS) + _cycle_problems(known, "beside")

@@ -41,6 +41,10 @@ else:
 DATABASE_URL: Final = "DATABASE_URL"
 REDIS_URL: Final = "REDIS_URL"
 
+STOP_TIMEOUT: Final = 20  # seconds
+# Sidekiq puts its jobs back after 25 s, and Celery's pool can wait for 30 s after its last job.
+_WORKER_STOP_TIMEOUT: Final = 60
+
 _IDS: Final = {"metavar": "ID", "parameter": False, "relation": True}
 _META: Final = {"parameter": False, "meta": True}
 _SECONDS: Final = {"metavar": "SECONDS", "check": checks.seconds, "convert": amounts.seconds}
@@ -54,7 +58,7 @@ class Service:
 
     A field is declared here and nowhere else: the options of `fab service.add`, the words of a file, the
     parameters of Cluster.add_service() and the documentation are views of it (service_options.py).
-    Every text but the id, the user, the signal and the limits may hold placeholders (placeholders.py).
+    Its command lines and paths may hold placeholders (placeholders.py).
     """
 
     id: str = field(
@@ -102,20 +106,20 @@ class Service:
         convert=amounts.seconds,
     )
     run_once: bool = option(
-        False, "run its container to the end at each start; it is ready once that has succeeded"
+        False, "run its container to the end once for each release; it is ready once that has succeeded"
     )
     user: str = option("", "the user to run as", metavar="USER", unset="root", check=checks.user)
     cwd: str = option("", "the working directory", unset="/, or its release", **_PATH)
     env: Variables = option((), "environment variables", metavar="KEY=VALUE", check=checks.environment)
     env_from: Variables = option(
         (),
-        "environment variables that the cluster fills in, such as database.host, or a service's ID.address",
+        "environment variables that the cluster fills in, such as database.host, node.ip or ID.address",
         metavar="KEY=REFERENCE",
         check=checks.environment,
         **_META,
     )
     literal: bool = option(
-        False, "leave words such as NODE and ADDRESS in its container's settings as they are"
+        False, "leave words such as NODE and ADDRESS in its container's command lines as they are"
     )
     hostname: str = option(
         "", "the host name of its container", metavar="NAME", unset="ID-NODE", check=images.hostname_problems
@@ -280,14 +284,21 @@ class Service:
     beside: Ids = option((), "a service to share a node with", word="with", **_IDS)
     apart_from: Ids = option((), "a service never to share a node with", **_IDS)
     start_timeout: int = option(60, "seconds to become ready", **_SECONDS)
-    stop_timeout: int = option(20, "seconds to stop, before it is killed", **_SECONDS)
+    stop_timeout: int | None = option(
+        None,
+        "seconds to stop, before it is killed",
+        type=int,
+        unset=f"{STOP_TIMEOUT}, or {_WORKER_STOP_TIMEOUT} for a worker",
+        **_SECONDS,
+    )
     stop_signal: str = option(
         "TERM", "the signal that stops it", metavar="SIGNAL", check=checks.signal, convert=checks.as_signal
     )
     kill_mode: str = option(
-        "control-group",
-        "which processes get the stop signal: all (control-group), or only the main one (mixed)",
+        "",
+        "which processes get the stop signal: all at once (control-group), or only the main one (mixed)",
         metavar="MODE",
+        unset="the main one first",
         check=checks.kill_mode,
     )
     memory: str = option(
@@ -463,6 +474,13 @@ def drain_seconds(service: Service) -> int:
     if not service.port:
         return 0
     return service.drain_timeout or (DRAIN_COPY if service.copies else DRAIN_SINGLE)
+
+
+def stop_seconds(service: Service) -> int:
+    """The time between its stop signal and its kill.  A worker has no port, and may be busy with a job."""
+    is_server = service.port or service.publish or service.expose
+    is_worker = (service.redis or service.extends) and not (is_server or service.schedule or service.run_once)
+    return service.stop_timeout or (_WORKER_STOP_TIMEOUT if is_worker else STOP_TIMEOUT)
 
 
 def database_of(service: Service) -> str:

@@ -2,11 +2,13 @@
 
 from ..backups import folders
 from ..fencing.configuration import can_fence
+from ..releases import history
 from ..report import listed
+from ..services import image_volumes
 from ..spec.cluster import ClusterSpec
 from ..spec.proxy import NONE
 from ..spec.routes import names_of, routes_of
-from ..spec.service import Service, ip_of
+from ..spec.service import Service, ip_of, release_owner
 from ..spec.service_checks import AUTO
 from ..verdict import Gap, Survival, answer_of
 from . import placement
@@ -28,12 +30,13 @@ def survival(spec: ClusterSpec) -> Survival:
             gaps.append(SPLIT_BRAIN)
         gaps += placement.gaps(spec)
         gaps += _dns_gaps(spec)
+        gaps += _image_gaps(spec)
     gaps += _backup_gaps(spec)
 
     return Survival(
         answer=answer_of(gaps),
         exceptions=tuple(gaps),
-        unchecked=tuple(_unchecked(spec)),
+        unchecked=(*_unchecked(spec), *_unchecked_images(spec)),
         rehearsal=spec.provider == "local",
     )
 
@@ -84,6 +87,24 @@ def _dns_gaps(spec: ClusterSpec) -> list[Gap]:
     else:
         remedy = f"Add 'dns', or {balancer}"
     return [Gap("dns", names, f"nobody takes a lost node out of the DNS records of {listed(names)}", remedy)]
+
+
+def _image_gaps(spec: ClusterSpec) -> list[Gap]:
+    gaps = []
+    for service, paths in image_volumes.unprotected(spec).items():
+        fate = "are on one node, and in no backup" if service.local_volumes else "end with its container"
+        text = f"the files of {service.id} in {listed(paths)} {fate}"
+        gaps.append(Gap("data", (service.id,), text, image_volumes.remedy(service, paths)))
+    return gaps
+
+
+def _unchecked_images(spec: ClusterSpec) -> list[str]:
+    """Only a node can tell whether a new image has a VOLUME."""
+    return [
+        f"whether the image of {service.id} has a VOLUME, which 'local-volumes' keeps on one node"
+        for service in spec.services
+        if service.local_volumes and not history.with_status(spec, release_owner(service), "current")
+    ]
 
 
 def _backup_gaps(spec: ClusterSpec) -> list[Gap]:

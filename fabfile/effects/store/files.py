@@ -8,10 +8,12 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import asdict
 from pathlib import Path
-from typing import IO, TYPE_CHECKING, TypeVar
+from typing import IO, TYPE_CHECKING, TypeVar, cast
 
 from ...core import schema
 from ...core.errors import StoreError, UsageError
+from ...core.spec.cluster import ClusterSpec
+from ...core.upgrades.services import from_format_1
 from ..files.text import writing
 
 if TYPE_CHECKING:
@@ -103,9 +105,12 @@ def read_document(path: Path, kind: type[T], content: bytes | None = None) -> T:
             " version that wrote it"
         )
     try:
-        return schema.instance(kind, document)
+        instance = schema.instance(kind, document)
     except ValueError as error:
         raise StoreError(f"{path} cannot be used: {error}. Correct it with an editor") from error
+    if number == 1 and isinstance(instance, ClusterSpec):
+        return cast(T, from_format_1(instance))
+    return instance
 
 
 def document_text(content: "DataclassInstance", *, indent: int | None) -> str:

@@ -7,7 +7,7 @@ from ...core.pacemaker.formation import TIMEOUT, leave_script
 from ...core.pacemaker.reasons import holds, node_hold, stopped
 from ...core.pacemaker.status import ClusterStatus
 from ...core.spec.node import Node
-from ...core.spec.service import Service, drain_seconds
+from ...core.spec.service import Service, drain_seconds, stop_seconds
 from ..facts import pacemaker
 from ..session import Session
 from . import member
@@ -18,7 +18,9 @@ SLACK = 30
 
 def seconds_for(services: Sequence[Service]) -> int:
     """The seconds in which all of those services can stop and start, one after the other."""
-    total = sum(service.start_timeout + service.stop_timeout + drain_seconds(service) for service in services)
+    total = sum(
+        service.start_timeout + stop_seconds(service) + drain_seconds(service) for service in services
+    )
     return max(TIMEOUT, SLACK + total)
 
 

@@ -76,7 +76,7 @@ def variables(session: Session, service: Service, unsaved: Unsaved | None = None
         log.conceal([password])
     log.conceal(values.values())
 
-    for name, text in service.env_from:
+    for name, text in references.of_cluster(service.env_from).items():
         if not referenced.keys() >= set(references.used(text)):  # its database is not there yet
             return None
         values[name] = references.fill(text, referenced)

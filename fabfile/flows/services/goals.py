@@ -9,7 +9,7 @@ from ...core import limits
 from ...core.errors import Problem, UsageError, named
 from ...core.releases import history, index
 from ...core.releases.secrets import database_problems
-from ...core.services import advice
+from ...core.services import image_volumes, variables
 from ...core.services.plan import Goal
 from ...core.spec import family, references, schedule
 from ...core.spec.release import Content
@@ -38,7 +38,7 @@ def read(
     `awaited`: the subjects and fields whose unknown secrets a restore is going to bring.
     `filed`: values for the secrets that the environment lacks.
     """
-    problems: list[Problem] = []
+    problems = variables.problems(session.spec, services)
     unsaved: dict[str, str] = {}
     for service in services:
         problems += database_problems(service, session.spec.databases)
@@ -82,17 +82,19 @@ def _collecting(problems: list[Problem], service: Service) -> Iterator[None]:
 def _with_releases(
     session: Session, services: Sequence[Service], contents: Mapping[str, Content]
 ) -> list[Service]:
-    """The services with the ids of those contents, also the ones that extend another."""
+    """The services with the ids of those contents, also the ones that extend another.  Raises UsageError."""
     released = []
+    problems = []
     for service in services:
         content = contents.get(service.id)
         if content and content.image:
             service = replace(service, release=index.image_release_id(content.image))
-            for sentence in advice.of_image(service, content.image):
-                session.report.warn(sentence)
+            problems += image_volumes.problems(session.spec, service, content.image)
         elif content:
             service = replace(service, release=index.release_id(content.index, service))
         released.append(service)
+    if problems:
+        raise UsageError(problems)
 
     bases = {service.id: service for service in (*session.spec.services, *released)}
     for place, service in enumerate(released):

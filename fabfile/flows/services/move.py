@@ -15,7 +15,7 @@ from ...core.pacemaker.status import ClusterStatus
 from ...core.pacemaker.views import ServiceView
 from ...core.preview import Step
 from ...core.report import listed
-from ...core.services import change, suspension
+from ...core.services import change, jobs, suspension
 from ...core.services.attempts import Attempts, nodes_running
 from ...core.spec.capabilities import holders
 from ...core.spec.node import Node
@@ -150,6 +150,8 @@ def restart(session: Session, service_id: str) -> ServiceView:
     ids = [service_id, *(follower.id for follower in followers)]
     changes.begin(*(Step(affected_id, "stop and start again") for affected_id in ids))
     _release_job(session, service_id)
+    if service.run_once:
+        configuration.change(session, partial(jobs.allow_another_run, service_id=service_id), seconds=0)
     restarting = restart_script(service_id, seconds=seconds)
     if _is_running(session, service_id):
         return running.run(session, "restart", service, restarting, seconds, followers)

@@ -102,7 +102,7 @@ def forecast(goal: Goal, session: Session) -> list[Operation]:
     facts = _facts(session, replace(goal, services=services), cib)
     operations = plan(session.spec, facts, execute=_reach)
     steps = steps_of(operations)
-    for sentence in advice.of_root(services) + advice.of_host_names(session.spec, services):
+    for sentence in advice.of_root(services) + advice.of_settings(session.spec, services):
         session.report.warn(sentence)
     if cib:
         _warn_of_probes(session, steps)

@@ -79,7 +79,7 @@ def begin(session: Session, steps: Sequence[Step]) -> None:
     rerouted = {step.subject for step in of_kind(steps, Reroute)}
     services = {step.subject: step.service for step in of_kind(steps, Save) if step.subject in rerouted}
     saved = [step.service for step in of_kind(steps, Save)]
-    for sentence in advice.of_root(services.values()) + advice.of_host_names(session.spec, saved):
+    for sentence in advice.of_root(services.values()) + advice.of_settings(session.spec, saved):
         session.report.warn(sentence)
     if changes.active():
         rehearse(session, steps)

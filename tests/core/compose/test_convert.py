@@ -49,7 +49,7 @@ def test_the_application_keeps_its_names_and_its_logins() -> None:
     }
     assert (web.port, web.publish, web.volumes) == (8000, ("2222:22", "7001:7000"), ("media:/data",))
     assert dict(web.configs) == {"/etc/shop.ini": str(Path("shop.ini").absolute())}
-    assert (web.hostname, web.local_volumes, web.database) == ("web", True, "")
+    assert (web.hostname, web.local_volumes, web.database) == ("web", False, "")
 
     worker = file.spec.service("worker-1")
     assert (worker.command, worker.copies, worker.memory) == ("work --all", "all", "1024M")

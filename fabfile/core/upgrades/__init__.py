@@ -1,0 +1,1 @@
+"""Migrations of the documents that earlier versions have written."""
