@@ -140,6 +140,7 @@ PARTS: dict[str, tuple[str, ...]] = {
         "node/dns",
         "node/images",
         "node/proxy",
+        "node/storage/test_redis_failovers.py",
         "proof",
         "releases",
         "sirikata",

@@ -5,6 +5,7 @@ import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
+from pathlib import Path
 from urllib.parse import urlsplit
 
 import pytest
@@ -18,7 +19,7 @@ from .guestbook import Guestbook, ask
 from .lab import FAB, Home, call, eventually, machine
 from .unfenced import sql
 
-PREVIOUS_RELEASE = "1d44d6f5"
+PREVIOUS_RELEASE = "f752bcfd"
 
 
 @dataclass
@@ -60,6 +61,7 @@ class Upgraded:
     web: Guestbook
     visitor: Visitor
     former_processes: list[str]
+    former_sources: Path
 
     def require_all_entries(self) -> None:
         self.visitor.await_writes()
@@ -92,7 +94,7 @@ def upgraded(home: Home, suite: str, tmp_path_factory: pytest.TempPathFactory) -
     with visiting(web.url) as visitor:
         assert [step for step in operator.steps() if step["consent"]] == []
         operator.up()
-        yield Upgraded(operator, web, visitor, processes)
+        yield Upgraded(operator, web, visitor, processes, sources)
 
 
 def test_the_upgrade_loses_no_entry_and_restarts_no_copy(upgraded: Upgraded) -> None:
@@ -101,6 +103,14 @@ def test_the_upgrade_loses_no_entry_and_restarts_no_copy(upgraded: Upgraded) -> 
     assert upgraded.operator.steps() == []
     assert upgraded.operator.colleague("bob").steps() == []
     upgraded.operator.cluster.ok("cluster.status", "--check")
+
+
+def test_the_previous_release_refuses_the_cluster_from_any_home(upgraded: Upgraded) -> None:
+    for operator in (upgraded.operator, upgraded.operator.colleague("carol")):
+        command = [str(FAB), "up", f"--file={operator.file}"]
+        done = call(command, cwd=upgraded.former_sources, env=operator.home.env)
+        assert (done.exit, "newer version" in done.err) == (1, True), done
+    assert upgraded.operator.steps() == []
 
 
 def test_no_monitor_keeps_the_code_of_the_previous_release(upgraded: Upgraded) -> None:

@@ -36,8 +36,7 @@ def former(tmp_path_factory: pytest.TempPathFactory, suite: str) -> Iterator[For
     sources = tmp_path_factory.mktemp("release")
     unpack(PREVIOUS_RELEASE, sources)
 
-    # That release fails on hosts that are named like its nodes.
-    with empty_world(tmp_path_factory.mktemp("upgrade"), suite, has_plain_names=True) as world:
+    with empty_world(tmp_path_factory.mktemp("upgrade"), suite) as world:
         site = world.site
 
         def former_fab(*words: str) -> None:
@@ -64,6 +63,8 @@ def upgraded(former: Former) -> World:
     print(world.site.fab("plan"))
     began = time.monotonic()
     with world.customer.ordering():
+        # Any change brings the new programs, which must work before `up` has converted anything.
+        assert "run the Puppet agents" in world.site.cluster.ok("service.restart", "web").err
         print(world.site.up())
         world.await_whole()
 

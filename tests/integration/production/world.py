@@ -145,8 +145,8 @@ def world(folder: Path, suite: str) -> Iterator[World]:
 
 
 @contextmanager
-def empty_world(folder: Path, suite: str, *, has_plain_names: bool = False) -> Iterator[World]:
-    """All of them, before the first `up`.  `has_plain_names`: no host is named like a node."""
+def empty_world(folder: Path, suite: str) -> Iterator[World]:
+    """All of them, before the first `up`."""
     install_servers()
     with ExitStack() as stack:
         bucket = stack.enter_context(minio(folder / "s3", Moto))
@@ -154,8 +154,6 @@ def empty_world(folder: Path, suite: str, *, has_plain_names: bool = False) -> I
         with ThreadPoolExecutor() as pool:
             pushed = pool.submit(push, images, "first")
             wanted = [{"name": host, "rented": True, "suite": suite} for host in HOSTS]
-            if has_plain_names:
-                wanted = [{**host, "hostname": host["name"]} for host in wanted]
             hosts = stack.enter_context(rig(f"production-{os.getpid()}", folder / "person", *wanted))
             pushed.result()
 
