@@ -223,7 +223,7 @@ class Service:
     backup_pause: int = option(
         0,
         "the most seconds for which a backup of its data may pause it, to be consistent",
-        unset="it is never paused",
+        unset="20",
         **_SECONDS,
         **_META,
     )

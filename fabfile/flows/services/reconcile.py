@@ -242,7 +242,7 @@ def _drop_former_routes(session: Session, steps: Sequence[Step], before: Session
         try:
             routing.route(session, routes)
         except ClusterError as error:
-            session.report.warn(f"the proxy keeps their names until the next `up`: {error}")
+            session.fall_short(f"the proxy keeps their names until the next `up`: {error}")
 
 
 def _configure(session: Session, steps: Sequence[Step]) -> ClusterStatus | None:

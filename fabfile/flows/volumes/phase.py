@@ -154,7 +154,7 @@ def _plan_volume(
         operations.append(Operation([step], Archive("volume", volume.name).set_aside))
     if not volume.created:
         operations.append(Operation([Step(volume.subject, "create it")], partial(_create, volume=volume)))
-    if volume.backup and not (present.backed_up or present.backup_error):
+    if volume.backup and not present.backed_up:
         operations.append(back_up)
     return operations
 
@@ -188,7 +188,7 @@ def _try_backup(session: Session, name: str) -> None:
     try:
         backups.back_up(session, backups.find(session, name))
     except ClusterError as error:
-        session.report.warn(str(error))
+        session.fall_short(str(error))
 
 
 def _plan_users(states: States) -> list[Operation]:
