@@ -35,18 +35,15 @@ def end_main_programs(state: State, stop_signal: int, seconds: float) -> bool:
     A shell passes no signal on.  Its end would make systemd signal all processes, and the end of its child
     would let it go on with its script.  So it is paused until the stop of the unit, unless it has a trap.
     """
-    pids = processes.pids(state)
-    parents = {pid: _status(pid, "PPid") for pid in pids}
-    waiting = [pid for pid in pids if parents[pid] not in pids]
-    programs = set()
-    while waiting:
-        pid = waiting.pop()
-        if _is_shell(pid):
-            _send(pid, stop_signal if _catches(pid, stop_signal) else signal.SIGSTOP)
-            waiting += [child for child in pids if parents[child] == pid]
-        else:
-            _send(pid, stop_signal, signal.SIGCONT)
-            programs.add(pid)
+    parents = {pid: _status(pid, "PPid") for pid in processes.pids(state)}
+    shells, programs = _main_programs(parents)
+    if programs.isdisjoint(parents.values()):  # without children, the stop of the unit does the same
+        return True
+
+    for pid in shells:
+        _send(pid, stop_signal if _catches(pid, stop_signal) else signal.SIGSTOP)
+    for pid in programs:
+        _send(pid, stop_signal, signal.SIGCONT)
 
     deadline = time.monotonic() + seconds
     while programs & processes.pids(state):
@@ -54,6 +51,21 @@ def end_main_programs(state: State, stop_signal: int, seconds: float) -> bool:
             return False
         time.sleep(_POLL_INTERVAL)
     return True
+
+
+def _main_programs(parents: dict[str, str]) -> tuple[set[str], set[str]]:
+    """The shells at the top of a tree of processes, and the first other programs below them."""
+    shells = set()
+    programs = set()
+    waiting = [pid for pid, parent in parents.items() if parent not in parents]
+    while waiting:
+        pid = waiting.pop()
+        if _is_shell(pid):
+            shells.add(pid)
+            waiting += [child for child, parent in parents.items() if parent == pid]
+        else:
+            programs.add(pid)
+    return shells, programs
 
 
 def _status(pid: str, field: str) -> str:
