@@ -818,7 +818,7 @@ class Cluster:
 
     def restart_service(self, service_id: str) -> "ServiceView":
         """Stop a service and start it again."""
-        return self._do("service.restart", flows.services.move.restart, service_id)
+        return self._do("service.restart", flows.services.move.restart, service_id, runs_again=True)
 
     def cleanup_service(self, service_id: str) -> "ServiceView":
         """Clear a service's failures, so that Pacemaker starts it again."""

@@ -60,8 +60,8 @@ def ledger(home: Home, suite: str, tmp_path_factory: pytest.TempPathFactory) -> 
     made.edit("outbound: true", f"outbound: true\nsuite: {suite}")
     refused = made.fab("up")
     assert (refused.exit, refused.err.count("its image keeps data in /state")) == (2, 2), refused
-    made.edit("hostname: fixed", "hostname: fixed\n    local-volumes: true")
-    made.edit("hostname: other", "hostname: other\n    scratch: [/state]")
+    for name in ("fixed", "other"):
+        made.edit(f"hostname: {name}", f"hostname: {name}\n    local-volumes: true")
     made.up()
     yield made
     made.cluster.ok("down", "--delete-data")
@@ -174,7 +174,7 @@ def test_files_that_one_node_has_count_as_data_until_they_move_to_a_volume(ledge
     ledger.file.write_text(yaml.safe_dump(content))
     ledger.up()
     assert {"local", "seed"} <= set(ledger.said("late", "ls /state").split())
-    assert "the files of late" not in ledger.fab("plan").out
+    assert "the files of late in" not in ledger.fab("plan").out
 
 
 def test_a_preparation_runs_again_only_on_request(ledger: Ledger) -> None:

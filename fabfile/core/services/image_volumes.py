@@ -31,7 +31,7 @@ def problems(spec: ClusterSpec, service: Service, image: Image) -> list[Problem]
         return []
     text = (
         f"its image keeps data in {listed(paths)}, which each restart would delete. {remedy(service, paths)}."
-        f" If the files may be lost, name the folder in {named('scratch')}, which is in memory, or set"
+        f" If the files may be lost, name the folder in {named('scratch')}, which starts empty, or set"
         f" {named('local_volumes')}, which keeps them on one node"
     )
     return [Problem(service.id, "image", text)]

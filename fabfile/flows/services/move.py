@@ -137,8 +137,11 @@ def _failure_on(session: Session, service: Service, node: str) -> str:
     )
 
 
-def restart(session: Session, service_id: str) -> ServiceView:
-    """Stop a service and those that start after it, and start them.  Raises NotFound, ClusterError."""
+def restart(session: Session, service_id: str, *, runs_again: bool = False) -> ServiceView:
+    """Stop a service and those that start after it, and start them.  Raises NotFound, ClusterError.
+
+    `runs_again`: a container that runs once does so, even if it has succeeded before.
+    """
     service = views.definition(session, service_id)
     seconds = settling.seconds_for(session.spec.services)
     settling.require_free(session, quorum.require(session), [service_id])
@@ -150,7 +153,7 @@ def restart(session: Session, service_id: str) -> ServiceView:
     ids = [service_id, *(follower.id for follower in followers)]
     changes.begin(*(Step(affected_id, "stop and start again") for affected_id in ids))
     _release_job(session, service_id)
-    if service.run_once:
+    if service.run_once and runs_again:
         configuration.change(session, partial(jobs.allow_another_run, service_id=service_id), seconds=0)
     restarting = restart_script(service_id, seconds=seconds)
     if _is_running(session, service_id):
