@@ -7,6 +7,11 @@ older than the other, so a new field needs a default.
 
 from dataclasses import dataclass
 
+from .contract import VOLUMES_FOLDER
+
+# Local nodes have no power of their own, and a replica in memory returns empty, like a new disk.
+NEVER_BEHIND = ("overlay", "tmpfs")
+
 
 @dataclass(frozen=True)
 class Danger:
@@ -42,6 +47,20 @@ class Target:
     newest: int
 
 
+def storage_weakness(file_system: str) -> str:
+    """Why a replica of the volumes cannot write each change at once, and the remedy; empty if it can.
+
+    `file_system`: the columns FSTYPE and OPTIONS of findmnt(8), whose last line is the mount on top.
+    """
+    kind, options = file_system.split()[-2:] or ("unknown", "")
+    if kind not in ("ext3", "ext4", "xfs", *NEVER_BEHIND):
+        return f"its file system is {kind}. Give {VOLUMES_FOLDER} a disk with ext4"
+    # XFS applies chattr(1)'s flag S only to the content of files.
+    if kind == "xfs" and "wsync" not in options.split(","):
+        return "its XFS lacks the mount option wsync. Add it, and restart that node"
+    return ""
+
+
 @dataclass(frozen=True, kw_only=True)
 class VolumeState:
     """A volume, as one node sees it.
@@ -56,6 +75,7 @@ class VolumeState:
     is_claimed    whether something else than a service keeps that disk on this node
     is_settling   whether this node compares the replicas of that disk before it mounts it
     compared      an estimate of the bytes that it has done of that
+    databases     the paths of some SQLite databases among its plain files, if the node has a replica
     """
 
     size: int | None = None
@@ -71,6 +91,19 @@ class VolumeState:
     is_claimed: bool = False
     is_settling: bool = False
     compared: int = 0
+    databases: tuple[str, ...] = ()
+
+    def sqlite_problem(self, path: str) -> str:
+        """What to do about an SQLite database among its plain files."""
+        return (
+            f"{path!a} is an SQLite database, which needs a replicated disk. {self.disk_advice()}."
+            " If no program changes that file, make it read-only instead: chmod a-w"
+        )
+
+    def disk_advice(self) -> str:
+        """The line that gives it a replicated disk, with room for twice its files."""
+        gibibytes = (2 * (self.size or 0) >> 30) + 1
+        return f"Add 'disk: {gibibytes}G' to the volume, and run `up --file`"
 
     def lacks(self, replica: int) -> bool:
         """Whether this node writes to it as a disk, but not to that replica."""

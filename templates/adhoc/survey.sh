@@ -32,6 +32,8 @@ else
   for address in $(hostname -I); do echo "addresses $address"; done
 fi
 echo "free $(df -Pm / | awk 'NR == 2 { print $4 }') $(df -Pm /var | awk 'NR == 2 { print $4 }')"
+[ -d "$volumes" ] || volumes=${volumes%/*}
+echo "storage $(findmnt --noheadings --output=FSTYPE,OPTIONS --target="$volumes" | tail -n 1)"
 
 [ ! -s "$home/cluster" ] || echo "member $(head -n 1 "$home/cluster")"
 echo "joined $(whether test -d "$home/before" -a ! -e "$home/leaving")"

@@ -82,7 +82,7 @@ def site(home: Home, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Store
     locks = {
         "command": "/bin/sleep infinity",
         "copies": "all",
-        "volumes": ["media:/srv/cached", "media:/srv/direct:direct"],
+        "volumes": ["media:/srv/media"],
     }
     services = {"queue": {"redis": {}}, "locks": locks}
     with stores(home, tmp_path_factory.mktemp("bench"), volume=True, services=services) as made:
@@ -127,9 +127,8 @@ def test_a_volume_beside_the_local_disk(site: Stores, table: list[Row]) -> None:
         table.append((measure, float(in_volume), f"local disk: {float(on_disk):.2f} s; {memory}"))
 
 
-@pytest.mark.parametrize("mount", ["cached", "direct"])
-def test_updates_under_a_lock(site: Stores, table: list[Row], mount: str) -> None:
-    file = f"/srv/{mount}/{mount}"
+def test_updates_under_a_lock(site: Stores, table: list[Row]) -> None:
+    file = "/srv/media/updated"
     command = shlex.join(["python3", "-c", UPDATE, file, "1500"])
     site.cluster.ok("service.run", "locks", f"touch {file}")
 
@@ -141,8 +140,8 @@ def test_updates_under_a_lock(site: Stores, table: list[Row], mount: str) -> Non
         list(pool.map(update, [0, 1, 2] * 2))
     seconds = time.monotonic() - began
     lost = 9000 - int(site.run("locks", f"wc -c <{file} && rm {file}").out)
-    table.append((f"9,000 updates by six writers, {mount}", seconds, f"{lost} lost"))
-    assert mount == "cached" or lost == 0
+    table.append(("9,000 updates by six writers", seconds, f"{lost} lost"))
+    assert lost == 0
 
 
 def test_healing_an_empty_replica(site: Stores, table: list[Row]) -> None:

@@ -72,17 +72,20 @@ time.sleep(0.5)
 client.send_signal(signal.SIGSTOP)
 os.mknod("/run/dying")
 """
-# It ends without a checkpoint, as if it were killed.
+# It ends without a checkpoint, as if it were killed.  In this mode, SQLite needs no shared memory.
 SUCCESSOR = """
 import os, sqlite3, sys
 database = sqlite3.connect(sys.argv[1], isolation_level=None)
+database.execute("pragma locking_mode=exclusive")
 for entry in range(20):
     database.execute("insert into ledger values (?)", (entry,))
 os._exit(0)
 """
 COUNT_ROWS = """
 import sqlite3, sys
-print(*sqlite3.connect(sys.argv[1]).execute("select count(*) from ledger").fetchone())
+database = sqlite3.connect(sys.argv[1])
+database.execute("pragma locking_mode=exclusive")
+print(*database.execute("select count(*) from ledger").fetchone())
 """
 # Changes the end of a file as soon as a healing has begun, which first sets the size of the replica's file.
 LATE_WRITER = """
@@ -122,7 +125,7 @@ def filling(site: Stores, *nodes: str) -> Iterator[None]:
     def have_started() -> bool:
         return all(site.machine(node).sudo(f"test -d {BRICK}/volumes").exit == 0 for node in nodes)
 
-    with site.cluster.home.start("up", site.cluster.name, "--yes") as command:
+    with site.cluster.home.start("up", site.cluster.name, "--yes", "--delete-data") as command:
         eventually(have_started, within=60, what="the new replicas heal")
         yield
         _, errors = command.communicate()

@@ -159,15 +159,6 @@ def test_no_node_keeps_the_old_content_of_a_file_whose_time_is_set_back(site: St
         assert [site.machine(node).said(f"cat {file}") for node in site.nodes] == [content] * 3
 
 
-def test_sqlite_can_map_its_write_ahead_log(site: Stores) -> None:
-    script = "pragma journal_mode=wal; create table t (n); insert into t values (1), (2)"
-    program = f"""import sqlite3
-writer, reader = (sqlite3.connect("{MEDIA}/wal.db") for _ in range(2))
-writer.executescript("{script}")
-print(*reader.execute("select sum(n), journal_mode from t, pragma_journal_mode").fetchone())"""
-    assert site.machine("node0").sudo("python3 -", program.encode()).out == "3 wal\n"
-
-
 def test_a_file_can_have_many_hard_links_and_still_be_healed(site: Stores) -> None:
     node = site.machine("node0")
     node.said(f"set -e; mkdir {MEDIA}/links; cd {MEDIA}/links; : >0; for n in $(seq 150); do ln 0 $n; done")

@@ -38,8 +38,8 @@ def start(service: Service) -> None:
     validate(service)
     files.remove(service.shortcut_file)
     routing.prepare(service)
-    # Before the time runs, since it depends on the size of a disk and not on the service.
-    folders.await_disks(service)
+    # Before the time runs, since it depends on the size of a file or a disk, and not on the service.
+    folders.await_volumes(service)
     start_timeout = int(parameter("start_timeout"))
     deadline = Deadline(ocf.timeout(start_timeout + 10), at_most=start_timeout)
     unit = Unit(service.unit, deadline)

@@ -35,9 +35,15 @@ def mounts(service: Service) -> list[Mount]:
         volume, _, rest = word.partition(":")
         path, _, mode = rest.partition(":")
         modes = mode.split(":")
-        root = layout.DIRECT if "direct" in modes else layout.MOUNT
+        root = layout.DIRECT if "direct" in modes and _is_cached() else layout.MOUNT
         found.append(Mount(volume, absolute(service, "volumes", path), "ro" in modes, root))
     return found
+
+
+def _is_cached() -> bool:
+    from ..volumes import mount
+
+    return mount.is_cached()
 
 
 def roots(service: Service) -> list[str]:
@@ -94,22 +100,15 @@ def make_mount_point(path: str) -> None:
         os.umask(umask)
 
 
-def await_disks(service: Service) -> None:
-    """Mount the replicated disks of a service, however long that takes.  Raises Missing."""
-    if not mounts(service):
-        return
-    from ..volumes import settings
+def await_volumes(service: Service, seconds: float = PATIENCE) -> None:
+    """Raise Missing unless this node reaches the volumes of a service in time.
 
-    known = settings.read()
-    if known and any(mount.volume in known.get("disks", ()) for mount in mounts(service)):
-        await_volumes(service, PATIENCE)
-
-
-def await_volumes(service: Service, seconds: float) -> None:
-    """Raise Missing unless this node reaches the volumes of a service in time."""
+    It takes any time to settle their files and to mount their disks, but only once in a process.
+    """
     deadline = time.monotonic() + seconds
     if mounts(service):
         _await_mount(layout.MOUNT, seconds)
+        _settle(frozenset(mount.volume for mount in mounts(service)))
     if layout.DIRECT in roots(service):
         _start_direct_mount()
         _await_mount(layout.DIRECT, deadline - time.monotonic())
@@ -164,10 +163,23 @@ def _start_direct_mount() -> None:
 
 
 def _await_mount(root: str, seconds: float) -> None:
-    from ..volumes import settle
+    from ..volumes import mount
 
-    if not settle.await_mount(seconds, root):
+    if not mount.await_working(seconds, root):
         raise Missing("volumes: this node reaches no majority of their replicas")
+
+
+@cache
+def _settle(volumes: frozenset[str]) -> None:
+    from ..actions import Failure
+    from ..volumes import settle
+    from ..volumes.disks import use
+
+    try:
+        if plain := [volume for volume in volumes if not use.size(volume)]:
+            settle.await_settled(plain)
+    except Failure as error:
+        raise Missing(f"volumes: {error}") from error
 
 
 def _prepare_volumes(service: Service, volumes: list[Mount], seconds: float) -> None:

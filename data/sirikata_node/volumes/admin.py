@@ -11,7 +11,7 @@ from ..backups import restic
 from ..backups.settings import Repository
 from ..commands import run
 from ..contract import BRICK_UNIT
-from . import backups, brick, changes, compare, layout, mount, settings, settle, users, verdict
+from . import backups, brick, changes, compare, layout, mount, settings, users, verdict
 
 # GF_CLIENT_PID_ADD_REPLICA_MOUNT: by it glusterd announces an empty replica.  It needs no quorum.
 _ANNOUNCER = -12
@@ -24,9 +24,11 @@ def configure(wanted: Mapping[str, Sequence[Any]], stop: Sequence[str], start: S
     if running := actions.active_units(stop) if stop else []:
         must("systemctl", "stop", "--", *running)
     # stat(2) fails for a mount without quorum.
-    for name in {"brick", "mount", "direct"}.difference(os.listdir(layout.ROOT)):
+    for name in {"brick", "mount"}.difference(os.listdir(layout.ROOT)):
         os.mkdir(f"{layout.ROOT}/{name}")
     actions.install(wanted)
+    if not mount.is_cached():
+        files.remove(f"/etc/systemd/system/{layout.DIRECT_UNIT}")
     must("systemctl", "daemon-reload")
     must("systemctl", "enable", "--quiet", "--no-reload", "--now", "--", *start)
 
@@ -62,7 +64,7 @@ def format_replica(volume_id: str) -> None:
 
 def compare_replicas(volume: str = "") -> None:
     """Repair the replicas from their majority.  For one volume, raises Failure if there is none."""
-    settle.require_mount()
+    mount.require_working()
     compare.call(*(["--volume", volume] if volume else []))
 
 
@@ -100,7 +102,7 @@ def open_repository(repository: Repository, *, may_create: bool = False) -> str:
 
 
 def back_up(volume: str, repository: Repository, tag: str = "") -> None:
-    settle.require_mount()
+    mount.require_working()
     backups.back_up(volume, repository, tag=tag)
 
 
@@ -113,6 +115,7 @@ def main(arguments: list[str]) -> int:
         changes.clear_incoming,
         changes.is_occupied,
         changes.commit,
+        changes.first_database,
         changes.begin_copy,
         changes.copy,
         changes.finish_copy,

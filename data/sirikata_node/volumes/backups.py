@@ -6,13 +6,13 @@ import time
 from datetime import datetime
 from typing import TypedDict
 
-from .. import files, locks
+from .. import files
 from ..actions import Failure
 from ..backups import restic
 from ..backups.nights import NIGHTLY, is_due
 from ..backups.settings import Repository
 from ..service.pause import TooLong
-from . import brick, compare, layout, settings, settle, sizes
+from . import brick, bulk, compare, layout, mount, settings, sizes
 from .disks import backups as disk_backups
 from .disks import lock, use
 
@@ -44,7 +44,7 @@ def record(volume: str, repository: Repository) -> Record:
 
 def back_up(volume: str, repository: Repository, *, tag: str = "", only_if_due: bool = False) -> None:
     """Make and check a backup, after any that another node is making.  Raises Failure, OSError."""
-    with locks.held(f"{layout.home(volume)}/backup.lock"):
+    with bulk.locked(f"{layout.home(volume)}/backup.lock"):
         known = record(volume, repository)
         hours = repository.get("hours", NIGHTLY)
         # After a pause that was too short, another attempt would pause the services each hour, to no avail.
@@ -88,7 +88,7 @@ def _record_file(volume: str) -> str:
 
 def main(_arguments: list[str]) -> int:
     known = settings.read()
-    if known is None or not settle.await_mount(60):
+    if known is None or not mount.await_working(60):
         return 0
     code = 0
     for volume, repository in known["volumes"].items():

@@ -6,8 +6,12 @@ their own namespaces.
 """
 
 import os
+import subprocess
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import NoReturn
 
+from ..actions import Failure
 from .layout import BULK_VOLFILE, MOUNT, MOUNT_VOLFILE
 
 UNSHARE = ("unshare", "--mount", "--pid", "--kill-child", "--")
@@ -20,6 +24,20 @@ def command(*words: str, cwd: str = "/", options: str = "") -> list[str]:
     options += f" --secure-mgmt --log-file=/dev/null --volfile={volfile}"
     mount = f"glusterfs {options} {MOUNT} </dev/null >/dev/null"
     return [*UNSHARE, "sh", "-c", f'{mount} && cd "$0" && exec "$@"', cwd, *words]
+
+
+@contextmanager
+def locked(path: str) -> Iterator[None]:
+    """Hold the lock of a file for a long block.  Raises Failure.
+
+    If the node's mount had that lock, a replica that forgets it would cost the services a restart.
+    """
+    holding = command("flock", path, "sh", "-c", "echo locked && exec cat")
+    with subprocess.Popen(holding, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as holder:
+        assert holder.stdout
+        if not holder.stdout.readline():
+            raise Failure(f"cannot lock {path}")
+        yield
 
 
 def main(arguments: list[str]) -> NoReturn:

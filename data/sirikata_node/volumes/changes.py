@@ -12,13 +12,13 @@ from .. import files, locks
 from ..actions import Failure, must, remove_folder, require_caller
 from ..backups import restic
 from ..backups.settings import Repository
-from . import bulk, contents, layout, settle, untouched
+from . import bulk, contents, layout, mount, sqlite, untouched
 from .disks import images, use
 
 
 def create(volume: str, disk: int = 0) -> None:
     """Unless it exists."""
-    settle.require_mount()
+    mount.require_working()
     if use.size(volume):
         return
     if not disk or os.path.isdir(layout.files_of(volume)):
@@ -32,7 +32,7 @@ def create(volume: str, disk: int = 0) -> None:
 
 
 def delete(volume: str) -> None:
-    settle.require_mount()
+    mount.require_working()
     _discard(layout.home(volume), "files")
     images.remove(volume)
     for folder in glob.glob(f"{layout.ASIDE}/*/{volume}"):
@@ -42,7 +42,7 @@ def delete(volume: str) -> None:
 
 def clear_incoming(volume: str, disk: int = 0) -> str:
     """An empty folder beside a volume, in which its next files are to be put as `files`."""
-    settle.require_mount()
+    mount.require_working()
     incoming = volume + layout.INCOMING
     images.remove(incoming)
     remove_folder(layout.home(incoming))
@@ -65,7 +65,7 @@ def fetch(volume: str, repository: Repository, snapshot: str, path: str, disk: i
 
 def is_occupied(volume: str, path: str) -> bool:
     """Whether commit() would replace something.  A whole disk may be too damaged to be mounted."""
-    settle.require_mount()
+    mount.require_working()
     if path:
         with use.opened(volume) as top:
             return os.path.lexists(f"{top}/files/{path}")
@@ -75,7 +75,7 @@ def is_occupied(volume: str, path: str) -> bool:
 
 def commit(volume: str, user: str, path: str = "") -> None:
     """Let the incoming files replace those of a volume, or those at one path.  `user` gets them."""
-    settle.require_mount()
+    mount.require_working()
     with use.opened(volume + layout.INCOMING) as incoming:
         if user:
             contents.give(f"{incoming}/files", _account(user))
@@ -90,9 +90,15 @@ def commit(volume: str, user: str, path: str = "") -> None:
         _replace(layout.home(volume), path)
 
 
+def first_database(volume: str) -> str:
+    """The path of an SQLite database on a disk; empty if there is none."""
+    with use.opened(volume) as top:
+        return sqlite.printable(next(sqlite.search(f"{top}/files"), ""))
+
+
 def begin_copy(volume: str) -> None:
     """From now on, whatever starts on a volume makes finish_copy() refuse."""
-    settle.require_mount()
+    mount.require_working()
     untouched.mark(volume)
 
 
@@ -101,7 +107,7 @@ def copy(volume: str, disk: int = 0) -> None:
 
     That is a call of its own, since an interrupted command starts the services again while this still runs.
     """
-    settle.require_mount()
+    mount.require_working()
     try:
         with locks.held(f"{layout.home(volume)}/copying", waits=False):
             _copy_to_incoming(volume, disk)

@@ -11,6 +11,7 @@ from contextlib import suppress
 
 from .. import files
 from ..commands import run
+from ..messages import NEVER_BEHIND, storage_weakness
 from . import generation, layout, settings
 from .brick import forget_abandoned_changes
 from .recovery import recover
@@ -21,8 +22,6 @@ _SET_FLAGS = 0x40006602 | struct.calcsize("l") << 16
 _SYNC = 0x08
 # The handles and the index.  A change there is followed by a change of its file, which commits both.
 _INTERNAL = ".glusterfs"
-# Local nodes have no power of their own, and a replica in memory returns empty, like a new disk.
-_NEVER_BEHIND = ("overlay", "tmpfs")
 
 
 def is_synchronous(path: str) -> bool:
@@ -75,15 +74,9 @@ def _drop_names(path: str) -> None:
 def weakness(brick: str) -> str:
     """Why a power cut can undo changes of a replica, and the remedy; empty if it cannot."""
     mounts = run("findmnt", "--noheadings", "--output=FSTYPE,OPTIONS", f"--target={brick}").out
-    kind, options = mounts.split()[-2:] or ("unknown", "")
-    if kind in _NEVER_BEHIND:
-        return ""
-    if kind not in ("ext3", "ext4", "xfs"):
-        return f"its file system is {kind}. Give {layout.ROOT} a disk with ext4"
-    # XFS applies the flag only to the content of files.
-    if kind == "xfs" and "wsync" not in options.split(","):
-        return "its XFS lacks the mount option wsync. Add it, and restart that node"
-    if not is_synchronous(brick):
+    if text := storage_weakness(mounts):
+        return text
+    if mounts.split()[-2] not in NEVER_BEHIND and not is_synchronous(brick):
         return "it does not write them at once. To repair that, run `up`"
     return ""
 

@@ -1,7 +1,8 @@
 """volumes.healer: runs GlusterFS's healer while it can heal, and has the replicas compared when one returns.
 
 A node that is lost in the middle of a change leaves it in some replicas, and nobody marks the others.
-It also keeps the generation of this node's replica, and settles unfinished writes while a replica is missing.
+It also keeps the generation of this node's replica, and settles unfinished writes while a replica is missing
+or another node waits for that.
 """
 
 import os
@@ -105,7 +106,7 @@ def main(_arguments: list[str]) -> NoReturn:
             brick.forget_abandoned_changes()
             daemon.keep_running()
 
-        if settling.is_running or (0 < reached < count and brick.unfinished_writes()):
+        if settling.is_running or settle.requests() or (0 < reached < count and brick.unfinished_writes()):
             settling.keep_running()
         else:
             settling.stop()

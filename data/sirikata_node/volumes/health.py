@@ -35,6 +35,7 @@ class State:
     stalled: float = 0
     split: list[str] = field(default_factory=list)
     weakness: str = ""
+    has_weak_locks: bool = False
     comparison: str = ""
     comparison_error: str = ""
     disputed: list[str] = field(default_factory=list)
@@ -62,6 +63,12 @@ def dangers(known: Settings, state: State, now: float) -> Iterator[Danger]:
         elif disks := [name for name, volume in state.volumes.items() if volume.lacks(replica)]:
             text = f"the replica on {holder} gets no writes of {listed(disks)} until their services restart"
             yield Danger("replica", f"volumes {holder}", node, text)
+    if state.has_weak_locks:
+        text = (
+            f"a replica of the volumes has forgotten the lock of a program on {node}, which would fail with"
+            " the next loss of a node. Run `up` to restart its service"
+        )
+        yield Danger("volume-lock", node, node, text)
     if state.split:
         paths = listed(layout.names(state.split))
         yield Danger("split-brain", node, node, f"the replicas disagree about {paths} (split brain)")
@@ -76,10 +83,16 @@ def dangers(known: Settings, state: State, now: float) -> Iterator[Danger]:
             f"the healing of volumes from {node} makes no progress ({state.pending} files and folders wait)"
         )
         yield Danger("healing", node, node, text)
+    yield from _dangers_of_volumes(known, state, now)
 
+
+def _dangers_of_volumes(known: Settings, state: State, now: float) -> Iterator[Danger]:
+    node = known["node"]
     for name, volume in state.volumes.items():
         if known["volumes"][name] and (text := _backup_problem(name, volume, now)):
             yield Danger("volume-backup", name, node, text)
+        if volume.databases:
+            yield Danger("sqlite", name, node, f"volume {name}: {volume.sqlite_problem(volume.databases[0])}")
 
 
 def _backup_problem(name: str, volume: VolumeState, now: float) -> str:

@@ -10,6 +10,7 @@ MOUNT/volumes/NAME/files        what services see; a volume exists once this fol
                   /outgoing     files on their way out
 MOUNT/aside/TIME-NODE/NAME      the versions of a node's replica that have lost a comparison
 MOUNT/.generation-NUMBER        its size is the generation that the replica of that number has reached
+MOUNT/.waiting-ID               exists until a node with a replica has settled the unfinished writes
 """
 
 from ..contract import (
@@ -30,7 +31,7 @@ BULK_VOLFILE = f"{ETC}/bulk.vol"
 ROOT = VOLUMES_FOLDER
 BRICK = f"{ROOT}/brick"
 MOUNT = f"{ROOT}/mount"
-# The same files with direct I/O.  It is mounted once a service needs it.
+# Until `up` has replaced a mount with a cache, services with `:direct` get this second one.
 DIRECT = f"{ROOT}/direct"
 MOUNTS = (MOUNT, DIRECT)
 # The mount points of replicated disks.
@@ -53,6 +54,7 @@ HEALING_PRELOADS = (
 )
 
 DIRECT_UNIT = "sirikata-volumes-direct.service"
+MOUNT_UNIT_FILE = f"/etc/systemd/system/{MOUNT_UNIT}"
 BACKUP_UNIT = "sirikata-volumes-backup.service"
 COMPARE_UNIT = "sirikata-volumes-compare.service"
 UNITS = (

@@ -17,7 +17,21 @@ from ..backups.settings import Repository
 from ..commands import run
 from ..contract import SLOWEST_HEALING
 from ..messages import VolumeState
-from . import backups, brick, contents, disk, health, layout, mount, settings, sizes, verdict
+from . import (
+    backups,
+    brick,
+    contents,
+    disk,
+    health,
+    layout,
+    locks,
+    mount,
+    settings,
+    settle,
+    sizes,
+    sqlite,
+    verdict,
+)
 from .disks import use
 from .health import State
 from .settings import Settings
@@ -72,6 +86,7 @@ def state(known: Settings, max_age: float, *, sample: int | None = None) -> Stat
     return replace(
         found,
         stalled=max(_stalled(pending if can_heal else []) - _time_for_images(pending), 0),
+        has_weak_locks=locks.are_weak(count),
         split=_split(pending) if can_heal else [],
         volumes=volumes,
     )
@@ -125,8 +140,10 @@ def _disk(name: str, size: int) -> VolumeState:
 def _volume(name: str, repository: Repository | None, max_age: float | None) -> VolumeState:
     if size := use.size(name):
         found = _disk(name, size)
+    elif max_age is None:
+        found = VolumeState()
     else:
-        found = VolumeState(size=None if max_age is None else sizes.known(name, max_age=max_age))
+        found = VolumeState(size=sizes.known(name, max_age=max_age), databases=sqlite.known(name, max_age))
     if repository:
         record = backups.record(name, repository)
         found = replace(
@@ -149,6 +166,8 @@ def main(arguments: list[str]) -> int:
     answer: dict[str, object] = {
         "files": actions.checksums([*paths, layout.DISK_UNIT_FILE]),
         "active": actions.active_units(layout.UNITS),
+        "is_cached": mount.is_cached(),
+        "is_settling": settle.is_running(),
     }
     if known:
         found = state(known, float(arguments[0]))

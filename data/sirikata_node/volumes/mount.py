@@ -6,12 +6,14 @@ import time
 from collections.abc import Sequence
 
 from .. import files
+from ..actions import Failure
 from ..commands import run
-from .layout import MOUNT, MOUNTS
+from .layout import MOUNT, MOUNT_UNIT_FILE, MOUNTS
 
 # Seconds: longer than a client waits for a silent replica.
 _TIMEOUT = 10
 _POLL_INTERVAL = 0.3
+_PATIENCE = 30
 
 
 def devices(pid: str = "self") -> dict[str, str]:
@@ -36,6 +38,12 @@ def mounted() -> list[str]:
     return [root for root in MOUNTS if device(root)]
 
 
+def is_cached() -> bool:
+    """Whether the node's mount is configured with a cache, which `up` takes away."""
+    unit = files.read_text(MOUNT_UNIT_FILE)
+    return bool(unit) and "--direct-io-mode=enable" not in unit
+
+
 def works(root: str = MOUNT) -> bool:
     """Whether it is mounted, and reaches a majority of the replicas."""
     return bool(device(root)) and run("stat", "--", f"{root}/.", timeout=_TIMEOUT).ok
@@ -49,6 +57,11 @@ def await_working(seconds: float, root: str = MOUNT) -> bool:
             return False
         time.sleep(_POLL_INTERVAL)
     return True
+
+
+def require_working() -> None:
+    if not await_working(_PATIENCE):
+        raise Failure("it reaches no majority of the volumes' replicas")
 
 
 def connected(count: int, roots: Sequence[str] = (MOUNT,)) -> list[int]:

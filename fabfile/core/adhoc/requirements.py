@@ -6,6 +6,7 @@ from statistics import median
 from typing import Final
 
 from ..errors import Problem
+from ..messages import storage_weakness
 from ..spec.cluster import ClusterSpec
 from ..spec.node import Role
 from .connectivity import TCP_PORT, UDP_PORT
@@ -32,6 +33,15 @@ def host_requirements(
         text = f"it does not have the address {address}; its addresses: {own}"
         found.append(Problem(host, "address", text))
     return found + [Problem(host, "", text) for text in _software_problems(survey, spec, server, roles)]
+
+
+def storage_problems(host: str, survey: Survey, spec: ClusterSpec, index: int) -> list[Problem]:
+    """Why the host of that node cannot have a replica of a cluster's first volume."""
+    is_first = bool(spec.volumes) and not any(volume.created for volume in spec.volumes)
+    weakness = storage_weakness(survey.storage)
+    if not (is_first and weakness) or index not in spec.holders or survey.member:
+        return []
+    return [Problem(host, "", f"a power cut could undo the writes to volumes there, since {weakness}")]
 
 
 def release_problems(surveys: Mapping[str, Survey]) -> list[Problem]:

@@ -9,6 +9,7 @@ from dataclasses import dataclass, field
 
 import msgspec
 
+from ..contract import VOLUMES_FOLDER
 from ..templates import script
 from .membership import HOME
 
@@ -26,6 +27,7 @@ class Survey:
     addresses      its global IPv4 and IPv6 addresses
     clock          seconds since the epoch, at the start of the script
     free           megabytes on `/` and on /var
+    storage        the type and the options of the file system that would have a replica of volumes
     member         the id of the cluster that it is a member of, empty if none
     joined         whether its state before is recorded, and its release has not begun
     firewall       whether it has the firewall of a cluster
@@ -47,6 +49,7 @@ class Survey:
     addresses: tuple[str, ...] = ()
     clock: float = 0.0
     free: tuple[int, int] = (0, 0)
+    storage: str = ""
     member: str = ""
     joined: bool = False
     firewall: bool = False
@@ -62,7 +65,7 @@ class Survey:
 
 def survey_script() -> str:
     """Collects facts.  Standard input: lines `NAME` to resolve, or `NAME PORT` to try its TCP port, too."""
-    return script("adhoc/survey.sh", home=HOME)
+    return script("adhoc/survey.sh", home=HOME, volumes=VOLUMES_FOLDER)
 
 
 def parse_survey(text: str) -> Survey:

@@ -1,4 +1,4 @@
-"""The writable folders of a service: `VOLUME:PATH[:ro][:direct]`, and `PATH[:MODE]` of `scratch`.
+"""The writable folders of a service: `VOLUME:PATH[:ro]`, and `PATH[:MODE]` of `scratch`.
 
 The checks return problems as predicates of their option, like those in service_checks.py.
 """
@@ -17,7 +17,7 @@ VOLUME_NAME: Final = r"[a-z][a-z0-9_-]{0,30}"
 MOST: Final = 1000
 # systemd separates paths by spaces and colons.
 PATH = re.compile(r"[A-Za-z0-9._@+/-]{1,200}")
-# Commas cannot join modes, since they separate the mounts of a flag.
+# Commas cannot join modes, since they separate the mounts of a flag.  Every mount is `direct`.
 _MODES = ("", "ro", "rw", "direct", "ro:direct", "rw:direct", "direct:ro", "direct:rw")
 # No mount may hide these folders.
 _SYSTEM = ("/etc", "/home", "/root", "/usr/local", "/usr/share", "/var/cache", "/var/log")
@@ -38,15 +38,13 @@ class Mount:
     volume: str
     path: str
     is_read_only: bool = False
-    is_direct: bool = False
 
 
 def parse(text: str) -> Mount:
     """The parts of an item of `volumes`, which need not be valid."""
     volume, _, rest = text.partition(":")
     path, _, mode = rest.partition(":")
-    modes = mode.split(":")
-    return Mount(volume, posixpath.normpath(path), "ro" in modes, "direct" in modes)
+    return Mount(volume, posixpath.normpath(path), "ro" in mode.split(":"))
 
 
 def volume_problems(texts: tuple[str, ...], *, in_container: bool = False) -> list[str]:
@@ -58,10 +56,7 @@ def volume_problems(texts: tuple[str, ...], *, in_container: bool = False) -> li
         if volume.startswith((".", "/", "~")):
             problems.append(_host_folder_problem(text, path or volume, is_read_only=mode == "ro"))
         elif not re.fullmatch(VOLUME_NAME, volume) or not path or mode not in _MODES:
-            problems.append(
-                f"must be VOLUME:PATH or VOLUME:PATH:ro, as in media:./media, got {shown(text)}."
-                " To read without a cache, end it with :direct or :ro:direct"
-            )
+            problems.append(f"must be VOLUME:PATH or VOLUME:PATH:ro, as in media:./media, got {shown(text)}")
         else:
             problems += path_problems((path,), in_container=in_container)
     return problems

@@ -232,7 +232,7 @@ class Service:
     )
     volumes: Ids = option(
         (),
-        "one volume and its path, in the release or absolute; read-only with :ro, uncached with :direct",
+        "one volume and its path, in the release or absolute; read-only with :ro",
         metavar="VOLUME:PATH",
         check=mounts.volume_problems,
     )

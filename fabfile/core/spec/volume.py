@@ -150,11 +150,6 @@ def disk_problems(services: Sequence[Service], volumes: Sequence[Volume]) -> Ite
         rule = f"the disk {volume.name} is on one node at a time"
         sharing = users(volume.name, services)
         for service in sharing:
-            own_mounts = [
-                mount for mount in map(mounts.parse, service.volumes) if mount.volume == volume.name
-            ]
-            if any(mount.is_direct for mount in own_mounts):
-                yield Problem(service.id, "volumes", f"{rule}, and needs no direct mount: remove :direct")
             if service.copies:
                 yield Problem(service.id, "copies", f"{rule}: remove {named('copies')}")
             elif service.id not in _on_same_node(sharing[0], services):

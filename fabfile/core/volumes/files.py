@@ -33,10 +33,11 @@ DISKS: Final = f"{VOLUMES_FOLDER}/disks"
 _BRICK = f"{VOLUMES_FOLDER}/brick"
 _UNITS = "/etc/systemd/system"
 
-DIRECT_UNIT_FILE: Final = f"{_UNITS}/sirikata-volumes-direct.service"
-# The files that each unit reads when it starts.  The direct mount stops with the other mount.
+MOUNT_UNIT_FILE: Final = f"{_UNITS}/{MOUNT_UNIT}"
+DISK_UNIT_FILE: Final = f"{_UNITS}/sirikata-volumes-disk@.service"
+# The files that each unit reads when it starts.
 _INPUTS = {
-    MOUNT_UNIT: (f"{ETC}/mount.vol", DIRECT_UNIT_FILE),
+    MOUNT_UNIT: (f"{ETC}/mount.vol",),
     BRICK_UNIT: (f"{ETC}/brick.vol",),
     HEAL_UNIT: (f"{ETC}/heal.vol",),
 }
@@ -75,9 +76,8 @@ def files(
     public = {
         f"{ETC}/mount.vol": render("volumes/client.vol.j2", is_healer=False, **values),
         f"{ETC}/bulk.vol": render("volumes/bulk.vol.j2", is_healer=False, **values),
-        f"{_UNITS}/{MOUNT_UNIT}": text("volumes/mount.service"),
-        DIRECT_UNIT_FILE: text("volumes/direct.service"),
-        f"{_UNITS}/sirikata-volumes-disk@.service": text("volumes/disk.service"),
+        MOUNT_UNIT_FILE: text("volumes/mount.service"),
+        DISK_UNIT_FILE: text("volumes/disk.service"),
         f"{_UNITS}/{VOLUME_BACKUP_TIMER}": text("volumes/backup.timer"),
         f"{_UNITS}/sirikata-volumes-backup.service": text("volumes/backup.service"),
     }

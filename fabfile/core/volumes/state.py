@@ -5,6 +5,7 @@ from dataclasses import dataclass, field, replace
 
 from ..backups.times import iso_time
 from ..contract import FULL
+from ..errors import Problem
 from ..look import Question, json_reader
 from ..messages import VolumeState
 from ..spec.cluster import ClusterSpec
@@ -17,6 +18,8 @@ class State:
 
     files         the checksums of its files, by path
     active        its units that run
+    is_cached     whether its mount has a cache, and so allows shared memory
+    is_settling   whether it makes the replicas agree on files with unfinished writes
     is_formatted  whether it has a replica; `has_data`: that has ever had a volume
     is_outdated   whether its disk has such an older replica, which counts as none
     connected     the replicas that its mount reaches, if they are a majority
@@ -24,6 +27,7 @@ class State:
     pending       how many files and folders of its replica others lack; `blamed`: which replicas
     free          the bytes that volumes can still use on its disk
     weakness      why a power cut can undo changes of its replica
+    has_weak_locks  whether a program holds a lock that a returned replica does not know
     comparison    on the node that compares the replicas: `done`, or `due` since one was missing
     disputed      the paths about which that node has found no majority; `comparison_error`: why it has failed
     volumes       those that exist, by name, if its mount works
@@ -32,6 +36,8 @@ class State:
 
     files: Mapping[str, str] = field(default_factory=dict)
     active: tuple[str, ...] = ()
+    is_cached: bool = False
+    is_settling: bool = False
     is_formatted: bool = False
     is_outdated: bool = False
     has_data: bool = False
@@ -41,6 +47,7 @@ class State:
     blamed: tuple[int, ...] = ()
     free: int = 0
     weakness: str = ""
+    has_weak_locks: bool = False
     comparison: str = ""
     comparison_error: str = ""
     disputed: tuple[str, ...] = ()
@@ -216,6 +223,17 @@ def warnings(spec: ClusterSpec, states: States) -> list[str]:
     ]
 
 
+def remount_problems(states: States) -> list[Problem]:
+    """The volumes whose SQLite databases would stop working if the mounts lost their cache."""
+    if not any(state.is_cached for state in states.values()):
+        return []
+    volumes = {name: own for state in states.values() for name, own in state.volumes.items() if own.databases}
+    return [
+        Problem(f"volume {name}", "disk", own.sqlite_problem(own.databases[0]))
+        for name, own in volumes.items()
+    ]
+
+
 def full_disks(states: States) -> list[str]:
     """A sentence for each replicated disk that is nearly full."""
     return [
@@ -224,6 +242,16 @@ def full_disks(states: States) -> list[str]:
         for name, volume in state.volumes.items()
         if volume.free is not None and volume.size and volume.size >= FULL * (volume.size + volume.free)
     ]
+
+
+def settling_files(states: States) -> list[str]:
+    """A sentence if the services of plain volumes wait for the comparison of a file's replicas."""
+    for node, state in states.items():
+        if state.is_settling:
+            return [
+                f"a write to a volume is unfinished. Services start when {node} has compared its replicas"
+            ]
+    return []
 
 
 def settling_disks(states: States) -> list[str]:

@@ -5,7 +5,7 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from ...core.errors import ClusterError, Problem, UsageError
+from ...core.errors import ClusterError, Problem, UsageError, named, shown
 from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.volume import Volume, disk_problems, users
@@ -84,6 +84,7 @@ def _convert(session: Session, entry: Volume) -> None:
     settling.require_free(session, quorum.require(session), ids)
     _require_room(session, entry)
     node = replicas.working_node(session, entry.name)
+    _require_no_sqlite(session, node, entry)
     reached = list(facts.states(session))
     with suspended(session, ids), session.report.step(f"copy the files of the {entry.subject}"):
         VOLUMES.call(session, node, "begin_copy", volume=entry.name)
@@ -95,6 +96,16 @@ def _convert(session: Session, entry: Volume) -> None:
                 " Try again"
             )
     _finish(session, entry)
+
+
+def _require_no_sqlite(session: Session, node: str, entry: Volume) -> None:
+    """Before a volume loses its disk."""
+    if not entry.disk and (path := VOLUMES.call(session, node, "first_database", volume=entry.name)):
+        text = (
+            f"{shown(path)} is an SQLite database, which needs a replicated disk. Keep {named('disk')}."
+            " If no program changes that file, make it read-only instead: chmod a-w"
+        )
+        raise UsageError(Problem(entry.subject, "disk", text))
 
 
 def _require_unused(session: Session, entry: Volume, nodes: Sequence[str]) -> None:

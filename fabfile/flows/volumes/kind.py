@@ -18,12 +18,19 @@ from ..phase import Phase
 from ..replicas.archives import Archive
 from ..replicas.kind import Added, Condition, Kind, unprotected
 from ..session import Session
-from . import backups, disks, edits, keeping, phase, remount, replicas
+from . import backups, disks, edits, keeping, phase, remount, replicas, storage
 
 
 class Volumes(Kind):
     def before_services(self, wanted: Wanted, added: Added) -> list[Phase[Any]]:
-        return [edits.changes(wanted.volumes), phase.PHASE, remount.PHASE, disks.changes(wanted.volumes)]
+        return [
+            storage.check(wanted.volumes),
+            edits.changes(wanted.volumes),
+            phase.PHASE,
+            phase.LOCKS,
+            remount.PHASE,
+            disks.changes(wanted.volumes),
+        ]
 
     def after_services(self, wanted: Wanted) -> list[Phase[Any]]:
         return [edits.removals(wanted.volumes)]
@@ -39,12 +46,14 @@ class Volumes(Kind):
         problems = [text for of_node in states.values() for text in of_node.problems]
         problems += state.misnumbered(spec.name, states)
         problems += state.full_disks(states)
-        problems += state.settling_disks(states)
+        problems += state.settling_files(states) + state.settling_disks(states)
         warnings = unprotected(spec, [f"the {volume.subject}" for volume in spec.volumes])
         warnings += state.warnings(spec, states)
         return Condition(state.views(spec, states), problems, warnings)
 
     def loss(self, session: Session, node: Node, *, for_good: bool) -> str:
+        if for_good and (problems := state.remount_problems(facts.states(session))):
+            return problems[0]
         return replicas.loss(session, node) if len(session.spec.holders) > 1 else ""
 
     def only_replica(self, session: Session, node: Node) -> str:

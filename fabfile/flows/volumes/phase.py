@@ -137,7 +137,7 @@ def _filling_steps(spec: ClusterSpec, found: Facts, empty: Sequence[str]) -> lis
         action = (
             "copy its replica of the volumes, the only one left, which may lack writes that the others had"
         )
-        steps.insert(0, Step(survivors[0], action, consent="yes"))
+        steps.insert(0, Step(survivors[0], action, consent="delete_data"))
     return steps
 
 
@@ -191,6 +191,12 @@ def _try_backup(session: Session, name: str) -> None:
         session.fall_short(str(error))
 
 
+def _plan_locks(_spec: ClusterSpec, states: States) -> list[Operation]:
+    action = "restart the services of volumes, since a replica has forgotten one of their locks"
+    steps = [Step(node, action, effect="restart") for node, found in states.items() if found.has_weak_locks]
+    return [Operation(steps, replicas.renew_locks)] if steps else []
+
+
 def _plan_users(states: States) -> list[Operation]:
     operations = []
     for node, found in states.items():
@@ -219,6 +225,8 @@ PHASE = Phase(
     plan=plan,
     warnings=lambda spec, found: state.warnings(spec, found.states),
 )
+# Once, since the lock may be that of a job or a command, which keeps it.
+LOCKS = Phase(questions=questions, gather=facts.states, plan=_plan_locks, runs_once=True)
 # What a new node needs before it joins, since its copies then start at once.
 BEFORE_JOINING = (
     Phase(questions=questions, gather=gather, plan=_plan_mounts),

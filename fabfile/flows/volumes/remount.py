@@ -34,6 +34,11 @@ def vacated(session: Session, node: str) -> Iterator[None]:
         _lift_bans(session)
 
 
+def restart_services(session: Session, node: str) -> None:
+    with vacated(session, node):
+        pass
+
+
 def _ban(session: Session, services: Sequence[Service], node: str) -> None:
     """Keep only those services off only that node, and wait until the cluster has settled."""
     resources = " ".join(copies_id(service.id) if service.copies else service.id for service in services)

@@ -5,13 +5,14 @@ from collections.abc import Collection, Mapping, Sequence
 from contextlib import nullcontext
 
 from ...core.contract import BRICK_UNIT, GLUSTER_PORT, MOUNT_UNIT, SLOWEST_HEALING
-from ...core.errors import ClusterError
+from ...core.errors import ClusterError, UsageError
 from ...core.files import answers
 from ...core.report import listed
 from ...core.spec.node import Node
 from ...core.volumes import files, state
 from ...core.volumes.state import State, States
 from ..facts import volumes as facts
+from ..puppet import programs
 from ..replicas import places, ports
 from ..replicas.actions import VOLUMES
 from ..session import Session
@@ -42,6 +43,7 @@ def outdated(session: Session, states: States) -> dict[str, list[str]]:
 def configure(session: Session, differences: Mapping[str, Sequence[str]]) -> None:
     """Write the files on the nodes of those names, and restart the units that read those paths."""
     spec = session.spec
+    _require_configurable(session)
     newcomers = [name for name, paths in differences.items() if f"{files.ETC}/brick.vol" in paths]
     idle = [name for name in newcomers if BRICK_UNIT not in facts.states(session)[name].active]
     if idle:
@@ -67,6 +69,7 @@ def configure_in_turn(session: Session, differences: Mapping[str, Sequence[str]]
 
     Raises ClusterError at the first node that does not return, or whose replica the majority needs.
     """
+    _require_configurable(session)
     holders = session.spec.holder_names
     for name, paths in differences.items():
         if name in _reached(session):
@@ -77,6 +80,23 @@ def configure_in_turn(session: Session, differences: Mapping[str, Sequence[str]]
             configure(session, {name: paths})
             _await_return(session, [name] if name in holders else [], mount=name)
     wait(session)
+
+
+def _require_configurable(session: Session) -> None:
+    """The units need this version's programs, and the removal of a node may have gone on without them."""
+    programs.require_current(session)
+    if problems := state.remount_problems(facts.states(session)):
+        raise UsageError(problems)
+
+
+def renew_locks(session: Session) -> None:
+    """A lock reaches a replica that has returned only when its program takes it again.
+
+    All nodes must reach that replica by now, since a service may move to any of them.
+    """
+    for name in [name for name, found in facts.states(session).items() if found.has_weak_locks]:
+        with session.report.step(f"restart the services of volumes on {name}, for their locks"):
+            remount.restart_services(session, name)
 
 
 def _reached(session: Session) -> set[str]:
@@ -170,10 +190,12 @@ def wait(session: Session) -> None:
     states = facts.states(session)
     are_current = set(state.replica_states(session.spec, states).values()) == {"current"}
     if are_current and state.checked_protection(session.spec, states) != "healing":
+        renew_locks(session)
         return
     with session.report.step("wait for the healing of the volumes"):
         # Clients try a replica every three seconds.
         session.wait_until(lambda: _are_reached(session), timeout=_CONNECT_TIMEOUT, poll=0.5, longest=2)
+        renew_locks(session)
         if not _await_healing(session):
             session.report.warn(f"the volumes do not heal: fab cluster.status {session.spec.name}")
 

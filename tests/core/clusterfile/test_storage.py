@@ -22,7 +22,7 @@ WEB = "name: demo\nvolumes: {media: }\nservices:\n  web:\n    source: app\n    c
     ("line", "problem"),
     [
         ("volumes: [photos:./media]", "'photos', which is not a volume (known: media)"),
-        ("volumes: ['media:./a:ro:rw']", "end it with :direct or :ro:direct"),
+        ("volumes: ['media:./a:ro:rw']", "must be VOLUME:PATH or VOLUME:PATH:ro"),
         ("volumes: [media]", "must be VOLUME:PATH or VOLUME:PATH:ro"),
         ("volumes: ['media:./a:nocopy']", "must be VOLUME:PATH or VOLUME:PATH:ro"),
         ("volumes: ['media:../media']", "a folder inside the release"),
@@ -88,7 +88,7 @@ def test_the_long_syntax_of_compose_is_the_short_one() -> None:
 )
 def test_a_direct_mount_keeps_its_other_mode(modes: str, is_read_only: bool) -> None:
     [text] = parsed(f"{WEB}    volumes: ['media:/srv/in:{modes}']").spec.services[0].volumes
-    assert mounts.parse(text) == mounts.Mount("media", "/srv/in", is_read_only, is_direct=True)
+    assert mounts.parse(text) == mounts.Mount("media", "/srv/in", is_read_only)
 
 
 def test_a_worker_has_the_folders_and_the_redis_of_the_service_that_it_extends() -> None:

@@ -36,7 +36,6 @@ def file_with(volume: dict[str, Any], **services: dict[str, Any]) -> str:
         ({"backup-pause": 5}, {}, "needs"),
         ({"disk": "1G", "backup-pause": 9999}, {}, "1 to 3600 seconds"),
         ({"disk": "1G"}, {"a": {"copies": "all"}}, "on one node at a time: remove"),
-        ({"disk": "1G"}, {"a": {"volumes": ["rows:/srv/rows:direct"]}}, "remove :direct"),
         ({"disk": "1G"}, {"a": {}, "b": {}}, "To share it with a, name that service in with"),
         ({"disk": "1G"}, {"a": BOUND, "b": {"on": 1}}, "To share it with a"),
         (

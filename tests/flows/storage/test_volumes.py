@@ -5,14 +5,17 @@ from datetime import datetime
 
 import pytest
 
+from fabfile.core.adhoc.requirements import storage_problems
+from fabfile.core.adhoc.survey import Survey
 from fabfile.core.contract import MOUNT_UNIT
+from fabfile.core.errors import UsageError
 from fabfile.core.messages import VolumeState
 from fabfile.core.preview import Step
 from fabfile.core.spec.volume import Volume
 from fabfile.core.volumes import backups, files, state
 from fabfile.core.volumes.state import State
 from fabfile.flows.phase import steps_of
-from fabfile.flows.volumes import phase
+from fabfile.flows.volumes import phase, storage
 from tests import builders
 
 MEDIA = Volume(name="media", created=True)
@@ -86,16 +89,16 @@ def test_no_replica_is_formatted_while_a_node_that_may_have_the_files_is_silent(
     assert [step.action for step in steps(State(), State())] == ["wait until its nodes reach the volumes"]
 
 
-def test_a_single_surviving_replica_is_copied_only_with_consent() -> None:
+def test_a_single_surviving_replica_is_copied_only_with_consent_to_lose_data() -> None:
     first, *_ = steps(State(is_formatted=True, has_data=True), State(), State())
-    assert (first.subject, first.consent) == ("node0", "yes")
+    assert (first.subject, first.consent) == ("node0", "delete_data")
 
 
 def test_an_outdated_replica_is_deleted_without_consent_only_if_a_majority_is_left() -> None:
     outdated = State(is_outdated=True)
     [replacement] = steps(WITHOUT_LAST, WITHOUT_LAST, outdated)
     assert (replacement.action, replacement.consent) == ("replace its outdated replica of the volumes", "")
-    assert steps(State(is_formatted=True, has_data=True), outdated, outdated)[0].consent == "yes"
+    assert steps(State(is_formatted=True, has_data=True), outdated, outdated)[0].consent == "delete_data"
     assert steps(outdated, State(), State(), archived=("media",))[0].consent == "delete_data"
 
 
@@ -119,3 +122,36 @@ def test_a_restore_takes_no_backup_of_an_earlier_restore_unless_it_is_asked_to()
         return backup.id if backup else ""
 
     assert [chosen(seconds) for seconds in (None, 99, 100, 199, 300)] == ["200", "", "100", "100", "300"]
+
+
+@pytest.mark.parametrize(
+    ("file_system", "cause"),
+    [
+        ("btrfs rw,relatime", "its file system is btrfs. Give /var/lib/sirikata-volumes a disk with ext4"),
+        ("ext4 rw\nzfs rw", "its file system is zfs"),
+        ("xfs rw,attr2", "its XFS lacks the mount option wsync"),
+    ],
+)
+def test_a_first_volume_is_refused_where_a_power_cut_could_undo_its_writes(
+    file_system: str, cause: str
+) -> None:
+    new = replace(MEDIA, created=False)
+    with pytest.raises(UsageError, match=f"on node1, since {cause}"):
+        storage.plan(SPEC, {"node0": "ext4 rw", "node1": file_system}, [new])
+
+    survey = Survey(storage=file_system)
+    [problem] = storage_problems("host", survey, replace(SPEC, volumes=(new,)), 1)
+    assert cause in problem
+    assert storage_problems("host", survey, SPEC, 1) == []
+
+
+@pytest.mark.parametrize("file_system", ["ext4 rw", "xfs rw,wsync,attr2", "overlay rw"])
+def test_a_first_volume_is_accepted_on_other_file_systems(file_system: str) -> None:
+    assert storage.plan(SPEC, {"node0": file_system}, [MEDIA]) == []
+
+
+def test_no_mount_loses_its_cache_while_a_plain_volume_has_sqlite() -> None:
+    with_sqlite = replace(CURRENT, volumes={"media": VolumeState(size=3 << 30, databases=("a.db",))})
+    [problem] = state.remount_problems(by_node(with_sqlite, replace(CURRENT, is_cached=True)))
+    assert "Add 'disk: 7G'" in problem
+    assert state.remount_problems(by_node(with_sqlite, CURRENT)) == []

@@ -36,6 +36,8 @@ PRIMARY = redis.State(
         ({"stalled": 600, "split": ["volumes/media/files/a"]}, ["split-brain"]),
         ({"disputed": ["volumes/media/files/a"]}, ["split-brain"]),
         ({"comparison_error": "No space left on device"}, ["healing"]),
+        ({"has_weak_locks": True}, ["volume-lock"]),
+        ({"volumes": {"media": VolumeState(databases=("notes.db",))}}, ["sqlite"]),
         ({"free": 9}, ["volume-space"]),
         ({"volumes": {"media": VolumeState(backed_up=NOW - 25 * 3600)}}, []),
         ({"volumes": {"media": VolumeState(backed_up=NOW - 40 * 3600)}}, ["volume-backup"]),

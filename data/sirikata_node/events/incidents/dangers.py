@@ -21,6 +21,7 @@ _GRACE = {
     "mount": 60,  # it connects after a boot
     "replica": 120,
     "split-brain": 30,
+    "volume-lock": 120,  # a roll restarts the service
     "redis": 30,  # an election takes seconds
     "suspended": 60,  # a node may start it
 }
@@ -34,12 +35,13 @@ _OF_A_NODE = (
     "proxy",
     "mount",
     "volume-space",
+    "volume-lock",
     "healing",
     "split-brain",
 )
 _OF_THE_CLUSTER = (
     *("master", "certificate", "dns", "replica", "volume-backup", "hourly-backup", "updates", "suspended"),
-    *("redis", "redis-failover", "memory", "persistence"),
+    *("redis", "redis-failover", "memory", "persistence", "sqlite"),
 )
 _CRITICAL = ("split-brain", "redis", "suspended")
 # The seconds for which it has to be gone, longer than the pause between two checks.
@@ -64,6 +66,8 @@ _RESOLUTIONS = {
     "extension": "{1} has all extensions of {0} again",
     "mount": "{0} can use the volumes again",
     "volume-space": "the disk of {0} has room for volumes again",
+    "volume-lock": "all replicas know the locks of {0} again",
+    "sqlite": "the volume {0} has no SQLite database among plain files any more",
     "healing": "the healing of volumes from {0} is no longer stuck",
     "split-brain": "the replica of volumes on {0} has no split brain any more",
     "replica": "the replica of {0} on {1} is no longer missing",

@@ -23,6 +23,7 @@ from ....core.adhoc.requirements import (
     name_problems,
     namesake_warnings,
     release_problems,
+    storage_problems,
 )
 from ....core.adhoc.survey import Survey, parse_survey, survey_script
 from ....core.errors import NodeError, Problem
@@ -258,6 +259,7 @@ def _host_problems(
             " is up, and that it accepts the hosts on that port"
         )
         problems.append(Problem(host.label, "puppet_master", text))
+    problems += storage_problems(host.label, host.survey, spec, host.node.index)
     return problems + host_requirements(
         host.label,
         host.survey,

@@ -1,0 +1,1 @@
+"""The phases that convert what an earlier version has left in a running cluster."""
