@@ -40,6 +40,7 @@ class DatabaseFacts:
     uncreated    the extensions that it declares and lacks
     servers      what each node has of it
     is_dumped    whether its dump for another release of Debian is still kept
+    is_blank     whether this home takes it to have no data to lose
     restartable  whether its servers can restart, one at a time, while it takes writes
     """
 
@@ -57,6 +58,7 @@ class DatabaseFacts:
     uncreated: Sequence[str] = ()
     servers: Mapping[str, Server] = field(default_factory=dict)
     is_dumped: bool = False
+    is_blank: bool = False
     restartable: bool = True
 
     @property
@@ -143,6 +145,7 @@ def _gather_database(session: Session, database: Database) -> DatabaseFacts:
         uncreated=declared_extensions.absent(session, database),
         servers=patroni.servers(session, database),
         is_dumped=dumps.is_pending(session, database),
+        is_blank=recovery.is_blank(session, database),
         restartable=restart.can_spare_server(session, database),
     )
 
@@ -159,6 +162,9 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
             operations.append(
                 Operation([Step(database.id, action)], partial(dumps.finish, database=database))
             )
+        if state.started and state.is_blank:  # a `down --delete-data` was interrupted
+            step = Step(database.id, "record that it has data")
+            operations.append(Operation([step], partial(recovery.forget_blank, database=database)))
         if state.absent:
             step = Step(database.id, "create its roles and databases", tuple(state.absent))
             operations.append(Operation([step], partial(copies.create_absent, database=database)))

@@ -26,6 +26,7 @@ MEMBERS = dict.fromkeys(SPEC.node_names, State(data=True, members=tuple(SPEC.nod
         (DatabaseFacts(read_only=True), [Step("db", "wait for a standby that confirms its writes")]),
         (DatabaseFacts(absent=["role a"]), [Step("db", "create its roles and databases", ("role a",))]),
         (DatabaseFacts(uncreated=["postgis"]), [Step("db", "create its extensions", ("postgis",))]),
+        (DatabaseFacts(is_blank=True), [Step("db", "record that it has data")]),
         (DatabaseFacts(sticky=True), [Step("db", "let its address leave a standby")]),
         (DatabaseFacts(scored=["node1"]), [Step("node1", "drop its permanent promotion score of db")]),
     ],
