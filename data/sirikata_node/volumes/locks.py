@@ -5,6 +5,7 @@ A replica forgets the locks of a client when their connection ends, and GlusterF
 
 import re
 import time
+from collections import Counter
 from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
@@ -35,9 +36,14 @@ def parse(dump: str) -> Replica:
 
 
 def lost(replicas: Sequence[Replica]) -> set[str]:
-    """The locks that no majority keeps any more, so that another node can get them."""
-    forgotten = {lock for replica in replicas for lock in replica.forgotten}
-    return {lock for lock in forgotten if sum(lock in each.kept for each in replicas) <= len(replicas) // 2}
+    """The locks that a majority has granted, and no majority keeps, so that another node can get them.
+
+    A forgotten lock stays listed after its program has ended, but only for the replica that forgot it.
+    """
+    majority = len(replicas) // 2 + 1
+    kept = Counter(lock for replica in replicas for lock in replica.kept)
+    granted = Counter(lock for replica in replicas for lock in replica.kept | replica.forgotten)
+    return {lock for lock, count in granted.items() if kept[lock] < majority <= count}
 
 
 def weak(replicas: Sequence[Replica]) -> set[str]:

@@ -31,6 +31,7 @@ DUMPS = {
         ("keeps gone gone", False, True),
         ("keeps gone late", True, True),
         ("returned returned returned", False, True),
+        ("late late returned", False, False),
         ("unused unused unused", False, False),
         ("keeps", False, False),
         ("gone", False, True),
