@@ -38,6 +38,7 @@ from .session import Session
 from .software import phase as software
 from .storage import KINDS
 from .team import operators
+from .upgrades import cached_mounts
 
 SAVED = Wanted()
 
@@ -80,6 +81,7 @@ def prepare(
         release.PHASE,
         *(phase for kind in KINDS for phase in kind.before_software()),
         software.additions(wanted.software),
+        cached_mounts.phase(wanted),
         *(phase for kind in KINDS for phase in kind.before_services(wanted, added)),
         restore.end(wanted.final),
         releases.PHASE,
