@@ -97,7 +97,7 @@ def test_sqlite_moves_to_a_disk_with_all_its_rows_before_the_mounts_lose_their_c
     volumes = site.document["volumes"]
     volumes |= {"rows": {}, "index": {}}
     of_rows = {"user": "shop", "volumes": ["rows:/srv/rows"]}
-    writer = "/usr/bin/python3 rows.py NODE /srv/rows/notes.db WORKDIR"
+    writer = "/usr/bin/python3 commits.py NODE /srv/rows/notes.db WORKDIR"
     services["notes"] = of_rows | {"source": "./ledgers", "command": writer}
     services["worker"] = of_rows | {"command": SLEEP, "copies": "all"}
     services["search"] = {

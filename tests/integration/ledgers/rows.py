@@ -1,22 +1,18 @@
-"""rows.py NODE DATABASE LOGS: commits rows to SQLite, where they stay in the write-ahead log, and logs them.
-
-LOGS/rows  NAME TIME, after the commit
-"""
+"""rows.py DATABASE LOGS: commits rows to SQLite, and logs each as ENTRY TIME in LOGS/rows."""
 
 import os
 import sqlite3
 import sys
 import time
+from pathlib import Path
 
-node, path, logs = sys.argv[1:]
-database = sqlite3.connect(path, isolation_level=None, timeout=30)
-database.execute("pragma journal_mode=wal")
-database.execute("pragma wal_autocheckpoint=0")
-database.execute("create table if not exists rows (name text)")
-with open(f"{logs}/rows", "a") as log:
+database = sqlite3.connect(sys.argv[1])
+database.execute("create table if not exists ledger (entry text primary key, filler blob)")
+with (Path(sys.argv[2]) / "rows").open("a", buffering=1) as log:
     while True:
-        name = f"{node}-{time.time_ns()}"
-        database.execute("insert into rows values (?)", [name])
-        print(name, time.time(), file=log, flush=True)
+        entry = os.urandom(8).hex()
+        with database:
+            database.execute("insert into ledger values (?, randomblob(3000))", (entry,))
+        log.write(f"{entry} {time.time()}\n")
         os.fsync(log.fileno())
-        time.sleep(0.5)
+        time.sleep(0.02)
