@@ -121,9 +121,7 @@ def expect_switch(redis_id: str, former: str) -> None:
 
 def delete(redis_id: str) -> None:
     """Stop everything, and delete the data.  The package stays."""
-    # One by one, since systemctl disables none if it lacks the file of one.
-    for program in ("monitor", "relay", "server", "sentinel"):
-        run("systemctl", "disable", "--quiet", "--now", "--", member.unit(program, redis_id))
+    run("systemctl", "disable", "--quiet", "--now", "--", *member.units(redis_id))
     for folder in (f"{ROOT}/{redis_id}", *glob.glob(f"{ROOT}/{redis_id}.*"), f"{ETC}/{redis_id}"):
         remove_folder(folder)
     if not member.ids():
