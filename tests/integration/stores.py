@@ -207,8 +207,9 @@ class Stores:
 
     def redis_cli(self, node: str, *words: str) -> Done:
         """A command for the server of a node itself, with the rights of the cluster."""
-        password = "$(sed -n 's/^masterauth //p' /etc/sirikata-cluster/redis/queue/server.conf)"
-        socket = "$(sed -n 's/^unixsocket //p' /etc/sirikata-cluster/redis/queue/server.conf)"
+        configuration = "/etc/sirikata-cluster/redis/queue/server.conf"
+        password = f"$(grep -Po '^user cluster on >\\K\\S+' {configuration})"
+        socket = f"$(sed -n 's/^unixsocket //p' {configuration})"
         client = f"REDISCLI_AUTH={password} redis-cli --user cluster -s {socket}"
         return self.machine(node).sudo(f"{client} {shlex.join(words)}")
 

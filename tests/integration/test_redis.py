@@ -45,6 +45,8 @@ def test_it_is_closed_to_strangers_and_a_service_cannot_reconfigure_it(site: Sto
     assert set(readable.split()) <= {"holders", "synced", "server.loaded", "sentinel.loaded"}
     for command in ("replicaof no one", "config set appendonly no", "shutdown", "acl list"):
         assert "NOPERM" in site.run("queue", f"redis-cli {command}").out
+    shown = site.run("queue", "redis-cli config get masterauth").out.split()[1]
+    assert "WRONGPASS" in site.run("queue", f"redis-cli auth cluster {shown}").out
 
 
 def test_the_node_exporter_has_its_role_its_memory_and_all_that_the_rules_read(site: Stores) -> None:

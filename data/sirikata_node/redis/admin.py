@@ -11,7 +11,7 @@ from ..actions import Failure, must, remove_folder
 from ..backups import restic
 from ..backups.settings import Repository
 from ..commands import run
-from . import aof, backups, client, member, record
+from . import aof, backups, client, logins, member, record
 from .member import ETC, ROOT, USER, Member
 from .record import Record
 
@@ -29,7 +29,8 @@ def refusal(text: str) -> str:
 
 
 def configure(redis_id: str, wanted: Mapping[str, Sequence[Any]]) -> None:
-    """Write the files.  Programs that run keep their settings."""
+    """Write the files.  Programs that run keep their settings, but the server accepts the new logins."""
+    logins.add(redis_id, wanted[f"{ETC}/{redis_id}/server.conf"][0])
     actions.install(wanted, owner=USER)
     must("systemctl", "daemon-reload")
 

@@ -14,7 +14,8 @@ from .member import Member
 from .rules import Opinion
 
 TIMEOUT = 1.5  # seconds
-ADMINISTRATOR = "cluster"
+# A user and a password.
+Login = tuple[str, str]
 
 
 class Unavailable(Exception):
@@ -29,10 +30,10 @@ def _context(folder: str) -> ssl.SSLContext:
 class Client:
     """One connection, which is opened when it is needed, also after a failure."""
 
-    def __init__(self, member: Member, host: str, port: int, user: str, timeout: float = TIMEOUT) -> None:
+    def __init__(self, member: Member, host: str, port: int, login: Login, timeout: float = TIMEOUT) -> None:
         self._member = member
         self._address = (host, port)
-        self._user = user
+        self._login = login
         self._timeout = timeout
         self._stream: IO[bytes] | None = None
 
@@ -54,7 +55,7 @@ class Client:
         try:
             if self._stream is None:
                 self._stream = self._connect()
-                _exchange(self._stream, ("AUTH", self._user, self._member.password))
+                _exchange(self._stream, ("AUTH", *self._login))
             return _exchange(self._stream, words)
         except (OSError, ValueError, Unavailable) as error:
             self._stream = None
@@ -95,12 +96,16 @@ def read_response(stream: IO[bytes]) -> Any:
     return [read_response(stream) for _ in range(number)]
 
 
+def administrator(member: Member) -> Login:
+    return "cluster", member.server_password or member.password
+
+
 def server(member: Member, host: str, timeout: float = TIMEOUT) -> Client:
-    return Client(member, host, member.port, ADMINISTRATOR, timeout)
+    return Client(member, host, member.port, administrator(member), timeout)
 
 
 def sentinel(member: Member, host: str) -> Client:
-    return Client(member, host, member.sentinel_port, "default")
+    return Client(member, host, member.sentinel_port, ("default", member.password))
 
 
 def info(client: Client) -> dict[str, str]:

@@ -45,7 +45,7 @@ class Member:
     """The settings.
 
     hosts      the host name of each replica, which stays when another node takes it; `host` is this node's
-    password   that of the replication and of the Sentinels
+    password   that of the Sentinels, and of the servers' administrator unless there is a `server_password`
     has_relay  whether it is a queue with replicas, whose replies wait until one of these has their writes
     """
 
@@ -55,6 +55,7 @@ class Member:
     port: int
     sentinel_port: int
     password: str
+    server_password: str = ""
     has_relay: bool = False
 
     @classmethod

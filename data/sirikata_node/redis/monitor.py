@@ -29,6 +29,8 @@ _SYNCED_INTERVAL = 1
 _PLANNED = 60
 _PLANNED_DOWN_AFTER = 3
 
+# As in templates/redis/server.conf.j2.
+_REPLICATION_USER = "replica"
 _UNKNOWN_USER = "awaiting-failover"
 
 
@@ -126,7 +128,7 @@ class Succession:
 
     def _set_refusal(self, info: Info, *, refuses: bool) -> None:
         """A replica that cannot log in confirms nothing.  Unlike REPLICAOF, this cannot undo a promotion."""
-        user = _UNKNOWN_USER if refuses else client.ADMINISTRATOR
+        user = _UNKNOWN_USER if refuses else _REPLICATION_USER
         if self._login != (info["run_id"], user):
             self._server.call("CONFIG", "SET", "masteruser", user)
             if refuses:

@@ -20,7 +20,7 @@ import socket
 import time
 from contextlib import ExitStack, suppress
 
-from .client import ADMINISTRATOR
+from .client import administrator
 from .connection import Connection
 from .member import Member
 
@@ -180,7 +180,7 @@ def serve(member: Member) -> None:
         select.epoll() as poller,
     ):
         own.connect(member.server_socket)
-        own.sendall(f"AUTH {ADMINISTRATOR} {member.password}\r\n".encode())
+        own.sendall(f"AUTH {' '.join(administrator(member))}\r\n".encode())
         if not _receive(own).startswith(b"+OK"):
             raise ConnectionRefusedError
 

@@ -13,6 +13,8 @@ from ..spec.redis import Redis
 from ..templates import render, text
 
 _UNITS = "/etc/systemd/system"
+# What a Redis has a password for.  That of the `cluster` is for its Sentinels, the others for its servers.
+LOGINS = ("services", "cluster", "administrator", "replication")
 
 
 def has_relay(spec: ClusterSpec, redis: Redis) -> bool:
@@ -33,7 +35,7 @@ def files(
     tls: Mapping[str, str],
     passwords: Mapping[str, str],
 ) -> Files:
-    """`tls`: the texts of ca.crt and node.pem.  `passwords`: those of the `services` and the `cluster`."""
+    """`tls`: the texts of ca.crt and node.pem.  `passwords`: one for each of LOGINS."""
     etc = f"/etc/sirikata-cluster/redis/{redis.id}"
     hosts = list(replicas.hosts(spec))
     host = hosts[spec.holder_names.index(node)]
@@ -59,10 +61,9 @@ def files(
         "port": redis.port,
         "sentinel_port": redis.sentinel_port,
         "password": passwords["cluster"],
+        "server_password": passwords["administrator"],
+        "has_relay": has_relay(spec, redis),
     }
-    # Any change of this file restarts the server.
-    if has_relay(spec, redis):
-        settings["has_relay"] = True
     private = {
         **tls,
         "server.conf": render("redis/server.conf.j2", **values),

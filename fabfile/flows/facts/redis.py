@@ -26,11 +26,11 @@ def secret(redis: Redis) -> str:
 
 
 def passwords(session: Session, redis: Redis) -> dict[str, str]:
-    """That of the `services`, and that of the `cluster` itself.  They are generated at their first use."""
-    if session.store.secret(secret(redis)) is None:
-        generated = {"services": keys.password(), "cluster": keys.password()}
-        session.store.save_secret(secret(redis), json.dumps(generated).encode())
-    stored: dict[str, str] = json.loads(session.store.secret(secret(redis)) or b"")
+    """One for each of files.LOGINS.  Each is generated at its first use."""
+    stored: dict[str, str] = json.loads(session.store.secret(secret(redis)) or b"{}")
+    if missing := [login for login in files.LOGINS if login not in stored]:
+        stored |= {login: keys.password() for login in missing}
+        session.store.save_secret(secret(redis), json.dumps(stored).encode())
     log.conceal(stored.values())
     return stored
 

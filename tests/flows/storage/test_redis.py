@@ -6,7 +6,7 @@ import pytest
 
 from fabfile.core.preview import Step
 from fabfile.core.redis import state
-from fabfile.core.redis.files import files
+from fabfile.core.redis.files import LOGINS, files
 from fabfile.core.redis.state import State
 from fabfile.core.spec import replicas
 from fabfile.core.spec.redis import Redis
@@ -65,7 +65,7 @@ def test_only_a_queue_waits_for_its_disk_and_its_replicas(
 ) -> None:
     redis = replace(QUEUE, eviction=eviction)
     spec = builders.spec(redis=(redis,), size=size)
-    written = files(spec, redis, "node0", builders.nodes(size), {}, {"services": "a", "cluster": "b"})
+    written = files(spec, redis, "node0", builders.nodes(size), {}, dict.fromkeys(LOGINS, "word"))
     lines = written["/etc/sirikata-cluster/redis/queue/server.conf"][0].splitlines()
     assert f"appendfsync {fsync}" in lines
     assert (f"unixsocket {redis.socket}" not in lines) == has_relay

@@ -17,7 +17,7 @@ from typing import Any
 import pytest
 
 from fabfile.core.contract import REDIS_FOLDER
-from fabfile.core.redis.files import files
+from fabfile.core.redis.files import LOGINS, files
 from fabfile.core.spec import replicas
 from fabfile.core.spec.redis import Redis
 from fabfile.effects import certificates
@@ -30,7 +30,7 @@ from tests.node.proxy.rig import until
 PROGRAM = shutil.which("redis-check-rdb") or ""
 needs_redis = pytest.mark.skipif(not PROGRAM, reason="needs the package redis-tools")
 
-PASSWORDS = {"services": "of-services", "cluster": "of-the-cluster"}
+PASSWORDS = {login: f"of-{login}" for login in LOGINS}
 # More than the sockets between two servers hold, so a replica that is frozen does not get what follows.
 BALLAST = "x" * (24 << 20)
 
@@ -140,7 +140,7 @@ class Node:
     def ask(self, *words: str) -> Any:
         """The server itself, with the rights of the cluster."""
         [path] = [*self.runtime.glob("server.sock")] or [self.runtime / "redis.sock"]
-        caller = Caller(path, "cluster", PASSWORDS["cluster"])
+        caller = Caller(path, "cluster", PASSWORDS["administrator"])
         try:
             caller.read()
             return caller.call(*words)
