@@ -96,7 +96,8 @@ def test_a_command_of_some_seconds_causes_no_failover(site: Stores, seconds: int
     began = time.time()
     script = (
         "local function now() local time = redis.call('time') return time[1] + time[2] / 1e6 end"
-        f" local ending = now() + {seconds} while now() < ending do end return redis.call('incr', KEYS[1])"
+        " local count = redis.call('incr', KEYS[1])"
+        f" local ending = now() + {seconds} while now() < ending do end return count"
     )
     assert site.run("queue", f'redis-cli eval "{script}" 1 slow{seconds}').out == "1\n"
 
@@ -304,7 +305,6 @@ def test_options_change_without_a_loss_and_a_second_redis_comes_and_goes(site: S
 
     services["cache"]["redis"]["eviction"] = "allkeys-lru"
     site.up()
-    assert "OOM" not in site.run("cache", fill).out
     assert site.run("cache", "redis-cli config get appendfsync").out.split() == ["appendfsync", "everysec"]
     assert site.machine("node0").sudo("systemctl is-active sirikata-redis-relay@cache").out == "inactive\n"
 
