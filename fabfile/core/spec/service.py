@@ -476,11 +476,15 @@ def drain_seconds(service: Service) -> int:
     return service.drain_timeout or (DRAIN_COPY if service.copies else DRAIN_SINGLE)
 
 
-def stop_seconds(service: Service) -> int:
-    """The time between its stop signal and its kill.  A worker has no port, and may be busy with a job."""
+def is_worker(service: Service) -> bool:
+    """Whether a service takes its work from a queue: it has a Redis or another's code, and no port."""
     is_server = service.port or service.publish or service.expose
-    is_worker = (service.redis or service.extends) and not (is_server or service.schedule or service.run_once)
-    return service.stop_timeout or (_WORKER_STOP_TIMEOUT if is_worker else STOP_TIMEOUT)
+    return bool(service.redis or service.extends) and not (is_server or service.schedule or service.run_once)
+
+
+def stop_seconds(service: Service) -> int:
+    """The time between its stop signal and its kill.  A worker may be busy with a job."""
+    return service.stop_timeout or (_WORKER_STOP_TIMEOUT if is_worker(service) else STOP_TIMEOUT)
 
 
 def database_of(service: Service) -> str:
