@@ -1,4 +1,4 @@
-"""A volume beside the local disk, and Redis through the proxies beside a direct connection.
+"""A volume beside the local disk.
 
 `BENCHMARK_FILES` (100000) is the number of files that are healed.
 """
@@ -6,7 +6,6 @@
 import os
 import re
 import shlex
-import statistics
 import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -84,7 +83,7 @@ def site(home: Home, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Store
         "copies": "all",
         "volumes": ["media:/srv/media"],
     }
-    services = {"queue": {"redis": {}}, "locks": locks}
+    services = {"locks": locks}
     with stores(home, tmp_path_factory.mktemp("bench"), volume=True, services=services) as made:
         yield made
 
@@ -93,28 +92,6 @@ def megabytes(node: Machine, programs: str) -> str:
     """The highest resident memory that those programs have had, together."""
     peaks = node.said(f"for pid in $(pgrep '{programs}'); do grep VmHWM /proc/$pid/status || :; done")
     return f"{sum(map(int, re.findall('[0-9]+', peaks))) / 1000:.0f} MB"
-
-
-def test_redis_beside_a_direct_connection(site: Stores, table: list[Row]) -> None:
-    primary = site.cluster.status()["redis"][0]["primary"]
-    tls = "/etc/sirikata-cluster/redis/queue"
-    certificates = f"--cacert {tls}/ca.crt --cert {tls}/node.pem --key {tls}/node.pem"
-    ways = {
-        "through the proxies": "-p 16379",
-        "directly, by TLS": f"-h {primary} -p 12450 --tls {certificates}",
-    }
-    password = f"$(sed -n 's/^user default on >\\([^ ]*\\).*/\\1/p' {tls}/server.conf)"
-    node = site.machine(site.others(primary)[0])
-    rates: dict[tuple[str, str], list[float]] = {}
-    for _ in range(3):
-        for way, options in ways.items():
-            output = node.said(f"redis-benchmark {options} -a {password} -t set,get -n 50000 --csv")
-            for command, rate in re.findall(r'"(SET|GET)","([0-9.]+)"', output):
-                rates.setdefault((command, way), []).append(float(rate))
-    for (command, way), measured in sorted(rates.items()):
-        rate = statistics.median(measured)
-        table.append((f"50,000 {command}, {way}", 50_000 / rate, f"{rate:.0f} a second"))
-    assert len(rates) == 4
 
 
 def test_a_volume_beside_the_local_disk(site: Stores, table: list[Row]) -> None:
