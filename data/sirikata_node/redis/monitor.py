@@ -126,6 +126,10 @@ class Succession:
         [other] = [peer for peer in self._peers.values() if peer is not primary]
         return succession.may_succeed(self._host, info, other.fresh(), primary.last, is_recent=is_recent)
 
+    def answer_of(self, host: str) -> Info:
+        """The recent answer of another server; empty if there is none."""
+        return self._peers[host].fresh()
+
     def _set_refusal(self, info: Info, *, refuses: bool) -> None:
         """A replica that cannot log in confirms nothing.  Unlike REPLICAOF, this cannot undo a promotion."""
         user = _UNKNOWN_USER if refuses else _REPLICATION_USER
@@ -186,7 +190,11 @@ class Monitor:
         """The other replicas, if this one has lost the elected primary."""
         if elected is None or elected.primary == self._member.host or rules.follows(info, elected):
             return []
-        return [client.info(peer) for host, peer in self._peers.items() if host != elected.primary]
+        hosts = [host for host in self._peers if host != elected.primary]
+        if self._succession:
+            # Waiting for a lost server would prolong a refusal, and delay the successor's first write.
+            return [self._succession.answer_of(host) for host in hosts]
+        return [client.info(self._peers[host]) for host in hosts]
 
     def _route(self, *, leads: bool) -> None:
         if leads:
