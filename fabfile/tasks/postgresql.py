@@ -22,7 +22,7 @@ _ID = {"id": "the database's id"}
         **flags.helps(),
         "unset": "remove a setting, a file of --conf, a client, an extension or a container login, by its"
         " name; may be repeated",
-        "delete_data": "create it again, empty, if its data is lost and it has no backups",
+        "delete_data": "create it again, empty, if it is lost without backups; also a dropped database",
     },
     iterable=[*flags.REPEATABLE, "unset"],
 )

@@ -23,15 +23,16 @@ from fabfile.flows.software import change, checks
 
 
 class _Running:
-    """The view of a database whose servers need no restart."""
+    """The view of a database whose servers need no restart, and cannot be asked yet."""
 
     restart = ()
+    state = "starting"
 
 
 def _declare_database(session: Session, wanted: Database, _moment: object) -> add.Declared:
     known = session.spec.database(wanted.id)
     database = wanted if known else replace(addresses.chosen(session, [wanted])[0], version=17)
-    passwords = dict.fromkeys(database.logins, "password")
+    passwords = dict.fromkeys(("replicator", *database.logins), "password")
     session.store.save_secret(postgresql.secret(database), json.dumps(passwords).encode())
     others = tuple(other for other in session.spec.databases if other != known)
     session.save_spec(replace(session.spec, databases=(*others, database)))

@@ -59,8 +59,11 @@ def verifier(password: str, salt: bytes) -> str:
     return f"SCRAM-SHA-256${_ROUNDS}:{salt_text}${stored_text}:{server_text}"
 
 
-def statements(database: Database, verifiers: Mapping[str, str]) -> str:
-    """The SQL for psql, which runs all of `\\gexec`.  `verifiers`: those of the passwords, by role."""
+def statements(database: Database, verifiers: Mapping[str, str], new_names: Sequence[str]) -> str:
+    """The SQL for psql, which runs all of `\\gexec`.
+
+    `verifiers`: those of the passwords, by role.  `new_names`: the databases to create if they are absent.
+    """
     lines = []
     # A password that was changed by hand stays, but the password of another cluster does not.
     condition = "" if database.restored else " and rolpassword is null"
@@ -78,7 +81,7 @@ def statements(database: Database, verifiers: Mapping[str, str]) -> str:
                 f"grant pg_checkpoint to {REPLICATOR};",
                 *(f"grant execute on function pg_catalog.{each} to {REPLICATOR};" for each in _REWIND),
             ]
-    for name in database.databases:
+    for name in new_names:
         found = f"select from pg_database where datname = '{name}'"
         # The templates of a server that an earlier version created are SQL_ASCII.
         utf8 = f" template template0 encoding UTF8 locale '{database.locale or LOCALE}'"

@@ -29,7 +29,7 @@ from ..proxy import routing
 from ..releases import secrets
 from ..replicas import places
 from ..session import Session
-from . import conversion, copies, declared_extensions, recovery, servers, trial
+from . import conversion, copies, declared_extensions, dropped, recovery, servers, trial
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -77,6 +77,8 @@ def declare(session: Session, wanted: Database, moment: datetime | None) -> Decl
     if made:
         session.store.save_secret(facts.secret(database), json.dumps(stored | made).encode())
     _save_first_login_secrets(session, database)
+    former_names = known.databases if known else ()
+    dropped.note_uncreated(session, database, set(database.databases).difference(former_names))
     others = tuple(each for each in session.spec.databases if each != known)
     session.save_spec(replace(session.spec, databases=(*others, database)))
 
@@ -96,7 +98,7 @@ def provide(session: Session, declared: Declared) -> DatabaseView:
         view = copies.wait(session, database)
     if known and view.primary:
         primary = next(node for node in session.running() if node.name == view.primary)
-        facts.run(session, database, primary, "sql.sh", stdin=copies.statements(session, database))
+        copies.create_declared(session, database, primary)
     declared_extensions.create(session, database)
     has_logins = database.container_logins or (known and known.container_logins)
     if not database.ip or (has_logins and streams.of(session.spec.services).has_containers):

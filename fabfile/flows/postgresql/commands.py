@@ -1,6 +1,6 @@
 """The commands that add, back up and remove a database.  Each states what is wanted, and runs the loop."""
 
-from collections.abc import Collection, Mapping
+from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
 from datetime import datetime
 
@@ -9,11 +9,12 @@ from ...core.errors import Problem, UsageError, named
 from ...core.postgresql import options
 from ...core.postgresql.repository import Repository
 from ...core.postgresql.status import DatabaseView
+from ...core.report import listed
 from ...core.spec.database import Database
 from .. import loop
 from ..metrics.phase import follow_databases
 from ..session import Session
-from . import edits, phase, recovery, views
+from . import dropped, edits, phase, recovery, views
 from .add import problems_of
 from .remove import require_removable
 
@@ -33,24 +34,30 @@ def add(
     UsageError with every problem before anything is saved, and without `delete_data` if its data are lost.
     """
     wanted = Wanted(databases=[_entry(session, given, unset)])
-    if not delete_data:
-        _require_data(session, given.id)
+    known = session.spec.database(given.id)
+    gone = dropped.names(session, known) if known else []
+    if known and not delete_data:
+        _require_data(session, known, gone)
     results = []
 
     def added(view: DatabaseView, passwords: Mapping[str, str]) -> None:
         results.append((view, dict(passwords)))
 
-    loop.run(session, edits.of_command(wanted, added, moment))
+    loop.run(session, edits.recreation(known or given, gone), edits.of_command(wanted, added, moment))
     follow_databases(session)
     return results[0]
 
 
-def _require_data(session: Session, database_id: str) -> None:
-    known = session.spec.database(database_id)
-    if known and not recovery.is_blank(session, known) and phase.is_lost(session, known):
+def _require_data(session: Session, known: Database, gone: Sequence[str]) -> None:
+    """`gone`: the names of its dropped databases."""
+    if gone:
+        remedy = f"To create them again, empty, add {named('delete_data')}"
+        text = f"it has lost these databases: {listed(gone)}. {remedy}"
+        raise UsageError(Problem(known.id, "delete_data", text))
+    if not recovery.is_blank(session, known) and phase.is_lost(session, known):
         remedy = f"To create it again, empty, add {named('delete_data')}"
         text = f"no machine has its data, and it has no backups. {remedy}"
-        raise UsageError(Problem(database_id, "delete_data", text))
+        raise UsageError(Problem(known.id, "delete_data", text))
 
 
 def backup(session: Session, database_id: str, to: str = "", *, full: bool = False) -> Repository:

@@ -13,7 +13,7 @@ from ..facts import backups, pacemaker, patroni
 from ..facts import postgresql as facts
 from ..pacemaker import addresses, configuration, primaries
 from ..session import Session
-from . import conversion, declared_extensions, dumps, etcd, recovery, servers, views
+from . import conversion, declared_extensions, dropped, dumps, etcd, recovery, servers, views
 
 # Seconds for an election and for the standbys.  Those of a large database take longer, unattended.
 _TIMEOUT = 120
@@ -80,6 +80,7 @@ def _fill(session: Session, database: Database) -> None:
         values = {"locale": database.locale or LOCALE}
         with session.report.step(f"create {database.id} on {node.name}"):
             facts.run(session, database, node, "stop.sh", "create.sh", values=values)
+        dropped.note_uncreated(session, database, database.databases)
         adopt(session, database, node, extensions.init_statements(database))
         return
     adopt(session, database, node)
@@ -89,33 +90,38 @@ def adopt(session: Session, database: Database, node: Node, more_sql: str = "") 
     """Make the data directory of a node the origin of a stopped database, with its roles and databases."""
     patroni.request(session, node.name, "forget", database=database.id)
     patroni.configure(session, database, leader=node.name)
-    sql = statements(session, database) + more_sql.encode()
+    sql = _statements(session, database) + more_sql.encode()
     facts.run(session, database, node, "stop.sh", "fill.sh", stdin=sql)
+    dropped.forget_uncreated(session, database)
 
 
-def statements(session: Session, database: Database) -> bytes:
-    """The SQL for its roles and databases."""
+def create_declared(session: Session, database: Database, primary: Node) -> None:
+    """Give a running server its roles, and the databases that it has never had."""
+    facts.run(session, database, primary, "sql.sh", stdin=_statements(session, database))
+    dropped.forget_uncreated(session, database)
+
+
+def _statements(session: Session, database: Database) -> bytes:
     passwords = facts.passwords(session, database)
     verifiers = {role: files.verifier(password, keys.salt()) for role, password in passwords.items()}
-    return files.statements(database, verifiers).encode()
+    return files.statements(database, verifiers, dropped.uncreated(session, database)).encode()
 
 
 def absent(session: Session, database: Database) -> list[str]:
-    """The declared roles and databases that its primary lacks; none while it takes no writes."""
+    """The declared roles that its primary lacks, and its new databases; none while it takes no writes."""
     view = facts.view(session, database)
     sight = facts.look(session, database, session.members()).get(view.primary)
     if view.state != "running" or not isinstance(sight, Sight):
         return []
     roles = [name for name in database.logins if name not in sight.server["roles"]]
-    databases = [name for name in database.databases if name not in sight.server["databases"]]
+    databases = dropped.uncreated(session, database)
     return [*(f"role {name}" for name in roles), *(f"database {name}" for name in databases)]
 
 
 def create_absent(session: Session, database: Database) -> None:
-    """Create the declared roles, databases and extensions that its primary lacks."""
+    """Create the declared roles and extensions that its primary lacks, and its new databases."""
     if absent(session, database):
-        primary = views.primary(session, database)
-        facts.run(session, database, primary, "sql.sh", stdin=statements(session, database))
+        create_declared(session, database, views.primary(session, database))
     declared_extensions.create(session, database)
 
 

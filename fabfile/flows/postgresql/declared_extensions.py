@@ -1,6 +1,7 @@
 """Create the extensions that a database declares.  Most need the superuser, which a migration is not."""
 
 from collections.abc import Sequence
+from dataclasses import replace
 
 from ...core.errors import Problem, UsageError, named
 from ...core.postgresql import extensions
@@ -8,7 +9,7 @@ from ...core.report import listed
 from ...core.spec.database import Database
 from ..facts import pacemaker, postgresql
 from ..session import Session
-from . import views
+from . import dropped, views
 
 
 def require_available(session: Session, database: Database) -> None:
@@ -37,7 +38,9 @@ def create(session: Session, database: Database) -> None:
     """Create those that are absent.  Raises ClusterError."""
     if not absent(session, database):
         return
-    statements = extensions.statements(database).encode()
+    gone = dropped.names(session, database)
+    present = tuple(name for name in database.databases if name not in gone)
+    statements = extensions.statements(replace(database, databases=present)).encode()
     with session.report.step(f"create the extensions of {database.id}"):
         postgresql.run(session, database, views.primary(session, database), "sql.sh", stdin=statements)
 

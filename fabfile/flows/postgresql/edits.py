@@ -14,6 +14,8 @@ from ...core.postgresql import options, status
 from ...core.postgresql.repository import Repository
 from ...core.postgresql.status import Sight
 from ...core.preview import Step
+from ...core.releases.secrets import database_name
+from ...core.report import listed
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.database import NO_ADDRESS, Database
 from ...core.spec.node import Node
@@ -23,7 +25,7 @@ from ..phase import UNSTATED, Operation, Phase, edit
 from ..replicas.kind import Added
 from ..session import Session
 from ..software import phase as software
-from . import add, backups, recovery, remove, restart, views
+from . import add, backups, copies, dropped, recovery, remove, restart, views
 from . import phase as repairs
 
 
@@ -33,12 +35,14 @@ class Facts:
 
     lost     the ids of those with neither data nor backups
     blank    the ids of those that have no data to lose
+    dropped  the listed databases that a server has lost, by its id
     pending  the settings that wait for a restart, by the id of their database
     """
 
     lost: Sequence[str] = ()
     pending: Mapping[str, Sequence[str]] = field(default_factory=dict)
     blank: Sequence[str] = ()
+    dropped: Mapping[str, Sequence[str]] = field(default_factory=dict)
 
 
 def questions(session: Session, node: Node) -> list[Question[Sight]]:
@@ -52,7 +56,9 @@ def gather(session: Session) -> Facts:
     if not databases:
         return Facts()
     pending = {database.id: postgresql.view(session, database).restart for database in databases}
-    return Facts(repairs.gather(session).lost, pending, _blank(session))
+    state = repairs.gather(session)
+    gone = {database_id: server.dropped for database_id, server in state.databases.items()}
+    return Facts(state.lost, pending, _blank(session), gone)
 
 
 def _blank(session: Session) -> list[str]:
@@ -77,6 +83,9 @@ def plan(
         known = spec.database(entry.id)
         # Completed now, since new local machines may be in another network, with other addresses.
         wanted = completed(spec, entry)
+        if known and facts.dropped.get(entry.id):
+            operations.append(_recreate_dropped(known, facts.dropped[entry.id], migrates=True))
+
         is_lost = entry.id in facts.lost
         if is_lost:
             step: Step | None = _recreation_step(spec, wanted, is_blank=entry.id in facts.blank)
@@ -101,6 +110,21 @@ def _recreation_step(spec: ClusterSpec, database: Database, *, is_blank: bool) -
     return Step(
         database.id, "create it again, empty: no machine has its data", (hint,), consent="delete_data"
     )
+
+
+def _recreate_dropped(server: Database, names: Sequence[str], *, migrates: bool) -> Operation:
+    """`migrates`: whether the same command goes on to deploy their services."""
+
+    def predict(spec: ClusterSpec) -> ClusterSpec:
+        return _without_releases(spec, server, names) if migrates else spec
+
+    def recreate(session: Session) -> None:
+        session.save_spec(predict(session.spec))
+        dropped.note_uncreated(session, server, names)
+        copies.create_absent(session, server)
+
+    action = f"create these dropped databases again, empty: {listed(names)}"
+    return Operation([Step(server.id, action, consent="delete_data")], recreate, predict=predict)
 
 
 def _put_step(known: Database | None, wanted: Database, *, restarts: bool) -> Step | None:
@@ -134,7 +158,7 @@ def _put(step: Step, database: Database, added: Added, *, is_lost: bool, restart
     def declare(session: Session) -> add.Declared:
         known = session.spec.database(database.id)
         if is_lost:
-            session.save_spec(_without_releases(session.spec, database.id))
+            session.save_spec(_without_releases(session.spec, database))
         # A new database is restored from the place that it is given.
         entry = replace(database, backup=known.backup if known else session.spec.source(database.id))
         moment = session.spec.restore.moment if session.spec.restore else None
@@ -153,7 +177,7 @@ def _put(step: Step, database: Database, added: Added, *, is_lost: bool, restart
     def predict(spec: ClusterSpec) -> ClusterSpec:
         others = [other for other in spec.databases if other.id != database.id]
         spec = replace(spec, databases=(*others, database))
-        return _without_releases(spec, database.id) if is_lost else spec
+        return _without_releases(spec, database) if is_lost else spec
 
     def rehearse(session: Session) -> None:
         """Raise the refusals of a services file's database, and save it for the services that follow."""
@@ -178,11 +202,17 @@ def _back_up(
     return Operation([Step(wanted.id, f"back it up to {wanted.backup}")], back_up)
 
 
-def _without_releases(spec: ClusterSpec, database_id: str) -> ClusterSpec:
-    """Let the services of a database that is created again be deployed again, with their migrations."""
+def _without_releases(spec: ClusterSpec, server: Database, names: Sequence[str] = ()) -> ClusterSpec:
+    """Let the services of databases that are created again be deployed again, with their migrations.
+
+    Without `names`, these are all databases of the server.
+    """
     services = []
     for service in spec.services:
-        services.append(replace(service, release="") if database_of(service) == database_id else service)
+        is_affected = database_of(service) == server.id
+        if is_affected and names:
+            is_affected = database_name(service, server) in names
+        services.append(replace(service, release="") if is_affected else service)
     return replace(spec, services=tuple(services))
 
 
@@ -213,6 +243,11 @@ def of_command(wanted: Wanted, added: Added, moment: datetime | None = None) -> 
         return Operation(steps, partial(put, database=database), rehearse=declare, repeats=True)
 
     return edit(lambda spec: [operation(spec, database) for database in wanted.databases or ()])
+
+
+def recreation(server: Database, names: Sequence[str]) -> Phase[None]:
+    """The phase of a command that creates those dropped databases of a server again."""
+    return edit(lambda spec: [_recreate_dropped(server, names, migrates=False)]) if names else UNSTATED
 
 
 def backups_of_command(wanted: Wanted, backed_up: Callable[[Repository], None], *, full: bool) -> Phase[None]:

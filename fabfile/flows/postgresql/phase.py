@@ -17,7 +17,7 @@ from ...core.spec.node import Node
 from ..facts import pacemaker, patroni, postgresql
 from ..phase import Operation, Phase, steps_of
 from ..session import Session
-from . import conversion, copies, declared_extensions, dumps, placement, recovery, restart, servers
+from . import conversion, copies, declared_extensions, dropped, dumps, placement, recovery, restart, servers
 
 _Action = Callable[[Session], object]
 
@@ -36,7 +36,8 @@ class DatabaseFacts:
     scored       the nodes with a permanent promotion score
     sticky       whether its address cannot leave a node that was never promoted
     extensions   the extensions that it uses and that are not installed, by node
-    absent       the roles and databases that it declares and lacks
+    absent       the roles that it declares and lacks, and its new databases
+    dropped      the databases that it declares and has lost; only the user creates them again
     uncreated    the extensions that it declares and lacks
     servers      what each node has of it
     is_dumped    whether its dump for another release of Debian is still kept
@@ -55,6 +56,7 @@ class DatabaseFacts:
     sticky: bool = False
     extensions: Mapping[str, Sequence[str]] = field(default_factory=dict)
     absent: Sequence[str] = ()
+    dropped: Sequence[str] = ()
     uncreated: Sequence[str] = ()
     servers: Mapping[str, Server] = field(default_factory=dict)
     is_dumped: bool = False
@@ -142,6 +144,7 @@ def _gather_database(session: Session, database: Database) -> DatabaseFacts:
         sticky=resources.address_can_stick(cib, database),
         extensions=session.answers(session.running(), extensions.question(database)),
         absent=copies.absent(session, database),
+        dropped=dropped.names(session, database),
         uncreated=declared_extensions.absent(session, database),
         servers=patroni.servers(session, database),
         is_dumped=dumps.is_pending(session, database),
@@ -258,6 +261,12 @@ def shortfalls(spec: ClusterSpec, facts: Facts) -> list[str]:
             f" {spec.name} {database_id} --delete-data"
         )
     for database_id, database in facts.databases.items():
+        if database.dropped:
+            lines.append(
+                f"{database_id} has lost these databases: {listed(database.dropped)}. Restore them from a"
+                " backup; or, to create them again, empty: fab up --file=FILE --delete-data, or fab"
+                f" postgresql.add {spec.name} {database_id} --delete-data"
+            )
         if database.unpatched:
             lines.append(
                 f"Patroni on {listed(database.unpatched)} runs without its latest bug fixes, so {database_id}"

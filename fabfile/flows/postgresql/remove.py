@@ -13,7 +13,7 @@ from ..metrics.phase import follow_databases
 from ..pacemaker import addresses, configuration, quorum, settling
 from ..proxy import routing
 from ..session import Session
-from . import conversion, dumps, etcd, recovery
+from . import conversion, dropped, dumps, etcd, recovery
 
 
 def require_removable(session: Session, database: Database, *, delete_data: bool) -> None:
@@ -58,6 +58,7 @@ def delete(session: Session, database: Database) -> None:
     addresses.release(session, [database])
     backups.forget_pending(session, database)
     recovery.forget_blank(session, database)
+    dropped.forget_uncreated(session, database)
     session.store.forget_secret(facts.secret(database))
     session.store.forget_secret(places.key_file(database.id))
     dumps.delete(session, database)

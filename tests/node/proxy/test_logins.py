@@ -96,7 +96,8 @@ def postgresql(database: Database, passwords: dict[str, str]) -> Iterator[None]:
         try:
             verifiers = {role: files.verifier(password, b"salt") for role, password in passwords.items()}
             sql = "create role reports login createrole;"  # as a dump may have restored it
-            sql += 2 * files.statements(database, verifiers) + extensions.init_statements(database)
+            sql += 2 * files.statements(database, verifiers, database.databases)
+            sql += extensions.init_statements(database)
             run("psql", f"--host={folder}", f"--port={database.port}", "--set=ON_ERROR_STOP=1", stdin=sql)
             yield
         finally:
