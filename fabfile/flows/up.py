@@ -89,6 +89,7 @@ def prepare(
         routing.PHASE,
         services.phase(wanted.services),
         services.repairs(wanted.repaired),
+        release.AFTER_SERVICES,
         dns_claims.phase(wanted),
         dns_keeper.PHASE,
         *(phase for kind in KINDS for phase in kind.after_services(wanted)),

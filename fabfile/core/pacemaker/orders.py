@@ -16,15 +16,17 @@ from .constraints import DEPENDS, copies_id, follow_promotions, service_of
 _PROXIED = {"port", "container", "publish", "expose"}
 
 
-def await_dependencies(cib: ET.Element, services: Sequence[Service]) -> None:
-    """Let services start only when those that they name in `depends_on` are ready."""
+def await_dependencies(cib: ET.Element, services: Sequence[Service], held: Collection[str] = ()) -> None:
+    """Let services start only when those that they name in `depends_on` are ready, unless `held`."""
     resources = {}
     for resource in edit.section(cib, "resources"):
         resources[service_of(resource.get("id", ""))] = resource.get("id", "")
 
     constraints = edit.section(cib, "constraints")
     for service in services:
-        for first in filter(resources.__contains__, service.depends_on):
+        for first in service.depends_on:
+            if first not in resources or first in held:
+                continue
             order = {"id": f"{service.id}.{DEPENDS}.{first}", "kind": "Mandatory", "symmetrical": "false"}
             ET.SubElement(constraints, "rsc_order", order, first=resources[first], then=resources[service.id])
     follow_promotions(cib)

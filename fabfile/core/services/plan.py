@@ -175,7 +175,7 @@ def _removal_steps(spec: ClusterSpec, goal: Goal, facts: Facts) -> list[Step]:
 
 def differences(spec: ClusterSpec, goal: Goal, facts: Facts) -> difference.Plan:
     """How the goal differs from Pacemaker's configuration."""
-    halted = set(facts.halted).difference(spec.held_jobs) if goal.start_stopped else ()
+    halted = set(facts.halted).difference(spec.held_services) if goal.start_stopped else ()
     known = dict(facts.present) if goal.remove_strays else {}
     known |= {service.id: service for service in spec.services}
     removable = [service for service in known.values() if service.id not in goal.untouched]
@@ -304,7 +304,7 @@ def _change_steps(transition: Transition, goal: Goal, facts: Facts, service: Ser
     saved = spec.service(service.id)
     present = None if service.id in facts.on_trial else facts.present.get(service.id)
     is_halted = service.id in facts.halted
-    may_start = goal.start_stopped and service.id not in spec.held_jobs
+    may_start = goal.start_stopped and service.id not in spec.held_services
 
     if present is None and goal.add_missing:
         is_late = _awaits_base(spec, goal, service)

@@ -312,6 +312,7 @@ class DurableState:
     replica_indexes  the nodes that have the replicas of volumes and Redis, unless those are the first ones
     restore  how it was made from backups; None if it was not
     shared_needs  the packages and users of applications that the cluster's own file has too
+    kept_stopped  the ids of the services that the user had stopped, until new machines have them
     """
 
     uid: str
@@ -324,6 +325,7 @@ class DurableState:
     replica_indexes: tuple[int, ...] = ()
     restore: Restore | None = None
     shared_needs: tuple[Need, ...] = ()
+    kept_stopped: tuple[str, ...] = ()
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -428,9 +430,10 @@ class ClusterSpec(DurableState, Specification):
         return "" if self.restore and place in self.restore.read_only else place
 
     @property
-    def held_jobs(self) -> tuple[str, ...]:
-        """The ids of the jobs that no command starts except by name, since this is a restored copy."""
-        return self.restore.held_jobs if self.restore else ()
+    def held_services(self) -> tuple[str, ...]:
+        """The ids of the services that are configured as stopped, and that only start by name."""
+        of_copy = self.restore.held_jobs if self.restore else ()
+        return (*of_copy, *self.kept_stopped)
 
     @property
     def holds_heartbeat(self) -> bool:

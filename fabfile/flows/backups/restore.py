@@ -208,7 +208,7 @@ def _warnings(spec: ClusterSpec, _: None) -> list[str]:
     if spec.restore and spec.restore.drill:
         return [f"{spec.name} is a drill, with the real data and secrets. To remove it: {_removal(spec)}"]
     lines = []
-    if held := [job for job in _jobs(spec) if job in spec.held_jobs]:
+    if held := [job for job in _jobs(spec) if job in spec.held_services]:
         command = f"fab service.start {spec.name} {held[0]}"
         lines.append(f"these jobs of this copy are stopped: {listed(held)}. To start one: {command}")
     if spec.holds_heartbeat:

@@ -1,6 +1,7 @@
 """Change to another Debian release by new machines, since their Pacemaker versions are incompatible."""
 
 import xml.etree.ElementTree as ET
+from collections.abc import Collection
 from dataclasses import replace
 
 from ...core.errors import ClusterError, Preflight, Problem, UsageError, named, shown
@@ -35,9 +36,7 @@ def clear(session: Session, release: str, *, release_hosts: bool = False) -> Non
     if problems := _problems(session, release, release_hosts=release_hosts):
         raise UsageError(problems)
     spec = session.spec
-    wanted = spec if spec.provider == "adhoc" else replace(spec, suite=release)
-    for kind in KINDS:
-        wanted = kind.for_release(wanted, release)
+    wanted = _for_release(spec, release)
 
     def differs(node: Node) -> bool:
         """Whether a machine has another release, or does not report it."""
@@ -73,6 +72,8 @@ def clear(session: Session, release: str, *, release_hosts: bool = False) -> Non
     if session.store.secret(KEPT) is None:
         quorum.require(session)
         cib = pacemaker.cib(session, session.running())
+        stopped = change.halted(cib).intersection(service.id for service in spec.services)
+        session.save_spec(replace(session.spec, kept_stopped=tuple(sorted(stopped))))
         session.store.save_secret(KEPT, carried(_without_state(spec, cib) if exporting else cib).encode())
     session.report.note(
         f"the services of {spec.name} stop now, until its new machines run: Pacemaker versions of different"
@@ -86,7 +87,14 @@ def clear(session: Session, release: str, *, release_hosts: bool = False) -> Non
             f"{error}\nNo machine was deleted. To start everything again: fab up {spec.name}"
         ) from error
     terminate.terminate(session, saving)
-    session.save_spec(wanted)
+    session.save_spec(_for_release(session.spec, release))
+
+
+def _for_release(spec: ClusterSpec, release: str) -> ClusterSpec:
+    wanted = spec if spec.provider == "adhoc" else replace(spec, suite=release)
+    for kind in KINDS:
+        wanted = kind.for_release(wanted, release)
+    return wanted
 
 
 def _without_state(spec: ClusterSpec, cib: str) -> str:
@@ -160,3 +168,17 @@ def plan(spec: ClusterSpec, waiting: bool) -> list[Operation]:
 
 
 PHASE = Phase(gather=gather, plan=plan, precedes_puppet=needs_no_puppet)
+
+
+def _gather_configured(session: Session) -> Collection[str]:
+    return pacemaker.services(session, session.running()) if session.spec.kept_stopped else ()
+
+
+def _plan_stops(spec: ClusterSpec, configured: Collection[str]) -> list[Operation]:
+    """Once Pacemaker has a stopped service, its configuration keeps the stop, and a file can end it."""
+    waiting = tuple(name for name in spec.kept_stopped if spec.service(name) and name not in configured)
+    steps = [Step(name, "record its stop") for name in spec.kept_stopped if name not in waiting]
+    return [Operation(steps, lambda session: session.save_spec(replace(session.spec, kept_stopped=waiting)))]
+
+
+AFTER_SERVICES = Phase(gather=_gather_configured, plan=_plan_stops)

@@ -55,7 +55,7 @@ def apply(
     show(differences)
     result = reconcile.execute(session, reconcile.with_images(session, goal, steps))
     # Unchanged services have to run, too.
-    ids = [service.id for service in wanted if service.id not in session.spec.held_jobs]
+    ids = [service.id for service in wanted if service.id not in session.spec.held_services]
     reconcile.require_running(session, result, ids)
     keeper.follow(session)
     return differences

@@ -152,7 +152,7 @@ def restart(session: Session, service_id: str, *, runs_again: bool = False) -> S
     followers = [other for other in session.spec.services if "after" in others.get(other.id, ())]
     ids = [service_id, *(follower.id for follower in followers)]
     changes.begin(*(Step(affected_id, "stop and start again") for affected_id in ids))
-    _release_job(session, service_id)
+    _end_hold(session, service_id)
     if service.run_once and runs_again:
         configuration.change(session, partial(jobs.allow_another_run, service_id=service_id), seconds=0)
     restarting = restart_script(service_id, seconds=seconds)
@@ -170,12 +170,17 @@ def restart(session: Session, service_id: str, *, runs_again: bool = False) -> S
         raise
 
 
-def _release_job(session: Session, service_id: str) -> None:
-    """Let later commands treat a job of a restored copy like any other, since the user has started it."""
-    restore = session.spec.restore
-    if restore and service_id in restore.held_jobs:
-        others = tuple(job for job in restore.held_jobs if job != service_id)
-        session.save_spec(replace(session.spec, restore=replace(restore, held_jobs=others)))
+def _end_hold(session: Session, service_id: str) -> None:
+    """Let later commands treat a held service like any other, since the user has started it."""
+    spec = session.spec
+    if service_id not in spec.held_services:
+        return
+
+    def others(ids: Sequence[str]) -> tuple[str, ...]:
+        return tuple(other for other in ids if other != service_id)
+
+    restore = replace(spec.restore, held_jobs=others(spec.restore.held_jobs)) if spec.restore else None
+    session.save_spec(replace(spec, restore=restore, kept_stopped=others(spec.kept_stopped)))
 
 
 def _as_before(cib: ET.Element, before: ET.Element, ids: Sequence[str]) -> None:

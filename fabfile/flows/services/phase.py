@@ -200,7 +200,7 @@ def _restore(session: Session, goal: Goal, steps: Sequence[Step]) -> None:
     for step in steps:
         if isinstance(step, Add | Restore | Switch) or (isinstance(step, Change) and not step.stays_stopped):
             started.append(step.subject)
-    started = [service_id for service_id in started if service_id not in session.spec.held_jobs]
+    started = [service_id for service_id in started if service_id not in session.spec.held_services]
     for service_id in failed_first(result.status, started):
         running.require_running(session, result.status, service_id)
 
@@ -209,7 +209,7 @@ def _reach(session: Session, goal: Goal, steps: Sequence[Step]) -> None:
     """Take the steps to the services of a file, all of which have to run."""
     planning.require_possible(session, steps)
     result = reconcile.execute(session, steps)
-    ids = [service.id for service in goal.services if service.id not in session.spec.held_jobs]
+    ids = [service.id for service in goal.services if service.id not in session.spec.held_services]
     reconcile.require_running(session, result, ids)
 
 

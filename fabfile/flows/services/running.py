@@ -48,7 +48,7 @@ def put(
     ids = [service.id for service in new]
     leaving = [service.id for service in gone]
     agent = addresses.agent(session)
-    held = [service_id for service_id in ids if service_id in session.spec.held_jobs]
+    held = [service_id for service_id in ids if service_id in session.spec.held_services]
     started = [service for service in new if service.id not in (*keep_stopped, *held)]
     awaited = [service.id for service in started]
     awaited += {resource_id(service.address) for service in started if service.address}
@@ -64,7 +64,7 @@ def put(
 
     def edit(cib: ET.Element) -> None:
         change.put(cib, new, nodes, agent)
-        orders.await_dependencies(cib, dependents)
+        orders.await_dependencies(cib, dependents, session.spec.held_services)
         change.raise_timeouts(cib, new, advised)
         change.resume(cib, before, keep_stopped)
         change.halt(cib, held)

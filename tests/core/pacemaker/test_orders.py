@@ -67,3 +67,9 @@ def test_a_single_instance_outlasts_the_restart_of_a_copy_behind_the_proxy(
     order.set("symmetrical", "true")  # as an earlier version has left it
     assert orders.spare_clients(cib) == (set() if restarts else {"front"})
     assert orders.spare_clients(cib) == set()
+
+
+def test_no_service_waits_for_a_dependency_that_is_held() -> None:
+    cib = configured(service("back", copies="all"), FRONT)
+    orders.await_dependencies(cib, [FRONT], held=["back"])
+    assert orders.awaiting(cib) == set()

@@ -98,4 +98,4 @@ def test_a_job_that_the_user_has_started_is_held_no_longer() -> None:
     del cluster.places["invoices"]
 
     assert stop.start(cluster.session, "invoices").running
-    assert cluster.spec.held_jobs == ("mails",)
+    assert cluster.spec.held_services == ("mails",)

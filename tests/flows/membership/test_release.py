@@ -8,8 +8,10 @@ import pytest
 from fabfile.core.errors import UsageError
 from fabfile.core.result import Result
 from fabfile.core.spec.node import Node
+from fabfile.flows import loop
 from fabfile.flows import session as flows_session
 from fabfile.flows.membership import release
+from fabfile.flows.services import phase as services
 from fabfile.flows.session import Session
 from tests.builders import service, spec
 from tests.flows import simulated
@@ -75,6 +77,24 @@ def test_what_is_kept_is_that_of_the_old_machines_also_after_an_interruption(clu
     cluster.spec = spec(suite="bookworm", services=cluster.spec.services)
     release.clear(cluster.session, "trixie")
     assert cluster.secrets == kept
+
+
+def test_a_stopped_service_stays_stopped_on_machines_that_are_given_the_services_again(
+    cluster: Cluster,
+) -> None:
+    cluster.with_services(service("web", depends_on=("mails",)), service("mails"))
+    cluster.spec = spec(suite="bookworm", services=cluster.spec.services)
+    cluster.stopped.add("mails")
+    release.clear(cluster.session, "trixie")
+
+    # With a database, the kept configuration has no services.
+    cluster.present, cluster.places, cluster.stopped, cluster.constraints = {}, {}, set(), ""
+    loop.take(cluster.session, release.AFTER_SERVICES)
+    loop.take(cluster.session, services.PHASE)
+    assert (set(cluster.places), cluster.stopped) == ({"web"}, {"mails"})
+
+    loop.take(cluster.session, release.AFTER_SERVICES)
+    assert cluster.spec.held_services == ()
 
 
 def test_machines_that_have_the_release_stay(cluster: Cluster, monkeypatch: pytest.MonkeyPatch) -> None:
