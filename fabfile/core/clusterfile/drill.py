@@ -9,8 +9,8 @@ from ..spec.capabilities import holders
 from ..spec.cluster import CLUSTER_OPTIONS, ClusterSpec, new_spec
 from ..spec.database import Database
 from ..spec.options import value_problems
-from ..spec.relations import needed_by
-from ..spec.service import Service
+from ..spec.relations import in_start_order, needed_by
+from ..spec.service import Service, is_worker
 from ..spec.service_checks import AUTO
 from ..spec.types import required_capability
 from .ownership import needs_cluster
@@ -75,9 +75,22 @@ def _local_service(service: Service, drill: ClusterSpec) -> Service:
     return replace(service, require_current_image=False)
 
 
+def held_in_copy(spec: ClusterSpec) -> tuple[str, ...]:
+    """The ids of the jobs and workers, and of the services that cannot start without one.
+
+    In a restored copy, they would repeat the work of the real cluster with its secrets.
+    """
+    ids: list[str] = []
+    for service in in_start_order(spec.services):
+        if service.schedule or is_worker(service) or not {*service.after, *service.beside}.isdisjoint(ids):
+            ids.append(service.id)
+    return tuple(ids)
+
+
 def dangers(copy: ClusterSpec) -> list[str]:
     """What a restored copy that is no drill does in the name of the real cluster, each as a predicate."""
-    others = [service.id for service in copy.services if not service.schedule]
+    held = held_in_copy(copy)
+    others = [service.id for service in copy.services if service.id not in held]
     predicates = []
     if others:
         predicates.append(f"runs {listed(others)} with the real data and secrets")

@@ -96,7 +96,7 @@ class Restore:
     read_only  the places of a cluster with another name, to which this one never writes
     drill      whether `up --drill` has made it
     isolated   whether that drill has lost its outbound access
-    held_jobs  the ids of the jobs of such a copy that stay stopped until the user starts them
+    held_jobs  the ids of the jobs and workers of such a copy that stay stopped until the user starts them
     holds_heartbeat  the same for its heartbeat, which would hide an outage of the original
     """
 

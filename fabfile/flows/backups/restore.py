@@ -65,8 +65,8 @@ def steps(final: ClusterSpec, request: RestoreRequest) -> list[Step]:
         action = "take over the backups if their cluster has this name; otherwise only read them"
         warning = _copy_warning(final, "warning: if it only reads them, it is a copy, which")
         details = [warning] if warning else []
-        if _jobs(final) or final.heartbeat:
-            details.append("in a copy, jobs and the heartbeat stay stopped until you start them")
+        if drill.held_in_copy(final) or final.heartbeat:
+            details.append("in a copy, jobs, workers and the heartbeat stay stopped until you start them")
         planned = [Step(final.name, action, tuple(details))]
     if final.backup.key:
         planned.append(Step(final.name, f"restore its secrets: {final.backup.to}"))
@@ -77,15 +77,6 @@ def steps(final: ClusterSpec, request: RestoreRequest) -> list[Step]:
             action = "create it empty, since the file gives it no backups"
             planned.append(Step(entry.subject, action, consent="" if request.drill else "delete_data"))
     return planned
-
-
-def _jobs(final: ClusterSpec) -> tuple[str, ...]:
-    """The ids of the jobs, and of the services that cannot start without one."""
-    ids: list[str] = []
-    for service in in_start_order(final.services):
-        if service.schedule or not {*service.after, *service.beside}.isdisjoint(ids):
-            ids.append(service.id)
-    return tuple(ids)
 
 
 def _copy_warning(final: ClusterSpec, subject: str) -> str:
@@ -128,7 +119,7 @@ def begin(session: Session, wanted: Wanted) -> None:
     if restore.drill:
         read_only = set(wanted.access)
     elif read_only:
-        restore = replace(restore, held_jobs=_jobs(final), holds_heartbeat=bool(final.heartbeat))
+        restore = replace(restore, held_jobs=drill.held_in_copy(final), holds_heartbeat=bool(final.heartbeat))
         if warning := _copy_warning(final, f"{final.name} is a copy, which"):
             session.report.warn(warning)
 
@@ -208,9 +199,9 @@ def _warnings(spec: ClusterSpec, _: None) -> list[str]:
     if spec.restore and spec.restore.drill:
         return [f"{spec.name} is a drill, with the real data and secrets. To remove it: {_removal(spec)}"]
     lines = []
-    if held := [job for job in _jobs(spec) if job in spec.held_services]:
+    if held := [service.id for service in in_start_order(spec.services) if service.id in spec.held_services]:
         command = f"fab service.start {spec.name} {held[0]}"
-        lines.append(f"these jobs of this copy are stopped: {listed(held)}. To start one: {command}")
+        lines.append(f"these services of this copy are stopped: {listed(held)}. To start one: {command}")
     if spec.holds_heartbeat:
         lines.append(alert_settings.held_heartbeat(spec))
     if spec.restore and spec.restore.read_only and not spec.writable(spec.backup.to):

@@ -1,4 +1,4 @@
-"""A cluster that is restored under another name does nothing on a schedule until the user starts it."""
+"""A cluster that is restored under another name repeats no work of the original until the user starts it."""
 
 import json
 from dataclasses import replace
@@ -26,7 +26,8 @@ project = test_file.project
 URL = "http://localhost:8000/ping"
 JOB = {"command": "/bin/true", "schedule": "* * * * *"}
 SERVICES = {
-    "web": {"command": "/bin/true"},
+    "web": {"command": "/bin/true", "source": "one"},
+    "worker": {"command": "/bin/true", "extends": "web"},
     "invoices": JOB,
     "mails": {"command": "/bin/true", "after": "invoices"},
 }
@@ -63,7 +64,7 @@ def test_a_successor_runs_everything(project: Project, monkeypatch: pytest.Monke
     assert (running(project), heartbeat(project)) == (set(SERVICES), URL)
 
 
-def test_the_jobs_of_a_copy_stay_stopped_until_the_user_starts_them(
+def test_the_jobs_and_workers_of_a_copy_stay_stopped_until_the_user_starts_them(
     project: Project, monkeypatch: pytest.MonkeyPatch
 ) -> None:
     restore(project, monkeypatch, "production-0a0a")

@@ -29,5 +29,5 @@ def test_a_drill_leaves_another_cluster_of_its_name_alone(origin: Restore | None
 def test_the_plan_of_a_restore_warns_of_what_a_copy_would_do() -> None:
     warning, held = restore.steps(parsed(FILE).spec, RestoreRequest())[0].details
     assert "with the real data and secrets" in warning
-    assert "jobs and the heartbeat stay stopped" in held
+    assert "jobs, workers and the heartbeat stay stopped" in held
     assert "--drill" in warning
