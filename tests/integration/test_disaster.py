@@ -301,10 +301,8 @@ def require_superseded(old: Shop, successor: str, s3: Minio) -> None:
     assert not [name for name in s3.names() if segment in name]
     assert takeover in old.cluster.fab("volume.backup", "media").err
     assert successor in old.cluster.fab("postgresql.backup", "db").err
-    assert (
-        takeover
-        in Home(old.cluster.home.path, {"GHOST": "ghost"}).ok("secrets.set", old.cluster.name, "GHOST").err
-    )
+    done = Home(old.cluster.home.path, {"GHOST": "ghost"}).fab("secrets.set", old.cluster.name, "GHOST")
+    assert (done.exit, takeover in done.err) == (1, True), done
     for node in old.nodes:
         assert old.machine(node).ask("systemctl start sirikata-backups.service").exit != 0
     assert f"{takeover} the backups of db" in str(old.cluster.fab("cluster.status", "--check"))

@@ -210,12 +210,15 @@ def test_a_silent_provider_raises_an_alert_and_stops_no_deployment(world: World)
     since = time.time()
     world.zone.process.send_signal(signal.SIGSTOP)
     try:
-        world.deploy("without the provider")
+        (world.owner.folder / "site/index.html").write_text("without the provider")
+        done = world.owner.fab("up")
+        assert (done.exit, "the DNS records cannot be checked" in done.err) == (1, True), done
         world.await_alert("the DNS records are not updated", since)
         assert "does not answer" in str(world.owner.cluster.status()["problems"])
     finally:
         world.zone.process.send_signal(signal.SIGCONT)
     world.await_alert("the DNS records are updated again", since)
+    assert world.owner.steps() == [], "the release is deployed"
 
 
 def test_a_colleague_without_the_token_adds_a_domain(world: World) -> None:
