@@ -109,3 +109,16 @@ def test_yes_does_not_delete_the_machine_of_a_data_folder(project: Project) -> N
         project.up(yes=True)
     project.up(yes=True, delete_data=True)
     assert project.cluster.saved.size == 3
+
+
+def test_nor_does_it_after_an_earlier_removal_of_the_service(project: Project) -> None:
+    project.write({"size": 4})
+    project.up()
+    files = service("files", on=3, failover=False, data="/srv/files")
+    project.cluster.session.save_spec(replace(project.cluster.saved, services=(files,)))
+    project.up(yes=True)
+    assert project.cluster.saved.services == ()
+
+    project.write({"size": 3})
+    with pytest.raises(UsageError, match=r"node3: .*deletes the data folder /srv/files.*add delete_data"):
+        project.up(yes=True)

@@ -5,8 +5,8 @@ has lost them, or another home has removed the machine.
 """
 
 import posixpath
-from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import dataclass, replace
 from datetime import datetime
 
 from ..errors import Problem, named
@@ -74,6 +74,22 @@ def folders(services: Iterable[Service]) -> dict[Folder, Service]:
         if folder := folder_of(service):
             owners[folder] = service
     return {folder: owners[folder] for folder in sorted(owners)}
+
+
+def leave_behind(spec: ClusterSpec, removed: Collection[str]) -> ClusterSpec:
+    """The specification that remembers the folders of the services with those ids, before they go."""
+    leaving = folders(service for service in spec.services if service.id in removed)
+    pairs = {*spec.left_folders, *((folder.index, folder.path) for folder in leaving)}
+    return replace(spec, left_folders=tuple(sorted(pairs)))
+
+
+def left_behind(spec: ClusterSpec) -> list[Folder]:
+    """The folders of removed services that would go with their machines, since no service saves them."""
+    if spec.hosts:  # a released host keeps its files
+        return []
+    in_use = folders(spec.services)
+    remembered = [Folder(index, path) for index, path in spec.left_folders]
+    return [folder for folder in remembered if folder not in in_use]
 
 
 def latest(removals: Iterable[Removal]) -> dict[Folder, Removal]:

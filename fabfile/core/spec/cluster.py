@@ -312,6 +312,7 @@ class DurableState:
     replica_indexes  the nodes that have the replicas of volumes and Redis, unless those are the first ones
     restore  how it was made from backups; None if it was not
     shared_needs  the packages and users of applications that the cluster's own file has too
+    left_folders  the node's index and the path of each data folder that a removed service has left behind
     kept_stopped  the ids of the services that the user had stopped, until new machines have them
     """
 
@@ -325,6 +326,7 @@ class DurableState:
     replica_indexes: tuple[int, ...] = ()
     restore: Restore | None = None
     shared_needs: tuple[Need, ...] = ()
+    left_folders: tuple[tuple[int, str], ...] = ()
     kept_stopped: tuple[str, ...] = ()
 
 

@@ -17,7 +17,7 @@ from ...effects.store import files
 from ..facts import pacemaker
 from ..pacemaker import configuration
 from ..session import Session
-from . import backups
+from . import backups, leftovers
 from . import removals as data_removals
 from . import restore as data_restore
 
@@ -26,15 +26,15 @@ _PIECE = 1 << 20  # bytes
 
 def problems(session: Session, machines: Sequence[Node]) -> list[Problem]:
     """The data on those machines that save() cannot keep."""
+    refusals = leftovers.problems(session, machines)
     holders = _holders(session, machines)
     if not holders:
-        return []
+        return refusals
     services = data.folders(session.spec.services)
     removals = data_removals.load(session, session.spec.services)
     running = [node for node in machines if node.running and node in holders.values()]
     session.ask(running, *map(_omissions, holders))
 
-    refusals = []
     for folder, node in holders.items():
         service_id = services[folder].id
         if not node.running:

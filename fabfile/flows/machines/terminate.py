@@ -10,6 +10,7 @@ from ...core.spec.node import Node
 from ...effects import changes
 from .. import storage
 from ..data import backups as data_backups
+from ..data import leftovers
 from ..data import removals as data_removals
 from ..data import save as data_save
 from ..dns import withdrawal
@@ -51,6 +52,7 @@ def terminate(
             for kind in kinds:
                 kind.give_up(session)
         data_removals.remember(session)
+        leftovers.forget(session, session.spec.indexes)
 
         cleanup.forget_nodes(session)
         removed: list[Node] = []
@@ -156,6 +158,7 @@ def end_node(session: Session, node: Node) -> None:
                 storage.hand_over(session, node)
             except NodeError as error:  # the others fence it instead
                 session.report.warn(f"{error}. Its services start elsewhere once it is terminated")
+        leftovers.forget(session, [node.index])
         session.remote.forget(node)
         with session.report.step(f"terminate {node.name}"), session.changing_machines():
             session.provider.terminate([node], session.report)

@@ -21,6 +21,7 @@ from ...effects import changes
 from ...effects.providers import is_ec2
 from .. import loop, storage
 from ..corosync import distribute, key
+from ..data import leftovers
 from ..dns import keeper
 from ..fencing import setup as fencing
 from ..machines import hosts, terminate
@@ -51,6 +52,7 @@ def remove(session: Session, index: int) -> None:
         return
     if index not in spec.indexes:
         raise NotFound(f"no node {index} in {spec.name!r}: it has {spanned(spec.indexes)}")
+    _require_no_leftovers(session, [index])
     require_dispensable(session, index)
 
     changes.announce(Step(spec.name, f"remove {name}, and never use its name again"))
@@ -75,7 +77,20 @@ def before_repairs(wanted: Wanted) -> Phase[None]:
     """Unless services have to leave them first, nodes go before anything is spent on their repair."""
     if wanted.services is not None:
         return UNSTATED
-    return edit(partial(plan, leaving=wanted.leaving, rehearses=True))
+    removals = partial(plan, leaving=wanted.leaving, rehearses=True)
+
+    def forecast(session: Session) -> list[Operation]:
+        _require_no_leftovers(session, wanted.leaving)
+        return removals(session.spec)
+
+    return replace(edit(removals), forecast=forecast)
+
+
+def _require_no_leftovers(session: Session, indexes: Sequence[int]) -> None:
+    if indexes and session.spec.left_folders:
+        machines = [machine for machine in session.machines() if machine.index in indexes]
+        if problems := leftovers.problems(session, machines):
+            raise UsageError(problems)
 
 
 def after_services(wanted: Wanted) -> Phase[None]:
@@ -86,11 +101,12 @@ def after_services(wanted: Wanted) -> Phase[None]:
 
 
 def _forecast(session: Session, leaving: Sequence[int]) -> list[Operation]:
-    """A service that the same file removes leaves its data folder, which then goes with the machine."""
+    """The data folder of a service that this file or an earlier command removes goes with the machine."""
     saved = session.store.spec()
+    folders = [*data.folders(saved.services), *data.left_behind(saved)]
     operations = []
     for index in leaving:
-        paths = [folder.path for folder in data.folders(saved.services) if folder.index == index]
+        paths = [folder.path for folder in folders if folder.index == index]
         for operation in plan(session.spec, [index]):
             if paths and not saved.hosts:  # a released host keeps its files
                 [step] = operation.steps

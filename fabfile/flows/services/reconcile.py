@@ -15,7 +15,7 @@ from ...core.pacemaker.status import RUNNING, ClusterStatus
 from ...core.preview import Step, of_kind
 from ...core.releases import history, manifest
 from ...core.report import listed
-from ...core.services import advice, interim
+from ...core.services import advice, data, interim
 from ...core.services.attempts import Attempts, failed_first, failed_to_start
 from ...core.services.plan import Goal
 from ...core.services.steps import (
@@ -388,7 +388,8 @@ def _save(
 ) -> None:
     """Save services with their releases as the current ones, and forget the removed ones, in one write."""
     by_id = {service.id: service for service in (*session.spec.services, *services)}
-    spec = replace(session.spec, services=tuple(by_id[key] for key in by_id if key not in removed))
+    spec = data.leave_behind(session.spec, removed)
+    spec = replace(spec, services=tuple(by_id[key] for key in by_id if key not in removed))
 
     # A service that only gets its place now has its release after its switch.
     targets = {step.subject: step.service for step in of_kind(steps, Save)}
