@@ -294,8 +294,15 @@ def test_no_update_is_lost_while_a_node_is_off(site: Stores) -> None:
 
 
 @pytest.mark.last
-def test_the_removal_of_the_volume_leaves_no_mount(site: Stores) -> None:
+def test_the_removal_of_the_volume_leaves_no_mount_and_a_new_one_needs_ext4(site: Stores) -> None:
     site.document |= {"volumes": {}, "services": {}}
     site.up("--yes", "--delete-data")
     for node in site.nodes:
         assert site.machine(node).ask("ls -A /var/lib/sirikata-volumes; pgrep -l gluster").out == ""
+
+    # It stands for btrfs, which not every kernel has.
+    site.machine("node1").said("mount --types=ramfs unfit /var/lib/sirikata-volumes")
+    site.document["volumes"] = {"again": {}}
+    refused = site.fab("up", "--yes")
+    assert (refused.exit, "on node1, since its file system is ramfs" in refused.err) == (2, True), refused
+    assert not site.cluster.spec().get("volumes")
