@@ -125,7 +125,8 @@ def filling(site: Stores, *nodes: str) -> Iterator[None]:
     def have_started() -> bool:
         return all(site.machine(node).sudo(f"test -d {BRICK}/volumes").exit == 0 for node in nodes)
 
-    with site.cluster.home.start("up", site.cluster.name, "--yes", "--delete-data") as command:
+    file = site.folder / "cluster.yaml"
+    with site.cluster.home.start("up", f"--file={file}", "--delete-data") as command:
         eventually(have_started, within=60, what="the new replicas heal")
         yield
         _, errors = command.communicate()
