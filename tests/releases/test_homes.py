@@ -16,6 +16,7 @@ from fabfile import Cluster
 from fabfile.core.clusterfile.read import read_services
 from fabfile.core.clusterfile.surroundings import Surroundings
 from fabfile.core.services import file as service_file
+from fabfile.core.services.data import folders
 from fabfile.core.spec.application import CLUSTER
 from fabfile.effects.store.store import Store
 from fabfile.flows.backups.secrets import is_due
@@ -191,7 +192,8 @@ def test_it_is_changed_and_is_otherwise_the_same(saved: Path, fab: Fab) -> None:
     before, secrets = Cluster(saved.name).spec(), {path.name for path in saved.glob("secrets/*")}
     done = fab("service.remove-all", saved.name)
     assert done.returncode == 0, done
-    assert Cluster(saved.name).spec() == replace(before, services=(), releases=())
+    left_folders = tuple((folder.index, folder.path) for folder in folders(before.services))
+    assert Cluster(saved.name).spec() == replace(before, services=(), releases=(), left_folders=left_folders)
     if "authkey" in secrets:
         assert "has a key" in fab("corosync.keygen", saved.name).stdout
     store = Store(saved.name)
