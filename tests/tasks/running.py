@@ -21,6 +21,7 @@ from fabfile.core.ssh.answer import Call
 from fabfile.effects import keys
 from fabfile.effects.ssh.runner import Remote
 from fabfile.effects.store.store import Store
+from fabfile.flows.puppet import programs
 from sirikata_node.fencing import local as fence_agent
 from tests import builders
 from tests.core.releases.test_history import CONTENT
@@ -66,6 +67,8 @@ class Nodes:
         files = _summary(script).split()
         if script.startswith(STATUS_COMMAND):
             return Result(0, self._status(node), "")
+        if script == programs.INSTALLED.script:
+            return Result(0, f"python/{programs.package()}\n", "")
         if script.startswith("systemctl is-active"):
             return Result(3, "", "")
         if "VERSION_CODENAME" in script and "\n" not in script:
