@@ -251,13 +251,20 @@ class Cluster:
         return self.bring_up(request.wanted, request.stated)
 
     def bring_up(
-        self, wanted: ClusterSpec, given: Collection[str], *, force: bool = False, shrink: bool = False
+        self,
+        wanted: ClusterSpec,
+        given: Collection[str],
+        *,
+        force: bool = False,
+        shrink: bool = False,
+        delete_data: bool = False,
     ) -> "Status":
         """Like up(), with a whole specification.
 
         `given`: the options that also apply to an existing cluster, `{"size", "ec2.ttl"}`; or a mapping from
         their names to the typed texts, which are empty for the other options.
         `force`: allow more machines than this host has resources for.  `shrink`: remove surplus nodes.
+        `delete_data`: go on although a volume or a Redis has lost data.
         """
         request = request_of(wanted, given)
         wanted = request.wanted
@@ -269,7 +276,8 @@ class Cluster:
             self._define(wanted)
         with self._launch("up", force=force) as session:
             requested = flows.settings.requested(session, request, force=force, shrink=shrink)
-            return _status_after(flows.up.prepare(session, requested, Consent(yes=shrink)))
+            consent = Consent(yes=shrink, delete_data=delete_data)
+            return _status_after(flows.up.prepare(session, requested, consent))
 
     # The cluster file
 

@@ -81,13 +81,7 @@ def up(
         )
         show.clusters.brought_up(status)
         return
-    of_file = {
-        "delete_data": delete_data,
-        "keep_data": keep_data,
-        "restore": restore,
-        "time": time,
-        "drill": drill,
-    }
+    of_file = {"keep_data": keep_data, "restore": restore, "time": time, "drill": drill}
     if given := [flag for flag, value in of_file.items() if value]:
         raise UsageError(Problem("", flag, f"{named(flag)} needs {named('file')}") for flag in given)
 
@@ -99,7 +93,10 @@ def up(
             if cluster.exists and cluster.spec().provider != "adhoc":
                 arguments["provider"] = cluster.spec().provider
     request = options.parse.request("up", name, arguments, partial(options.defaults.with_ec2, c, only=True))
-    show.clusters.brought_up(cluster.bring_up(request.wanted, request.stated, force=force, shrink=yes))
+    status = cluster.bring_up(
+        request.wanted, request.stated, force=force, shrink=yes, delete_data=delete_data
+    )
+    show.clusters.brought_up(status)
 
 
 def _read(typed: "options.parse.Typed", file: str, arguments: Mapping[str, Any]) -> "ClusterFile":

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from fabfile import Cluster, ns
+from fabfile import Cluster, ClusterError, Consent, Step, ns
 from fabfile.core.errors import UsageError
 from fabfile.core.services import file
 from fabfile.core.spec.database import Database
@@ -236,3 +236,17 @@ def test_a_problem_is_told_in_the_words_of_where_it_was_typed(fab: Fab, tmp_path
     ]
     problems = validate(Service("web", "/bin/true", stop_timeout=0), range(2))
     assert list(map(str, problems)) == ["web: stop_timeout must be from 1 to 3600 seconds, got 0"]
+
+
+@pytest.mark.parametrize("flags", [[], ["--delete-data"]])
+def test_up_needs_no_file_for_the_consent_to_go_on_without_lost_data(
+    fab: Fab, monkeypatch: pytest.MonkeyPatch, flags: list[str]
+) -> None:
+    def prepare(session: object, wanted: object, consent: Consent) -> None:
+        consent.require([Step("node0", "copy the last replica", consent="delete_data")])
+        raise ClusterError("it goes on")
+
+    monkeypatch.setattr("fabfile.flows.up.prepare", prepare)
+    monkeypatch.setattr("fabfile.flows.machines.boot.require_room", lambda *arguments: None)
+    fab("local.create", "demo", "2")
+    assert ("it goes on" if flags else "add --delete-data") in fab("up", "demo", *flags).stderr
