@@ -24,6 +24,8 @@ _APPLIED = (
     *("acme", "acme_root", "acme_check", "certificates", "proxy_address", "trusted_proxies"),
     *("dns", "load_balancer", "alerts", "heartbeat", "operators", "revoked", "releases"),
     *("applications", "allowed", "shared_needs"),
+    "private_files",
+    "private_names",
 )
 
 

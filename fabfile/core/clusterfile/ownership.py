@@ -51,6 +51,7 @@ def together(files: Sequence[ClusterFile]) -> ClusterFile:
         first,
         spec=storage.with_place(spec, "", spec.backup.to),
         secrets={name: value for file in files for name, value in file.secrets.items()},
+        private_paths=[path for file in files for path in file.private_paths],
         parts=(first, *others),
     )
 

@@ -48,6 +48,7 @@ class ClusterFile:
     lines      by the paths of its keys
     spellings  its keys as they are written, by their documented paths, where the two differ
     secrets    the values in its `secrets-file`
+    private_paths  the absolute paths of that file and of each `env-file`, whether they exist or not
     is_drill   whether it is the drill of the file at that path: drill.py
     has_cluster  whether it describes the cluster itself, and not only the `applications` of its `spec`
     parts      the files that it combines, if there are several: ownership.py
@@ -59,6 +60,7 @@ class ClusterFile:
     lines: Mapping[Path, int] = field(default_factory=dict, repr=False, compare=False)
     spellings: Mapping[Path, str] = field(default_factory=dict, repr=False, compare=False)
     secrets: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
+    private_paths: Sequence[str] = field(default=(), repr=False, compare=False)
     is_drill: bool = False
     has_cluster: bool = True
     parts: Sequence["ClusterFile"] = field(default=(), repr=False, compare=False)
@@ -157,13 +159,16 @@ def read(path: str, text: str, surroundings: Surroundings) -> ClusterFile:
     spec = replace(spec, allowed=reader.allowed(spec))
     if not backup.problems(spec.backup):
         spec = storage.with_place(spec, "", spec.backup.to)
+    secrets_path = reader.values.text(("secrets-file",), reader.top.get("secrets-file"))
+    secrets_paths = [surroundings.absolute(secrets_path)] if secrets_path else []
     file = ClusterFile(
         path=path,
         spec=spec,
         stated=frozenset(reader.stated),
         lines=document.lines,
         spellings=document.spellings,
-        secrets=_secrets(reader, surroundings),
+        secrets=_secrets(reader, surroundings, secrets_path),
+        private_paths=[*secrets_paths, *entries.env_files],
     )
     if application:
         file = _of_application(file, application)
@@ -208,9 +213,8 @@ def _own_problems(spec: ClusterSpec) -> list[Problem]:
     return problems
 
 
-def _secrets(reader: Reader, surroundings: Surroundings) -> dict[str, str]:
+def _secrets(reader: Reader, surroundings: Surroundings, path: str) -> dict[str, str]:
     """The file may be missing, as on the computer of a colleague."""
-    path = reader.values.text(("secrets-file",), reader.top.get("secrets-file"))
     if not path or not surroundings.exists(surroundings.absolute(path)):
         return {}
     parsed = dotenv.parse(path, surroundings.read(surroundings.absolute(path)), {}, has_secrets=True)
@@ -245,7 +249,13 @@ def read_services(
     reader.problems += family.source_problems(described, kept)
     described = without_orders(family.resolved(described, kept), cluster.redis)
     spec = replace(cluster, services=tuple(described), databases=tuple(entries.databases))
-    file = ClusterFile(path=path, spec=spec, lines=document.lines, spellings=document.spellings)
+    file = ClusterFile(
+        path=path,
+        spec=spec,
+        lines=document.lines,
+        spellings=document.spellings,
+        private_paths=entries.env_files,
+    )
     _require_valid(file, reader, unset, [*_entry_problems(spec, cluster, kept), *_unapplied_options(spec)])
     return file
 

@@ -32,11 +32,15 @@ _NEXT_CAPITALS = re.compile(r"\s[A-Z_][A-Z0-9_]*=")
 
 @dataclass(frozen=True)
 class Entries:
-    """The entries of the section, each kind in the order of the file."""
+    """The entries of the section, each kind in the order of the file.
+
+    env_files  the absolute paths in all keys `env-file`
+    """
 
     services: list[Service] = dataclass_field(default_factory=list)
     databases: list[Database] = dataclass_field(default_factory=list)
     redis: list[Redis] = dataclass_field(default_factory=list)
+    env_files: list[str] = dataclass_field(default_factory=list)
 
 
 class ServicesReader:
@@ -47,6 +51,7 @@ class ServicesReader:
         self._values = values
         self._document = values.document
         self._surroundings = surroundings
+        self._env_paths: list[str] = []
 
     def read(self, value: Any) -> Entries:
         """The unchecked entries."""
@@ -64,7 +69,7 @@ class ServicesReader:
                 entries.redis.append(self._redis(entry_id, entry))
             elif not is_shared(entry_id, entry):
                 entries.services.append(self._service(entry_id, entry))
-        return entries
+        return replace(entries, env_files=self._env_paths)
 
     def _redis(self, redis_id: str, entry: dict[str, Any]) -> Redis:
         for key, value in entry.items():
@@ -147,6 +152,7 @@ class ServicesReader:
                 self._refuse(service_id, (key,), f"{key} must be {forms}")
                 continue
             path = self._surroundings.absolute(path)
+            self._env_paths.append(path)
             if not (is_required or self._surroundings.exists(path)):
                 continue
             try:

@@ -1,9 +1,13 @@
 """Files of a source that look like secrets or like a developer's database.  Every account reads a release."""
 
-from collections.abc import Iterable, Sequence
+import posixpath
+from collections.abc import Collection, Iterable, Sequence
+from dataclasses import dataclass
+from typing import Final
 
 from ..files import ignore
 from ..report import listed
+from ..spec.cluster import ClusterSpec
 
 _SECRETS, _ = ignore.parse(
     """
@@ -11,6 +15,7 @@ _SECRETS, _ = ignore.parse(
 *.env
 .envrc
 .netrc
+.npmrc
 .pgpass
 .pypirc
 .git-credentials
@@ -44,6 +49,10 @@ _DATABASES, _ = ignore.parse(
 *.db
 *.rdb
 *.dump
+*dump*.sql
+*backup.sql
+backup*.sql
+*.sql.gz
 !Thumbs.db
 """
 )
@@ -51,12 +60,33 @@ _DATABASES, _ = ignore.parse(
 _PACKAGES = {"node_modules", "site-packages", "vendor"}
 
 
-def suspects(files: Iterable[str]) -> list[str]:
+@dataclass(frozen=True)
+class Private:
+    """The files that a cluster file has named as its `secrets-file` or as an `env-file`.
+
+    paths  those in one source, which never leave this computer
+    names  the names of all; another file with such a name is a suspect
+    """
+
+    paths: Collection[str] = ()
+    names: Collection[str] = ()
+
+
+NOTHING: Final = Private()
+
+
+def private_of(spec: ClusterSpec, service_id: str) -> Private:
+    return Private([path for owner, path in spec.private_files if owner == service_id], spec.private_names)
+
+
+def suspects(files: Iterable[str], private: Private) -> list[str]:
     """The paths that look like secrets or databases."""
-    return [path for path in files if _PACKAGES.isdisjoint(path.split("/")) and _kind(path)]
+    return [path for path in files if _PACKAGES.isdisjoint(path.split("/")) and _kind(path, private)]
 
 
-def _kind(path: str) -> str:
+def _kind(path: str, private: Private) -> str:
+    if posixpath.basename(path) in private.names:
+        return "secrets"
     for kind, rules in (("secrets", _SECRETS), ("a database", _DATABASES)):
         rule = ignore.deciding(rules, path, is_folder=False)
         if rule and not rule.keeps:
@@ -64,10 +94,13 @@ def _kind(path: str) -> str:
     return ""
 
 
-def warning(paths: Sequence[str], ignored_by_git: Sequence[str]) -> str:
+def refusal(
+    paths: Sequence[str], private: Private, ignore_file: str, ignored_by_git: Sequence[str] = ()
+) -> str:
     """The sentences about these suspects, of which git ignores some."""
-    kinds = " or ".join(sorted({_kind(path) for path in paths}, reverse=True))
-    text = f"{listed(paths)} may hold {kinds}, and every account on the nodes can read a release."
+    kinds = " or ".join(sorted({_kind(path, private) for path in paths}, reverse=True))
+    text = f"{listed(paths)} may hold {kinds}, which must not reach the nodes by mistake."
     if ignored_by_git:
-        text += f" .gitignore excludes {listed(ignored_by_git)}, but only .deployignore counts here."
-    return f"{text} To leave a file out, name it in .deployignore; to ship it without this warning, as !NAME"
+        text += f" .gitignore excludes {listed(ignored_by_git)}, but only {ignore_file} counts here."
+    lines = f"the line '{paths[0]}' leaves that file out, and '!{paths[0]}' ships it"
+    return f"{text} Decide for each in {ignore_file}: {lines}"

@@ -311,6 +311,8 @@ class DurableState:
     proxy_ip  the address that the proxy has; empty if it has none
     replica_indexes  the nodes that have the replicas of volumes and Redis, unless those are the first ones
     restore  how it was made from backups; None if it was not
+    private_files  the service's id and the path in its source of each `secrets-file` and `env-file`
+    private_names  the last parts of the paths of all such files so far, in a source or not
     shared_needs  the packages and users of applications that the cluster's own file has too
     left_folders  the node's index and the path of each data folder that a removed service has left behind
     kept_stopped  the ids of the services that the user had stopped, until new machines have them
@@ -325,6 +327,8 @@ class DurableState:
     proxy_ip: str = ""
     replica_indexes: tuple[int, ...] = ()
     restore: Restore | None = None
+    private_files: tuple[tuple[str, str], ...] = ()
+    private_names: tuple[str, ...] = ()
     shared_needs: tuple[Need, ...] = ()
     left_folders: tuple[tuple[int, str], ...] = ()
     kept_stopped: tuple[str, ...] = ()

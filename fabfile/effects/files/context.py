@@ -6,7 +6,8 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from ...core.errors import Problem, UsageError, named
-from ...core.files import dockerignore
+from ...core.files import dockerignore, ignore
+from ...core.releases import exposure
 from ...core.releases.entries import Entry
 from . import archive
 from .source import ALWAYS_IGNORED
@@ -16,8 +17,11 @@ from .text import read_text
 _OURS = "cluster.yaml\ncluster.schema.json\n"
 
 
-def scan(folder: Path, dockerfile: str) -> list[Entry]:
-    """The entries that are not ignored, each folder before its content.  Raises UsageError."""
+def scan(folder: Path, dockerfile: str, private: exposure.Private = exposure.NOTHING) -> list[Entry]:
+    """The entries that are not ignored, each folder before its content.
+
+    Raises UsageError, also for likely secrets and databases that no `!` in the ignore file asks for.
+    """
     dockerfile = posixpath.normpath(dockerfile)
     if not (folder / dockerfile).is_file():
         text = f"{folder} has no {dockerfile}. Check the folder, or set {named('dockerfile')}"
@@ -28,6 +32,8 @@ def scan(folder: Path, dockerfile: str) -> list[Entry]:
 
     def walk(prefix: str) -> Iterator[Entry]:
         for name in sorted(set(os.listdir(folder / prefix)).difference(ALWAYS_IGNORED)):
+            if prefix + name in private.paths:
+                continue
             entry = archive.entry_at(f"{folder}/{prefix}{name}", prefix + name)
             is_needed = f"{dockerfile}/".startswith(f"{entry.path}/") or entry.path in lists
             is_kept = is_needed or not dockerignore.excludes(rules, entry.path)
@@ -38,6 +44,12 @@ def scan(folder: Path, dockerfile: str) -> list[Entry]:
                 yield from content
 
     try:
-        return list(walk(""))
+        entries = list(walk(""))
     except OSError as error:
         raise UsageError(Problem("", "image", f"cannot read {error.filename}: {error.strerror}")) from error
+
+    suspects = exposure.suspects((entry.path for entry in entries if entry.kind == "file"), private)
+    if unasked := [path for path in suspects if not ignore.deciding(rules, path, is_folder=False)]:
+        ignore_file = lists[0] if lists else ".dockerignore"
+        raise UsageError(Problem("", "image", exposure.refusal(unasked, private, ignore_file)))
+    return entries

@@ -2,7 +2,7 @@
 
 import hashlib
 import os
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Collection, Iterator, Sequence
 from contextlib import suppress
 from http.client import HTTPException
 from pathlib import Path
@@ -42,15 +42,18 @@ def as_folder(source: str, scratch: Path, progress: Callable[[int], None]) -> Pa
     return unpack(source, path, scratch)
 
 
-def scan(source: str, folder: Path) -> list[Entry]:
-    """The entries of a folder that are not ignored, each folder before its content.  Raises UsageError."""
+def scan(source: str, folder: Path, left_out: Collection[str] = ()) -> list[Entry]:
+    """The entries of a folder that are not ignored, each folder before its content.  Raises UsageError.
+
+    `left_out`: paths that no ignore file can bring back.
+    """
 
     def walk(prefix: str, outer_rules: Sequence[Rule]) -> Iterator[Entry]:
         rules = [*outer_rules, *_deploy_rules(folder, prefix)]
         for name in sorted(os.listdir(folder / prefix)):
             entry = archive.entry_at(f"{folder}/{prefix}{name}", prefix + name)
             rule = ignore.deciding(rules, entry.path, is_folder=entry.kind == "folder")
-            if name in ALWAYS_IGNORED or (rule and not rule.keeps):
+            if name in ALWAYS_IGNORED or entry.path in left_out or (rule and not rule.keeps):
                 continue
             yield entry
             if entry.kind == "folder":
@@ -80,17 +83,17 @@ def _deploy_rules(top: Path, prefix: str) -> list[Rule]:
     return rules
 
 
-def exposure_warning(folder: Path, entries: Sequence[Entry]) -> str:
-    """A warning of likely secrets and databases that no `!` in an ignore file asks for; empty without any."""
-    suspects = exposure.suspects(entry.path for entry in entries if entry.kind == "file")
+def require_no_suspects(folder: Path, entries: Sequence[Entry], private: exposure.Private) -> None:
+    """Raise UsageError for likely secrets and databases that no `!` in an ignore file asks for."""
+    suspects = exposure.suspects((entry.path for entry in entries if entry.kind == "file"), private)
     unasked = []
     for path in suspects:
         rules = [rule for prefix in _folders_of(path) for rule in _deploy_rules(folder, prefix)]
         if not ignore.deciding(rules, path, is_folder=False):
             unasked.append(path)
-    if not unasked:
-        return ""
-    return exposure.warning(unasked, [path for path in unasked if _is_ignored_by_git(folder, path)])
+    if unasked:
+        ignored = [path for path in unasked if _is_ignored_by_git(folder, path)]
+        raise UsageError(Problem("", "source", exposure.refusal(unasked, private, IGNORE_FILE, ignored)))
 
 
 def _is_ignored_by_git(folder: Path, path: str) -> bool:

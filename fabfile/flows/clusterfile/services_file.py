@@ -22,6 +22,7 @@ from ..postgresql import phase as repairs
 from ..replicas.kind import Added
 from ..services import apply
 from ..session import Session
+from . import private
 
 
 def apply_file(
@@ -39,6 +40,9 @@ def apply_file(
     """
     text = files.read_text(path)
     described = read_services(path, text, surroundings.of_file(path), session.spec, keep=keep_others)
+    remembered = private.remembered(session.spec, described)
+    if remembered != session.spec:
+        session.save_spec(remembered)
     services = described.spec.services
     databases = described.spec.databases
     loop = Loop(session, consent=Consent(yes=True), locate=described.error)

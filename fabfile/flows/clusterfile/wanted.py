@@ -43,6 +43,7 @@ from ..services import goals
 from ..services.phase import with_known_address
 from ..session import Session
 from ..software import code, files
+from . import private
 
 # The checksums of the cluster's values after a file was last applied.  They cover secrets, too.
 _APPLIED = "applied.json"
@@ -128,7 +129,7 @@ def read(session: Session, file: ClusterFile, restore: RestoreRequest | None = N
     goal = Goal(services=())
     with _collecting(problems):
         suppliers = replace(existing, databases=tuple(edited.databases), redis=edited.final.redis)
-        planned = replace(session, spec=suppliers)
+        planned = replace(session, spec=private.remembered(suppliers, file))
         goal = goals.read(
             planned,
             file.spec.services,
@@ -146,7 +147,7 @@ def read(session: Session, file: ClusterFile, restore: RestoreRequest | None = N
     final = replace(edited.final, services=(*others, *services), software=software)
     untouched = {service.id for service in others}
     return Wanted(
-        settings=_with_recovered_releases(session, edited.grown, goal),
+        settings=_with_recovered_releases(session, private.remembered(edited.grown, file), goal),
         secrets=cluster_secrets,
         leaving=edited.leaving,
         software=software,
@@ -198,7 +199,7 @@ def _with_recovered_releases(session: Session, spec: ClusterSpec, goal: Goal) ->
 
 
 def save_local_parts(session: Session, wanted: Wanted) -> None:
-    """Save the settings at once if they differ only in this home's matters: paths of keys, lost archives."""
+    """Save the settings at once if they differ only in this home's matters: paths of files, lost archives."""
     target = wanted.settings
     if target is not None and target != session.spec and not setting_steps(session.spec, target):
         session.save_spec(target)

@@ -14,7 +14,7 @@ from ...core.spec.images import is_path, parse
 from ...core.spec.node import Node
 from ...core.spec.release import Content, Image
 from ...core.spec.service import Service
-from ...effects.files import archive, context, image_archive, objects
+from ...effects.files import archive, image_archive, objects
 from ..puppet import host
 from ..session import Session
 from . import archives, images, secrets
@@ -30,7 +30,7 @@ def acquire(session: Session, service: Service, origin: str, unsaved: secrets.Un
     Raises UsageError for an image that cannot be used, ClusterError if its build fails.
     """
     with session.store.scratch() as scratch:
-        request, uploads = _request(service, origin, scratch)
+        request, uploads = _request(session, service, origin, scratch)
         request["logins"] = images.logins(session, service, unsaved)
         for node in images.builders(session):
             try:
@@ -59,7 +59,9 @@ def acquire(session: Session, service: Service, origin: str, unsaved: secrets.Un
     )
 
 
-def _request(service: Service, origin: str, scratch: Path) -> tuple[dict[str, Any], list[Path]]:
+def _request(
+    session: Session, service: Service, origin: str, scratch: Path
+) -> tuple[dict[str, Any], list[Path]]:
     """The request for sirikata_node/images/acquire.py, and the files that follow it."""
     if not is_path(service.image):
         name = parse(service.image)
@@ -69,7 +71,7 @@ def _request(service: Service, origin: str, scratch: Path) -> tuple[dict[str, An
         return {"kind": "archive"}, [path]
 
     packed = scratch / "context"
-    objects.write_entries(packed, path, context.scan(path, images.dockerfile(service)))
+    objects.write_entries(packed, path, images.build_context(session, service))
     request = {
         "kind": "build",
         "service": service.id,

@@ -8,7 +8,8 @@ from pathlib import Path
 from typing import Any
 
 from ...core.errors import NodeError, Problem, UsageError, named
-from ...core.releases import history, index
+from ...core.releases import exposure, history, index
+from ...core.releases.entries import Entry
 from ...core.spec import images
 from ...core.spec.node import Node
 from ...core.spec.release import Content, Image
@@ -68,7 +69,7 @@ def read(session: Session, service: Service, answers: Answers, unsaved: secrets.
     current = history.content_of(session.spec, saved) if saved else None
     deployed = current if saved and saved.image == service.image else None
     answer = answers.get(service.id, {})
-    origin, obstacle = _origin(service, answer, current.image if current else None)
+    origin, obstacle = _origin(session, service, answer, current.image if current else None)
     has_new_login = not unsaved.keys().isdisjoint(dict(service.registry_login).values())
     if not origin and deployed and is_kept(session, deployed):
         if session.spec.restore and session.spec.restore.isolated:  # a drill is not meant to reach registries
@@ -90,13 +91,15 @@ def read(session: Session, service: Service, answers: Answers, unsaved: secrets.
     return Content(index="", archives=(), files=0, bytes=0, image=Image(origin=origin))
 
 
-def _origin(service: Service, answer: dict[str, Any], current: Image | None) -> tuple[str, str]:
+def _origin(
+    session: Session, service: Service, answer: dict[str, Any], current: Image | None
+) -> tuple[str, str]:
     """What identifies the image now; or else why that is unknown, if there is a reason."""
     if not images.is_path(service.image):
         return images.parse(service.image).digest or answer.get("digest", ""), answer.get("error", "")
     path = Path(service.image)
     if path.is_dir():
-        return _checksum_of_build(service, path), ""
+        return _checksum_of_build(session, service, path), ""
     if not path.is_file():
         return "", "there is no such folder or archive"
     for name in ("dockerfile", "build_env", "build_target"):
@@ -122,8 +125,14 @@ def dockerfile(service: Service) -> str:
     return service.dockerfile or "Dockerfile"
 
 
-def _checksum_of_build(service: Service, folder: Path) -> str:
-    entries = context.scan(folder, dockerfile(service))
+def build_context(session: Session, service: Service) -> list[Entry]:
+    """The entries of its folder that the build of a service gets.  Raises UsageError."""
+    private = exposure.private_of(session.spec, service.id)
+    return context.scan(Path(service.image), dockerfile(service), private)
+
+
+def _checksum_of_build(session: Session, service: Service, folder: Path) -> str:
+    entries = build_context(session, service)
     names, _ = objects.describe(folder, entries)
     settings = json.dumps([dockerfile(service), sorted(service.build_env)]) + service.build_target
     return hashlib.sha256(index.index_of(entries, names) + settings.encode()).hexdigest()

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from rich.filesize import decimal
 
-from ...core.releases import index
+from ...core.releases import exposure, index
 from ...core.spec.release import Content
 from ...effects.files import archive, objects, source
 from ...effects.files.text import writing
@@ -19,7 +19,7 @@ _PROGRESS_BYTES = 16_000_000
 def read(session: Session, location: str, subject: str) -> Content:
     """The content of a folder, an archive or a URL.  Only files that no archive has yet are packed.
 
-    `subject` names it in the progress.  Raises UsageError with every problem.
+    `subject` is the id of its service.  Raises UsageError with every problem.
     """
 
     def show_download(done: int) -> None:
@@ -27,9 +27,9 @@ def read(session: Session, location: str, subject: str) -> Content:
 
     with session.store.scratch() as scratch, session.report.step(f"read the source of {subject}"):
         folder = source.as_folder(location, scratch, show_download)
-        entries = source.scan(location, folder)
-        if warning := source.exposure_warning(folder, entries):
-            session.report.warn(f"{subject}: {warning}")
+        private = exposure.private_of(session.spec, subject)
+        entries = source.scan(location, folder, private.paths)
+        source.require_no_suspects(folder, entries, private)
         names, sizes = objects.describe(folder, entries)
         total = sum(sizes[name] for name in names.values())
         paths = {name: f"{folder}/{path}" for path, name in names.items()}

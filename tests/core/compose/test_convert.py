@@ -6,6 +6,7 @@ import pytest
 
 from fabfile.core.compose import syntax
 from fabfile.core.errors import UsageError
+from fabfile.core.releases.exposure import Private
 from fabfile.effects.files import context
 
 from .conversion import compose, converted, variables
@@ -64,7 +65,8 @@ def test_no_password_reaches_the_cluster_file_the_output_or_a_build() -> None:
     assert Path(".cluster-secrets/.gitignore").read_text() == "*\n"
     public = Path("cluster.yaml").read_text() + Path("db-init.sql").read_text() + str(notes)
     assert "-password" not in public and "$password" not in public
-    assert not [entry for entry in context.scan(Path(), "Dockerfile") if "secrets" in entry.path]
+    entries = context.scan(Path(), "Dockerfile", Private(paths=["app.env"]))  # its env-file
+    assert not [entry for entry in entries if "secrets" in entry.path]
 
 
 def test_nothing_is_dropped_in_silence() -> None:

@@ -4,6 +4,7 @@ from pathlib import Path
 
 import pytest
 
+from fabfile.core.errors import UsageError
 from fabfile.effects.files import context
 
 FILES = (".env", ".git/HEAD", "a.log", "cluster.yaml", "docker/Dockerfile", "src/b.log", "src/main.py")
@@ -28,3 +29,17 @@ def test_dockerignore_is_read_as_docker_does(tmp_path: Path, ignored: str, kept:
     (tmp_path / ".dockerignore").write_text(ignored)
     files = {entry.path for entry in context.scan(tmp_path, "./docker/Dockerfile") if entry.kind == "file"}
     assert files == {".dockerignore", "docker/Dockerfile", *kept.split()}
+
+
+def test_likely_secrets_are_refused_until_dockerignore_decides(tmp_path: Path) -> None:
+    for name in ("Dockerfile", ".npmrc", "dump.sql"):
+        (tmp_path / name).touch()
+    with pytest.raises(UsageError, match=r"\.npmrc, dump\.sql may hold .* in \.dockerignore"):
+        context.scan(tmp_path, "Dockerfile")
+
+    (tmp_path / ".dockerignore").write_text("dump.sql\n!.npmrc\n")
+    assert [entry.path for entry in context.scan(tmp_path, "Dockerfile")] == [
+        ".dockerignore",
+        ".npmrc",
+        "Dockerfile",
+    ]

@@ -190,31 +190,32 @@ def test_a_file_that_cannot_be_unpacked_is_called_what_it_is(
         sources.read(session, str(tmp_path / "app"), "web")
 
 
-def warnings_of(folder: Path) -> list[str]:
-    session = scripted(spec(), nodes())[0]
-    sources.read(session, str(folder), "web")
-    return list(session.report.warnings)  # type: ignore[attr-defined]
+def refusal_of(folder: Path) -> str:
+    try:
+        sources.read(scripted(spec(), nodes())[0], str(folder), "web")
+    except UsageError as error:
+        return str(error)
+    return ""
 
 
-def test_likely_secrets_and_databases_get_a_warning_until_the_ignore_file_decides(app: Path) -> None:
-    for name in (".env.example", "cacert.pem", ".env.production", "sub/dev.sqlite3"):
+def test_likely_secrets_and_databases_are_refused_until_the_ignore_file_decides(app: Path) -> None:
+    for name in (".env.example", "cacert.pem", "schema.sql", ".npmrc", "dump.sql", "sub/dev.sqlite3"):
         (app / name).touch()
-    [warning] = warnings_of(app)
-    assert warning.startswith("web: .env.production, sub/dev.sqlite3 may hold secrets or a database")
-    assert ".gitignore" not in warning
+    refusal = refusal_of(app)
+    assert refusal.startswith(".npmrc, dump.sql, sub/dev.sqlite3 may hold secrets or a database")
+    assert ".gitignore" not in refusal
 
-    (app / ".deployignore").write_text(".env.*\n!dev.sqlite3\n")
-    assert warnings_of(app) == []
+    (app / ".deployignore").write_text(".npmrc\ndump.sql\n!dev.sqlite3\n")
+    assert refusal_of(app) == ""
 
 
 @pytest.mark.parametrize(("place", "pattern"), [("..", "/app/sub/"), (".", "*.sqlite3"), ("sub", "/dev.*")])
-def test_the_warning_says_which_of_them_git_ignores(app: Path, place: str, pattern: str) -> None:
+def test_the_refusal_says_which_of_them_git_ignores(app: Path, place: str, pattern: str) -> None:
     (app / ".git").rename(app.parent / ".git")
     (app / place / ".gitignore").write_text(pattern)
     for name in ("id_rsa", "sub/dev.sqlite3"):
         (app / name).touch()
-    [warning] = warnings_of(app)
-    assert ".gitignore excludes sub/dev.sqlite3, but only .deployignore counts" in warning
+    assert ".gitignore excludes sub/dev.sqlite3, but only .deployignore counts" in refusal_of(app)
 
 
 ESCAPES = {
