@@ -27,6 +27,7 @@ pytestmark = pytest.mark.timeout(2400)  # the first test also creates the cluste
 
 HOSTS = ("one", "two", "three")
 FOREIGN_KEY = {"AWS_ACCESS_KEY_ID": "of-the-uploads", "AWS_SECRET_ACCESS_KEY": "another-secret"}
+AWS_NAMES = {"access-key": "AWS_ACCESS_KEY_ID", "secret-key": "AWS_SECRET_ACCESS_KEY"}
 RENEWED = "acme-00000000-old.example.org.pem"
 EARLY = [*["early-data"] * 3, "first-token"]
 LATE = [*["early-data", "later-data"] * 3, "second-token"]
@@ -97,7 +98,8 @@ def test_a_mistake_gets_a_sentence_within_20_seconds(
     cluster = origin.shop.cluster
     before = cluster.spec()
     home = Home(cluster.home.path, s3.environment | variables)
-    done = origin.shop.clone(home, backup=s3.backup | {"to": s3.backup["to"].replace(*edit)}).fab("up")
+    backup = s3.backup | AWS_NAMES | {"to": s3.backup["to"].replace(*edit)}
+    done = origin.shop.clone(home, backup=backup).fab("up")
     assert (done.exit, sentence in done.err, done.seconds < 20) == (2, True, True), done
     assert cluster.spec() == before
 
@@ -120,7 +122,9 @@ def test_up_replaces_a_revoked_access_key_and_backs_up_what_was_missed(origin: O
     assert (missed.exit, "the secrets were not backed up" in missed.err) == (1, True), missed
     assert "the latest secrets are not backed up" in str(cluster.fab("cluster.status", "--check"))
 
-    assert "try the new access key" in origin.shop.up(home=Home(cluster.home.path, s3.environment)).err
+    renewed = origin.shop.clone(Home(cluster.home.path, s3.environment), backup=s3.backup | AWS_NAMES)
+    assert "try the new access key" in renewed.up().err
+    origin.shop.up()
     origin.shop.sql("select txid_current()")
     origin.shop.back_up()
     cluster.ok("postgresql.check-backup", "db")
@@ -141,7 +145,8 @@ def test_a_file_that_names_its_access_key_ignores_that_of_another_program(
     origin: Origin, s3: Minio, tmp_path: Path
 ) -> None:
     path = origin.shop.cluster.home.path
-    require_refusal(origin.shop.clone(Home(path, FOREIGN_KEY)), "name other variables as access-key")
+    unnamed = origin.shop.clone(Home(path, FOREIGN_KEY)).up().err
+    assert "keeps its access key" in unnamed and "no changes" in unnamed
 
     backup, environment = with_named_key(s3)
     named = origin.shop.clone(Home(path, environment), backup=backup)

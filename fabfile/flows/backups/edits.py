@@ -13,7 +13,7 @@ from ...core.clusterfile.wanted import Wanted
 from ...core.errors import Problem, UsageError, named
 from ...core.preview import Step
 from ...core.report import listed
-from ...core.spec.backup import Backup, located
+from ...core.spec.backup import Backup
 from ...core.spec.cluster import ClusterSpec
 from ...effects import changes
 from ..data.backups import forget_others
@@ -25,11 +25,6 @@ from ..replicas.actions import BACKUPS
 from ..session import Session
 from ..storage import entries
 from . import restore, secrets, survey
-
-_OTHER_PURPOSE = (
-    "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY differ from the access key in use. If they serve another"
-    f" purpose, name other variables as {named('access_key')} and {named('secret_key')}"
-)
 
 _LONGEST_DEFAULT = 35  # days for which a backup is kept without `keep`
 
@@ -126,14 +121,10 @@ def _connect(session: Session, wanted: Wanted, place: str) -> None:
 
 
 def _replace_access(session: Session, wanted: Wanted, place: str) -> None:
-    assert wanted.final
-    has_new_key = wanted.access[place].key != facts.access(session, place).key
     try:
         _connect(session, wanted, place)
     except UsageError as error:
         if place == session.spec.backup.to:
-            if has_new_key and not wanted.final.backup.key_variables:
-                raise UsageError([*error.problems, located("access_key", _OTHER_PURPOSE)]) from error
             raise
         # Entries may have places with different keys, and the environment has only one.
         session.report.warn(f"{error}. The repository keeps its former access key")

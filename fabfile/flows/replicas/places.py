@@ -15,12 +15,17 @@ from ..session import Session
 from .actions import BACKUPS
 
 _TEMPORARY = "AWS_SESSION_TOKEN is set, so that access key expires: backups need a permanent access key"
+_TO_REPLACE = (
+    "To replace it by the one in AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, name these variables as"
+    " access-key and secret-key, below the key 'backup'"
+)
 
 
 def offered(session: Session, place: str, subject: str, field: str, backup: Backup) -> Access:
     """The stored access to a place, with the environment's access key.  Raises UsageError about `field`.
 
-    `backup` may name the variables of that key.
+    `backup` may name the variables of that key.  Otherwise a place in use keeps its key, since the variables
+    of AWS often hold that of an administrator.
     """
     stored = facts.access(session, place)
     if not places.is_bucket(place) or session.spec.provider == "ec2":
@@ -31,6 +36,10 @@ def offered(session: Session, place: str, subject: str, field: str, backup: Back
         return access
 
     key = keys.of_s3()
+    if stored.key and place in places.in_use(session.spec):
+        if key not in (None, stored.key) and not keys.has_session_token():
+            session.report.warn(f"{place} keeps its access key. {_TO_REPLACE}")
+        return stored
     if keys.has_session_token():
         text = _TEMPORARY
     elif key is None:

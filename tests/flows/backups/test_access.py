@@ -67,6 +67,13 @@ def test_only_the_named_variables_count(
     assert read(cluster(before), keys) == ([key], [])
 
 
+def test_only_a_new_repository_reads_the_variables_of_aws(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.delenv("AWS_SESSION_TOKEN")
+    session = cluster({"backup": PLACE})
+    assert read(session, {"backup": PLACE}) == ([STORED], [])
+    assert read(session, {"backup": f"{PLACE}2"}) == ([("foreign", "foreign")], [])
+
+
 def test_a_command_that_names_another_bucket_reads_them_too(monkeypatch: pytest.MonkeyPatch) -> None:
     for name, value in NEW.items():
         monkeypatch.setenv(name, value)
