@@ -34,7 +34,7 @@ _INDEPENDENT = (
     *("services", "databases", "volumes", "redis", "types", "software", "releases", "quorum_device", "link"),
     *("sirikata_url", "sirikata_sha256", "sirikata_before_url", "sirikata_before_sha256"),
     *("proxy_ip", "proxy_address", "acme", "acme_root", "certificates", "backup", "restore"),
-    *("private_files", "private_names"),
+    *("private_files", "private_names", "env_files"),
     *("firewall", "close_ports", "kept_stopped", "left_folders"),
 )
 

@@ -1,4 +1,4 @@
-"""The files that a cluster file names as private reach neither a release nor a build."""
+"""The files that a cluster file names as private reach neither a release, nor a build, nor an export."""
 
 import shutil
 from pathlib import Path
@@ -80,3 +80,17 @@ def test_a_build_lacks_them(project: Project, app: Path) -> None:
     session.save_spec(private.remembered(session.spec, file))
     entries = images.build_context(session, file.spec.services[0])
     assert [entry.path for entry in entries] == ["Dockerfile", "conf", "version"]
+
+
+@pytest.mark.parametrize("owner", ["", "shop"])
+def test_an_export_names_an_env_file_instead_of_its_values(project: Project, app: Path, owner: str) -> None:
+    services = {"web": WEB | {"env": {"MODE": "fast"}}, "worker": {"extends": "web", "command": "/bin/true"}}
+    project.write(FILE | {"services": services} | ({"app": owner} if owner else {}))
+    project.up()
+    (app / "values.txt").unlink()
+
+    exported = text.export(project.cluster.session, owner)
+    assert "MODE: fast" in exported
+    assert "medlar88" not in exported + services_file.export(project.cluster.session)
+    (project.folder / "cluster.yaml").write_text(exported)
+    assert project.plan() == []

@@ -26,6 +26,7 @@ _APPLIED = (
     *("applications", "allowed", "shared_needs"),
     "private_files",
     "private_names",
+    "env_files",
 )
 
 

@@ -52,6 +52,7 @@ def together(files: Sequence[ClusterFile]) -> ClusterFile:
         spec=storage.with_place(spec, "", spec.backup.to),
         secrets={name: value for file in files for name, value in file.secrets.items()},
         private_paths=[path for file in files for path in file.private_paths],
+        env_files=[env_files for file in files for env_files in file.env_files],
         parts=(first, *others),
     )
 

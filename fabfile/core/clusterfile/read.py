@@ -16,6 +16,7 @@ from ..spec.application import problems as application_problems
 from ..spec.capabilities import holders
 from ..spec.cluster import MAX_INDEX, ClusterSpec, name_problems, storage_problems, validate
 from ..spec.database import problems as database_problems
+from ..spec.env_files import EnvFiles
 from ..spec.redis import without_orders
 from ..spec.service import Service
 from ..spec.service_options import WORDS
@@ -49,6 +50,7 @@ class ClusterFile:
     spellings  its keys as they are written, by their documented paths, where the two differ
     secrets    the values in its `secrets-file`
     private_paths  the absolute paths of that file and of each `env-file`, whether they exist or not
+    env_files  what the keys `env-file` have given to its services
     is_drill   whether it is the drill of the file at that path: drill.py
     has_cluster  whether it describes the cluster itself, and not only the `applications` of its `spec`
     parts      the files that it combines, if there are several: ownership.py
@@ -61,6 +63,7 @@ class ClusterFile:
     spellings: Mapping[Path, str] = field(default_factory=dict, repr=False, compare=False)
     secrets: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
     private_paths: Sequence[str] = field(default=(), repr=False, compare=False)
+    env_files: Sequence[EnvFiles] = field(default=(), repr=False, compare=False)
     is_drill: bool = False
     has_cluster: bool = True
     parts: Sequence["ClusterFile"] = field(default=(), repr=False, compare=False)
@@ -168,7 +171,8 @@ def read(path: str, text: str, surroundings: Surroundings) -> ClusterFile:
         lines=document.lines,
         spellings=document.spellings,
         secrets=_secrets(reader, surroundings, secrets_path),
-        private_paths=[*secrets_paths, *entries.env_files],
+        private_paths=[*secrets_paths, *entries.env_paths],
+        env_files=entries.env_files,
     )
     if application:
         file = _of_application(file, application)
@@ -194,6 +198,7 @@ def _of_application(file: ClusterFile, application: Application) -> ClusterFile:
         lines=renamed(file.lines),
         spellings=renamed(file.spellings),
         secrets={application.secret_prefix + name: value for name, value in file.secrets.items()},
+        env_files=[replace(files, service=application.prefix + files.service) for files in file.env_files],
         has_cluster=False,
     )
 
@@ -254,7 +259,8 @@ def read_services(
         spec=spec,
         lines=document.lines,
         spellings=document.spellings,
-        private_paths=entries.env_files,
+        private_paths=entries.env_paths,
+        env_files=entries.env_files,
     )
     _require_valid(file, reader, unset, [*_entry_problems(spec, cluster, kept), *_unapplied_options(spec)])
     return file

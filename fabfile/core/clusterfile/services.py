@@ -12,6 +12,7 @@ from ..postgresql.file import DATABASE
 from ..services import typed
 from ..spec.configs import TEMPLATE
 from ..spec.database import Database, is_script_path
+from ..spec.env_files import EnvFiles
 from ..spec.images import is_path
 from ..spec.options import Option
 from ..spec.redis import Redis
@@ -34,13 +35,14 @@ _NEXT_CAPITALS = re.compile(r"\s[A-Z_][A-Z0-9_]*=")
 class Entries:
     """The entries of the section, each kind in the order of the file.
 
-    env_files  the absolute paths in all keys `env-file`
+    env_paths  the absolute paths in all keys `env-file`
     """
 
     services: list[Service] = dataclass_field(default_factory=list)
     databases: list[Database] = dataclass_field(default_factory=list)
     redis: list[Redis] = dataclass_field(default_factory=list)
-    env_files: list[str] = dataclass_field(default_factory=list)
+    env_paths: list[str] = dataclass_field(default_factory=list)
+    env_files: list[EnvFiles] = dataclass_field(default_factory=list)
 
 
 class ServicesReader:
@@ -52,6 +54,8 @@ class ServicesReader:
         self._document = values.document
         self._surroundings = surroundings
         self._env_paths: list[str] = []
+        self._read_paths: dict[str, list[str]] = {}
+        self._sources: list[EnvFiles] = []
 
     def read(self, value: Any) -> Entries:
         """The unchecked entries."""
@@ -69,7 +73,7 @@ class ServicesReader:
                 entries.redis.append(self._redis(entry_id, entry))
             elif not is_shared(entry_id, entry):
                 entries.services.append(self._service(entry_id, entry))
-        return replace(entries, env_files=self._env_paths)
+        return replace(entries, env_paths=self._env_paths, env_files=self._sources)
 
     def _redis(self, redis_id: str, entry: dict[str, Any]) -> Redis:
         for key, value in entry.items():
@@ -110,7 +114,11 @@ class ServicesReader:
 
         service, problems = typed.service(service_id, given)
         self.problems += [replace(problem, subject=service_id) for problem in problems]
+        stated = dict(service.env)
         service = _with_defaults(service, from_files)
+        if variables := tuple(name for name, _ in service.env if name not in stated):
+            paths = tuple(self._read_paths[service_id])
+            self._sources.append(EnvFiles(service=service_id, paths=paths, variables=variables))
         return relocated(service, self._surroundings.absolute)
 
     def _options(self, service_id: str, entry: dict[str, Any]) -> tuple[dict[str, Any], dict[str, str]]:
@@ -151,10 +159,11 @@ class ServicesReader:
                 forms = "a path, or a list of paths or of {path: PATH, required: false}"
                 self._refuse(service_id, (key,), f"{key} must be {forms}")
                 continue
-            path = self._surroundings.absolute(path)
+            written, path = path, self._surroundings.absolute(path)
             self._env_paths.append(path)
             if not (is_required or self._surroundings.exists(path)):
                 continue
+            self._read_paths.setdefault(service_id, []).append(written)
             try:
                 parsed = dotenv.parse(path, self._surroundings.read(path), self._surroundings.environment)
                 problems = list(dict.fromkeys(parsed.problems.values()))

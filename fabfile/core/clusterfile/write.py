@@ -11,6 +11,7 @@ from ..postgresql import file as database_file
 from ..services import file as service_file
 from ..spec.application import CLUSTER
 from ..spec.cluster import ClusterSpec, new_spec
+from ..spec.env_files import EnvFiles
 from ..spec.family import all_as_written
 from ..spec.host import Host
 from ..spec.options import Option
@@ -29,6 +30,12 @@ def write(
 ) -> str:
     """The file from which read() returns the same cluster, or application.  `comments`: its top lines."""
     application = spec.application(owner)
+    prefix = application.prefix if application else ""
+    env_files = [
+        replace(files, service=files.service.removeprefix(prefix))
+        for files in spec.env_files
+        if spec.owner(files.service) == owner
+    ]
     spec = ownership.part(spec, [owner])
     if application:
         spec = renaming.to_file(spec, application)
@@ -52,7 +59,7 @@ def write(
         "puppet-code": spec.software.code and relative(spec.software.code),
         "files": [_file(kept, relative) for kept in spec.software.files],
         "volumes": {volume.name: _stated(volume, keys.VOLUME_OPTIONS) for volume in spec.volumes},
-        "services": _services(spec, relative),
+        "services": _services(spec, relative, env_files),
         "allow": _allowed(spec),
         "backup": _stated(spec.backup, keys.BACKUP_OPTIONS),
         "dns": _stated(spec.dns, keys.DNS_OPTIONS),
@@ -130,12 +137,12 @@ def _file(kept: KeptFile, relative: Relative) -> dict[str, Any]:
     return _set_fields(replace(kept, source=relative(kept.source)), without="entries")
 
 
-def _services(spec: ClusterSpec, relative: Relative) -> dict[str, Any]:
+def _services(spec: ClusterSpec, relative: Relative, env_files: Sequence[EnvFiles]) -> dict[str, Any]:
     section = {}
     for database in spec.databases:
         section[database.id] = database_file.entry(database)
     for redis in spec.redis:
         section[redis.id] = {keys.REDIS: _stated(redis, keys.REDIS_OPTIONS)}
     for service in sorted(all_as_written(spec.services), key=lambda service: service.id):
-        section[service.id] = service_file.entry(relocated(service, relative))
+        section[service.id] = service_file.entry(relocated(service, relative), env_files)
     return section

@@ -10,7 +10,7 @@ from . import images
 from .draft import Draft
 
 _SECRET_NAME = re.compile(
-    r"pass(w|phrase|$|_)|pwd|_pw$|secret|token|key(s?$|_)|salt|pepper|credential|dsn|auth$|webhook", re.I
+    r"pass(w|phrase|$|_)|pwd|_sk$|_pw$|secret|token|key(s?$|_)|salt|pepper|credential|dsn|auth$|webhook", re.I
 )
 _ABOUT_A_SECRET = re.compile(
     r"_(file|path|length|lifetime|timeout|ttl|limit|prefix|expir(es|y|ation))$", re.IGNORECASE
@@ -22,6 +22,17 @@ _PLAIN_NAME = re.compile(
     r"|username|db|database|env|environment|mode|level|p?[ug]id|path|dir|location|email|from|scheme|protocol)s?$",
     re.IGNORECASE,
 )
+# Keys that their issuers mark, and any word with a long run of letters and digits.
+_LIKE_A_KEY = re.compile(
+    r"""
+    (?:[sr]k_(?:live|test)_|sk-|whsec_|gh[pousr]_|github_pat_|glpat-|xox[a-z]-|SG\.|AKIA|AIza|eyJ)
+      [\w.+/=-]{8,}
+    | (?!/) (?=.*[A-Za-z]) (?=.*[0-9].*[0-9]) (?=.*[A-Za-z0-9]{16}) [\w+/=-]{20,}
+    """,
+    re.VERBOSE | re.ASCII,
+)
+# Their values look just as random.
+_IDENTIFYING_NAME = re.compile(r"(^|_)(id|uuid|sha\d*|(check|md5)sum|digest|commit|rev(ision)?|ref)$", re.I)
 _WITH_PASSWORD = re.compile(r"://[^\s/:]*:[^\s/]+@|password=\S", re.IGNORECASE)
 _URL = re.compile(r"(?P<start>[\w+]+://[^\s/:]*):[^\s/]+@(?P<host>[\w.-]+)(?P<rest>(?:[:/?]\S*)?)")
 # A name with its value in YAML, JSON, INI or Ruby, or among the options of a command.
@@ -50,7 +61,13 @@ def _is_secret_setting(name: str, value: str) -> bool:
     if _PUBLIC_NAME.search(name) and "secret" not in name.lower():
         has_secret_name = False
     is_switch = value.lower() in _SWITCHES
-    return bool(value and not is_switch and (has_secret_name or _WITH_PASSWORD.search(value)))
+    has_secret_form = _WITH_PASSWORD.search(value) or _is_like_a_key(name, value)
+    return bool(value and not is_switch and (has_secret_name or has_secret_form))
+
+
+def _is_like_a_key(name: str, value: str) -> bool:
+    is_explained = any(kind.search(name) for kind in (_PUBLIC_NAME, _PLAIN_NAME, _IDENTIFYING_NAME))
+    return not is_explained and bool(_LIKE_A_KEY.fullmatch(value))
 
 
 def may_be_private(name: str, value: str) -> bool:

@@ -22,6 +22,7 @@ from .database import Database
 from .dns import Dns
 from .dns import problems as dns_problems
 from .ec2 import EC2_OPTIONS, Ec2Options, ec2_problems
+from .env_files import EnvFiles
 from .host import AdhocOptions, Host, adhoc_problems
 from .names import is_host, is_new_user
 from .node import node_name
@@ -313,6 +314,7 @@ class DurableState:
     restore  how it was made from backups; None if it was not
     private_files  the service's id and the path in its source of each `secrets-file` and `env-file`
     private_names  the last parts of the paths of all such files so far, in a source or not
+    env_files  those of the services that have some
     shared_needs  the packages and users of applications that the cluster's own file has too
     left_folders  the node's index and the path of each data folder that a removed service has left behind
     kept_stopped  the ids of the services that the user had stopped, until new machines have them
@@ -329,6 +331,7 @@ class DurableState:
     restore: Restore | None = None
     private_files: tuple[tuple[str, str], ...] = ()
     private_names: tuple[str, ...] = ()
+    env_files: tuple[EnvFiles, ...] = ()
     shared_needs: tuple[Need, ...] = ()
     left_folders: tuple[tuple[int, str], ...] = ()
     kept_stopped: tuple[str, ...] = ()

@@ -1,4 +1,4 @@
-"""Remember which files a cluster file names as private, so that no later deployment ships them."""
+"""Remember which files a cluster file names as private, so that no deployment or export gives them away."""
 
 from collections.abc import Iterator
 from dataclasses import replace
@@ -21,7 +21,14 @@ def remembered(spec: ClusterSpec, file: ClusterFile) -> ClusterSpec:
     for service in file.spec.services:
         pairs.update((service.id, path) for path in _inside_source(service, paths))
     names = {*spec.private_names, *(path.name for path in paths)}
-    return replace(spec, private_files=tuple(sorted(pairs)), private_names=tuple(sorted(names)))
+    others = [files for files in spec.env_files if files.service not in file.spec.ids]
+    env_files = sorted([*others, *file.env_files], key=lambda files: files.service)
+    return replace(
+        spec,
+        private_files=tuple(sorted(pairs)),
+        private_names=tuple(sorted(names)),
+        env_files=tuple(env_files),
+    )
 
 
 def _inside_source(service: Service, paths: set[Path]) -> Iterator[str]:

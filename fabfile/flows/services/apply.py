@@ -95,4 +95,4 @@ def export(session: Session) -> str:
             )
         if service_id in stopped:
             comments.append(f"{service_id} was stopped by a command; applying this file starts it.")
-    return service_file.write([*present.values(), *missing], comments)
+    return service_file.write([*present.values(), *missing], comments, session.spec.env_files)

@@ -139,3 +139,22 @@ def test_a_container_gets_as_long_to_stop_as_under_docker() -> None:
     files = compose(web={"image": "shop"}, worker={"image": "shop", "stop_grace_period": "1m"})
     services = converted(files)[0].spec.services
     assert {service.id: service.stop_timeout for service in services} == {"web": 10, "worker": 60}
+
+
+@pytest.mark.parametrize(
+    ("name", "value", "is_secret"),
+    [
+        ("STRIPE_SK", "quince77", True),
+        ("PAYMENTS", "sk_test_quincemedlar", True),
+        ("MAILER", "3f9a1c0be47d52a8690f1e2d", True),
+        ("GIT_SHA", "3f9a1c0be47d52a8690f1e2d", False),
+        ("STRIPE_PUBLISHABLE_KEY", "pk_test_3f9a1c0be47d52a8690f", False),
+        ("MODEL", "sentence-transformers/all-MiniLM-L6-v2", False),
+    ],
+)
+def test_a_key_in_the_compose_file_stays_out_of_the_cluster_file(
+    name: str, value: str, is_secret: bool
+) -> None:
+    file, _ = converted(compose(web={"image": "example/web:1", "environment": {name: value}}))
+    assert variables(file, "web") == {name: value}
+    assert (value not in Path("cluster.yaml").read_text()) == is_secret
