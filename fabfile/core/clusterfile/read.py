@@ -51,6 +51,7 @@ class ClusterFile:
     secrets    the values in its `secrets-file`
     private_paths  the absolute paths of that file and of each `env-file`, whether they exist or not
     env_files  what the keys `env-file` have given to its services
+    declines_key  whether it says that its backups are not to be encrypted
     is_drill   whether it is the drill of the file at that path: drill.py
     has_cluster  whether it describes the cluster itself, and not only the `applications` of its `spec`
     parts      the files that it combines, if there are several: ownership.py
@@ -64,6 +65,7 @@ class ClusterFile:
     secrets: Mapping[str, str] = field(default_factory=dict, repr=False, compare=False)
     private_paths: Sequence[str] = field(default=(), repr=False, compare=False)
     env_files: Sequence[EnvFiles] = field(default=(), repr=False, compare=False)
+    declines_key: bool = False
     is_drill: bool = False
     has_cluster: bool = True
     parts: Sequence["ClusterFile"] = field(default=(), repr=False, compare=False)
@@ -145,6 +147,8 @@ def read(path: str, text: str, surroundings: Surroundings) -> ClusterFile:
     entries = reader.services()
     reader.problems += family.source_problems(entries.services)
     described = without_orders(family.resolved(entries.services), entries.redis)
+    stated_backup = reader.backup()
+    declines_key = stated_backup.key == backup.NO_KEY
     spec = replace(
         request,
         types=reader.types(),
@@ -156,7 +160,7 @@ def read(path: str, text: str, surroundings: Surroundings) -> ClusterFile:
         databases=tuple(sorted(entries.databases, key=lambda database: database.id)),
         volumes=reader.volumes(),
         redis=tuple(sorted(entries.redis, key=lambda redis: redis.id)),
-        backup=reader.backup(),
+        backup=replace(stated_backup, key="") if declines_key else stated_backup,
         dns=reader.dns(),
     )
     spec = replace(spec, allowed=reader.allowed(spec))
@@ -173,6 +177,7 @@ def read(path: str, text: str, surroundings: Surroundings) -> ClusterFile:
         secrets=_secrets(reader, surroundings, secrets_path),
         private_paths=[*secrets_paths, *entries.env_paths],
         env_files=entries.env_files,
+        declines_key=declines_key,
     )
     if application:
         file = _of_application(file, application)

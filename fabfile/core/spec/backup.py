@@ -10,6 +10,9 @@ from .database import BACKUP_PLACE
 from .options import declared, option, value_problems
 from .proxy import SECRET_NAME
 
+# As `key`: the user wants backups that are not encrypted.
+NO_KEY: Final = "none"
+
 
 @dataclass(frozen=True, kw_only=True)
 class Backup:
@@ -22,7 +25,7 @@ class Backup:
     )
     key: str = option(
         "",
-        "the secret that encrypts the backups",
+        "the secret that encrypts the backups; a new bucket needs one, or the word none",
         unset="none, and secrets are left out",
         pattern=SECRET_NAME,
         expected="the name of a secret, such as BACKUP_KEY",

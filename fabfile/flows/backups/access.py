@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from ...core.backups.places import Access, in_use, is_bucket
 from ...core.errors import Problem, UsageError, named
-from ...core.spec.backup import Backup, located
+from ...core.spec.backup import NO_KEY, Backup, located
 from ...core.spec.cluster import ClusterSpec
 from ...effects import keys, web_certificates
 from ..facts import places as facts
@@ -45,6 +45,27 @@ def read(
             access = Access(key=access.key)
         by_place[place] = access
     return by_place, list(dict.fromkeys(problems))
+
+
+def encryption_problems(existing: ClusterSpec, final: ClusterSpec) -> list[Problem]:
+    """A problem for each new bucket that would get backups which its provider can read."""
+    backup = final.backup
+    new = [place for place in in_use(final) if is_bucket(place) and place not in in_use(existing)]
+    otherwise = f"or write 'key: {NO_KEY}' for backups that are not encrypted"
+
+    problems = []
+    if backup.to in new and not backup.key:
+        text = f"anybody who can read {backup.to} could read your data. Add 'key: BACKUP_KEY', {otherwise}"
+        problems.append(located("to", text))
+    for entry in entries(final):
+        if entry.place in new and entry.place != backup.to:
+            if backup.key:
+                remedy = f"Leave it out, so that its backups go to {backup.to}"
+            else:
+                remedy = f"In the cluster's 'backup', either name it as 'to', with a key, {otherwise}"
+            text = f"no key encrypts its own repository {entry.place}. {remedy}"
+            problems.append(Problem(entry.subject, "backup", text))
+    return problems
 
 
 def _unused_key_problems(final: ClusterSpec) -> list[Problem]:

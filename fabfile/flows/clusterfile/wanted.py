@@ -114,6 +114,8 @@ def read(session: Session, file: ClusterFile, restore: RestoreRequest | None = N
     problems += refusals
     if restore:
         problems += restores.problems(existing, edited.final, restore)
+    elif not file.declines_key:  # a restore finds the backups as they are
+        problems += backup_access.encryption_problems(existing, edited.final)
     if existing.restore:  # it has begun, and the phases go on with it
         restore = None
     awaited = set()
