@@ -1,5 +1,6 @@
 """Only the main application and the routes of a front proxy become public."""
 
+import re
 from collections.abc import Sequence
 from typing import Any
 
@@ -9,9 +10,13 @@ from .routes import Route
 from .syntax import Port
 
 _HTTPS = (443, 8443, 9443)
-# SSH, mail, DNS, LDAP, brokers and databases.
-_NOT_HTTP = {22, 2222, 25, 465, 587, 1025, 2525, 110, 995, 143, 993, 53, 389, 636}
-_NOT_HTTP |= {1883, 5672, 3306, 5432, 6379, 11211, 27017}
+# SSH and mail.
+_FOR_CLIENTS = {22, 2222, 25, 465, 587, 110, 995, 143, 993}
+# Also mail catchers, DNS, LDAP, brokers and databases.
+_NOT_HTTP = _FOR_CLIENTS | {1025, 2525, 53, 389, 636, 1883, 5672, 3306, 5432, 6379, 11211, 27017}
+# Delve, JDWP, debugpy, and the inspectors of Node.js and Chromium.  Whoever connects can run any code.
+_DEBUGGERS = {2345, 40000, 5005, 5678, 5858, 9229, 9222}
+_DEBUGGING = re.compile(r"debugpy|ptvsd|--inspect|jdwp|\bdlv\b|remote-debugging")
 _SSH = 22
 _OTHER_SSH = 2222
 
@@ -25,25 +30,27 @@ def main_service(draft: Draft, routes: Sequence[Route]) -> str:
         return next((name for name in routed if name in applications), "")
 
     sites = {name: ports for name in applications if (ports := _web_ports(draft, name))}
-    public = [name for name, ports in sites.items() if any(not port.ip for port in ports)]
-    if not public and sites:
-        # A port on the loopback is for a proxy on its host, or for the administrator.
-        return next(iter(sites)) if len(sites) == 1 else ""
 
-    def precedence(name: str) -> tuple[bool, bool, bool]:
+    def precedence(name: str) -> tuple[bool, bool, bool, bool]:
         has_usual_port = any(port.public in (80, 443) for port in sites[name])
-        is_behind = any(name in project.services[other].get("depends_on", ()) for other in public)
-        return not has_usual_port, not proxies.is_proxy(project, name), is_behind
+        is_behind = any(name in project.services[other].get("depends_on", ()) for other in sites)
+        may_be_debugger = sites[name][0].target in _DEBUGGERS
+        return not has_usual_port, may_be_debugger, not proxies.is_proxy(project, name), is_behind
 
     with_ports = [name for name in applications if project.services[name].get("ports")]
-    return min(public, key=precedence) if public else next(iter(with_ports), "")
+    return min(sites, key=precedence) if sites else next(iter(with_ports), "")
 
 
 def _web_ports(draft: Draft, name: str) -> list[Port]:
-    """Those for visitors first."""
-    ports = [port for port in draft.project.services[name].get("ports", ()) if port.protocol == "tcp"]
-    ports = [port for port in ports if port.target not in _NOT_HTTP]
-    return sorted(ports, key=lambda port: (bool(port.ip), port.public not in (80, 443)))
+    """Those that Compose offers on all addresses, and that may serve HTTP; those for visitors first."""
+    service = draft.project.services[name]
+    words = [*service.get("entrypoint", ()), *service.get("command", ()), *service["environment"].values()]
+    # Some applications, such as n8n, serve their site on the usual port of a debugger.
+    excluded = _NOT_HTTP | _DEBUGGERS if _DEBUGGING.search(" ".join(words)) else _NOT_HTTP
+
+    ports = [port for port in service.get("ports", ()) if port.protocol == "tcp" and not port.ip]
+    ports = [port for port in ports if port.target not in excluded]
+    return sorted(ports, key=lambda port: (port.public not in (80, 443), port.target in _DEBUGGERS))
 
 
 def _is_https(port: Port) -> bool:
@@ -67,13 +74,16 @@ def convert(draft: Draft, name: str, routes: Sequence[Route], main: str) -> dict
 
     for port in project.services[name].get("ports", ()):
         subject = f"{name}: port {port.public or port.target}"
+        tunnel = f"fab service.open {draft.cluster} {draft.prefix}{draft.ids[name]} --port={port.target}"
         if port.protocol != "tcp":
             project.note("left out", f"{subject}/{port.protocol}. The proxy carries only TCP")
         elif port.target == keys.get("port") or ("port" in keys and port.public in (80, 443)):
             continue
         elif name != main or port.ip or port.public in (0, 80, 443):
-            tunnel = f"fab service.open {draft.cluster} {draft.prefix}{draft.ids[name]} --port={port.target}"
             project.note("left out", f"{subject}. Open it by 'domain' or 'publish', or reach it by: {tunnel}")
+        elif port.target not in _FOR_CLIENTS:
+            remedy = f"If it is for everybody, add 'publish: {port.public}:{port.target}'"
+            project.note("to-do", f"{subject} stays closed. {remedy}; or reach it by: {tunnel}")
         else:
             public = _OTHER_SSH if port.public == _SSH else port.public
             keys.setdefault("publish", []).append(f"{public}:{port.target}")

@@ -3,7 +3,7 @@
 import re
 from dataclasses import replace
 
-from . import caddy, images, traefik
+from . import caddy, images, roles, traefik
 from .project import Project
 from .routes import Route, Routing
 
@@ -40,6 +40,8 @@ def _needs_its_host(project: Project, name: str) -> bool:
 
 def _replace(project: Project, name: str, routing: Routing) -> list[Route]:
     """`name` is empty for a proxy outside the project."""
+    ports = project.services[name].get("ports", ()) if name else ()
+    is_private = bool(ports) and all(port.ip for port in ports)
     if name:
         project.note("replaced", f"{name} by the cluster's proxy")
         remove(project, name)
@@ -52,7 +54,23 @@ def _replace(project: Project, name: str, routing: Routing) -> list[Route]:
         project.note(
             "to-do", f"{subject}: the cluster's proxy has nothing like {obstacle}, which is left out"
         )
-    return [_with_port(project, route) for route in routing.routes if route.service in project.services]
+
+    public = []
+    for route in routing.routes:
+        if route.service not in project.services:
+            continue
+        if is_private or _is_local_tool(project, route):
+            text = f"{route.service} stays private, as it was at {route.domain}"
+            project.note("to-do", f"{text}. If it is for everybody, give it 'domain' and 'port'")
+        else:
+            public.append(_with_port(project, route))
+    return public
+
+
+def _is_local_tool(project: Project, route: Route) -> bool:
+    """Whether a route leads to a tool or a store, by a name that works only on the developer's computer."""
+    host = route.domain.partition("/")[0].lower()
+    return host.rpartition(".")[2] == "localhost" and not roles.is_application(project, route.service)
 
 
 def _close_loopback_ports(project: Project) -> None:

@@ -4,6 +4,7 @@ from typing import Any
 
 from . import images, names, roles, settings, syntax
 from .draft import Draft
+from .project import Project
 
 
 def convert(draft: Draft, name: str) -> dict[str, Any]:
@@ -39,14 +40,23 @@ def _links(draft: Draft, target: str, hosts: list[str]) -> list[str]:
 def clients(draft: Draft, server: str) -> set[str]:
     """The containers that may use a server.  If none names it, its name is a default in their images."""
     project = draft.project
-    naming = {name for name in draft.containers if _names(draft, name, server)}
+    neighbours = [name for name in draft.containers if _share_a_network(project, name, server)]
+    naming = {name for name in neighbours if _names(draft, name, server)}
     if not naming:
-        return {name for name in draft.containers if roles.is_application(project, name)}
+        return {name for name in neighbours if roles.is_application(project, name)}
 
     def image(name: str) -> Any:
         return images.build_of(project, name) or project.services[name].get("image")
 
-    return {name for name in draft.containers if image(name) in map(image, naming)}
+    return {name for name in neighbours if image(name) in map(image, naming)}
+
+
+def _share_a_network(project: Project, name: str, server: str) -> bool:
+    """With `network_mode`, a container has the networks of its host or of another one, so it may."""
+    container, target = project.services[name], project.services[server]
+    if container.get("network_mode") or target.get("network_mode"):
+        return True
+    return not set(container.get("networks") or ["default"]).isdisjoint(target.get("networks") or ["default"])
 
 
 def _names(draft: Draft, name: str, server: str) -> bool:

@@ -48,7 +48,7 @@ def test_the_application_keeps_its_names_and_its_logins() -> None:
         "EMPTY": "",
         "CACHE": "redis://:cache-password@cache:6379/1",
     }
-    assert (web.port, web.publish, web.volumes) == (8000, ("2222:22", "7001:7000"), ("media:/data",))
+    assert (web.port, web.publish, web.volumes) == (8000, ("2222:22",), ("media:/data",))
     assert dict(web.configs) == {"/etc/shop.ini": str(Path("shop.ini").absolute())}
     assert (web.hostname, web.local_volumes, web.database) == ("web", False, "")
 

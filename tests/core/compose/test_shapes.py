@@ -49,13 +49,10 @@ def ports(*items: str, image: str = "example/app", **keys: Any) -> dict[str, Any
         ),
         ({"api": ports("81:81"), "door": ports("80:80", image="nginx")}, ("door", "80")),
         ({"api": ports("81:81"), "page": ports("82:82", depends_on=["api"])}, ("page", "82")),
-        ({"rows": ports("3306:3306", image="mysql"), "app": ports("127.0.0.1:81:81")}, ("app", "81")),
+        ({"rows": ports("3306:3306", image="mysql"), "app": ports("81:81")}, ("app", "81")),
         ({"one": ports("127.0.0.1:81:81"), "two": ports("127.0.0.1:82:82")}, None),
         ({"app": ports("443:8443")}, ("app", "8443 tls")),
-        (
-            {"door": {"image": "caddy", "network_mode": "host"}, "app": ports("127.0.0.1:81:81")},
-            ("app", "81"),
-        ),
+        ({"door": {"image": "caddy", "network_mode": "host"}, "app": ports("127.0.0.1:81:81")}, None),
     ],
 )
 def test_only_the_main_application_becomes_public(services: dict[str, Any], expected: Any) -> None:
