@@ -69,6 +69,7 @@ SUBJECTS = {
     "suspension": ("interruptions",),
     "survival": ("cluster-file",),
     "team": ("teams", "data"),
+    "upgrades": ("volume-upgrade", "upgrade-state", "production-upgrade"),
     "volumes": (
         "volumes",
         "production-faults",
