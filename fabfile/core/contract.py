@@ -23,6 +23,13 @@ GLUSTER_PORT = 24007  # that of glusterd: after a lost connection, a client trie
 # Each service has an address in it, at which the proxy of a node listens for containers.
 SERVICES_NETWORK = "127.128.0.0/9"
 
+# The capabilities of a container: Docker's, without raw sockets and new devices.
+CAPABILITIES = (
+    *("AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "NET_BIND_SERVICE", "SETFCAP"),
+    *("SETGID", "SETPCAP", "SETUID", "SYS_CHROOT"),
+)
+ALL_CAPABILITIES = "ALL"
+
 # Files and folders on a node.
 LAUNCH = "/usr/lib/sirikata-cluster/launch"
 DEPOT_FOLDER = "/etc/sirikata-cluster/depot"

@@ -255,7 +255,7 @@ def test_a_container_reaches_only_its_own_services_and_logins(shared: Shared) ->
     assert not page("web", addresses["orders-archive"])
 
     assert login("web", addresses["db"], "medlar55").exit == 0
-    assert "closed the connection" in login("orders-web", addresses["db"], "medlar55").err
+    assert "Connection refused" in login("orders-web", addresses["db"], "medlar55").err
     assert "authentication failed" in login("orders-web", "db", "medlar55").err
     assert "authentication failed" in login("blog-web", "db", "medlar55").err
 

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node.containers import hosts, podman
+from sirikata_node.containers import hosts, peers, podman
 from sirikata_node.containers.image import Image
 
 
@@ -52,3 +52,20 @@ def test_the_id_of_a_container_leads_only_to_itself() -> None:
         "10.253.0.2 web-node0 web",
         "127.128.0.2 db",
     ]
+
+
+@pytest.mark.parametrize(
+    ("reached_ids", "closed_ids", "addresses"),
+    [
+        ([], "", {"127.128.0.1", "127.128.0.2"}),
+        ([], "web", {"127.128.0.2"}),
+        (["web"], "", {"127.128.0.1"}),
+        (["web"], "web", set()),
+        (["nothing"], "", set()),
+    ],
+)
+def test_a_container_reaches_only_ready_services_that_it_may(
+    reached_ids: list[str], closed_ids: str, addresses: set[str]
+) -> None:
+    lines = "127.128.0.1 web\n127.128.0.2 db\n127.128.0.2 nothing\n"
+    assert peers.open_addresses(lines, closed_ids, reached_ids) == addresses

@@ -34,10 +34,10 @@ _INSIDE = ("nsenter", f"--net={NAMESPACE}")
 
 _RULES = """
 table inet container {{
-  set closed {{ type ipv4_addr; }}
+  set open {{ type ipv4_addr; }}
   chain refusals {{
     type filter hook output priority -150;
-    ip daddr @closed tcp flags syn reject with tcp reset
+    ip daddr {services} ip daddr != @open tcp flags syn reject with tcp reset
   }}
   chain services {{
     type nat hook output priority -100;
@@ -102,10 +102,11 @@ def create(name: str, *, reaches_metadata: bool) -> int:
     return slot
 
 
-def refuse(addresses: Collection[str]) -> None:
-    """Answer new connections to those services, and to no others, as a closed port does.  Raises Failure."""
-    commands = ["flush set inet container closed"]
-    commands += [f"add element inet container closed {{ {address} }}" for address in addresses]
+def admit(addresses: Collection[str]) -> None:
+    """Let new connections reach those services.  All others answer as a closed port.  Raises Failure."""
+    commands = ["flush set inet container open"]
+    if addresses:
+        commands.append(f"add element inet container open {{ {', '.join(addresses)} }}")
     must(*_INSIDE, "nft", "; ".join(commands))
 
 

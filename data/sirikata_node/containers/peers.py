@@ -3,21 +3,23 @@
 import os
 import signal
 import subprocess
+from collections.abc import Collection
 
 from .. import files
 from ..proxy import copies
 from ..proxy import layout as proxy
 from ..service import sockets
 from . import hosts, layout, network, resolver
+from .podman import Container
 
 
-def closed_addresses(lines: str, closed_ids: str) -> set[str]:
-    """The addresses in the proxy's file of hosts that belong to those ids.
+def open_addresses(lines: str, closed_ids: str, reached_ids: Collection[str]) -> set[str]:
+    """The addresses in the proxy's file of hosts that a container may reach now; no `reached_ids` means all.
 
     The first name of an address is its id.  A later one may equal the id of another application's service.
     """
-    ids = set(closed_ids.split())
     owners = dict(reversed([line.split() for line in lines.splitlines()]))
+    ids = set(reached_ids or owners.values()).difference(closed_ids.split())
     return {address for address, name in owners.items() if name in ids}
 
 
@@ -25,22 +27,24 @@ class Peers:
     """`closed_service`: the id under which the proxy is to wait until the container listens, or empty."""
 
     def __init__(
-        self, service: str, name_server: "subprocess.Popen[bytes] | None", closed_service: str
+        self, container: Container, name_server: "subprocess.Popen[bytes] | None", closed_service: str
     ) -> None:
-        self._service = service
+        self._service = container["service"]
+        self._reached_ids = container["reaches"]
         self._name_server = name_server
         self._closed_service = closed_service
-        self._refused: set[str] = set()
+        self._open: set[str] = set()
         self._hosts_changed = 0
         if closed_service:
             copies.set_closed(closed_service, is_closed=True)
 
     def update(self, first_process: int) -> None:
         """Raises Failure."""
-        refused = closed_addresses(hosts.of_service(self._service), files.read_text(proxy.CLOSED))
-        if refused != self._refused:
-            network.refuse(refused)
-            self._refused = refused
+        lines = hosts.of_service(self._service)
+        addresses = open_addresses(lines, files.read_text(proxy.CLOSED), self._reached_ids)
+        if addresses != self._open:
+            network.admit(addresses)
+            self._open = addresses
 
         hosts_changed = os.stat(f"{layout.RUNTIME}/{layout.HOSTS}").st_mtime_ns
         if self._name_server and hosts_changed != self._hosts_changed and resolver.update_names():

@@ -4,6 +4,7 @@ import json
 import resource
 from typing import TypedDict
 
+from ..contract import CAPABILITIES
 from . import layout
 
 ROOT = f"{layout.RUNTIME}/root"
@@ -19,11 +20,6 @@ _PODMAN = [
     f"--runroot={layout.RUNTIME}/run",
     f"--tmpdir={layout.RUNTIME}/tmp",
 ]
-# Docker's, without raw sockets and new devices.
-_CAPABILITIES = (
-    "AUDIT_WRITE CHOWN DAC_OVERRIDE FOWNER FSETID KILL NET_BIND_SERVICE SETFCAP SETGID SETPCAP SETUID"
-    " SYS_CHROOT"
-)
 _SETTINGS = """
 [containers]
 env = {variables}
@@ -56,6 +52,9 @@ class Container(TypedDict):
     has_probe         whether the agent learns from a probe when it listens
     is_script         whether it runs a command that does not expect to be process 1
     reaches_metadata  whether it may ask the metadata service of EC2
+    reaches           the ids of the only services to which it may connect; empty: all
+    is_internal       whether it reaches no host
+    restrictions      the options of podman-run(1) that take rights away
     """
 
     service: str
@@ -73,13 +72,16 @@ class Container(TypedDict):
     has_probe: bool
     is_script: bool
     reaches_metadata: bool
+    reaches: list[str]
+    is_internal: bool
+    restrictions: list[str]
 
 
 def settings(container: Container) -> str:
     """The variables are here, since anybody can read a command line, and --env-file takes no line ends."""
     variables = [f"{name}={value}" for name, value in container["variables"].items()]
     return _SETTINGS.format(
-        variables=_toml(variables), capabilities=_toml(_CAPABILITIES.split()), runtime=layout.RUNTIME
+        variables=_toml(variables), capabilities=_toml(list(CAPABILITIES)), runtime=layout.RUNTIME
     )
 
 
@@ -104,6 +106,7 @@ def run_command(container: Container, options: list[str]) -> list[str]:
     command += [f"--hostname={container['names'][0]}", "--no-hosts"]
     command.append(f"--volume={layout.RUNTIME}/{layout.HOSTS}:/etc/hosts:ro")
     command += [f"--user={container['user']}", f"--workdir={container['cwd']}"]
+    command += container["restrictions"]
     command += [f"--ulimit={limit}" for limit in limits()]
     command += [f"--volume={mount}" for mount in container["mounts"]]
     if container["is_script"]:

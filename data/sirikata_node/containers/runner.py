@@ -60,14 +60,15 @@ def _run(container: Container, systemd_socket: str) -> int:
     resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
 
     slot = network.create(container["names"][0], reaches_metadata=container["reaches_metadata"])
-    helpers = [network.start_outbound(), network.start_relay(container["service"])]
+    helpers = [] if container["is_internal"] else [network.start_outbound()]
+    helpers.append(network.start_relay(container["service"]))
     hosts.create(container["service"], f"{layout.PREFIX}{slot}", container["names"])
     name_server = resolver.start() if resolver.is_installed() else None
     if name_server:
         helpers.append(name_server)
     # Jobs and commands get no connections, and have no socket of systemd.
     may_listen_late = systemd_socket and not (container["has_probe"] or container["is_run_once"])
-    peers = Peers(container["service"], name_server, container["service"] if may_listen_late else "")
+    peers = Peers(container, name_server, container["service"] if may_listen_late else "")
     peers.update(first_process=0)
     files.replace(f"{layout.RUNTIME}/{layout.SLOT}", str(slot).encode())
     files.replace(f"{layout.RUNTIME}/{layout.RUNNER_PID}", str(os.getpid()).encode())

@@ -10,7 +10,7 @@ from .. import files, ocf
 from ..actions import Failure
 from ..containers import layout, podman, storage
 from ..containers.image import Image, opened
-from ..contract import LAUNCH
+from ..contract import ALL_CAPABILITIES, CAPABILITIES, LAUNCH
 from ..volumes import contents
 from . import completion, configs, environment, folders, signals, words
 from .parameters import Invalid, Missing, Service, megabytes, parameter, unit_folder
@@ -71,6 +71,9 @@ def _prepare(service: Service, image: Image, unit: str, script: str | None, pati
         has_probe=bool(service.port or parameter("ready") or parameter("health") or image.health_check),
         is_script=script is not None,
         reaches_metadata=environment.needs_metadata(service.variables()),
+        reaches=parameter("reaches").split(),
+        is_internal=parameter("internal") == "true",
+        restrictions=_restrictions(),
     )
     files.replace(f"{unit_folder(unit)}/{layout.REQUEST}", json.dumps(container).encode(), 0o600)
 
@@ -114,6 +117,19 @@ def _stop_signal(image: Image) -> int:
     if not number:
         raise Missing(f"stop_signal: the image names no signal of this node: {name}")
     return number
+
+
+def _restrictions() -> list[str]:
+    """Podman gets no --cap-add, which unlike Docker's would also give the capability to ordinary users."""
+    dropped = set(parameter("cap_drop").split())
+    if ALL_CAPABILITIES in dropped:
+        dropped = set(CAPABILITIES)
+    options = [f"--cap-drop={name}" for name in sorted(dropped.difference(parameter("cap_add").split()))]
+    if parameter("read_only") == "true":
+        options.append("--read-only")
+    if parameter("no_new_privileges") == "true":
+        options.append("--security-opt=no-new-privileges")
+    return options
 
 
 def _scratch_options(owner: tuple[int, int], mode: str) -> str:

@@ -16,13 +16,14 @@ _SIMILARITY = 0.7
 _AT_THE_TOP = {
     "version": "The format has no versions: leave it out",
     "secrets": "Name a secret in the service that needs it, as 'secret: API_KEY'",
-    "networks": "Services reach each other without it: leave it out",
+    "networks": "Services reach each other without it. To confine a container, use 'reaches' and 'internal'",
     "configs": "Name a file in the service that needs it, as 'configs: {/etc/app.conf: ./app.conf}'",
 }
 _IN_A_SERVICE = {
     "postgres": "For a database, write 'postgresql' instead",
     "ports": "For HTTPS, write 'domain' and 'port'; for other TCP ports, 'publish'",
     "networks": _AT_THE_TOP["networks"],
+    "security-opt": "Write 'no-new-privileges: true', or leave it out",
     "tmpfs": "Write its paths in 'scratch', and their size in 'scratch-size'",
     "healthcheck": "Write the probe in 'ready' or 'health', as 'health: http://localhost:8000/'",
     "deploy": "Use 'copies', 'memory' and 'cpu'",

@@ -104,6 +104,7 @@ def _service(service: Service, names: _Names) -> Service:
         database=names.id(service.database),
         redis=",".join(map(names.id, redis_ids(service))),
         links=[names.id(link, ":") for link in service.links],
+        reaches=list(map(names.id, service.reaches)),
         env_from=[(variable, _references(text, names)) for variable, text in service.env_from],
         volumes=list(map(names.mount, service.volumes)),
         secrets=list(map(names.secret, service.secrets)),

@@ -27,7 +27,6 @@ from . import (
     servers,
     service,
     sources,
-    syntax,
 )
 from .draft import Draft
 from .project import Heading, Project
@@ -146,16 +145,6 @@ def _review_top(project: Project, path: str) -> None:
             project.problems.append(Problem(project.places[key,], "", text))
     if not project.services:
         project.problems.append(Problem(f"{path}:1", "", "it has no active service: check its profiles"))
-    if len({tuple(sorted(entry.get("networks", ()))) for entry in project.services.values()}) > 1:
-        project.note(
-            "left out", "the separation of networks. Every container reaches every service of the file"
-        )
-    for name, entry in project.services.items():
-        networks = [project.declaration("networks", key) for key in entry.get("networks") or ["default"]]
-        is_confined = all(syntax.is_true(network.get("internal")) for network in networks)
-        if is_confined and not (roles.is_postgresql(project, name) or roles.is_redis(project, name)):
-            text = f"{name} had only internal networks, but will reach the internet and the other containers"
-            project.note("to-do", f"{text}. If it runs code that you do not trust, remove it from the file")
 
 
 def _advise(draft: Draft) -> None:

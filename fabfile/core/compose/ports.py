@@ -4,7 +4,7 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from . import images, proxies, roles
+from . import confinement, images, proxies, roles
 from .draft import Draft
 from .routes import Route
 from .syntax import Port
@@ -29,6 +29,7 @@ def main_service(draft: Draft, routes: Sequence[Route]) -> str:
         routed = [route.service for route in sorted(routes, key=lambda route: len(route.domain))]
         return next((name for name in routed if name in applications), "")
 
+    applications = [name for name in applications if not confinement.is_internal(project, name)]
     sites = {name: ports for name in applications if (ports := _web_ports(draft, name))}
 
     def precedence(name: str) -> tuple[bool, bool, bool, bool]:
@@ -79,7 +80,7 @@ def convert(draft: Draft, name: str, routes: Sequence[Route], main: str) -> dict
             project.note("left out", f"{subject}/{port.protocol}. The proxy carries only TCP")
         elif port.target == keys.get("port") or ("port" in keys and port.public in (80, 443)):
             continue
-        elif name != main or port.ip or port.public in (0, 80, 443):
+        elif name != main or port.ip or port.public in (0, 80, 443) or confinement.is_internal(project, name):
             project.note("left out", f"{subject}. Open it by 'domain' or 'publish', or reach it by: {tunnel}")
         elif port.target not in _FOR_CLIENTS:
             remedy = f"If it is for everybody, add 'publish: {port.public}:{port.target}'"

@@ -40,7 +40,7 @@ def _links(draft: Draft, target: str, hosts: list[str]) -> list[str]:
 def clients(draft: Draft, server: str) -> set[str]:
     """The containers that may use a server.  If none names it, its name is a default in their images."""
     project = draft.project
-    neighbours = [name for name in draft.containers if _share_a_network(project, name, server)]
+    neighbours = [name for name in draft.containers if share_a_network(project, name, server)]
     naming = {name for name in neighbours if _names(draft, name, server)}
     if not naming:
         return {name for name in neighbours if roles.is_application(project, name)}
@@ -51,7 +51,7 @@ def clients(draft: Draft, server: str) -> set[str]:
     return {name for name in neighbours if image(name) in map(image, naming)}
 
 
-def _share_a_network(project: Project, name: str, server: str) -> bool:
+def share_a_network(project: Project, name: str, server: str) -> bool:
     """With `network_mode`, a container has the networks of its host or of another one, so it may."""
     container, target = project.services[name], project.services[server]
     if container.get("network_mode") or target.get("network_mode"):

@@ -7,7 +7,7 @@ from typing import Any
 from .. import words
 from ..errors import shown
 from ..spec import placeholders
-from . import disks, images, mounts, relations, roles, secrets, settings, syntax
+from . import confinement, disks, images, mounts, relations, roles, secrets, settings, syntax
 from .draft import Draft
 from .project import Project
 
@@ -23,23 +23,15 @@ _RENAMED = {
     "cpus": "cpu",
 }
 # These ask for what a cluster does anyway, or are converted below.
-_KNOWN = ("restart", "expose", "pull_policy", "scale", "shm_size")
+_KNOWN = ("restart", "expose", "pull_policy", "scale", "shm_size", "read_only")
 _LEFT_OUT = (
-    *("annotations", "attach", "blkio_config", "cap_drop", "cpu_count", "cpu_percent", "cpu_period"),
+    *("annotations", "attach", "blkio_config", "cpu_count", "cpu_percent", "cpu_period"),
     *("cpu_quota", "cpu_shares", "cpuset", "develop", "dns", "dns_opt", "dns_search", "domainname"),
     *("extra_hosts", "group_add", "init", "logging", "mac_address", "mem_reservation"),
     *("mem_swappiness", "memswap_limit", "oom_kill_disable", "oom_score_adj", "pids_limit", "platform"),
-    *("read_only", "security_opt", "stdin_open", "sysctls", "tty", "ulimits"),
+    *("stdin_open", "sysctls", "tty", "ulimits"),
 )
 _OF_THE_HOST = ("privileged", "devices", "gpus", "ipc", "network_mode", "pid", "runtime", "uts")
-_NO_ACCESS = "containers get no access to their node. Remove this key, or the service"
-# Every container has these.
-_CAPABILITIES = {
-    *("AUDIT_WRITE", "CHOWN", "DAC_OVERRIDE", "FOWNER", "FSETID", "KILL", "NET_BIND_SERVICE", "SETFCAP"),
-    *("SETGID", "SETPCAP", "SETUID", "SYS_CHROOT"),
-}
-# Programs ask for these to run faster, and do without them.
-_TUNING_CAPABILITIES = {"IPC_LOCK", "SYS_NICE", "SYS_RESOURCE", "MKNOD"}
 _LEFT_OUT_OF_BUILDS = ("cache_from", "cache_to", "labels", "network", "no_cache", "platforms", "pull", "tags")
 
 
@@ -58,6 +50,7 @@ def convert(draft: Draft, name: str, ports: Mapping[str, Any]) -> dict[str, Any]
     entry |= settings.convert(draft, name)
     entry["configs"] |= mounted
     entry |= relations.convert(draft, name)
+    entry |= confinement.convert(draft, name)
     for key, convert_key in (("healthcheck", _probe), ("deploy", _resources)):
         try:
             entry |= convert_key(draft, name)
@@ -106,11 +99,6 @@ def _review_keys(project: Project, name: str) -> None:
         elif key not in (*syntax.FORMS, *_RENAMED, *_KNOWN) and not key.startswith("x-"):
             project.refuse(name, key, f"{shown(key)} is not supported. Check its spelling, or remove it")
 
-    added = {word.upper().removeprefix("CAP_") for word in service.get("cap_add", ())} - _CAPABILITIES
-    if added - _TUNING_CAPABILITIES:
-        project.refuse(name, "cap_add", f"cap_add cannot work here: {_NO_ACCESS}")
-    elif added:
-        left_out.append("cap_add")
     if any(not label.startswith("traefik.") for label in service.get("labels", ())):
         left_out.append("labels")
     if left_out:
@@ -123,13 +111,13 @@ def _review_keys(project: Project, name: str) -> None:
 
 def _remedy(key: str, value: str) -> str:
     if key == "network_mode" and value == "none":
-        return "no container is cut off. Remove this key if the service may have a network"
+        return "give it a network of its own with 'internal: true' instead"
     if key == "network_mode" and value.startswith(("service:", "container:")):
         return (
             "each container has its own network. Remove this key, and let it reach the other one by its name"
             " instead of localhost"
         )
-    return _NO_ACCESS
+    return confinement.NO_ACCESS
 
 
 def _image(draft: Draft, name: str) -> dict[str, Any]:

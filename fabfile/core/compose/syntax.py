@@ -178,7 +178,8 @@ def _long_mount(item: dict[str, Any]) -> Mount:
 FORMS: Mapping[str, Callable[[Any], Any]] = {
     **dict.fromkeys(("image", "container_name", "hostname", "user", "working_dir"), text),
     **dict.fromkeys(("command", "entrypoint"), command),
-    **dict.fromkeys(("profiles", "tmpfs", "links", "cap_add", "expose", "volumes_from"), texts),
+    **dict.fromkeys(("profiles", "tmpfs", "links", "expose", "volumes_from"), texts),
+    **dict.fromkeys(("cap_add", "cap_drop", "security_opt"), texts),
     **dict.fromkeys(("depends_on", "networks"), named),
     **dict.fromkeys(("healthcheck", "deploy"), mapping),
     **dict.fromkeys(("secrets", "configs"), grants),

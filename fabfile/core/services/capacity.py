@@ -45,6 +45,7 @@ def wish_problems(
     problems += routes.problems(services)
     problems += streams.problems(services)
     problems += streams.link_problems(services, [*databases, *redis])
+    problems += streams.reach_problems(services, [*databases, *redis])
     if len(nodes) > 1:  # on one node each pair is a problem already
         problems += crowd_problems(services, len(nodes))
     sound = [service for service in services if not validate(service, nodes)]

@@ -36,6 +36,7 @@ def _references(spec: ClusterSpec, service: Service) -> Iterator[tuple[str, str]
         yield from ((field, other) for other in getattr(service, field))
     yield from (("redis", other) for other in redis_ids(service))
     yield from (("links", other) for other, _ in published.links(service.links))
+    yield from (("reaches", other) for other in service.reaches)
     yield from (("env_from", other) for other in references.addressed(service.env_from))
     if server := spec.database(database_of(service)):
         yield "database", f"{server.id}/{database_name(service, server)}"

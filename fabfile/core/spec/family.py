@@ -10,7 +10,10 @@ from .service import DATABASE_URL, REDIS_URL, Service, redis_variables, secret_v
 from .service_checks import variable_of
 
 # A service takes these unless it has its own.  Its source and release are always those of its base.
-_SINGLE = ("user", "cwd", "database", "redis", "scratch_size", "entrypoint", "literal")
+_SINGLE = (
+    *("user", "cwd", "database", "redis", "scratch_size", "entrypoint", "literal"),
+    *("reaches", "internal", "read_only", "cap_drop", "cap_add", "no_new_privileges"),
+)
 
 
 def resolved(services: Sequence[Service], known: Iterable[Service] = ()) -> list[Service]:

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Final
 from .. import words
 from ..contract import DRAIN_COPY, DRAIN_SINGLE, RELEASES_FOLDER
 from ..errors import Problem, named
-from . import amounts, images, mounts, published, references
+from . import amounts, images, mounts, privileges, published, references
 from . import configs as config_files
 from . import schedule as schedules
 from . import service_checks as checks
@@ -194,6 +194,13 @@ class Service:
         check=published.link_problems,
         **_META,
     )
+    reaches: Ids = option(
+        (),
+        "one service, database or Redis that its container may reach, or 'nothing'; all others refuse it",
+        metavar="ID",
+        unset="all",
+    )
+    internal: bool = option(False, "keep its container from connecting to any host, such as on the internet")
     drain_timeout: int = option(
         0,
         "seconds for its requests and WebSockets to end before it is stopped",
@@ -315,6 +322,20 @@ class Service:
         0, "the limit of open files", metavar="NUMBER", unset="1024", check=checks.open_files
     )
     low_ports: bool = option(False, "let it listen on ports below 1024 without being root")
+    read_only: bool = option(False, "let its container write only to its mounts and temporary folders")
+    cap_drop: Ids = option(
+        (),
+        "one Linux capability that its container loses, or ALL",
+        metavar="CAPABILITY",
+        check=privileges.dropped_problems,
+    )
+    cap_add: Ids = option(
+        (),
+        "one Linux capability that its container keeps in spite of cap-drop",
+        metavar="CAPABILITY",
+        check=privileges.added_problems,
+    )
+    no_new_privileges: bool = option(False, "keep setuid programs in its container from gaining privileges")
     source: str = option(
         "",
         "its program: a folder, an archive, or the URL of an archive that ends in #sha256=CHECKSUM",
@@ -571,6 +592,7 @@ _IN_CONTAINER: Final[Mapping[str, Callable[[Any], list[str]]]] = {
 _ONLY_IN_CONTAINER: Final = (
     *("entrypoint", "dockerfile", "build_target", "registry_login", "require_current_image", "links"),
     *("run_once", "literal", "hostname", "tls", "data_mount", "local_volumes"),
+    *("reaches", "internal", "read_only", "cap_drop", "cap_add", "no_new_privileges"),
 )
 # The options that a service with an image cannot have, with the reason and the next step.
 _NOT_IN_CONTAINER: Final = {
@@ -674,9 +696,12 @@ def _image_problems(service: Service) -> Iterator[tuple[str, str]]:
     for name, reason in _NOT_IN_CONTAINER.items():
         if getattr(service, name):
             yield name, f"{named(name)} does not go with {named('image')}: {reason}"
-    for name, needed in (("tls", "port"), ("data_mount", "data")):
+    for name, needed in (("tls", "port"), ("data_mount", "data"), ("cap_add", "cap_drop")):
         if getattr(service, name) and not getattr(service, needed):
             yield name, f"{named(name)} needs {named(needed)}"
+    for server in (database_of(service), *redis_ids(service)):
+        if server and service.reaches and server not in service.reaches:
+            yield "reaches", f"{named('reaches')} lacks {own_name(service, server)}, which it uses: add it"
     if not service.literal and re.search(r"(?<![\w${])PIDFILE\b", service.command):
         yield "command", f"PIDFILE does not go with {named('image')}: {_NOT_IN_CONTAINER['pidfile']}"
     if service.cwd.startswith("WORKDIR"):

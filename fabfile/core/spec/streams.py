@@ -7,7 +7,7 @@ from ipaddress import IPv4Address, IPv4Network
 from typing import Final
 
 from ..contract import SERVICES_NETWORK
-from ..errors import Problem, named
+from ..errors import Problem, named, shown
 from . import published, routes
 from .database import Database
 from .redis import Redis
@@ -18,6 +18,8 @@ _NETWORK: Final = IPv4Network(SERVICES_NETWORK)
 _TAKEN: Final = {22: "SSH", routes.HTTP: "HTTP", routes.HTTPS: "HTTPS", 8140: "Puppet"}
 # The proxies, etcd, volumes and Redis.
 _INTERNAL: Final = range(12379, 12500)
+# In `reaches`, in place of any id.
+NOTHING: Final = "nothing"
 
 
 @dataclass(frozen=True)
@@ -134,6 +136,18 @@ def link_problems(services: Sequence[Service], server_ids: Sequence[str]) -> lis
             else:
                 continue
             found.append(Problem(service.id, "links", f"{named('links')} {text}"))
+    return found
+
+
+def reach_problems(services: Sequence[Service], server_ids: Sequence[str]) -> list[Problem]:
+    """A problem for each unknown id in `reaches`."""
+    known = {NOTHING, *server_ids, *(service.id for service in services)}
+    found = []
+    for service in services:
+        for target in service.reaches:
+            if target not in known:
+                text = f"names {shown(target)}, which is not a service. Correct that id, or leave it out"
+                found.append(Problem(service.id, "reaches", f"{named('reaches')} {text}"))
     return found
 
 

@@ -71,7 +71,7 @@ def test_no_password_reaches_the_cluster_file_the_output_or_a_build() -> None:
 
 def test_nothing_is_dropped_in_silence() -> None:
     _, notes = converted()
-    for phrase in ("debug", "read_only", "port 9000", "port 53/udp", "./init/1.sh"):
+    for phrase in ("debug", "port 9000", "port 53/udp", "./init/1.sh"):
         assert phrase in notes["left out"]
     assert "has a database, so it gets a disk" in notes["to-do"]
     assert "compose.yaml:15: the variable UNSET is not set" in notes["to-do"]

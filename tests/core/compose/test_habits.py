@@ -107,7 +107,7 @@ def test_settings_about_secrets_are_no_secrets() -> None:
 
 
 @pytest.mark.parametrize(
-    ("mode", "remedy"), [("service:web", "by its name instead of localhost"), ("none", "may have a network")]
+    ("mode", "remedy"), [("service:web", "by its name instead of localhost"), ("none", "internal: true")]
 )
 def test_the_refusal_of_a_network_mode_names_its_own_remedy(mode: str, remedy: str) -> None:
     with pytest.raises(UsageError, match=remedy):

@@ -55,6 +55,55 @@ def test_a_sandbox_gets_no_redis_of_another_network() -> None:
         "queue": {"image": "redis:7"},
     }
     text = yaml.safe_dump({"services": services, "networks": {"jail": {"internal": True}}})
-    file, notes = converted({"compose.yaml": text})
+    file, _ = converted({"compose.yaml": text})
     assert {service.id: service.redis for service in file.spec.services} == {"web": "queue", "sandbox": ""}
-    assert "sandbox had only internal networks" in notes["to-do"]
+
+
+@pytest.mark.parametrize(
+    ("networks", "reaches", "internal"),
+    [
+        (["jail"], ("web",), True),
+        (["cell"], ("nothing",), True),
+        (["front"], ("web",), False),
+        (["jail", "front"], ("web",), False),
+        (["default"], (), False),
+    ],
+)
+def test_a_container_reaches_only_its_networks(
+    networks: list[str], reaches: tuple[str, ...], internal: bool
+) -> None:
+    services = {
+        "web": WEB | {"networks": ["default", "jail", "front"]},
+        "sandbox": {"image": "example/sandbox:1", "networks": networks},
+        "queue": {"image": "redis:7"},
+    }
+    declared = {"jail": {"internal": True}, "cell": {"internal": True}, "front": {}}
+    file, _ = converted({"compose.yaml": yaml.safe_dump({"services": services, "networks": declared})})
+
+    sandbox = file.spec.service("sandbox")
+    assert sandbox
+    assert (sandbox.reaches, sandbox.internal) == (reaches, internal)
+
+
+def test_the_ports_of_an_internal_network_stay_closed() -> None:
+    services = {"web": WEB | {"ports": ["80:8000", "2222:22"], "networks": ["jail"]}}
+    text = yaml.safe_dump({"services": services, "networks": {"jail": {"internal": True}}})
+    [web] = converted({"compose.yaml": text})[0].spec.services
+    assert (web.domains, web.publish) == ((), ())
+
+
+@pytest.mark.parametrize(
+    ("keys", "options"),
+    [
+        ({"read_only": True, "tmpfs": ["/cache"]}, {"read_only": True, "scratch": ("/cache",)}),
+        ({"security_opt": ["no-new-privileges:true", "label:disable"]}, {"no_new_privileges": True}),
+        ({"security_opt": ["no-new-privileges"]}, {"no_new_privileges": True}),
+        ({"security_opt": ["no-new-privileges=false"]}, {"no_new_privileges": False}),
+        ({"cap_drop": ["all"], "cap_add": ["CAP_CHOWN"]}, {"cap_drop": ("ALL",), "cap_add": ("CHOWN",)}),
+        ({"cap_drop": ["NET_RAW", "SETUID"]}, {"cap_drop": ("SETUID",), "cap_add": ()}),
+        ({"cap_add": ["CHOWN"]}, {"cap_drop": (), "cap_add": ()}),
+    ],
+)
+def test_a_container_keeps_its_hardening(keys: dict[str, Any], options: dict[str, Any]) -> None:
+    [web] = converted(compose(web=WEB | keys))[0].spec.services
+    assert {name: getattr(web, name) for name in options} == options
