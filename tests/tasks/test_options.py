@@ -122,6 +122,7 @@ def test_a_file_has_every_option() -> None:
         build_env={"B": "2"},
         open_files=4096,
         low_ports=True,
+        open_ports=["27015", "7000-7010/udp"],
         scratch=["./tmp"],
         scratch_size="64M",
     )

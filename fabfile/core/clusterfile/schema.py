@@ -124,7 +124,7 @@ def _service() -> Schema:
     options["image"] |= _object({"build": _TEXT}, required=("build",)) | {"type": ["string", "object"]}
     template = _object({"template": _TEXT}, required=("template",))
     options["configs"] |= {"additionalProperties": template | {"type": ["string", "object"]}}
-    for key in ("publish", "expose"):
+    for key in ("publish", "open-ports", "expose"):
         options[key] |= {"type": ["array", "string", "integer"], "items": _SCALAR}
     is_redis = {"required": [keys.REDIS], "properties": {keys.REDIS: {"type": ["object", "null"]}}}
     return _object(options) | {

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Final
 from .. import words
 from ..contract import DRAIN_COPY, DRAIN_SINGLE, RELEASES_FOLDER
 from ..errors import Problem, named
-from . import amounts, images, mounts, privileges, published, references
+from . import amounts, direct_ports, images, mounts, privileges, published, references
 from . import configs as config_files
 from . import schedule as schedules
 from . import service_checks as checks
@@ -179,6 +179,13 @@ class Service:
         "one TCP port to open on every node, and the service's port to forward it to",
         metavar="PUBLIC:PORT",
         check=published.problems,
+    )
+    open_ports: Ids = option(
+        (),
+        "one port or range at which anybody reaches it on its node, for TCP and UDP unless one is named",
+        metavar="PORT[/PROTOCOL]",
+        check=direct_ports.problems,
+        **_META,
     )
     expose: Ids = option(
         (),
@@ -499,7 +506,7 @@ def drain_seconds(service: Service) -> int:
 
 def is_worker(service: Service) -> bool:
     """Whether a service takes its work from a queue: it has a Redis or another's code, and no port."""
-    is_server = service.port or service.publish or service.expose
+    is_server = service.port or service.publish or service.expose or service.open_ports
     return bool(service.redis or service.extends) and not (is_server or service.schedule or service.run_once)
 
 
@@ -600,6 +607,7 @@ _NOT_IN_CONTAINER: Final = {
     "build": "a Dockerfile builds an image. Write 'image: {build: FOLDER}'",
     "pidfile": "a container ends with its first process. Let the program stay in the foreground",
     "address": f"only the proxy reaches a container. Use {named('domains')} or {named('publish')}",
+    "open_ports": f"only the proxy reaches a container. Use {named('domains')} or {named('publish')}",
 }
 
 
@@ -794,7 +802,8 @@ def _job_problems(service: Service) -> Iterator[tuple[str, str]]:
         return
 
     kind = named("schedule" if service.schedule else "run_once")
-    refused = ["copies", "address", "domains", "publish", "expose", "pidfile", "ready", "health"]
+    refused = ["copies", "address", "domains", "publish", "open_ports", "expose"]
+    refused += ["pidfile", "ready", "health"]
     if service.run_once:
         refused.append("port")
     for name in refused:

@@ -248,6 +248,7 @@ SERVICE: dict[str, Any] = {
     "publish": ["2222:22"],
     "links": ["db:wiki-db"],
     "expose": [7700],
+    "open-ports": [27015, "7000-7010/udp"],
     "configs": {"/etc/app.ini": "app.ini"},
     "image": "wiki:2",
     "dockerfile": "Containerfile",
