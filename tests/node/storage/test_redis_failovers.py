@@ -5,9 +5,10 @@ from collections.abc import Iterator
 
 import pytest
 
+from sirikata_node.redis import client
 from tests.node.proxy.rig import until
 
-from .redis_rig import BALLAST, Node, needs_redis, running
+from .redis_rig import BALLAST, Caller, Node, needs_redis, running
 
 pytestmark = needs_redis
 
@@ -84,6 +85,20 @@ def test_a_primary_that_wakes_during_its_failover_acknowledges_nothing(nodes: li
     assert successor(replicas).connect().call("SISMEMBER", "ledger", "woken") >= is_acknowledged
 
 
+def count_in_the_end(primary: Node, caller: Caller) -> int:
+    """The reply to INCR, which is repeated after a refusal.
+
+    A server that wakes reads the command first, or first notices that its replicas are late.
+    """
+    try:
+        return caller.read()
+    except client.Unavailable as error:
+        if not str(error).startswith("NOREPLICAS"):
+            raise
+    until(lambda: primary.info().get("min_slaves_good_slaves") == "2", 60)
+    return caller.call("INCR", "count")
+
+
 def test_a_primary_that_wakes_just_before_its_failover_goes_on(nodes: list[Node]) -> None:
     primary, *replicas = nodes
     caller = primary.connect()
@@ -91,6 +106,6 @@ def test_a_primary_that_wakes_just_before_its_failover_goes_on(nodes: list[Node]
         caller.send("INCR", "count")
         until(lambda: all("refuses" in node.log("monitor") for node in replicas))
 
-    assert caller.read() == 1
+    assert count_in_the_end(primary, caller) == 1
     until(lambda: all(node.is_eligible() and node.ask("GET", "count") == "1" for node in replicas))
     assert primary.leads()
