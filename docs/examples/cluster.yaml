@@ -2,7 +2,6 @@ name: guestbook
 size: 3
 
 packages: [gunicorn, python3-flask, python3-psycopg2]
-users: [guestbook]
 
 services:
   db:
@@ -11,7 +10,6 @@ services:
   web:
     source: ./guestbook
     command: /usr/bin/gunicorn --bind 127.0.0.1:8000 app:app
-    user: guestbook
     database: db
     migrate: python3 migrate.py
     ready: http://localhost:8000/health

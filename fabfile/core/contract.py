@@ -12,6 +12,9 @@ FULL = 0.9  # of the blocks or the inodes of a file system
 BACKUP_OVERDUE = 36 * 3600  # seconds: a backup is made each night, and may take hours
 SLOWEST_HEALING = 2 << 20  # bytes in a second, for the image of a replicated disk
 
+# A node creates an account whose name starts like this, if a service needs it.
+ACCOUNT_PREFIX = "service-"
+
 # Seconds for open requests before a stop.  A single instance answers no new one meanwhile.
 DRAIN_COPY = 30
 DRAIN_SINGLE = 5

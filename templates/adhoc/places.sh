@@ -6,7 +6,7 @@ units='puppet corosync pacemaker corosync-notifyd corosync-qdevice corosync-qnet
   sirikata-membership sirikata-interruption'
 places='
   /etc/sirikata-cluster /usr/lib/sirikata-cluster /usr/local/lib/sirikata-cluster /usr/lib/ocf/resource.d/sirikata
-  /opt/sirikata /opt/sirikata-cluster /run/sirikata-cluster-releases.lock /var/lib/sirikata /var/log/sirikata /run/sirikata /run/sirikata-cluster/maps /run/sirikata-cluster/applied
+  /opt/sirikata /opt/sirikata-cluster /run/sirikata-cluster-releases.lock /var/lib/sirikata /var/log/sirikata /run/sirikata /run/sirikata-cluster/maps /run/sirikata-cluster/applied*
   /run/sirikata-cluster/accepted /run/sirikata-cluster/agent-failure /run/sirikata-events /run/sirikata-cluster.apt-lists /usr/sbin/fence_sirikata_*
   /var/cache/sirikata-builds /run/sirikata-jobs /run/sirikata-cluster/migrations
   /var/lib/containers/sirikata-cluster /run/sirikata-units /run/sirikata-container /run/sirikata-proxy

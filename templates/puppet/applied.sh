@@ -18,10 +18,13 @@ state() {
   systemctl show --property=Id,ActiveState,UnitFileState $(managed service | grep -vx -e corosync -e pacemaker) | awk 'BEGIN { RS = "" } { $1 = $1; print }'
   managed file | while read -r path; do [ -e "$path" ] || printf '%s is absent\n' "$path"; done
 }
+# accounts: a checksum of the users and groups.  Those that services get at their start are none of Puppet's.
+accounts() { grep -hv '^service-' /etc/passwd /etc/group | cksum; }
 # remember: this run has applied the catalog.
 remember() {
   mkdir -p "${applied%/*}"
   state >"$applied"
+  accounts >"$applied-accounts"
   rm -f "$accepted" "$failure"
 }
 # written_since FILE: those of the paths on standard input that are files and have changed since that one was written.
@@ -32,11 +35,12 @@ written_since() {
 installations() {
   since=$applied
   [ ! -e "$accepted" ] || since=$accepted
-  printf '%s\n' /var/lib/dpkg/status /etc/passwd /etc/group | written_since "$since"
+  echo /var/lib/dpkg/status | written_since "$since"
+  accounts | cmp -s - "$applied-accounts" || echo /etc/passwd
 }
 # accept_installations: those so far need no run.  For our own, which undo nothing of Puppet's, unless others came before them.
 accept_installations() {
-  [ ! -e "$applied" ] || touch "$accepted"
+  [ ! -e "$applied" ] || { touch "$accepted" && accounts >"$applied-accounts"; }
 }
 # drift: prints what is other since, a line each.
 drift() {

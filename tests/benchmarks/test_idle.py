@@ -37,7 +37,6 @@ def document(more_services: int) -> dict[str, Any]:
     for port in range(8001, 8001 + more_services):
         services[f"site{port}"] = {
             "command": f"/usr/bin/gunicorn --bind 127.0.0.1:{port} wsgiref.simple_server:demo_app",
-            "user": "guestbook",
             "ready": f"http://localhost:{port}/",
             "copies": "all",
             "domain": f"site{port}.example.org",

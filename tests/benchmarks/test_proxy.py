@@ -68,7 +68,7 @@ def test_throughput_and_memory(bench: Cluster, table: list[Row], tmp_path: Path,
     (tmp_path / "nginx.conf").write_text(NGINX)
     bench.ok("packages.add", "gunicorn,python3-flask,nginx")
     options = (f"--source={tmp_path}", "--copies=all", f"--domain={NAME}", "--port=8000")
-    bench.ok("service.add", "web", SERVERS[server], *options)
+    bench.ok("service.add", "web", SERVERS[server], "--user=root", *options)
 
     entrance = bench.machine(0)
     addresses = node_addresses(bench)

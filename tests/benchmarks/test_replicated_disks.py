@@ -38,7 +38,7 @@ def test_wordpress_beside_the_local_disk(opened: Bank, table: list[Row]) -> None
     opened.document["services"]["blog"] = {"command": "/bin/sleep infinity", "volumes": ["blog:/srv/disk"]}
     opened.up()
 
-    rounds: dict[str, list[list[float]]] = {"/srv/local": [], "/srv/disk": []}
+    rounds: dict[str, list[list[float]]] = {"/var/tmp/local": [], "/srv/disk": []}
     for _ in range(ROUNDS):
         for folder, results in rounds.items():
             done = opened.run("blog", f"set -- {folder}/site\n{SCRIPT.read_text()}")

@@ -80,6 +80,7 @@ list(ThreadPoolExecutor(8).map(fill, range(int(sys.argv[2]) // 1000)))
 def site(home: Home, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stores]:
     locks = {
         "command": "/bin/sleep infinity",
+        "user": "shop",
         "copies": "all",
         "volumes": ["media:/srv/media"],
     }

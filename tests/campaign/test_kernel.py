@@ -58,7 +58,7 @@ def site(hosts: Rig) -> Stores:
         "domain": DOMAIN,
         "port": 8000,
     }
-    limited = {"command": f"/bin/sh -c '{SERVANT}'", "memory": "50M", "cpu": "10%"}
+    limited = {"command": f"/bin/sh -c '{SERVANT}'", "memory": "50M", "cpu": "10%", "user": "root"}
     services = {"queue": {"redis": {}}, "web": web, "limited": limited}
     made = described(hosts.owner(folder / "home"), folder, volume=True, services=services, packages=[])
     made.document |= {"hosts": ["one"], "puppet-master": hosts.hosts["master"].address, "metrics": True}

@@ -47,7 +47,8 @@ def _delete_database(session: Session, database: Database) -> None:
 
 def _apply_software(session: Session, wanted: Software) -> None:
     users = {need.name for need in wanted.needs if need.kind == "user"}
-    assert {service.user for service in session.spec.services} <= {*users, "", "root", "nobody"}
+    needed = {service.user for service in session.spec.services if not service.user.startswith("service-")}
+    assert needed <= {*users, "", "root", "nobody"}
     session.save_spec(replace(session.spec, software=wanted))
 
 

@@ -19,7 +19,6 @@ from .lab import Cluster, Done, eventually
 PACKAGES = "gunicorn,python3-flask,python3-psycopg2"
 COMMAND = "/usr/bin/gunicorn --bind :8000 app:app"
 OPTIONS = (
-    "--user=guestbook",
     "--database=db",
     "--migrate=python3 migrate.py",
     "--ready=http://localhost:8000/health",
@@ -88,7 +87,6 @@ class Guestbook:
 def install(cluster: Cluster, folder: Path) -> Guestbook:
     """Run the example on a cluster that has the database `db`, as its page says."""
     cluster.ok("packages.add", PACKAGES)
-    cluster.ok("users.add", "guestbook")
     guestbook = Guestbook(cluster, folder)
     guestbook.edit()
     cluster.ok("service.add", "web", COMMAND, f"--source={folder}", *OPTIONS)

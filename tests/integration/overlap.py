@@ -32,7 +32,7 @@ def witness(service: str) -> str:
 
 
 def _file(service: str) -> str:
-    return f"/var/log/witness-{service}"
+    return f"/var/tmp/witness-{service}"
 
 
 def runs(cluster: Cluster, service: str) -> list[Run]:

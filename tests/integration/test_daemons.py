@@ -104,7 +104,7 @@ def test_nginx_forks_with_a_pid_file_and_answers(trixie: Cluster, add: Adder) ->
         conf = f"events {{}} http {{ access_log off; server {{ listen 8480; return 200 node{index}; }} }}"
         trixie.machine(index).sudo("cat >/etc/nginx-sirikata.conf", stdin=conf.encode())
     command = "/usr/sbin/nginx -g 'pid PIDFILE; error_log /dev/null;' -c /etc/nginx-sirikata.conf"
-    add("nginx", command, "--health=http://ADDRESS:8480/", "--monitor=1", "--stop-signal=QUIT")
+    add("nginx", command, "--health=http://ADDRESS:8480/", "--monitor=1", "--stop-signal=QUIT", "--user=root")
     node = home(trixie, "nginx")
     assert node.said("curl -sS localhost:8480") == node.name
     master = node.said("cat /run/sirikata/nginx/pid")

@@ -102,6 +102,7 @@ def ledger(real_machines: None, suite: str, tmp_path_factory: pytest.TempPathFac
 
     team = new_team(folder)
     service = {"command": "/usr/local/bin/ledger", "health": f"{CLIENT} --execute=status", "monitor": 2}
+    service["user"] = "root"
     service |= {"on": 1, "failover": False, "data": FOLDER, "start-timeout": 180}
     document = {"name": team.name, "size": 2, "suite": suite, "services": {"ledger": service}}
     document["packages"] = ["mariadb-server-core", "mariadb-client-core", "mariadb-common"]

@@ -350,7 +350,10 @@ def test_the_disk_of_a_container_is_restored_for_a_user_that_the_nodes_lack(open
 def test_down_and_up_keep_a_disk_with_backups_and_a_shared_one_without(opened: Bank) -> None:
     service = {"command": "/bin/sleep infinity", "volumes": ["shared:/srv/shared"]}
     opened.document["volumes"]["shared"] = {"disk": "100M"}
-    opened.document["services"] |= {"writer": service, "reader": service | {"with": "writer"}}
+    opened.document["services"] |= {
+        "writer": service,
+        "reader": service | {"with": "writer", "extends": "writer"},
+    }
     opened.up()
     assert opened.run("writer", "echo kept >/srv/shared/note").exit == 0
 

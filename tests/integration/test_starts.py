@@ -132,17 +132,19 @@ def test_ctrl_c_ends_a_migration_and_the_repeated_command_runs_it_again(
     trixie: Cluster, add: Adder, tmp_path: Path
 ) -> None:
     (tmp_path / "version").write_text("1")
-    script = f"test -e /run/began || {{ touch /run/began; exec {SLEEP}; }}; echo second attempt"
+    script = f"test -e /run/lock/began || {{ touch /run/lock/began; exec {SLEEP}; }}; echo second attempt"
     arguments = ("slow", SLEEP, f"--source={tmp_path}", f"--migrate={script}")
     node = trixie.machine(0)
     with trixie.home.start("service.add", trixie.name, *arguments) as command:
-        eventually(lambda: node.sudo("test -e /run/began").exit == 0, within=60, what="the migration runs")
+        eventually(
+            lambda: node.sudo("test -e /run/lock/began").exit == 0, within=60, what="the migration runs"
+        )
         command.send_signal(signal.SIGINT)
         assert "the migration of slow was stopped" in command.communicate()[1]
     assert node.ask("systemctl is-active sirikata-migrate-slow").exit != 0
 
     done = add(*arguments)
-    node.said("rm /run/began")
+    node.said("rm /run/lock/began")
     assert done.exit == 0 and "second attempt" in done.err, done
 
 

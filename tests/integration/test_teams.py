@@ -51,8 +51,8 @@ def holding(operator: Checkout) -> "subprocess.Popen[str]":
     """Start a deployment whose build waits for a file, and wait until it has come that far."""
     nodes = [operator.cluster.machine(index) for index in range(3)]
     for node in nodes:
-        node.said("rm -f /run/building /run/go")
-    build = f"touch /run/building; until [ -e /run/go ]; do sleep 0.2; done # {os.urandom(4).hex()}"
+        node.said("rm -f /run/lock/building /run/go")
+    build = f"touch /run/lock/building; until [ -e /run/go ]; do sleep 0.2; done # {os.urandom(4).hex()}"
     arguments = (
         "job",
         "/usr/bin/sleep infinity",
@@ -60,7 +60,9 @@ def holding(operator: Checkout) -> "subprocess.Popen[str]":
         f"--build={build}",
     )
     process = operator.home.start("service.add", NAME, *arguments)
-    eventually(lambda: nodes[0].sudo("test -e /run/building").exit == 0, within=60, what="the build runs")
+    eventually(
+        lambda: nodes[0].sudo("test -e /run/lock/building").exit == 0, within=60, what="the build runs"
+    )
     return process
 
 

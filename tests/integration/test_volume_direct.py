@@ -209,7 +209,7 @@ def test_a_program_that_has_lost_its_lock_can_write_no_more(site: Stores, fault:
 
 def test_a_lock_that_a_replica_has_forgotten_is_named_and_taken_again(site: Stores) -> None:
     command = "/usr/bin/flock /srv/in/leader /bin/sleep infinity"
-    site.document["services"]["leader"] = {"command": command, "volumes": ["media:/srv/in"]}
+    site.document["services"]["leader"] = {"command": command, "user": "shop", "volumes": ["media:/srv/in"]}
     site.up()
     site.machine("node1").said("systemctl restart sirikata-volumes-brick")
     eventually(lambda: "has forgotten the lock" in problems(site), within=30, what="it is noticed")

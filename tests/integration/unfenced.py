@@ -14,8 +14,8 @@ from ..campaign.servers import Server
 from .lab import Cluster, Home, eventually
 
 FAULTS = {kind.name: kind for kind in KINDS if kind.name in ("machine frozen", "cable pulled", "power cut")}
-_ACKNOWLEDGED = "/srv/acknowledged"
-_READS = "/srv/reads"
+_ACKNOWLEDGED = "/var/tmp/acknowledged"
+_READS = "/var/tmp/reads"
 _FILE = """\
 name: {name}
 suite: {suite}

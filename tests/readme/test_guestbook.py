@@ -77,6 +77,14 @@ def test_a_second_home_has_an_empty_plan(alice: Checkout) -> None:
     assert alice.colleague("bob").steps() == []
 
 
+def test_the_application_has_an_account_of_its_own_with_one_id(alice: Checkout) -> None:
+    owner = "stat -c '%U %u' /proc/$(systemctl show -P MainPID sirikata-service-web)"
+    [account] = {alice.cluster.machine(index).said(owner) for index in range(3)}
+    assert account.startswith("service-web ")
+    script = "touch ~/note && id -un && ! ls /etc/sirikata-cluster/secrets 2>/dev/null"
+    assert alice.cluster.ok("service.run", "web", script).out.strip() == "service-web"
+
+
 def test_a_good_release_is_migrated_and_served_and_a_broken_one_is_undone(
     alice: Checkout, web: Guestbook, url: str
 ) -> None:

@@ -33,7 +33,7 @@ def members(monkeypatch: pytest.MonkeyPatch) -> simulated.Cluster:
 
 def test_a_service_is_added_by_keywords(members: simulated.Cluster) -> None:
     Cluster("demo").add_service(id="web", command="/bin/sleep 9", env=None)
-    assert members.present["web"] == Service(id="web", command="/bin/sleep 9")
+    assert members.present["web"] == Service(id="web", command="/bin/sleep 9", user="service-web")
 
 
 def test_services_are_compared_and_not_changed(members: simulated.Cluster) -> None:

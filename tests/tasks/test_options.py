@@ -221,7 +221,10 @@ def test_a_variable_without_a_value_takes_that_of_the_environment(monkeypatch: p
 def test_an_option_that_is_typed_empty_is_refused(fab: Fab) -> None:
     fab("local.create", "demo", "2")
     done = fab("service.add", "demo", "web", "/bin/true", "--user=", "--on=node1", "--monitor=1m")
-    assert done.stderr == "error: --user is empty. Write its value, or leave it out for the default, root\n"
+    assert (
+        done.stderr
+        == "error: --user is empty. Write its value, or leave it out for the default, an account of its own\n"
+    )
     assert done.returncode == 2
 
 

@@ -42,7 +42,7 @@ def build(service: str, context: str, own_options: Sequence[str]) -> dict[str, A
     files.replace(f"{blobs.WORK}/build.sh", _script(cache, own_options).encode())
     variables = {"TMPDIR": blobs.WORK, "HOME": blobs.WORK}
     job = jobs.Job(f"build-{service}", f". {blobs.WORK}/build.sh", "root", context, variables, is_shown=True)
-    result = jobs.run_job(job, {"PrivateMounts": "yes", **environment.WITHOUT_METADATA})
+    result = jobs.run_job(job, {"PrivateMounts": "yes", **environment.without_metadata()})
 
     if disk.space().is_short or not os.path.exists(f"{blobs.WORK}/ended"):
         archives.remove(cache)

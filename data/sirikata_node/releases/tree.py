@@ -5,7 +5,7 @@ import os
 import shutil
 from typing import TypedDict
 
-from .. import files
+from .. import accounts, files
 from ..commands import run
 from ..containers import layers
 from ..guard import disk
@@ -123,6 +123,10 @@ def _link(source: str, path: str) -> None:
 
 def _build(release: Release, folder: str) -> None:
     """Run the build as the service's user, who owns the folder for that long."""
+    try:
+        accounts.provide(release["user"])
+    except accounts.Unavailable as error:
+        raise Rejected(str(error)) from error
     _give(folder, release["user"])
     cache = layout.build_cache(release["service"])
     variables = {"HOME": "/tmp", "XDG_CACHE_HOME": cache, "npm_config_cache": f"{cache}/npm"}

@@ -9,7 +9,8 @@ from .. import files
 # pipe or a file in a buffer, which is lost when a signal ends it.
 DEFAULTS = "PYTHONUNBUFFERED=1"
 
-WITHOUT_METADATA = {"IPAddressDeny": "169.254.169.254 fd00:ec2::254"}
+_METADATA_ADDRESSES = ("169.254.169.254", "fd00:ec2::254")
+_RESOLVERS = "/etc/resolv.conf"
 
 
 def write(path: str, variables: dict[str, str]) -> None:
@@ -29,7 +30,14 @@ def restrictions(user: str, variables: dict[str, str]) -> dict[str, str]:
     """
     if user == "root" or needs_metadata(variables):
         return {}
-    return WITHOUT_METADATA
+    return without_metadata()
+
+
+def without_metadata() -> dict[str, str]:
+    """The setting that closes the metadata service.  At Google and Oracle, its address is the name server."""
+    name_servers = re.findall(r"^nameserver\s+(\S+)", files.read_text(_RESOLVERS), re.MULTILINE)
+    closed = [address for address in _METADATA_ADDRESSES if address not in name_servers]
+    return {"IPAddressDeny": " ".join(closed)}
 
 
 def needs_metadata(variables: dict[str, str]) -> bool:

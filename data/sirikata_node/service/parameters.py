@@ -5,7 +5,7 @@ import pwd
 import re
 from functools import cached_property
 
-from .. import corosync, ocf
+from .. import accounts, corosync, ocf
 from ..commands import run
 from ..contract import NODE_REFERENCES, SERVICE_UNIT_PREFIX
 from ..files import read_text
@@ -115,10 +115,16 @@ class Service:
     @cached_property
     def account(self) -> pwd.struct_passwd | None:
         """The account of its user, which is a name or a number; None if this node has none."""
+        return accounts.find(self.user)
+
+    def provide_account(self) -> None:
+        """Create its account if that is its own, and let it have its data folder.  Raises Missing."""
         try:
-            return pwd.getpwuid(int(self.user)) if self.user.isdecimal() else pwd.getpwnam(self.user)
-        except KeyError:
-            return None
+            self.account = accounts.provide(self.user)
+            if data := parameter("data"):
+                accounts.give_folder(data, self.account)
+        except (accounts.Unavailable, OSError) as error:
+            raise Missing(f"user: {error}") from error
 
     @property
     def unprivileged_account(self) -> pwd.struct_passwd | None:

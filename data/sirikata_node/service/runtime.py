@@ -21,6 +21,7 @@ def prepare(
 
         return container.prepare(service, unit, script, patience)
 
+    service.provide_account()
     folders.prepare(service, patience)
     variables = service.variables()
     properties = {"User": service.user, **folders.properties(service), **folders.disk_properties(service)}

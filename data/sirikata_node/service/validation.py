@@ -86,8 +86,7 @@ def _is_signal(name: str) -> bool:
 def _check_node(service: Service) -> None:
     if not (os.path.isfile(service.program) and os.access(service.program, os.X_OK)):
         raise Missing(f"command: no such program on this node: {service.program}")
-    if not service.account:
-        raise Missing(f"user: no such user on this node: {service.user}")
+    service.provide_account()
     if service.cwd and not os.path.isdir(service.cwd) and not folders.covers(service, service.cwd):
         raise Missing(f"cwd: no such directory on this node: {service.cwd}")
 

@@ -8,7 +8,7 @@ import glob
 import os
 import pwd
 
-from .. import files, locks
+from .. import accounts, files, locks
 from ..actions import Failure, must, remove_folder, require_caller
 from ..backups import restic
 from ..backups.settings import Repository
@@ -201,9 +201,9 @@ def _discard(top: str, path: str) -> None:
 
 def _account(user: str) -> pwd.struct_passwd:
     try:
-        return pwd.getpwuid(int(user)) if user.isdecimal() else pwd.getpwnam(user)
-    except KeyError:
-        raise Failure(f"this node has no user {user}") from None
+        return accounts.provide(user)
+    except accounts.Unavailable as error:
+        raise Failure(str(error)) from error
 
 
 def _topmost_missing(folder: str, path: str) -> str:

@@ -218,7 +218,7 @@ def _own_problems(spec: ClusterSpec) -> list[Problem]:
         problems += database_problems([database], ())
         problems += settings.problems(database)
     problems += storage_problems(replace(spec, services=()))
-    problems += owner_problems(spec.services, spec.volumes)
+    problems += owner_problems(spec.services)
     problems += disk_problems(spec.services, spec.volumes)
     return problems
 
@@ -314,7 +314,7 @@ def _entry_problems(
     )
     problems += database_problems(spec.databases, {service.id for service in spec.services})
     problems += storage_problems(spec)
-    problems += owner_problems([*kept, *spec.services], spec.volumes)
+    problems += owner_problems([*kept, *spec.services])
     problems += disk_problems([*kept, *spec.services], spec.volumes)
     for database in spec.databases:
         problems += settings.problems(database)

@@ -9,6 +9,7 @@ from ..spec import references
 from ..spec.application import Application
 from ..spec.cluster import ClusterSpec
 from ..spec.database import NO_PASSWORD, Database
+from ..spec.names import own_account
 from ..spec.service import Service, database_of, redis_ids
 
 # The first words of references that are no ids.
@@ -28,6 +29,10 @@ class _Names:
         """A text that starts with an id: `db`, `db/shop`."""
         name, found, rest = text.partition(separator)
         return self.ids.get(name, name) + found + rest
+
+    def user(self, name: str) -> str:
+        """The own account of a service follows its id."""
+        return next((own_account(new) for old, new in self.ids.items() if own_account(old) == name), name)
 
     def mount(self, text: str) -> str:
         name, colon, rest = text.partition(":")
@@ -97,6 +102,7 @@ def _service(service: Service, names: _Names) -> Service:
         id=names.ids[service.id],
         prefix=names.prefix,
         extends=names.id(service.extends),
+        user=service.user and names.user(service.user),
         after=list(map(names.id, service.after)),
         depends_on=list(map(names.id, service.depends_on)),
         beside=list(map(names.id, service.beside)),

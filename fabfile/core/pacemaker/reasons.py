@@ -7,6 +7,7 @@ import re
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
+from ..contract import ACCOUNT_PREFIX
 from ..report import listed
 from ..spec.capabilities import names_of
 from ..spec.cluster import ClusterSpec
@@ -27,6 +28,7 @@ _OUTPUT = ". It wrote: "
 _OUTPUT_PATH = re.compile(r"/dev/std(out|err)|/(dev|proc/self)/fd/[12]\b")
 # The journal is a socket, and a log file may belong to root.
 _CANNOT_OPEN = re.compile("no such device or address|permission denied", re.IGNORECASE)
+_FORBIDDEN = re.compile("permission denied|not permitted|EACCES|(as|be) root", re.IGNORECASE)
 
 
 def reasons(spec: ClusterSpec, service: Service, found: ClusterStatus) -> tuple[str, ...]:
@@ -38,7 +40,7 @@ def reasons(spec: ClusterSpec, service: Service, found: ClusterStatus) -> tuple[
     own = {service.id, resource_id(service.address)}
     failures = [failure for failure in found.failures if failure.resource in own]
     said = sentences(failures)
-    said += output_advice([failure.reason for failure in failures])
+    said += output_advice(service, [failure.reason for failure in failures])
     said += _vanished(spec, service.id, found)
     if resource.blocked:
         said.append(
@@ -131,8 +133,8 @@ def sentences(failures: Sequence[Failure]) -> list[str]:
     return lines
 
 
-def output_advice(lines: Sequence[str]) -> list[str]:
-    """What to write instead, if these last words of a service say that it could not open its own output."""
+def output_advice(service: Service, lines: Sequence[str]) -> list[str]:
+    """What to write instead, if these last words of a service say that it could not open something."""
     for line in lines:
         path = _OUTPUT_PATH.search(line)
         if path and _CANNOT_OPEN.search(line):
@@ -140,6 +142,12 @@ def output_advice(lines: Sequence[str]) -> list[str]:
                 f"it can open {path[0]} only if its output is a pipe. Write its command as:"
                 " /bin/bash -c 'exec COMMAND &> >(trap \"\" TERM; cat)'"
             ]
+    if service.user.startswith(ACCOUNT_PREFIX) and any(map(_FORBIDDEN.search, lines)):
+        return [
+            f"it runs as {service.user}, not as root. It can write to its home /var/lib/{service.user}, and"
+            " to its volumes and scratch folders. A port below 1024 needs 'low-ports: true'. If it needs"
+            " all rights, give it 'user: root'"
+        ]
     return []
 
 

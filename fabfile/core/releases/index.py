@@ -8,6 +8,7 @@ import hashlib
 import json
 from collections.abc import Mapping, Sequence
 
+from ..contract import ACCOUNT_PREFIX
 from ..spec.release import Image
 from ..spec.service import Service
 from .entries import Entry
@@ -39,7 +40,8 @@ def image_release_id(image: Image) -> str:
 
 def release_id(index_sha256: str, service: Service) -> str:
     """The name of a release's folder.  It changes with the files and with the way that they are built."""
-    builder = service.user if service.build else ""
+    # A restore learns only later whether a service gets its own account.
+    builder = service.user if service.build and not service.user.startswith(ACCOUNT_PREFIX) else ""
     parts: list[object] = [index_sha256, service.build, builder]
     if service.build_env:
         parts.append(sorted(service.build_env))

@@ -12,16 +12,6 @@ _URL_HOST = re.compile(r"://(?:[^/@\s]*@)?([\w-]+)(?::[0-9]+)?(?=[/?\s'\",]|$)")
 _HOST_AND_PORT = re.compile(r"([\w-]+):[0-9]{2,5}")
 
 
-def of_root(services: Iterable[Service]) -> list[str]:
-    """A sentence for each service that answers the requests of a domain as root only by default."""
-    return [
-        f"{service.id} answers requests for {service.domains[0]} as root, so a flaw in it exposes every"
-        " key and secret of the cluster. Give it a user, such as www-data; to keep root, state it as the user"
-        for service in services
-        if service.domains and not (service.user or service.image)
-    ]
-
-
 def of_files(services: Iterable[Service]) -> list[str]:
     """For each service that can move with a release of its own, a line that says where its files may go."""
     lines = []

@@ -195,6 +195,8 @@ def _meaning(service: Service, field: str) -> Any:
         return dict(value)
     if field == "stop_timeout":
         return stop_seconds(service)
+    if field == "user" and not service.image:
+        return value or "root"
     return frozenset(value) if isinstance(value, tuple) else value
 
 

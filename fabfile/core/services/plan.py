@@ -51,6 +51,7 @@ class Goal:
 
     contents       the files of those whose source was read, by id
     secrets        new values, by name
+    without_user   the ids of the programs for which the command has named no user
     rollbacks      the earlier releases that they return to; no migration runs for these
     removed        the ids of the services that are removed by name
     remove_others  whether the other services of the specification are removed
@@ -63,6 +64,7 @@ class Goal:
     services: Sequence[Service]
     contents: Mapping[str, Content] = field(default_factory=dict)
     secrets: Mapping[str, str] = field(default_factory=dict, repr=False)
+    without_user: Collection[str] = ()
     rollbacks: Sequence[Release] = ()
     removed: Sequence[str] = ()
     remove_others: bool = False

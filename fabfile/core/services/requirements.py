@@ -4,6 +4,7 @@ import posixpath
 from collections.abc import Collection, Mapping
 
 from .. import words
+from ..contract import ACCOUNT_PREFIX
 from ..look import Question
 from ..spec import mounts
 from ..spec.agents import agent_of
@@ -49,6 +50,8 @@ def needs(service: Service, filled: Mapping[str, str]) -> dict[str, str]:
     if not (service.schedule or service.log):
         programs[f"bom {program}"] = "command"
     others = {"user": service.user, "cwd": fill(service.cwd, filled), **of_node}
+    if service.user.startswith(ACCOUNT_PREFIX):
+        del others["user"]  # the node creates it
     if any(mounts.contains(path, others["cwd"]) for path in _mounted_paths(service)):
         del others["cwd"]  # only the service sees it
     return (

@@ -101,6 +101,7 @@ class Restore:
     isolated   whether that drill has lost its outbound access
     held_jobs  the ids of the jobs and workers of such a copy that stay stopped until the user starts them
     holds_heartbeat  the same for its heartbeat, which would hide an outage of the original
+    root_services  the ids of the services that the original ran as root, although they name no user
     """
 
     time: str = ""
@@ -110,6 +111,7 @@ class Restore:
     isolated: bool = False
     held_jobs: tuple[str, ...] = ()
     holds_heartbeat: bool = False
+    root_services: tuple[str, ...] = ()
 
     @property
     def moment(self) -> datetime | None:

@@ -6,6 +6,7 @@ from typing import Any
 
 from ..errors import Problem, named, shown
 from . import mounts
+from .names import own_account
 from .service import DATABASE_URL, REDIS_URL, Service, redis_variables, secret_variables, writable_paths
 from .service_checks import variable_of
 
@@ -79,10 +80,14 @@ def as_written(service: Service, base: Service) -> Service:
 def all_as_written(services: Sequence[Service]) -> list[Service]:
     """The services as a file has them."""
     bases = {service.id: service for service in services}
-    return [
-        as_written(service, bases[service.extends]) if service.extends in bases else service
-        for service in services
-    ]
+    written = []
+    for service in services:
+        if service.extends in bases:
+            service = as_written(service, bases[service.extends])
+        elif service.user == own_account(service.id):
+            service = replace(service, user="")
+        written.append(service)
+    return written
 
 
 def following(saved: Sequence[Service], wanted: Sequence[Service]) -> list[Service]:

@@ -4,16 +4,19 @@ Accounts that this tool creates have names that useradd(8) accepts.  Existing ac
 Linux accepts: directories of users (SSSD, Samba) have names such as `Jane Doe` or `jane.doe@example.edu`.
 """
 
+import hashlib
 import ipaddress
 import re
 from typing import Final
 
 from .. import limits
+from ..contract import ACCOUNT_PREFIX
 
 # RFC 1123, with the underscore that an alias of ~/.ssh/config may have.
 HOST: Final = r"[A-Za-z0-9_]([A-Za-z0-9._-]{0,252}[A-Za-z0-9])?"
 # RFC 1918, RFC 6598 and RFC 4193.
 _PRIVATE = ("10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7")
+_LONGEST_CREATED = 31  # characters in the name of an account, for systemd-sysusers(8)
 
 
 def is_host(text: str) -> bool:
@@ -80,3 +83,12 @@ def _is_name(text: str) -> bool:
         and len(text.encode()) <= limits.NAME
         and not re.search("[:/]", text)
     )
+
+
+def own_account(service_id: str) -> str:
+    """The name of the account of a service that names no user, such as service-web."""
+    name = ACCOUNT_PREFIX + service_id
+    if len(name) <= _LONGEST_CREATED:
+        return name
+    checksum = hashlib.sha256(service_id.encode()).hexdigest()[:6]
+    return f"{name[: _LONGEST_CREATED - 7]}-{checksum}"

@@ -108,7 +108,9 @@ class Service:
     run_once: bool = option(
         False, "run its container to the end once for each release; it is ready once that has succeeded"
     )
-    user: str = option("", "the user to run as", metavar="USER", unset="root", check=checks.user)
+    user: str = option(
+        "", "the user to run as", metavar="USER", unset="an account of its own", check=checks.user
+    )
     cwd: str = option("", "the working directory", unset="/, or its release", **_PATH)
     env: Variables = option((), "environment variables", metavar="KEY=VALUE", check=checks.environment)
     env_from: Variables = option(

@@ -128,16 +128,14 @@ def unknown_problems(services: Sequence[Service], volumes: Sequence[Volume]) -> 
                 yield Problem(service.id, "volumes", text)
 
 
-def owner_problems(services: Sequence[Service], volumes: Sequence[Volume]) -> Iterator[Problem]:
+def owner_problems(services: Sequence[Service]) -> Iterator[Problem]:
     """The problems of volumes to which several users would write."""
-    by_volume = _writers_by_volume(services)
-    for volume in volumes:
-        by_user = by_volume.get(volume.name, {})
+    for name, by_user in _writers_by_volume(services).items():
         if len(by_user) > 1:
             who = " and ".join(f"{service.id} as {user}" for user, service in by_user.items())
             text = (
-                f"the files of the volume {volume.name} belong to one user, but {who} would write there. Give"
-                f" them the same {named('user')}, or add :ro"
+                f"the files of the volume {name} belong to one user, but {who} would write there. Give"
+                f" them the same {named('user')}, such as {next(iter(by_user))}, or add :ro"
             )
             yield Problem(list(by_user.values())[-1].id, "volumes", text)
 

@@ -280,8 +280,8 @@ def misnumbered(cluster: str, states: States) -> list[str]:
             remedy = f"To renumber the user: fab up {cluster}"
             if not volume.can_renumber:
                 remedy = (
-                    "Add a new user to 'users' and run the services as that user, who gets the same id on all"
-                    " nodes and takes over the files"
+                    "Remove the 'user' of the service: its own account has the same id on all nodes, and"
+                    " takes over the files"
                 )
             sentences.append(
                 f"the user {volume.misnumbered} has another id on {node} than the files of the volume {name}"

@@ -10,6 +10,8 @@ from ...core.clusterfile.wanted import Wanted
 from ...core.errors import Problem, UsageError, named
 from ...core.preview import Step
 from ...core.report import listed
+from ...core.services import accounts
+from ...core.services.plan import Goal
 from ...core.spec.backup import Restore, RestoreRequest
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.relations import in_start_order
@@ -101,8 +103,8 @@ def begin(session: Session, wanted: Wanted) -> None:
     restore = Restore(time=wanted.restore.time, drill=wanted.restore.drill)
     with session.report.step("read the backups"):
         writers = survey.writers(session, final, wanted.access, restore)
-        content = secrets.Content()
-        if final.backup.key:
+        content = secrets.Content(root_services=[])
+        if secrets.entry(final.backup.to) in writers:
             content = secrets.fetch(session, final.backup.to, restore.moment)
     if not writers:
         where = listed(list(wanted.access))
@@ -133,7 +135,21 @@ def begin(session: Session, wanted: Wanted) -> None:
         secrets.install_identity(session, content, final)
     sources = tuple((entry.repository, entry.place) for entry in entries(final) if entry in writers)
     restore = replace(restore, sources=sources, read_only=tuple(sorted(read_only)))
+    restore = replace(restore, root_services=_root_services(session, wanted.services, content))
     session.save_spec(replace(session.spec, restore=restore))
+
+
+def _root_services(session: Session, goal: Goal, content: secrets.Content) -> tuple[str, ...]:
+    """The ids of the services that keep root, which their files and their programs may need."""
+    as_root = [
+        replace(service, user="")
+        for service in goal.services
+        if service.id in goal.without_user
+        and (content.root_services is None or service.id in content.root_services)
+    ]
+    for sentence in accounts.warnings(as_root):
+        session.report.warn(sentence)
+    return tuple(service.id for service in as_root)
 
 
 def _lacking_data(final: ClusterSpec, writers: Mapping[Entry, str], request: RestoreRequest) -> list[Problem]:

@@ -10,9 +10,11 @@ from typing import Any
 
 from ...core.alerts.settings import needed_secrets
 from ...core.backups.places import SECRETS, Entry
+from ...core.contract import ACCOUNT_PREFIX
 from ...core.errors import ClusterError
 from ...core.postgresql.files import REPLICATOR
 from ...core.preview import Step
+from ...core.services import accounts
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.service import needed_secrets as secrets_of
 from ...effects import changes, keys
@@ -36,12 +38,14 @@ class Content:
     passwords     by the id of a database, and by role
     certificates  with their keys, by the names of their files in the state directory
     applications  their names
+    root_services  the ids of the services that run as root without naming a user; None: all of them do
     """
 
     secrets: dict[str, str] = field(default_factory=dict)
     passwords: dict[str, dict[str, str]] = field(default_factory=dict)
     certificates: dict[str, str] = field(default_factory=dict)
     applications: list[str] = field(default_factory=list)
+    root_services: list[str] | None = None
 
 
 def entry(place: str) -> Entry:
@@ -50,8 +54,9 @@ def entry(place: str) -> Entry:
 
 
 def _content(session: Session) -> Content:
+    root_services = [service.id for service in session.spec.services if accounts.lacks_user(service)]
     if not session.spec.backup.key:
-        return Content()
+        return Content(root_services=root_services)
     passwords = {database.id: postgresql.passwords(session, database) for database in session.spec.databases}
     for by_role in passwords.values():
         by_role.pop(REPLICATOR, None)
@@ -61,20 +66,19 @@ def _content(session: Session) -> Content:
         passwords=passwords,
         certificates={name: (session.store.secret(name) or b"").decode() for name in files},
         applications=[application.name for application in session.spec.applications],
+        root_services=root_services,
     )
-
-
-def _document(session: Session) -> dict[str, Any]:
-    """Without applications it has no such key, so that the last backup of an earlier version still counts."""
-    document = asdict(_content(session))
-    if not document["applications"]:
-        del document["applications"]
-    return document
 
 
 def mark(session: Session) -> str:
     """A checksum of what a backup would have now, and of its place."""
-    text = json.dumps([session.spec.backup.to, _document(session)], sort_keys=True)
+    document = asdict(_content(session))
+    # The last backup of an earlier version lacks these keys, and counts while that changes no restore.
+    if not document["applications"]:
+        del document["applications"]
+    if not any(service.user.startswith(ACCOUNT_PREFIX) for service in session.spec.services):
+        del document["root_services"]
+    text = json.dumps([session.spec.backup.to, document], sort_keys=True)
     return hashlib.sha256(text.encode()).hexdigest()
 
 
@@ -99,7 +103,7 @@ def back_up(session: Session) -> None:
     """Raises ClusterError."""
     repository = places.repository(session, session.spec.backup.to, SECRETS)
     with session.report.step(f"{_action(session.spec)}: {session.spec.backup.to}"):
-        snapshots.call(session, "put", repository, document=_document(session), tag="secrets")
+        snapshots.call(session, "put", repository, document=asdict(_content(session)), tag="secrets")
     places.note_made(session, SECRETS, mark(session))
 
 
@@ -149,7 +153,8 @@ def fetch(session: Session, place: str, moment: datetime | None) -> Content:
         ids = [snapshot["id"] for snapshot in listed if tag in snapshot["tags"] and snapshot["time"] <= until]
         return snapshots.call(session, "get", repository, snapshot=ids[-1]) if ids else {}
 
-    content = Content(**last("secrets"))
+    # Without a backup, nothing shows that a service needs root.
+    content = Content(**last("secrets") or {"root_services": []})
     if moment:
         earlier = Content(**last("secrets", moment.timestamp()))
         content.secrets.update(earlier.secrets)

@@ -48,7 +48,7 @@ def check(session: Session, *wanted: Service, keep_others: bool = True) -> list[
         [*others, *wanted], indexes, capable_nodes, session.spec.database_ids, session.spec.redis_ids
     )
     problems += storage_problems(replace(session.spec, services=wanted))
-    problems += owner_problems([*others, *wanted], session.spec.volumes)
+    problems += owner_problems([*others, *wanted])
     problems += disk_problems([*others, *wanted], session.spec.volumes)
     problems += reach.problems(replace(session.spec, services=(*others, *wanted)))
     problems += data_restore.change_problems(session, wanted)

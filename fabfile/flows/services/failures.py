@@ -27,7 +27,7 @@ def explain(session: Session, service: Service, error: switch.DidNotStayUp) -> l
     output = logs.of_last_run(session, service, _LOG_LINES, failed_on=[error.node])
     lines = [f"  {line.text}" for line in output]
     reason = cause(failure.reason) if lines else failure.reason
-    advice = output_advice([failure.reason, *lines])
+    advice = output_advice(service, [failure.reason, *lines])
     heading = [f"Its log on {error.node} ends with:"] if lines else []
     return [f"{service.id} failed on {error.node}: {reason}", *heading, *lines, *advice]
 

@@ -9,7 +9,7 @@ from ...core import limits
 from ...core.errors import Problem, UsageError, named
 from ...core.releases import history, index
 from ...core.releases.secrets import database_problems
-from ...core.services import image_volumes, variables
+from ...core.services import accounts, image_volumes, variables
 from ...core.services.plan import Goal
 from ...core.spec import family, references, schedule
 from ...core.spec.release import Content
@@ -38,7 +38,10 @@ def read(
     `awaited`: the subjects and fields whose unknown secrets a restore is going to bring.
     `filed`: values for the secrets that the environment lacks.
     """
-    problems = variables.problems(session.spec, services)
+    without_user = [service.id for service in services if accounts.lacks_user(service)]
+    services = accounts.assigned(session.spec, services, keep_others=keep_others)
+    problems = accounts.problems(session.spec, services, without_user, keep_others=keep_others)
+    problems += variables.problems(session.spec, services)
     unsaved: dict[str, str] = {}
     for service in services:
         problems += database_problems(service, session.spec.databases)
@@ -68,7 +71,8 @@ def read(
     released = _with_releases(session, complete, contents)
     if keep_others:
         released += family.following(session.spec.services, released)
-    return with_versions(session, Goal(services=released, contents=contents, secrets=unsaved))
+    goal = Goal(services=released, contents=contents, secrets=unsaved, without_user=without_user)
+    return with_versions(session, goal)
 
 
 @contextmanager

@@ -14,7 +14,7 @@ from ...core.pacemaker.constraints import follow_promotions
 from ...core.postgresql.resources import configured
 from ...core.preview import Step, of_kind
 from ...core.report import listed
-from ...core.services import advice, change, suspension
+from ...core.services import accounts, advice, change, suspension
 from ...core.services import plan as planner
 from ...core.services.attempts import failed_first
 from ...core.services.plan import Goal
@@ -90,7 +90,8 @@ def gather_saved(session: Session) -> Facts:
 
 
 def gather_wanted(goal: Goal, session: Session) -> Facts:
-    goal = replace(goal, services=addresses.chosen(session, goal.services))
+    services = accounts.with_restored_root(session.spec, goal.services, goal.without_user)
+    goal = replace(goal, services=addresses.chosen(session, services))
     return _facts(session, goal, pacemaker.cib(session, session.running()))
 
 
@@ -102,7 +103,7 @@ def forecast(goal: Goal, session: Session) -> list[Operation]:
     facts = _facts(session, replace(goal, services=services), cib)
     operations = plan(session.spec, facts, execute=_reach)
     steps = steps_of(operations)
-    for sentence in advice.of_root(services) + advice.of_settings(session.spec, services):
+    for sentence in accounts.warnings(services) + advice.of_settings(session.spec, services):
         session.report.warn(sentence)
     if cib:
         _warn_of_probes(session, steps)

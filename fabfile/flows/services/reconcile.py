@@ -15,7 +15,7 @@ from ...core.pacemaker.status import RUNNING, ClusterStatus
 from ...core.preview import Step, of_kind
 from ...core.releases import history, manifest
 from ...core.report import listed
-from ...core.services import advice, data, interim
+from ...core.services import accounts, advice, data, interim
 from ...core.services.attempts import Attempts, failed_first, failed_to_start
 from ...core.services.plan import Goal
 from ...core.services.steps import (
@@ -76,10 +76,8 @@ def with_images(session: Session, goal: Goal, steps: Sequence[Step]) -> Sequence
 def begin(session: Session, steps: Sequence[Step]) -> None:
     """Raise the obstacles to the steps, and announce them.  A dry run ends here."""
     planning.require_possible(session, steps)
-    rerouted = {step.subject for step in of_kind(steps, Reroute)}
-    services = {step.subject: step.service for step in of_kind(steps, Save) if step.subject in rerouted}
     saved = [step.service for step in of_kind(steps, Save)]
-    for sentence in advice.of_root(services.values()) + advice.of_settings(session.spec, saved):
+    for sentence in accounts.warnings(saved) + advice.of_settings(session.spec, saved):
         session.report.warn(sentence)
     if changes.active():
         rehearse(session, steps)

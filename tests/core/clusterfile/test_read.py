@@ -27,7 +27,7 @@ VALIDATOR = jsonschema.Draft7Validator(schema())
 def test_the_example_describes_an_application_and_its_database() -> None:
     spec = parsed(EXAMPLE).spec
     assert (spec.name, spec.provider, spec.size, spec.database_ids) == ("guestbook", "local", 3, ["db"])
-    assert Need("user", "guestbook") in spec.software.needs
+    assert Need("package", "gunicorn") in spec.software.needs
     assert (spec.services[0].source, spec.services[0].port) == ("/repo/guestbook", 8000)
 
 

@@ -28,6 +28,9 @@ class Machine:
         (folder / "redis-server").write_text("active")
         self.packages = folder / "status"
         self.packages.write_text("puppet")
+        self.users = folder / "passwd"
+        self.users.write_text("root\napp\n")
+        (folder / "group").write_text("root\n")
         (folder / "state").mkdir()
         (folder / "state" / "resources.txt").write_text(
             f"file[{self.file}]\nfile[{folder}/absent]\nservice[redis-server]\nexec[x]\n"
@@ -38,9 +41,10 @@ class Machine:
         script = f"catalog={catalog}\n{text}\n{then}\n"
         for path in ("/run/sirikata-cluster", "/var/cache/puppet", "/var/lib/dpkg"):
             script = script.replace(path, str(self.folder))
+        script = script.replace("/etc/", f"{self.folder}/")
         done = run_with({"systemctl": SYSTEMCTL.replace("FOLDER", str(self.folder))}, script, self.folder)
         assert done.stderr == ""
-        return [line for line in done.stdout.splitlines() if not line.startswith("/etc/")]
+        return done.stdout.splitlines()
 
 
 @pytest.fixture
@@ -83,6 +87,13 @@ def test_an_accepted_installation_hides_no_other_change(machine: Machine) -> Non
     assert machine.run("v1", then="installations") == [str(machine.packages)]
     machine.run("v1", then="remember")
     assert machine.run("v1") == []
+
+
+def test_a_missing_user_is_seen_but_not_the_new_account_of_a_service(machine: Machine) -> None:
+    machine.users.write_text("root\napp\nservice-web\n")
+    assert machine.run("v1") == []
+    machine.users.write_text("root\nservice-web\n")
+    assert machine.run("v1") == [str(machine.users)]
 
 
 def test_a_service_that_was_stopped_is_seen(machine: Machine) -> None:

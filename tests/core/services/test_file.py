@@ -119,7 +119,7 @@ cache: {command: /usr/bin/cache, on: "capability:redis"}
         (
             "a:\n  command: /bin/true\n  user:\n",
             3,
-            "a: user is empty. Write its value, or leave it out for the default, root",
+            "a: user is empty. Write its value, or leave it out for the default, an account of its own",
         ),
         ("a:\n  command: /bin/true\n  user: ' '\n", 3, "a: user is empty"),
         (

@@ -34,15 +34,21 @@ SERVICES = {
 FILE = {"backup": {"to": "/srv/backups"}, "heartbeat": "PING", "services": SERVICES}
 
 
-def restore(project: Project, monkeypatch: pytest.MonkeyPatch, writer: str) -> None:
-    """Restore the file from backups that the cluster with that id has made.  The nodes have no restic."""
+def restore(
+    project: Project, monkeypatch: pytest.MonkeyPatch, writer: str, document: dict[str, object] | None = None
+) -> None:
+    """Restore the file from backups that the cluster with that id has made.  The nodes have no restic.
+
+    `document` is the backup of its secrets.
+    """
+    answers = {"snapshots": [{"id": "last", "tags": ["secrets"], "time": 0}], "get": document}
 
     def save(session: Session, backup: Backup) -> None:
         session.save_spec(replace(session.spec, backup=backup))
 
     monkeypatch.setenv("PING", URL)
     monkeypatch.setattr(survey, "writers", lambda *_: {secrets.entry("/srv/backups"): writer})
-    monkeypatch.setattr(snapshots, "call", lambda *_, **options: None)
+    monkeypatch.setattr(snapshots, "call", lambda _, action, *repository, **options: answers.get(action))
     monkeypatch.setattr(edits, "_check", lambda *_, **options: None)
     monkeypatch.setattr(edits, "_save", save)
     project.write(FILE)
@@ -62,6 +68,23 @@ def heartbeat(project: Project) -> object:
 def test_a_successor_runs_everything(project: Project, monkeypatch: pytest.MonkeyPatch) -> None:
     restore(project, monkeypatch, "demo-0a0a")
     assert (running(project), heartbeat(project)) == (set(SERVICES), URL)
+
+
+@pytest.mark.parametrize(
+    ("document", "as_root"),
+    [
+        ({"secrets": {}, "root_services": []}, set()),
+        ({"secrets": {}, "root_services": ["web", "worker"]}, {"web", "worker"}),
+        pytest.param({"secrets": {}}, set(SERVICES), id="version 1.3"),
+    ],
+)
+def test_the_services_that_ran_as_root_do_so_again(
+    project: Project, monkeypatch: pytest.MonkeyPatch, document: dict[str, object], as_root: set[str]
+) -> None:
+    restore(project, monkeypatch, "demo-0a0a", document)
+    assert {name for name in SERVICES if "user" not in project.cluster.running(name)[0]} == as_root
+    assert project.plan() == []
+    assert set(secrets._content(project.cluster.session).root_services) == as_root
 
 
 def test_the_jobs_and_workers_of_a_copy_stay_stopped_until_the_user_starts_them(

@@ -9,7 +9,7 @@ from fabfile.flows.services import add
 from tests.builders import service, spec
 from tests.flows.simulated import CONFIGURE, UNTIL, Cluster, actions
 
-WEB = service("web")
+WEB = service("web", user="service-web")
 
 
 def test_a_service_is_remembered_added_and_seen_to_run() -> None:

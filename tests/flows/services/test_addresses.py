@@ -10,7 +10,7 @@ from fabfile.flows.services import add, apply, network, phase
 from tests.builders import service, spec
 from tests.flows.simulated import Cluster
 
-WEB = service("web", address="auto")
+WEB = service("web", user="service-web", address="auto")
 
 
 def test_auto_chooses_an_address_once() -> None:

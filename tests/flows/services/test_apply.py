@@ -13,7 +13,7 @@ from fabfile.flows.services import apply
 from tests.builders import service
 from tests.flows.simulated import CONFIGURE, Cluster, actions
 
-WEB, DB, NEW = service("web"), service("db"), service("new")
+WEB, DB, NEW = service("web"), service("db"), service("new", user="service-new")
 
 
 def test_services_are_added_and_removed_in_one_change() -> None:

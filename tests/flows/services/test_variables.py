@@ -27,12 +27,13 @@ def of_format_1(cluster: Deployments) -> Deployments:
     apply.apply(cluster.session, [service(env={"BIND": "before", "MODE": "fast"})])
     path = cluster.session.store.folder / "spec.json"
     document = json.loads(path.read_text().replace('"before"', '"ADDRESS:80"')) | {"format": 1}
-    document["services"][0] |= {"kill_mode": "control-group", "stop_timeout": 20}
+    document["services"][0] |= {"user": "", "kill_mode": "control-group", "stop_timeout": 20}
     path.write_text(json.dumps(document))
 
     def set_variables(cib) -> None:
         [primitive] = edit.primitives(cib, ["web"])
         primitive.find(".//nvpair[@name='env']").set("value", "BIND=ADDRESS:80 MODE=fast")
+        edit.erase(primitive, lambda pair: pair.get("name") == "user")
 
     cluster.edit(set_variables)
     return cluster

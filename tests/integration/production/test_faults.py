@@ -32,6 +32,7 @@ def production(tmp_path_factory: pytest.TempPathFactory, suite: str) -> Iterator
             "keys": KEYS,
             "direct": {
                 "command": "/bin/sleep infinity",
+                "user": "shop",
                 "copies": "all",
                 "volumes": ["media:/srv/in:direct"],
             },

@@ -1,0 +1,96 @@
+"""The own account of a service gets its folders, and none of the system's."""
+
+import os
+import pwd
+import tempfile
+from collections.abc import Iterator
+from pathlib import Path
+
+import pytest
+
+from sirikata_node import accounts
+from sirikata_node.service import environment
+
+needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can give files away")
+DAEMON = 1
+
+
+def account(name: str) -> pwd.struct_passwd:
+    number = accounts.number(name)
+    return pwd.struct_passwd((name, "x", number, number, "", f"/var/lib/{name}", "/usr/sbin/nologin"))
+
+
+WEB = account("service-web")
+FORMER = account("service-former")
+
+
+@pytest.fixture
+def top() -> Iterator[Path]:
+    """A folder that other accounts can enter."""
+    with tempfile.TemporaryDirectory() as folder:
+        os.chmod(folder, 0o755)
+        yield Path(folder)
+
+
+def test_the_id_of_a_name_never_changes() -> None:
+    """Files in volumes and backups have it."""
+    assert WEB.pw_uid == 2_119_336_697
+
+
+def test_another_missing_user_is_not_created() -> None:
+    with pytest.raises(accounts.Unavailable, match="no such user on this node: absent-user"):
+        accounts.provide("absent-user")
+
+
+@needs_root
+@pytest.mark.parametrize(
+    ("owner", "mode", "names", "is_given"),
+    [
+        (0, 0o755, [], True),
+        (0, 0o755, ["lost+found"], True),
+        (FORMER.pw_uid, 0o700, ["rows"], True),
+        (0, 0o755, ["passwd"], False),
+        (DAEMON, 0o700, ["rows"], False),
+        (0, 0o1777, [], False),
+    ],
+)
+def test_only_an_unused_folder_or_that_of_another_service_changes_its_owner(
+    top: Path, owner: int, mode: int, names: list[str], is_given: bool
+) -> None:
+    folder = top / "data"
+    paths = [folder, *(folder / name for name in names)]
+    for path in paths:
+        path.mkdir()
+        os.chown(path, owner, owner)
+    folder.chmod(mode)
+
+    accounts.give_folder(str(folder), WEB)
+    assert {path.stat().st_uid for path in paths} == {WEB.pw_uid if is_given else owner}
+
+
+@needs_root
+def test_a_missing_folder_is_created_below_folders_of_root(top: Path) -> None:
+    accounts.give_folder(f"{top}/srv/data", WEB)
+    assert [(top / path).stat().st_uid for path in ("srv", "srv/data")] == [0, WEB.pw_uid]
+
+
+@needs_root
+def test_a_link_of_the_account_leads_to_no_folder_of_root(top: Path) -> None:
+    accounts.give_folder(f"{top}/home", WEB)
+    (top / "cron.d").mkdir()
+    (top / "home/data").symlink_to(top / "cron.d")
+
+    accounts.give_folder(f"{top}/home/data", WEB)
+    assert (top / "cron.d").stat().st_uid == 0
+
+
+@pytest.mark.parametrize(
+    ("name_server", "closed"),
+    [("10.0.0.2", "169.254.169.254 fd00:ec2::254"), ("169.254.169.254", "fd00:ec2::254")],
+)
+def test_an_account_keeps_its_name_server(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, name_server: str, closed: str
+) -> None:
+    (tmp_path / "resolv.conf").write_text(f"search internal\nnameserver {name_server}\n")
+    monkeypatch.setattr(environment, "_RESOLVERS", str(tmp_path / "resolv.conf"))
+    assert environment.restrictions("service-web", {}) == {"IPAddressDeny": closed}
