@@ -1005,13 +1005,17 @@ class Cluster:
         """Make the copy of that node the primary, although others, which may have more writes, are lost."""
         return self._do("postgresql.promote", flows.postgresql.switch.force, database_id, index)
 
-    def back_up_database(self, database_id: str, to: str = "", *, full: bool = False) -> "Repository":
+    def back_up_database(
+        self, database_id: str, to: str = "", *, full: bool = False, unencrypted: bool = False
+    ) -> "Repository":
         """Back up a database now, and from now on continuously.  Returns what there is.
 
         `to`: the place from now on: a folder that all nodes have, or s3://BUCKET/FOLDER.
         `full`: copy every file, not only the changes since the last backup.
+        `unencrypted`: allow a new bucket although the cluster has no backup key.
         """
-        return self._do("postgresql.backup", flows.postgresql.commands.backup, database_id, to, full=full)
+        back_up = flows.postgresql.commands.backup
+        return self._do("postgresql.backup", back_up, database_id, to, full=full, unencrypted=unencrypted)
 
     def check_database_backup(self, database_id: str, moment: "datetime | None" = None) -> "BackupCheck":
         """Restore a moment, or the last one, into a scratch folder and verify it.  Raises ClusterError."""

@@ -89,9 +89,18 @@ def convert(c: Any, name: str, id: str) -> None:
             " s3://BUCKET/FOLDER (default: as before)"
         ),
         "full": "copy every file, not only the changes since the last backup",
+        "unencrypted": "allow a new bucket although the cluster has no backup key",
     },
 )
-def backup(c: Any, name: str, id: str, to: str = "", json: bool = False, full: bool = False) -> None:
+def backup(
+    c: Any,
+    name: str,
+    id: str,
+    to: str = "",
+    json: bool = False,
+    full: bool = False,
+    unencrypted: bool = False,
+) -> None:
     """Back up a database now and each night, and archive its WAL.
 
     Each moment since the first backup can be restored.  If a folder is on a local cluster's
@@ -99,7 +108,8 @@ def backup(c: Any, name: str, id: str, to: str = "", json: bool = False, full: b
     AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or the variables that the cluster file names; nodes on EC2
     use their instance profile.
     """
-    show.postgresql.backups(cluster_named(c, name).back_up_database(id, to, full=full), as_json=json)
+    repository = cluster_named(c, name).back_up_database(id, to, full=full, unencrypted=unencrypted)
+    show.postgresql.backups(repository, as_json=json)
 
 
 @task(changes=True, help={**_ID, "time": "the moment to restore (default: the last one in the backups)"})

@@ -50,9 +50,24 @@ def is_empty(repository: Repository) -> bool:
     return places.files_of(repository).is_empty()
 
 
+def has_plain_backups(repositories: Mapping[str, Repository]) -> bool:
+    """Whether one of those repositories, by name, exists and can be read without the user's key."""
+    for name, repository in repositories.items():
+        bucket = Bucket(repository)
+        # pgBackRest encrypts in the format of openssl-enc(1).
+        catalog = bucket.read(f"archive/{name}/archive.info")
+        if catalog and not catalog.startswith(b"Salted__"):
+            return True
+        if bucket.read("config"):
+            install_restic()
+            if restic.accepts_password(repository):
+                return True
+    return False
+
+
 def main(arguments: list[str]) -> int:
     os.umask(0o022)
     setup = (install_restic, configure, uninstall, try_bucket)
-    of_any = (is_empty, places.successor, places.take_over)
+    of_any = (is_empty, has_plain_backups, places.successor, places.take_over)
     of_restic = (restic.create, restic.identity, restic.snapshots, documents.put, documents.get)
     return actions.dispatch((*setup, *of_any, *of_restic), arguments)

@@ -19,6 +19,7 @@ from .settings import Repository
 # The exit code of a backup that could not read everything.
 _INCOMPLETE = 3
 _VANISHED = re.compile("no such file or directory|stale (NFS )?file handle", re.IGNORECASE)
+_WRONG_PASSWORD = "wrong password or no key found"
 PROGRAM = "/usr/bin/restic"
 # In the repository, since any node may make the next backup.  restic ignores the file.
 _CHECKS = "checks.json"
@@ -49,6 +50,12 @@ def identity(repository: Repository) -> str:
     if not places.files_of(repository).read("config"):
         return ""
     return str(json.loads(_must(repository, "--no-lock", "cat", "config"))["id"])
+
+
+def accepts_password(repository: Repository) -> bool:
+    """Raises Failure if an existing repository cannot be read for another reason."""
+    result = _run(repository, "--no-lock", "cat", "config")
+    return _WRONG_PASSWORD not in result.err and bool(_output(repository, result))
 
 
 def require_known_region(repository: Repository) -> None:
@@ -196,7 +203,7 @@ def _must(repository: Repository, *arguments: str) -> str:
 def _output(repository: Repository, result: Result) -> str:
     if result.ok:
         return result.out
-    if "wrong password or no key found" in result.err:
+    if _WRONG_PASSWORD in result.err:
         raise Failure(
             f"the backups in {repository['place']} have another key. Export the secret with which they were"
             " made, and name it as 'key' of 'backup'. For new backups, choose another folder"

@@ -28,7 +28,10 @@ def read(
     """
     by_place = {}
     problems = _unused_key_problems(final)
-    subjects = {entry.place: entry.subject for entry in entries(final)} | {final.backup.to: ""}
+    passphrase = facts.access(session, final.backup.to).passphrase
+    # The cluster's place comes first, since the others get its key.
+    own = {entry.place: entry.subject for entry in entries(final) if entry.place != final.backup.to}
+    subjects = {final.backup.to: "", **own}
     subjects.pop("", None)
     for place, subject in subjects.items():
         if only_new and place in in_use(session.spec):
@@ -41,28 +44,42 @@ def read(
         if place == final.backup.to:
             access = _with_secrets(session, final.backup, access, filed)
             problems += _problems(session, final.backup, access)
-        elif place not in in_use(session.spec):
-            access = Access(key=access.key)
+            passphrase = access.passphrase
+        else:
+            access = _of_entry(session, place, access, passphrase)
+            # A restore knows only the key of the file.
+            if access.passphrase not in ("", passphrase) and session.spec.writable(place):
+                text = f"the backups in {place} are encrypted with another key. Name a new folder for them"
+                problems.append(Problem(subject, "backup", text))
         by_place[place] = access
     return by_place, list(dict.fromkeys(problems))
+
+
+def _of_entry(session: Session, place: str, access: Access, passphrase: str) -> Access:
+    """The access to an entry's own place.  A new bucket gets the cluster's key, unless it has had another."""
+    if place not in in_use(session.spec):
+        kept = access.passphrase or passphrase
+        return Access(key=access.key, passphrase=kept if is_bucket(place) else "")
+    if passphrase and is_bucket(place) and not access.passphrase:
+        session.report.warn(f"the backups in {place} are not encrypted. To encrypt them, name a new folder")
+    return access
 
 
 def encryption_problems(existing: ClusterSpec, final: ClusterSpec) -> list[Problem]:
     """A problem for each new bucket that would get backups which its provider can read."""
     backup = final.backup
+    if backup.key:
+        return []
     new = [place for place in in_use(final) if is_bucket(place) and place not in in_use(existing)]
     otherwise = f"or write 'key: {NO_KEY}' for backups that are not encrypted"
 
     problems = []
-    if backup.to in new and not backup.key:
+    if backup.to in new:
         text = f"anybody who can read {backup.to} could read your data. Add 'key: BACKUP_KEY', {otherwise}"
         problems.append(located("to", text))
     for entry in entries(final):
         if entry.place in new and entry.place != backup.to:
-            if backup.key:
-                remedy = f"Leave it out, so that its backups go to {backup.to}"
-            else:
-                remedy = f"In the cluster's 'backup', either name it as 'to', with a key, {otherwise}"
+            remedy = f"In the cluster's 'backup', add 'to' and 'key', {otherwise}"
             text = f"no key encrypts its own repository {entry.place}. {remedy}"
             problems.append(Problem(entry.subject, "backup", text))
     return problems

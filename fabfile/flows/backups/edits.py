@@ -95,7 +95,7 @@ def _step(spec: ClusterSpec, final: ClusterSpec) -> Step:
         details = ["without a key: not encrypted, and secrets and certificates are left out"]
     for entry in entries(final):
         if entry.place != backup.to:
-            details.append(f"{entry.subject} keeps its own repository, to which the key does not apply")
+            details.append(f"{entry.subject} keeps its own repository")
     if backup.every:
         details.append(f"volumes, data folders and Redis are backed up every {backup.every}")
     if backup.keep:
@@ -117,7 +117,10 @@ def _connect(session: Session, wanted: Wanted, place: str) -> None:
     names = [entry.repository for entry in entries(wanted.final) if entry.place == place]
     writes = not wanted.restore and bool(session.spec.writable(place))
     with session.report.step(f"try {place}"):
-        places.connect(session, place, wanted.access[place], min(names, default=SECRETS), writes=writes)
+        if place == wanted.final.backup.to:
+            places.connect(session, place, wanted.access[place], min(names, default=SECRETS), writes=writes)
+        else:
+            places.connect_entries(session, place, wanted.access[place], names, writes=writes)
 
 
 def _replace_access(session: Session, wanted: Wanted, place: str) -> None:

@@ -42,6 +42,15 @@ def declare(session: Session, database_id: str, to: str) -> Database:
     return database
 
 
+def require_encryption(session: Session, database: Database, *, unencrypted: bool) -> None:
+    """Raise UsageError if a new bucket would get no key without `unencrypted`, or a place has one with it."""
+    if unencrypted and places.passphrase(session, database.backup):
+        text = f"the backups in {database.backup} are encrypted with the cluster's key"
+        raise UsageError(Problem(database.id, "unencrypted", f"{text}: leave {named('unencrypted')} out"))
+    if not unencrypted and (exposure := places.exposure(session, database.backup)):
+        raise UsageError(Problem(database.id, "to", f"{exposure}, or add {named('unencrypted')}"))
+
+
 def make(session: Session, database: Database, *, full: bool = False) -> Repository:
     """Let a database archive to its declared place, and back it up."""
     copies.ensure(session, database)
@@ -73,7 +82,7 @@ def _prepare_place(
 ) -> None:
     """Create the repository, unless it is another's, and make sure that every node reaches it."""
     if is_new:
-        places.connect(session, database.backup, access, database.id, writes=True)
+        places.connect_entries(session, database.backup, access, [database.id], writes=True)
     answering = patroni.servers(session, database)
     nodes = [node for node in session.running() if node.name in answering]
     servers.install(session, database, nodes)

@@ -14,7 +14,7 @@ from ...core.spec.database import Database
 from .. import loop
 from ..metrics.phase import follow_databases
 from ..session import Session
-from . import dropped, edits, phase, recovery, views
+from . import backups, dropped, edits, phase, recovery, views
 from .add import problems_of
 from .remove import require_removable
 
@@ -60,13 +60,18 @@ def _require_data(session: Session, known: Database, gone: Sequence[str]) -> Non
         raise UsageError(Problem(known.id, "delete_data", text))
 
 
-def backup(session: Session, database_id: str, to: str = "", *, full: bool = False) -> Repository:
+def backup(
+    session: Session, database_id: str, to: str = "", *, full: bool = False, unencrypted: bool = False
+) -> Repository:
     """Back up a database now, and from now on continuously.  Returns what the repository has.
 
-    `to`: where the backups are from now on.  `full`: copy every file.  May be interrupted and repeated.
+    `to`: where the backups are from now on.  `full`: copy every file.  `unencrypted`: a new bucket may do
+    without a key.  May be interrupted and repeated.
     """
     known = views.find(session, database_id)
-    wanted = Wanted(databases=[replace(known, backup=to.rstrip("/") or known.backup)])
+    database = replace(known, backup=to.rstrip("/") or known.backup)
+    backups.require_encryption(session, database, unencrypted=unencrypted)
+    wanted = Wanted(databases=[database])
     repositories: list[Repository] = []
     loop.run(session, edits.backups_of_command(wanted, repositories.append, full=full))
     return repositories[0]

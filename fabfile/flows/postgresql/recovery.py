@@ -23,7 +23,7 @@ def plan_from_source(
 
     Returns the database with their locale.  It keeps that place only if this cluster made the backups.
     """
-    places.connect(session, database.backup, access, database.id, writes=False)
+    places.connect_entries(session, database.backup, access, [database.id], writes=False)
     configuration = backups.configuration(session, database)
     content = backups.inventory_at(session, database, session.running()[0], configuration)
     target = backups.target(database, content, moment)

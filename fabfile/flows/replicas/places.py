@@ -1,5 +1,6 @@
 """Let the nodes reach a place of backups."""
 
+from collections.abc import Sequence
 from dataclasses import replace
 
 from ...core import limits
@@ -84,10 +85,48 @@ def _is_well_formed(part: str) -> bool:
 
 
 def for_entry(session: Session, place: str, subject: str, field: str) -> Access:
-    """Like offered(), except that a place in use keeps its access key, since other entries rely on it."""
+    """Like offered(), with the cluster's key.  A place in use keeps its access, since others rely on it."""
     if place in places.in_use(session.spec):
         return facts.access(session, place)
-    return offered(session, place, subject, field, session.spec.backup)
+    access = offered(session, place, subject, field, session.spec.backup)
+    return replace(access, passphrase=passphrase(session, place))
+
+
+def passphrase(session: Session, place: str) -> str:
+    """The key of an entry's place.  A new bucket gets the cluster's key, unless it has had another."""
+    stored = facts.access(session, place).passphrase
+    if stored or not _is_new_bucket(session, place):
+        return stored
+    return facts.access(session, session.spec.backup.to).passphrase
+
+
+def exposure(session: Session, place: str) -> str:
+    """Why an entry should not get that place, with the next step; empty unless it is a new, plain bucket."""
+    if passphrase(session, place) or not _is_new_bucket(session, place):
+        return ""
+    line = "backup: {to: REPOSITORY, key: BACKUP_KEY}"
+    return f"anybody who can read {place} could read your data. Write '{line}' into a cluster file"
+
+
+def _is_new_bucket(session: Session, place: str) -> bool:
+    return places.is_bucket(place) and place not in places.in_use(session.spec)
+
+
+def connect_entries(
+    session: Session, place: str, access: Access, repositories: Sequence[str], *, writes: bool
+) -> None:
+    """Like connect(), for the own place of entries, whose backups may have been made without the key."""
+    connect(session, place, access, min(repositories), writes=writes)
+    if not (access.passphrase and _is_new_bucket(session, place)):
+        return
+
+    plain = replace(access, passphrase="")
+    trials = {name: places.repository(place, name, session.spec.id, plain) for name in repositories}
+    if BACKUPS.call(session, pacemaker.responsive(session)[0].name, "has_plain_backups", repositories=trials):
+        facts.save_access(session, place, plain)
+        if writes:
+            text = f"{place} has backups that are not encrypted, which cannot change. Name a new folder"
+            raise UsageError(Problem("", "backup", text))
 
 
 def connect(session: Session, place: str, access: Access, repository: str, *, writes: bool) -> None:

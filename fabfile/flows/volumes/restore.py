@@ -52,7 +52,7 @@ def restore(
 
     places.share(session, origin.backup)
     if origin != volume:
-        places.connect(session, origin.backup, access, volume.repository, writes=False)
+        places.connect_entries(session, origin.backup, access, [volume.repository], writes=False)
     repository = facts.repository(session, origin)
     backup = _choose(session, volume, repository, moment)
     is_occupied = VOLUMES.call(session, node, "is_occupied", volume=name, path=path)
