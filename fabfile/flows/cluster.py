@@ -20,6 +20,7 @@ from ..effects.store import backup_keys
 from ..effects.store.store import Store
 from . import account
 from .data import save as data_save
+from .dns import removal as dns_removal
 from .facts import places
 from .membership import device
 from .puppet import cleanup
@@ -117,8 +118,10 @@ def destroy(session: Session) -> None:
         )
     data_save.require_no_archives(session)
     _keep_backup_keys(session)
+    domains = dns_removal.all_names(session)
 
     def clean() -> None:
+        dns_removal.delete(session, domains, "Check them at your provider")
         cleanup.forget_cluster(session)
         device.forget(session)
         data_save.withdraw_note(session)
@@ -128,6 +131,7 @@ def destroy(session: Session) -> None:
     forget = Step(name, "delete the specification and the keys")
     changes.do(
         clean,
+        *dns_removal.steps(domains),
         *cleanup.cluster_steps(session),
         *device.steps(session),
         *account.removal_steps(session),

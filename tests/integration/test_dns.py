@@ -111,6 +111,7 @@ def create(world: World) -> None:
     assert world.rig["one"].sudo("test -e /var/lib/sirikata-cluster/before").exit == 1
 
     assert "the cluster keeps its DNS records" in world.owner.up("--yes").out
+    assert f"A {FORMER_SERVER}" in world.owner.home.ok("cluster.timeline", NAME).out
 
 
 @pytest.fixture(scope="module")
@@ -227,8 +228,8 @@ def test_a_colleague_without_the_token_adds_a_domain(world: World) -> None:
     bob.edit("domain: [", f"domain: [shop.{DOMAIN}, ")
     bob.up()
     assert world.published(f"shop.{DOMAIN}") == set(HOSTS)
-    assert "no longer update its DNS records" in world.owner.up("--yes").err
-    assert world.published(f"shop.{DOMAIN}") == set(HOSTS)
+    assert "delete the DNS records" in world.owner.up("--yes").err
+    assert world.published(f"shop.{DOMAIN}") == set()
 
 
 def test_a_host_that_has_missed_a_new_token_does_not_use_the_old_one(world: World) -> None:

@@ -21,6 +21,7 @@ class Domain:
     cluster=ID   the only cluster that may write
     address=IP   that cluster has written this address, and may remove it
     replaces=ID  the name was taken over from that cluster
+    leaving=ID   that cluster is deleting its records, and no longer writes any
     """
 
     name: str

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator, Sequence
 from contextlib import contextmanager
 
 from .domain import ADDRESS_TYPES, Domain, marker_name
-from .provider import PATIENCE, Account, DnsError, Provider, Record
+from .provider import PATIENCE, Account, DnsError, Provider, Record, of_type, types_of
 
 AT_ONCE = 4  # names
 _POLL = 2  # seconds
@@ -95,6 +95,28 @@ class Zones:
             # A marker alone would hide the name from a wildcard (RFC 4592, 2.2.2).
             self.replace(domain.name, [], records)
             self.set_texts(marker_name(domain.name), domain.marker, marker)
+
+    def give_up(self, domain: Domain) -> None:
+        """Delete what this cluster has written for a name, unless another has it now.  May be repeated.
+
+        The marker first loses its owner, since the keeper would write the records again.  It goes last,
+        since it says which addresses are this cluster's.
+        """
+        cluster = self.account.cluster
+        if cluster not in ([domain.owner] if domain.owner else domain.noted("leaving")):
+            return
+        marker = marker_name(domain.name)
+        addresses = domain.noted("address")
+        self.set_texts(marker, domain.marker, [*(f"address={ip}" for ip in addresses), f"leaving={cluster}"])
+        self.await_publication()
+
+        records = self.read(domain.name, ADDRESS_TYPES)
+        for record_type in types_of([record for record in records if record.value in addresses]):
+            old = of_type(records, record_type)
+            foreign = [Record(one.type, one.value, one.ttl) for one in old if one.value not in addresses]
+            self.replace(domain.name, old, foreign)
+        self.await_publication()
+        self.replace(marker, self.texts(marker), [])
 
     def cached_for(self, ttl: int) -> int:
         """The seconds after a change for which a resolver may still serve the former record."""

@@ -2,7 +2,7 @@
 
 import json
 import time
-from collections.abc import Iterator, Sequence
+from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager, suppress
 from functools import partial
 
@@ -41,25 +41,40 @@ def recording(session: Session, task: str) -> Iterator[None]:
         record(steps, failed=False)
 
 
+def note(session: Session, task: str, details: Sequence[str]) -> None:
+    """Give each detail of a running command an entry of its own, since the command's entry is cut short."""
+    record: commands.Record = {"kind": "command", "subject": task, "user": host.operator(), "age": 0}
+    if details:
+        _send(session, lambda: [record | {"detail": detail} for detail in details])
+
+
 def _record(
     session: Session, task: str, started: float, before: ClusterSpec, steps: Sequence[Step], *, failed: bool
 ) -> None:
-    """One node passes the events on to the others.  No failure of this is one of the command."""
+    def records() -> list[commands.Record]:
+        user = host.operator()
+        command = commands.command(task, user, time.monotonic() - started, steps, failed=failed)
+        return [command, *commands.deployments(before, session.spec, user)]
+
+    _send(session, records)
+
+
+def _send(session: Session, records: Callable[[], Sequence[commands.Record]]) -> None:
+    """One node passes the events on to the others.  No failure of this is one of the command.
+
+    `records` is called for each attempt, since they contain their age.
+    """
     if changes.active():
         return
     with suppress(ClusterError, OSError):
         nodes = _candidates(session)
         if not nodes:
             return
-        user = host.operator()
-        deployments = commands.deployments(before, session.spec, user)
         mark = keys.mark()[:12]
 
         def send(node: Node) -> None:
-            age = time.monotonic() - started
-            records = [commands.command(task, user, age, steps, failed=failed), *deployments]
             # With the same ids on every node, in case two of them succeed.
-            lines = [json.dumps({"id": f"{mark}{number}", **record}) for number, record in enumerate(records)]
+            lines = [json.dumps({"id": f"{mark}{index}", **record}) for index, record in enumerate(records())]
             stdin = "\n".join(lines).encode()
             session.remote.sudo(node, script("alerts/record.sh"), stdin=stdin, timeout=_TIMEOUT)
 

@@ -1,6 +1,6 @@
 """The second phase of DNS: each name belongs to this cluster.  It comes when the services run.
 
-Only this phase takes a name over.  The keeper on the nodes never does.
+Only this phase takes a name over, or gives it up.  The keeper on the nodes never does.
 """
 
 from collections.abc import Mapping, Sequence
@@ -13,13 +13,14 @@ from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
 from ...effects import changes
 from ...effects.dns.domain import Domain, marker_name
-from ...effects.dns.provider import DnsError
+from ...effects.dns.provider import DnsError, Record
 from ...effects.ssh.fan_out import at_once
+from ..alerts import history
 from ..facts import dns, pacemaker
 from ..phase import Operation, Phase
 from ..releases import secrets
 from ..session import Session
-from . import facts
+from . import facts, removal
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -27,6 +28,7 @@ class Facts:
     """The names of a cluster.
 
     addresses     those of its nodes
+    retired       the names that the keeper has, but no service
     error         why the provider cannot be asked
     may_ask       whether a file is applied; other commands only warn of a step that needs consent
     is_successor  whether it has just been restored
@@ -34,6 +36,7 @@ class Facts:
 
     domains: Sequence[Domain] = ()
     addresses: Sequence[str] = ()
+    retired: Sequence[str] = ()
     error: str = ""
     may_ask: bool = False
     is_successor: bool = False
@@ -70,13 +73,16 @@ def _step(spec: ClusterSpec, found: Facts, domain: Domain) -> Step | None:
 
 def plan(spec: ClusterSpec, found: Facts) -> list[Operation]:
     steps = []
-    names = {}
+    foreign = {}
     for domain in found.domains:
         step = _step(spec, found, domain)
         if step and (found.may_ask or not step.consent):
             steps.append(step)
-            names[domain.name] = [str(record) for record in domain.foreign(found.addresses)]
-    return [Operation(steps, partial(_claim, names=names, addresses=found.addresses))]
+            foreign[domain.name] = domain.foreign(found.addresses)
+    return [
+        Operation(steps, partial(_claim, foreign=foreign, addresses=found.addresses)),
+        Operation(removal.steps(found.retired), partial(removal.delete_retired, names=found.retired)),
+    ]
 
 
 def shortfalls(spec: ClusterSpec, found: Facts) -> list[str]:
@@ -89,7 +95,16 @@ def shortfalls(spec: ClusterSpec, found: Facts) -> list[str]:
     return list(filter(None, sentences))
 
 
-def _claim(session: Session, names: Mapping[str, Sequence[str]], addresses: Sequence[str]) -> None:
+def _claim(session: Session, foreign: Mapping[str, Sequence[Record]], addresses: Sequence[str]) -> None:
+    """`foreign` has each name, with the records that go.  The timeline keeps them, for a way back."""
+    former = [
+        f"replace the DNS record {name} {record.ttl or 'auto'} {record}"
+        for name, records in foreign.items()
+        for record in records
+    ]
+    history.note(session, "up", former)
+
+    names = {name: list(map(str, records)) for name, records in foreign.items()}
     member = pacemaker.member(session, session.running())
     with session.report.step("write the DNS records"):
         facts.ADMIN.call(session, member.name, "claim", names=names, addresses=addresses)
@@ -97,8 +112,9 @@ def _claim(session: Session, names: Mapping[str, Sequence[str]], addresses: Sequ
 
 def _read(session: Session, spec: ClusterSpec, wanted: Wanted) -> Facts:
     names = files.names(spec)
+    retired = removal.retired(spec, dns.cluster(session).parameters.names) if spec.writes_dns else []
     if not names:
-        return Facts()
+        return Facts(retired=retired)
     token = wanted.secrets.get(spec.dns.token) or secrets.value(session, spec.dns.token)
     if not token:  # a restore has yet to find it in the backups
         return Facts()
@@ -108,6 +124,7 @@ def _read(session: Session, spec: ClusterSpec, wanted: Wanted) -> Facts:
         return Facts(error=str(error))
     return Facts(
         domains=domains,
+        retired=retired,
         addresses=[] if session.unused else facts.addresses(session),
         may_ask=wanted.final is not None,
         is_successor=bool(wanted.restore or spec.restore) and not dns.cluster(session).parameters.names,
@@ -123,7 +140,7 @@ def _forecast(session: Session, wanted: Wanted) -> list[Operation]:
         report = session.fall_short if changes.active() else session.report.warn
         report(shortfalls(final, found)[0])
     if not found.domains:
-        return []
+        return plan(final, found)
     by_host = at_once([host.host for host in final.adhoc.hosts], partial(facts.ssh_addresses, session))
     coming = [address for addresses in by_host for address in addresses]
     return plan(final, replace(found, addresses=[*found.addresses, *coming]))

@@ -19,7 +19,7 @@ from ..facts import dns
 from ..loop import Loop
 from ..phase import Operation, Phase
 from ..session import Session
-from . import claims, facts, setup, withdrawal
+from . import claims, facts, removal, setup, withdrawal
 
 
 @dataclass(frozen=True)
@@ -46,7 +46,9 @@ def plan(spec: ClusterSpec, found: Facts) -> list[Operation]:
     present = found.cluster.parameters
     if not present.account:
         return []
-    wanted = replace(present, names=tuple(files.names(spec)), hosts=found.hosts)
+    # A retired name stays until claims.py has deleted its records.
+    names = sorted([*files.names(spec), *removal.retired(spec, present.names)])
+    wanted = replace(present, names=tuple(names), hosts=found.hosts)
     dropped = [name for name in present.names if name not in wanted.names]
     steps = [Step(name, "no longer update its DNS records, which stay as they are") for name in dropped]
     if wanted != present:
@@ -84,8 +86,8 @@ def follow(session: Session) -> None:
     if not session.spec.writes_dns:
         return
     present = dns.cluster(session).parameters
-    has_new_names = present.account and not set(files.names(session.spec)) <= set(present.names)
-    loop = Loop(session, [claims.phase(Wanted()), PHASE] if has_new_names else [PHASE])
+    has_other_names = present.account and set(files.names(session.spec)) != set(present.names)
+    loop = Loop(session, [claims.phase(Wanted()), PHASE] if has_other_names else [PHASE])
     loop.take_once()
-    if has_new_names:
+    if has_other_names:
         loop.warn()

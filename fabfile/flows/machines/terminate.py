@@ -13,6 +13,7 @@ from ..data import backups as data_backups
 from ..data import leftovers
 from ..data import removals as data_removals
 from ..data import save as data_save
+from ..dns import removal as dns_removal
 from ..dns import withdrawal
 from ..fencing import setup as fencing
 from ..nodes import charges
@@ -38,9 +39,10 @@ def terminate(
         saving = storage.saving_steps(session, kinds) if keep else []
         given_up = data_save.unsaved(session, session.spec.indexes) if delete_data else []
         deletions = data_save.deletion_steps(session, given_up)
+        domains = dns_removal.all_names(session)
 
         changes.leave(session.spec.name, ())
-        changes.begin(*saving, *deletions, lambda: _steps(session, machines))
+        changes.begin(*saving, *deletions, *dns_removal.steps(domains), lambda: _steps(session, machines))
         if saving:
             programs.update_if_possible(session)
         if keep:
@@ -54,6 +56,7 @@ def terminate(
         data_removals.remember(session)
         leftovers.forget(session, session.spec.indexes)
 
+        dns_removal.delete(session, domains, f"To try again: fab down {session.spec.name}")
         cleanup.forget_nodes(session)
         removed: list[Node] = []
         with session.changing_machines():

@@ -5,6 +5,7 @@ from itertools import pairwise
 
 import pytest
 
+from sirikata_node.dns.domain import Domain, marker_name
 from sirikata_node.dns.provider import DnsError, Record
 from sirikata_node.dns.zones import AT_ONCE, UnknownZone, Zones
 from tests.dns_apis import Clock, route53, stand_in
@@ -41,6 +42,37 @@ def test_other_names_and_types_stay(zones: Zones) -> None:
     zones.point(zones.domain(NAME), NODES, NODES)
     assert [(record.value, record.ttl) for record in zones.texts(NAME)] == [("verified", 3600)]
     assert zones.domain(f"*.{NAME}").records == [Record("CNAME", "old.example.net")]
+
+
+@pytest.mark.parametrize("foreign", [[], ["A 192.0.2.9"], ["AAAA 2001:db8::9"]])
+def test_a_name_that_is_given_up_keeps_only_the_records_of_others(zones: Zones, foreign: list[str]) -> None:
+    own = [*NODES, "2001:db8::1"]
+    zones.point(zones.domain(NAME), own, own)
+    added = [Record(*text.split(), 60) for text in foreign]
+    present = zones.domain(NAME).records
+    zones.replace(NAME, present, [*(Record(record.type, record.value, 60) for record in present), *added])
+
+    for _ in range(2):
+        zones.give_up(zones.domain(NAME))
+        assert zones.domain(NAME) == Domain(NAME, added, [])
+
+
+@pytest.mark.parametrize(
+    ("marker", "stays"),
+    [
+        ("", True),
+        ("cluster=shop-2222 replaces=shop-1111", True),
+        ("leaving=shop-2222", True),
+        ("leaving=shop-1111", False),
+    ],
+)
+def test_only_its_owner_gives_a_name_up(zones: Zones, marker: str, stays: bool) -> None:
+    create(zones, NAME, "A 192.0.2.1")
+    create(zones, marker_name(NAME), "TXT address=192.0.2.1", *(f"TXT {text}" for text in marker.split()))
+    before = zones.domain(NAME)
+    zones.give_up(before)
+    after = zones.domain(NAME)
+    assert {*after.records, *after.marker} == ({*before.records, *before.marker} if stays else set())
 
 
 def test_a_name_never_loses_its_last_address(zones: Zones) -> None:
