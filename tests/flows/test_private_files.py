@@ -9,6 +9,7 @@ from fabfile.core.errors import UsageError
 from fabfile.flows.clusterfile import private, services_file, text
 from fabfile.flows.releases import images
 from fabfile.flows.services import deploy
+from tests.core.clusterfile.files import parsed
 
 from . import test_file
 from .test_file import Project
@@ -62,6 +63,20 @@ def test_a_deployment_of_a_wider_folder_is_refused(project: Project, app: Path) 
     shutil.copytree(app, project.folder / "wider/app")
     with pytest.raises(UsageError, match=r"app/conf/settings, app/values\.txt may hold secrets"):
         deploy.deploy(project.cluster.session, "web", str(project.folder / "wider"), {})
+
+
+@pytest.mark.parametrize("name", ["values.txt~", "values.txt.bak", ".values.txt.swp", ".env~", "id_rsa.old"])
+def test_the_copy_that_an_editor_leaves_is_refused(project: Project, app: Path, name: str) -> None:
+    (app / name).write_text("API_KEY=quince77\n")
+    with pytest.raises(UsageError, match=f"{name} may hold secrets"):
+        project.up()
+
+
+def test_the_password_of_a_fence_device_is_private() -> None:
+    fence = {"agent": "fence_ipmilan", "ip": "10.0.1.12", "password-file": "app/ipmi"}
+    web = {"command": "/bin/true", "source": "app"}
+    file = parsed({"name": "demo", "hosts": [{"host": "one", "fence": fence}], "services": {"web": web}})
+    assert private.remembered(file.spec, file).private_files == (("web", "ipmi"),)
 
 
 def test_a_services_file_leaves_its_env_file_out(project: Project, app: Path) -> None:

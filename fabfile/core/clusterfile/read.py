@@ -22,7 +22,7 @@ from ..spec.service import Service
 from ..spec.service_options import WORDS
 from ..spec.software import Software
 from ..spec.volume import disk_problems, owner_problems
-from . import dotenv, keys, renaming, storage, variables
+from . import dotenv, keys, renaming, secrets, storage, variables
 from .sections import Reader
 from .services_file import as_cluster_file
 from .surroundings import Surroundings
@@ -49,7 +49,7 @@ class ClusterFile:
     lines      by the paths of its keys
     spellings  its keys as they are written, by their documented paths, where the two differ
     secrets    the values in its `secrets-file`
-    private_paths  the absolute paths of that file and of each `env-file`, whether they exist or not
+    private_paths  the absolute paths of that file, each `env-file`, `pem` and fencing password
     env_files  what the keys `env-file` have given to its services
     declines_key  whether it says that its backups are not to be encrypted
     is_drill   whether it is the drill of the file at that path: drill.py
@@ -140,6 +140,7 @@ def read(path: str, text: str, surroundings: Surroundings) -> ClusterFile:
         example = "'name: demo' and 'services:'. To write an example: fab init"
         raise _error(path, [*document.problems, (1, f"expected the keys of a cluster, such as {example}")])
 
+    inserted = variables.inserted(document)
     unset = variables.substitute(document, surroundings.variable)
     reader = Reader(document, surroundings)
     application = reader.application()
@@ -166,8 +167,10 @@ def read(path: str, text: str, surroundings: Surroundings) -> ClusterFile:
     spec = replace(spec, allowed=reader.allowed(spec))
     if not backup.problems(spec.backup):
         spec = storage.with_place(spec, "", spec.backup.to)
+    unset = secrets.with_refusals(unset, inserted, spec)
     secrets_path = reader.values.text(("secrets-file",), reader.top.get("secrets-file"))
-    secrets_paths = [surroundings.absolute(secrets_path)] if secrets_path else []
+    fence_paths = [path for host in spec.adhoc.hosts if host.fence for path in host.fence.files.values()]
+    secrets_paths = [surroundings.absolute(one) for one in (secrets_path, spec.ec2.pem, *fence_paths) if one]
     file = ClusterFile(
         path=path,
         spec=spec,
@@ -241,6 +244,7 @@ def read_services(
     They may refer to the databases of the cluster, and with `keep` to its services.
     """
     document = as_cluster_file(load(text))
+    inserted = variables.inserted(document)
     unset = variables.substitute(document, surroundings.variable)
     reader = Reader(document, surroundings)
     entries = reader.services()
@@ -267,6 +271,7 @@ def read_services(
         private_paths=entries.env_paths,
         env_files=entries.env_files,
     )
+    unset = secrets.with_refusals(unset, inserted, spec)
     _require_valid(file, reader, unset, [*_entry_problems(spec, cluster, kept), *_unapplied_options(spec)])
     return file
 

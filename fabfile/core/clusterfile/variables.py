@@ -4,7 +4,7 @@ Unlike there, a variable that is not set is an error.
 """
 
 import re
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from typing import Any
 
 from .. import limits
@@ -45,6 +45,20 @@ def substitute(document: Document, lookup: Lookup) -> list[tuple[int, str]]:
 
     document.value = walk(document.value, ())
     return located
+
+
+def inserted(document: Document) -> list[tuple[int, str]]:
+    """The line and the name of each variable whose value substitute() would put into a document."""
+
+    def walk(value: Any, path: Path) -> Iterator[tuple[int, str]]:
+        if isinstance(value, dict | list):
+            for key, item in value.items() if isinstance(value, dict) else enumerate(value):
+                yield from walk(item, (*path, key))
+        elif isinstance(value, str) and "$" in value:
+            marked = expand(value, lambda name: f"\0{name}\0", [])
+            yield from ((document.line(path), name) for name in re.findall(f"\0({_NAME})\0", marked))
+
+    return list(walk(document.value, ()))
 
 
 def expand(text: str, lookup: Lookup, errors: list[str], depth: int = 0) -> str:

@@ -1,6 +1,7 @@
 """Files of a source that look like secrets or like a developer's database.  Every account reads a release."""
 
 import posixpath
+import re
 from collections.abc import Collection, Iterable, Sequence
 from dataclasses import dataclass
 from typing import Final
@@ -11,6 +12,7 @@ from ..spec.cluster import ClusterSpec
 
 _SECRETS, _ = ignore.parse(
     """
+.env
 .env.*
 *.env
 .envrc
@@ -58,11 +60,13 @@ backup*.sql
 )
 # Packages bring keys and databases for their own tests.
 _PACKAGES = {"node_modules", "site-packages", "vendor"}
+# The copies that editors and people leave beside a file, with its name as a group.
+_COPY = re.compile(r"(.+?)(?:~|\.bak|\.old|\.orig|\.save)|\.(.+)\.sw[op]|#(.+)#")
 
 
 @dataclass(frozen=True)
 class Private:
-    """The files that a cluster file has named as its `secrets-file` or as an `env-file`.
+    """The files that a cluster file has named as private, such as its `secrets-file` or an `env-file`.
 
     paths  those in one source, which never leave this computer
     names  the names of all; another file with such a name is a suspect
@@ -91,6 +95,9 @@ def _kind(path: str, private: Private) -> str:
         rule = ignore.deciding(rules, path, is_folder=False)
         if rule and not rule.keeps:
             return kind
+    folder, name = posixpath.split(path)
+    if copy := _COPY.fullmatch(name):
+        return _kind(posixpath.join(folder, copy[1] or copy[2] or copy[3]), private)
     return ""
 
 
