@@ -5,14 +5,15 @@ import os
 import shutil
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack, contextmanager
-from dataclasses import dataclass
+from contextlib import ExitStack, contextmanager, suppress
+from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
 
 import yaml
 
 from tests.nameserver import NameServer, name_server
+from tests.receivers import webhook
 
 from ..lab import SUDO, Cluster, call, eventually
 from ..minio import Minio, Moto, minio
@@ -23,16 +24,25 @@ from ..rig import Rig, rig
 from ..stores import Stores
 from ..test_rented import HOSTS, documented_ports, documented_ranges
 from ..visitor import visitor
+from . import leaks
 from .customer import DOMAIN, Customer
 
 PROJECT = Path(__file__).with_name("orders")
 NAME = "orders"
 NODES = {f"node{index}": host for index, host in enumerate(HOSTS)}
+_CONFINED = {
+    "reaches": ["queue"],
+    "internal": True,
+    "read-only": True,
+    "cap-drop": ["ALL"],
+    "cap-add": ["CHOWN"],
+    "no-new-privileges": True,
+}
 
 
 @dataclass
 class World:
-    """`site` has the owner's cluster file and commands."""
+    """`site` has the owner's cluster file and commands.  `printed` has the output of each `up`."""
 
     hosts: Rig
     site: Stores
@@ -40,6 +50,12 @@ class World:
     bucket: Minio
     zone: NameServer
     customer: Customer
+    printed: list[str] = field(default_factory=list)
+
+    def up(self) -> None:
+        done = self.site.up()
+        self.printed.append(done.out + done.err)
+        print(done)
 
     def published(self) -> set[str]:
         """The nodes in the records of the domain; other addresses as they are."""
@@ -75,7 +91,15 @@ class World:
 
     def deploy(self, version: str) -> None:
         push(self.images, version)
-        print(self.site.up())
+        self.up()
+
+    def leaked(self) -> list[str]:
+        """A sentence for each secret of marked_world() that is where the manual does not have it."""
+        texts = {"the output of up": "".join(self.printed)}
+        for name in self.bucket.names():
+            with suppress(self.bucket.client.exceptions.NoSuchKey):  # the lock of an hourly backup
+                texts[f"the backup {name}"] = self.bucket.read(name).decode("latin-1")
+        return leaks.search(self.site, texts)
 
     def lose_everything(self, home: Path) -> None:
         """The owner keeps only the cluster file and the keys of the backups, and gets new hosts."""
@@ -140,7 +164,16 @@ def _converted(hosts: Rig, folder: Path, images: Registry) -> Stores:
 def world(folder: Path, suite: str) -> Iterator[World]:
     """All of them, after the first `up`."""
     with empty_world(folder, suite) as made:
-        print(made.site.up())
+        made.up()
+        yield made
+
+
+@contextmanager
+def marked_world(folder: Path, suite: str) -> Iterator[World]:
+    """All of them before the first `up`, with marked secrets and a confined archive."""
+    with empty_world(folder, suite) as made, webhook(made.hosts.gate) as receiver:
+        leaks.plant(made.site, f"http://{made.hosts.gate}:{receiver.port}")
+        made.site.document["services"]["archive"] |= _CONFINED
         yield made
 
 
