@@ -31,7 +31,7 @@ local function under_way(txn, service)
 end
 
 -- Hundreds of TLS handshakes at once would all exceed `timeout connect`, and delay the checks.  So the requests
--- that have waited go on as others end.  Streams never end, so each thread also lets one go after SPACING.
+-- that have waited go on as others end.  Streams never end, so one also goes on after SPACING.
 local function await_turn(txn, service)
   gates[service] = gates[service] or { room = 0, counted = 0, opened = 0 }
   local gate = gates[service]
@@ -51,11 +51,20 @@ local function await_turn(txn, service)
   end
 end
 
+-- The end of a connection is not seen behind an upload that nobody reads.  But the first backend has passed all
+-- of it on, unless it is very large, and then notices that its client leaves.
+local function has_client(txn)
+  return txn.c:table_conn_cur(txn.sf:req_hdr("x-request-id"), "present") == 1
+end
+
+-- The header carries the deadline from a former worker to the current one.
 local function wait(txn, service, databases, seconds, most)
-  local deadline = core.now().sec + seconds
+  local deadline = tonumber(txn.sf:req_hdr("x-sirikata-deadline")) or core.now().sec + seconds
   local has_room = txn.f:be_conn("waiting:" .. service) <= most
+  local had_client = has_client(txn)
   local has_turn = true
   while true do
+    if had_client and not has_client(txn) then return "unavailable" end
     if can_serve(txn, service, databases) then
       if has_turn then return "ready" end
       await_turn(txn, service)
@@ -64,7 +73,10 @@ local function wait(txn, service, databases, seconds, most)
       if seconds == 0 or not has_room or core.now().sec > deadline then return "unavailable" end
       if copies:lookup(service .. ".stopped") then return "unavailable" end
       -- A former worker runs no checks, so it would never see a copy return.
-      if txn.f:stopping() == 1 then return "reloaded" end
+      if txn.f:stopping() == 1 then
+        txn.http:req_set_header("X-Sirikata-Deadline", tostring(deadline))
+        return "reloaded"
+      end
       has_turn = false
       core.msleep(INTERVAL)
     end
@@ -76,13 +88,11 @@ core.register_action("wait", { "http-req" }, function(txn, service, databases, s
 end, 4)
 
 -- If an upload is refused before its end, HAProxy 2.6 may close the visitor's connection without the response.
+-- The backend replaces this response with its error page.
 core.register_service("refuse-upload", "http", function(applet)
   repeat until applet:receive(16384) == ""
   applet:set_status(503)
-  applet:add_header("Content-Type", "text/plain")
-  applet:add_header("Retry-After", "5")
   applet:start_response()
-  applet:send("the service is not available\n")
 end)
 
 -- Leaves the checks time to notice that a copy is gone, before its request is tried again.

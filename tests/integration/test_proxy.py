@@ -6,11 +6,13 @@ import os
 import socket
 import ssl
 import time
+from base64 import b64encode
 from collections import Counter
 from collections.abc import Iterator
-from contextlib import closing, contextmanager
+from contextlib import ExitStack, closing, contextmanager
 from dataclasses import replace
 from http.client import HTTPConnection
+from uuid import UUID
 
 import pytest
 
@@ -54,11 +56,21 @@ def plain(site: Site, path: str) -> tuple[int, str]:
 
 
 def answering(site: Site) -> set[str]:
-    return {site.json()["node"] for _ in range(6)}
+    """The nodes whose copies get some requests that all stay open."""
+    nodes = set()
+    with ExitStack() as stack:
+        for _ in range(6):
+            connection = stack.enter_context(closing(site.connect()))
+            connection.request("GET", "/events")
+            stream = stack.enter_context(connection.getresponse())
+            assert stream.status == 200
+            nodes.add(stream.headers["Node"])
+    return nodes
 
 
 def test_every_node_serves_each_name_from_all_copies(shop: Mirrored, sites: list[Site]) -> None:
     moving = replace(sites[0], address=shop.cluster.spec()["proxy_ip"])
+    assert [site.json()["node"] for site in sites] == sorted(NODES)
     for site in (*sites, moving, replace(moving, name="www.example.org")):
         assert answering(site) == NODES
         assert plain(site, "/cart?item=1") == (308, f"https://{site.name}/cart?item=1")
@@ -74,11 +86,13 @@ def test_up_ends_with_the_url_and_this_host_needs_no_dns(shop: Mirrored) -> None
     assert ["host", DOMAIN] in ask(preview)["headers"]
 
 
-def test_a_client_cannot_forge_the_forwarded_headers(sites: list[Site]) -> None:
+def test_a_client_cannot_forge_the_forwarded_headers(shop: Mirrored, sites: list[Site]) -> None:
     forged = ["X-Forwarded-For", "X_Forwarded_For", "X-Forwarded-Proto", "X-Forwarded-Prefix", "Forwarded"]
-    forged += ["X-Real-IP", "X-Sirikata-Service"]
+    forged += ["X-Real-IP", "X-Sirikata-Service", "X-Request-Id"]
     headers = sites[0].json(**dict.fromkeys(forged, "forged"))["headers"]
-    assert {name: value for name, value in headers if name.startswith(("x", "forwarded"))} == {
+    received = {name: value for name, value in headers if name.startswith(("x", "forwarded"))}
+    assert str(UUID(received.pop("x-request-id"))) in shop.cluster.ok("service.logs", "web", "--access").out
+    assert received == {
         "x-forwarded-for": sites[0].address.rpartition(".")[0] + ".1",
         "x-forwarded-proto": "https",
         "x-forwarded-port": "443",
@@ -155,13 +169,60 @@ def test_a_file_adds_sticky_sessions_a_wildcard_a_redirection_and_a_trusted_prox
     assert answering(replace(sites[0], name="www.example.org")) == NODES
 
 
+def test_a_file_guards_a_running_service_and_its_password_stands_nowhere(
+    shop: Mirrored, sites: list[Site]
+) -> None:
+    cluster = shop.cluster
+    original = shop.file.read_text()
+    invocation = "systemctl show --value --property=InvocationID sirikata-service-web"
+    before = cluster.machine(0).said(invocation)
+
+    def statuses(login: str) -> set[int]:
+        header = f"Basic {b64encode(login.encode()).decode()}"
+        return {site.request(Authorization=header)[0] for site in sites}
+
+    def set_login(login: str) -> int:
+        (shop.folder / "login").touch(mode=0o600)
+        (shop.folder / "login").write_text(login)
+        return cluster.fab("secrets.set", "LOGIN", f"--file={shop.folder}/login").exit
+
+    (shop.folder / "sorry.html").write_text("<h1>Sorry</h1>")
+    shop.edit("port: 8000", "port: 8000\n    password: LOGIN\n    error-page: sorry.html")
+    try:
+        assert set_login("alice:first-sesame") == 0
+        shop.up()
+        assert (statuses("alice:guess"), statuses("alice:first-sesame")) == ({401}, {200})
+        assert shop.steps() == []
+        assert shop.colleague("carol").steps() == []
+
+        assert set_login("no colon") == 2
+        assert set_login("alice:second-sesame") == 0
+        assert (statuses("alice:first-sesame"), statuses("alice:second-sesame")) == ({401}, {200})
+        places = "/etc/sirikata-cluster /var/lib/sirikata-cluster /var/lib/pacemaker /run/sirikata* /var/log"
+        assert cluster.machine(0).sudo(f"grep -rlsD skip -e '-sesam[e]' {places}").out == ""
+
+        (shop.folder / "sorry.html").write_text("<h1>Back at noon</h1>")
+        shop.edit("password: LOGIN", "allow-from: 192.0.2.0/24")
+        shop.up()
+        assert statuses("alice:second-sesame") == {403}
+        shop.edit("allow-from: 192.0.2.0/24", "rate-limit: 100/s")
+        shop.up()
+        assert cluster.machine(0).said(invocation) == before
+        cluster.ok("service.stop", "web")
+        assert {site.request() for site in sites} == {(503, b"<h1>Back at noon</h1>")}
+    finally:
+        shop.file.write_text(original)
+        shop.up()
+    eventually(lambda: answering(sites[0]) == NODES, within=20, what="all copies serve")
+
+
 def test_a_request_that_has_reached_a_copy_is_never_repeated(shop: Mirrored, sites: list[Site]) -> None:
     assert sites[0].request("/busy", b"")[0] == 503
-    with pytest.raises((OSError, AssertionError)):
-        sites[0].json("/crash", b"")
-    assert [site.request()[0] for site in sites * 3] == [200] * 9
-    eventually(lambda: answering(sites[0]) == NODES, within=20, what="the copy is back")
-    assert shop.cluster.ok("service.logs", "web", "--lines=2000").out.count("about to crash") == 1
+    for site, body in zip(sites, (None, b""), strict=False):
+        assert site.request("/crash", body)[0] == 502
+        assert [site.request()[0] for site in sites * 3] == [200] * 9
+        eventually(lambda: answering(sites[0]) == NODES, within=20, what="the copy is back")
+    assert shop.cluster.ok("service.logs", "web", "--lines=2000").out.count("about to crash") == 2
     shop.cluster.ok("service.cleanup", "web")
 
 
@@ -268,7 +329,7 @@ def test_metrics_include_the_proxy(shop: Mirrored, sites: list[Site]) -> None:
     try:
         with closing(HTTPConnection(sites[0].address, 9101, timeout=10)) as connection:
             connection.request("GET", "/metrics")
-            assert b'haproxy_backend_active_servers{proxy="service:web"} 3' in connection.getresponse().read()
+            assert b'haproxy_backend_active_servers{proxy="forward:web"} 3' in connection.getresponse().read()
         assert f"{sites[0].address}:9101" in shop.cluster.ok("metrics.config").out
     finally:
         shop.cluster.ok("metrics.off")

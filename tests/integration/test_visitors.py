@@ -63,10 +63,10 @@ class Guestbooks:
     site: Stores
     entrance: str
 
-    def visit(self, service: str, entry: str = "") -> Visit:
+    def visit(self, service: str, entry: str = "", patience: float = PATIENCE) -> Visit:
         """A new visitor reads the guestbook, or adds that entry."""
         authority = own_authority(self.site.cluster)
-        domain = Site(f"{service}.example.org", self.entrance, authority, patience=PATIENCE)
+        domain = Site(f"{service}.example.org", self.entrance, authority, patience=patience)
         sent = time.monotonic()
         try:
             with closing(domain.connect()) as connection:
@@ -117,12 +117,16 @@ class Guestbooks:
 
     def require_each_entry_once(self, visits: list[Visit]) -> None:
         """Assert that every confirmed entry is saved, and that no entry is saved twice."""
-        query = "cd /; runuser -u postgres -- psql -At db -c 'select left(text, 16) from entries'"
-        saved = Counter(self.site.machine(self.primary()).said(query).split())
+        saved = self.saved()
         confirmed = {visit.entry[:16] for visit in visits if visit.entry and visit.is_served}
         assert confirmed
         assert confirmed <= set(saved)
         assert set(saved.values()) == {1}
+
+    def saved(self) -> Counter[str]:
+        """How often the start of each entry is in the database."""
+        query = "cd /; runuser -u postgres -- psql -At db -c 'select left(text, 16) from entries'"
+        return Counter(self.site.machine(self.primary()).said(query).split())
 
     def primary(self) -> str:
         return json.loads(self.site.cluster.ok("postgresql.status", "db", "--json").out)["primary"]
@@ -250,29 +254,48 @@ def test_nobody_waits_for_a_service_that_was_stopped(books: Guestbooks) -> None:
     assert books.visit("single").is_served
 
 
+@contextmanager
+def restarting(books: Guestbooks, pool: ThreadPoolExecutor) -> Iterator[None]:
+    """Keep the single instance on node1 between its stop and its start."""
+    holder = books.site.machine("node1")
+    holder.said(f"touch {GATE}")
+    try:
+        restart = pool.submit(books.site.cluster.ok, "service.restart", "single")
+        is_closed = "! ss -Hltn sport = :8001 | grep -q ."
+        eventually(lambda: holder.sudo(is_closed).exit == 0, within=20, what="the instance has stopped")
+        yield
+    finally:
+        holder.said(f"rm {GATE}")
+    restart.result()
+
+
+def test_of_a_visitor_who_gives_up_and_tries_again_only_the_last_attempt_counts(books: Guestbooks) -> None:
+    books.arrange(single=1)
+    entries = [os.urandom(size).hex() for size in (8, 8, 10_000, 50_000)]
+    with ThreadPoolExecutor(len(entries) + 1) as pool, restarting(books, pool):
+        for _ in range(2):
+            attempts = pool.map(lambda entry: books.visit("single", entry, patience=2), entries)
+            assert {visit.status for visit in attempts} == {0}
+        pending = [pool.submit(books.visit, "single", entry) for entry in entries]
+    assert failures([visit.result() for visit in pending]) == []
+    saved = books.saved()
+    assert [saved[entry[:16]] for entry in entries] == [1] * len(entries)
+
+
 def test_a_small_host_holds_the_most_requests_and_serves_another_service(books: Guestbooks) -> None:
     books.arrange(single=1)
-    holder = books.site.machine("node1")
     entrance = books.site.machine("node0")
     excess = 200
     uploads = [os.urandom(50_000).hex() for _ in range(MOST_WAITING + excess)]
     proxy = "systemctl show --value --property=MainPID sirikata-proxy"
     process = entrance.said(proxy)
 
-    with ThreadPoolExecutor(len(uploads) + 1) as pool:
-        holder.said(f"touch {GATE}")
-        try:
-            restart = pool.submit(books.site.cluster.ok, "service.restart", "single")
-            is_closed = "! ss -Hltn sport = :8001 | grep -q ."
-            eventually(lambda: holder.sudo(is_closed).exit == 0, within=20, what="the instance has stopped")
-            pending = [pool.submit(books.visit, "single", upload) for upload in uploads]
-            eventually(lambda: sum(map(Future.done, pending)) >= excess, within=10, what="some are refused")
+    with ThreadPoolExecutor(len(uploads) + 1) as pool, restarting(books, pool):
+        pending = [pool.submit(books.visit, "single", upload) for upload in uploads]
+        eventually(lambda: sum(map(Future.done, pending)) >= excess, within=10, what="some are refused")
 
-            neighbours = [books.visit("copies") for _ in range(20)]
-            sizes = entrance.said("for pid in $(pidof haproxy); do grep ^Pss: /proc/$pid/smaps_rollup; done")
-        finally:
-            holder.said(f"rm {GATE}")
-        restart.result()
+        neighbours = [books.visit("copies") for _ in range(20)]
+        sizes = entrance.said("for pid in $(pidof haproxy); do grep ^Pss: /proc/$pid/smaps_rollup; done")
     visits = [visit.result() for visit in pending]
 
     megabytes = sum(map(int, re.findall(r"\d+", sizes))) / 1000

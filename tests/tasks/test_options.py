@@ -6,7 +6,7 @@ One declaration, and every view of it; one problem, in the words of where it was
 import inspect
 import re
 import xml.etree.ElementTree as ET
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 import pytest
@@ -152,6 +152,8 @@ def test_a_file_has_every_option() -> None:
         configs={"/etc/a": "./a"},
     )
     door = Service("door", "", image="door", domains="door.example.org", port=443, tls=True)
+    door = replace(door, password="LOGIN", allow_from=["10.0.0.0/8"], rate_limit=["10/s", "/login=5/m"])
+    door = replace(door, error_page="./sorry.html")
     setup = Service(
         "setup", "", image="setup", run_once=True, on=0, failover=False, data="/srv/a", data_mount="/a"
     )

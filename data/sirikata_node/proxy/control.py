@@ -8,6 +8,7 @@ import re
 import socket
 from collections.abc import Iterator
 from contextlib import contextmanager
+from operator import itemgetter
 from typing import NamedTuple
 
 from .. import locks
@@ -16,6 +17,7 @@ from . import layout
 TIMEOUT = 3  # seconds
 # The states of a session's connection to its server before SC_ST_EST: HAProxy's stconn-t.h.
 _CONNECTING = re.compile(r" scb=\[[0-7],")
+_COLUMNS = ("pxname", "svname", "scur", "status", "tracked", "check_status")
 
 
 class Server(NamedTuple):
@@ -82,20 +84,25 @@ def servers(worker: str) -> list[Server]:
     """The servers of a worker; none if it does not respond."""
     header, *lines = (send(f"@!{worker} show stat -1 4 -1") or "").split("\n")
     columns = header.removeprefix("# ").split(",")
-    # Only later columns have quoted commas.
-    rows = [dict(zip(columns, line.split(","), strict=False)) for line in lines]
-    rows = [row for row in rows if "check_code" in row]
+    if not set(_COLUMNS).issubset(columns):
+        return []
+    # There are hundreds of rows with 200 columns each.  Only later columns have quoted commas.
+    indexes = [columns.index(name) for name in _COLUMNS]
+    last = max(indexes)
+    wanted = itemgetter(*indexes)
+    rows = [wanted(line.split(",", last + 1)) for line in lines if line.count(",") > last]
+
     # A star marks a check in progress.
-    checks = {f"{row['pxname']}/{row['svname']}": row["check_status"].removeprefix("* ") for row in rows}
+    checks = {f"{backend}/{name}": check.removeprefix("* ") for backend, name, *_, check in rows}
     return [
         Server(
-            backend=row["pxname"],
-            name=row["svname"],
-            sessions=int(row["scur"]),
-            is_down=row["status"].startswith("DOWN"),
-            check=checks.get(row["tracked"] or f"{row['pxname']}/{row['svname']}", ""),
+            backend=backend,
+            name=name,
+            sessions=int(sessions),
+            is_down=status.startswith("DOWN"),
+            check=checks.get(tracked or f"{backend}/{name}", ""),
         )
-        for row in rows
+        for backend, name, sessions, status, tracked, _ in rows
     ]
 
 

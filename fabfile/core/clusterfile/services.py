@@ -16,6 +16,7 @@ from ..spec.env_files import EnvFiles
 from ..spec.images import is_path
 from ..spec.options import Option
 from ..spec.redis import Redis
+from ..spec.routes import GUARDS
 from ..spec.service import DATABASE_URL, Service, Variables, redis_variables, relocated
 from ..spec.service_checks import AUTO, is_switch
 from ..spec.service_options import OPTIONS
@@ -140,7 +141,10 @@ class ServicesReader:
             else:
                 seen.add(field.name)
                 self._values.respell(("services", service_id), key, field.word, value)
-                if field.required or not is_empty(value):
+                if field.name in GUARDS and (is_empty(value) or not value):
+                    # A variable without a value must not open a site.
+                    self._refuse(service_id, (key,), f"{key} {typed.empty_option(field)}")
+                elif field.required or not is_empty(value):
                     given[field.name] = self._value(service_id, key, field, value)
         return given, from_files
 

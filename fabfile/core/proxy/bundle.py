@@ -3,11 +3,13 @@
 sirikata_node/proxy/sync.py fetches it, so a node that was off catches up by itself.
 """
 
+import base64
+import hmac
 import json
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import Final
+from typing import Final, NamedTuple
 
 from ..contract import HEALTH_PATH, PROXY_DOCUMENT
 from ..errors import Problem, named
@@ -23,7 +25,8 @@ from ..spec.node import Node
 from ..spec.previews import preview_ports
 from ..spec.proxy import trusted
 from ..spec.redis import USUAL_PORT
-from ..spec.routes import Route, Wait, file_stem, is_wildcard, names_of
+from ..spec.routes import GUARDS, Guard, Route, Wait, file_stem, is_wildcard, names_of
+from ..spec.service import Service, node_port
 from ..templates import render as render_template
 from ..templates import text
 from . import acme
@@ -41,7 +44,7 @@ MOST_WAITING: Final = 500
 
 @dataclass(frozen=True, kw_only=True)
 class Credentials:
-    """Certificates as PEM texts.
+    """What the cluster's folder keeps for the proxy.  Certificates are PEM texts.
 
     authority   the cluster's own, without its key
     peer        that of the proxies, with its key
@@ -49,6 +52,8 @@ class Credentials:
     thumbprint  of the key of the ACME account
     redis       the password of services for each Redis
     logins      the container logins of each database that has some, in the form of logins.py
+    passwords   the value of each secret that a `password` names
+    pages       the text of each error page, by its version
     """
 
     authority: bytes
@@ -58,6 +63,15 @@ class Credentials:
     thumbprint: str = ""
     redis: Mapping[str, str] = field(default_factory=dict, repr=False)
     logins: Mapping[str, str] = field(default_factory=dict, repr=False)
+    passwords: Mapping[str, str] = field(default_factory=dict, repr=False)
+    pages: Mapping[str, str] = field(default_factory=dict, repr=False)
+
+
+class _Login(NamedTuple):
+    """How HAProxy recognizes a login without having it: by its HMAC in hex, with a key in Base64."""
+
+    key: str
+    digest: str
 
 
 def render(spec: ClusterSpec, routes: Sequence[Route], nodes: Sequence[Node], keys: Credentials) -> bytes:
@@ -72,6 +86,7 @@ def render(spec: ClusterSpec, routes: Sequence[Route], nodes: Sequence[Node], ke
     files |= _files_for_containers(spec)
     if routes:
         files["wait.lua"] = text("proxy/wait.lua")
+    files |= {_page_file(version): page for version, page in keys.pages.items()}
 
     hosts: dict[str, str] = {}
     for route in sorted(routes, key=lambda route: is_wildcard(route.name)):
@@ -140,6 +155,20 @@ def wildcard_problems(spec: ClusterSpec, routes: Sequence[Route]) -> list[Proble
     ]
 
 
+def open_port_problems(spec: ClusterSpec, services: Sequence[Service]) -> list[Problem]:
+    """The guarded services that strangers could reach at their port, since the firewall leaves that open."""
+    switched_off = [name for name in ("firewall", "close_ports") if getattr(spec, name) is False]
+    if spec.provider != "adhoc" or not switched_off:
+        return []
+    remedy = f"Switch {named(switched_off[0])} on, or run the service as a container"
+    return [
+        Problem(service.id, name, f"{named(name)} cannot guard port {service.port} of the nodes. {remedy}")
+        for service in filter(node_port, services)
+        for name in GUARDS
+        if getattr(service, name)
+    ]
+
+
 def _example_of(name: str) -> str:
     """The name itself, or one that a wildcard matches."""
     return name.replace("*", "any")
@@ -156,14 +185,20 @@ def _configuration(
     """The haproxy.cfg of a node."""
     # A login goes through the proxy of the primary's node, since that way is encrypted.
     tunnelled = [database for database in spec.databases if not database.ip or database.id in keys.logins]
+    place = nodes.index(node)
+    guards = _guards(routes)
     return render_template(
         "proxy/haproxy.cfg.j2",
         node=node.name,
         peers={peer.name: f"{bracketed(peer.address)}:{ports.PEERS}" for peer in nodes},
+        nearest_first=[peer.name for peer in (*nodes[place:], *nodes[:place])],
         peer_name=PEER_NAME,
         routes=sorted(routes, key=_precedence),
         names=names_of(routes),
         services=_waits(routes, [database.id for database in tunnelled]),
+        guards=guards,
+        passwords={name: _login(guard, keys) for name, guard in guards.items()},
+        pages={name: _page_file(guard.page) for name, guard in guards.items() if guard.page in keys.pages},
         most_waiting=MOST_WAITING,
         sticky={route.service for route in routes if route.sticky},
         trusted=trusted(spec.trusted_proxies),
@@ -211,6 +246,23 @@ def _waits(routes: Sequence[Route], watched: Collection[str]) -> dict[str, Wait]
         databases = tuple(database for database in route.wait.databases if database in watched)
         waits.setdefault(route.service, replace(route.wait, databases=databases))
     return waits
+
+
+def _guards(routes: Sequence[Route]) -> dict[str, Guard]:
+    """The guard of each service.  During a change, its first route has the wanted one."""
+    return {route.service: route.guard for route in reversed(routes)}
+
+
+def _login(guard: Guard, keys: Credentials) -> _Login | None:
+    if guard.password not in keys.passwords:
+        return None
+    key = hmac.digest(keys.peer, guard.password.encode(), "sha256")
+    digest = hmac.digest(key, keys.passwords[guard.password].encode(), "sha256")
+    return _Login(base64.b64encode(key).decode(), digest.hex().upper())
+
+
+def _page_file(version: str) -> str:
+    return f"error-{version}.html"
 
 
 def _precedence(route: Route) -> tuple[bool, str, int, str]:

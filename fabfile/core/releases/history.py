@@ -19,6 +19,7 @@ SETTINGS = tuple(
     if (field.parameter or field.meta)
     and name not in ("address", "data", "domains", "redirect_from", "sticky")
     and name not in ("max_wait", "works_without_database")
+    and name not in ("password", "allow_from", "rate_limit", "error_page", "error_page_version")
 )
 
 

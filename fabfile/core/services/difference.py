@@ -15,6 +15,7 @@ from .file import plain
 
 # Not parameters of the resource: Pacemaker applies a change without a restart.
 _OUTSIDE = {name for name, field in OPTIONS.items() if not field.parameter} - {"copies"}
+_OUTSIDE.add("error_page_version")
 _VARIABLES = {name: field.word for name, field in FIELDS.items() if field.type == Variables}
 _VARIABLES["config_versions"] = "the text of"
 _COMMANDS = {name for name, field in OPTIONS.items() if field.split}
@@ -68,6 +69,9 @@ class Changed:
                 found += [f"{_VARIABLES[field]} {name}: {deeds[name in old, name in new]}" for name in names]
             elif field == "secrets_version":
                 found.append("secrets: other values")
+            elif field == "error_page_version":
+                if old and new:
+                    found.append("error-page: another text")
             elif field == "stop_timeout":
                 found.append(f"stop-timeout: {stop_seconds(self.before)} -> {stop_seconds(self.after)}")
             else:

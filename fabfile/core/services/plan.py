@@ -430,5 +430,7 @@ def with_known_source(spec: ClusterSpec, goal: Goal) -> Goal:
                 service = replace(service, image=saved.image)
         if saved and dict(saved.config_versions) == dict(service.config_versions):
             service = replace(service, configs=saved.configs)
+        if saved and service.error_page and saved.error_page_version == service.error_page_version:
+            service = replace(service, error_page=saved.error_page)
         services.append(service)
     return replace(goal, services=services)

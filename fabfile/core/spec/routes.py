@@ -1,11 +1,12 @@
 """The names and paths by which the proxy finds services."""
 
 from collections.abc import Iterable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from typing import Final
 
 from ..contract import DATABASE_PEERS_PORT, DEPOT_PORT
 from ..errors import Problem, named
+from . import direct_ports, guards, published
 from .service import Service, node_port
 
 # The proxy's ports on every node.
@@ -17,6 +18,13 @@ METRICS: Final = 9101
 # Where nodes fetch releases, routes and certificates from each other.
 DEPOT: Final = DEPOT_PORT
 
+GUARDS: Final = ("password", "allow_from", "rate_limit")
+# The options that mean nothing without a domain.
+_FOR_THE_PROXY: Final = (
+    *("port", "drain_timeout", "sticky", "redirect_from", "max_wait", "works_without_database"),
+    *(*GUARDS, "error_page"),
+)
+
 
 @dataclass(frozen=True)
 class Wait:
@@ -24,6 +32,25 @@ class Wait:
 
     seconds: int = Service.max_wait
     databases: tuple[str, ...] = ()
+
+
+@dataclass(frozen=True)
+class Guard:
+    """Whom the proxy admits to a service, and what they see while it is away.
+
+    password  the name of the secret with the login; empty: it asks for none
+    networks  those of the clients that are allowed; empty: all are
+    page      the version of the error page; empty: the proxy's own text
+    """
+
+    password: str = ""
+    networks: tuple[str, ...] = ()
+    limits: tuple[guards.Limit, ...] = ()
+    page: str = ""
+
+    @property
+    def is_private(self) -> bool:
+        return bool(self.password or self.networks)
 
 
 @dataclass(frozen=True)
@@ -41,6 +68,7 @@ class Route:
     sticky: bool = False
     redirect: str = ""
     wait: Wait = Wait()
+    guard: Guard = Guard()
 
     def __str__(self) -> str:
         return self.name + self.prefix
@@ -50,12 +78,13 @@ def routes_of(services: Iterable[Service]) -> list[Route]:
     """The routes of those services, in the order of their domains, then their redirections."""
     routes = []
     for service in services:
+        shared = Route("", "", service.id, wait=_wait(service), guard=_guard(service))
         for domain in service.domains:
             name, slash, path = domain.partition("/")
             prefix = (slash + path).rstrip("/")
-            routes.append(Route(name.lower(), prefix, service.id, service.sticky, wait=_wait(service)))
+            routes.append(replace(shared, name=name.lower(), prefix=prefix, sticky=service.sticky))
         if target := _main_name(service):
-            routes += [Route(name.lower(), "", service.id, redirect=target) for name in service.redirect_from]
+            routes += [replace(shared, name=name.lower(), redirect=target) for name in service.redirect_from]
     return routes
 
 
@@ -64,6 +93,11 @@ def _wait(service: Service) -> Wait:
         return Wait(service.max_wait)
     needed = {service.database.partition("/")[0], *service.depends_on} - {""}
     return Wait(service.max_wait, tuple(sorted(needed)))
+
+
+def _guard(service: Service) -> Guard:
+    networks = guards.networks(service.allow_from)
+    return Guard(service.password, networks, guards.limits(service.rate_limit), service.error_page_version)
 
 
 def file_stem(name: str) -> str:
@@ -96,6 +130,7 @@ def during_change(saved: Sequence[Service], wanted: Sequence[Service]) -> list[R
 def problems(services: Sequence[Service]) -> list[Problem]:
     """Why the proxy could not serve these services."""
     found = [problem for service in services for problem in _incomplete(service)]
+    found += [problem for service in services for problem in _ways_around_guard(service, services)]
 
     owners: dict[str, str] = {}
     for route in routes_of(services):
@@ -131,9 +166,40 @@ def _incomplete(service: Service) -> list[Problem]:
         return _redirection_problems(service)
     return [
         Problem(service.id, name, f"{named(name)} is for the proxy: add {named('domains')}, or leave it out")
-        for name in ("port", "drain_timeout", "sticky", "redirect_from", "max_wait", "works_without_database")
+        for name in _FOR_THE_PROXY
         if getattr(service, name) != getattr(Service, name)
     ]
+
+
+def _ways_around_guard(guarded: Service, services: Sequence[Service]) -> list[Problem]:
+    """The options, also of other services, by which visitors would reach a service without its guard."""
+    keys = [name for name in GUARDS if getattr(guarded, name)]
+    if not keys:
+        return []
+    guard = named(keys[0])
+    found = []
+    for name in ("publish", "open_ports", "address"):
+        if getattr(guarded, name):
+            text = f"{named(name)} would let visitors in without {guard}: keep one of them"
+            found.append(Problem(guarded.id, name, text))
+
+    # Any two services may come to share a node.
+    port = node_port(guarded)
+    for other in services:
+        if port and other.id != guarded.id and not other.image:
+            for name in _options_that_lead_to(port, other):
+                text = f"leads to port {port}, where {guarded.id} is guarded by {guard}: choose another port"
+                found.append(Problem(other.id, name, f"{named(name)} {text}"))
+    return found
+
+
+def _options_that_lead_to(port: int, service: Service) -> list[str]:
+    leads_there = {
+        "port": service.port == port,
+        "publish": port in [target for _, target in published.pairs(service.publish)],
+        "open_ports": direct_ports.covers(direct_ports.ranges(service.open_ports), "tcp", port),
+    }
+    return [name for name in leads_there if leads_there[name]]
 
 
 def _redirection_problems(service: Service) -> list[Problem]:

@@ -13,7 +13,7 @@ from typing import TYPE_CHECKING, Any, Final
 from .. import words
 from ..contract import DRAIN_COPY, DRAIN_SINGLE, RELEASES_FOLDER
 from ..errors import Problem, named
-from . import amounts, direct_ports, images, mounts, privileges, published, references
+from . import amounts, direct_ports, guards, images, mounts, privileges, published, references
 from . import configs as config_files
 from . import schedule as schedules
 from . import service_checks as checks
@@ -167,6 +167,35 @@ class Service:
     )
     works_without_database: bool = option(
         False, "let it get requests while its database has no primary", **_META
+    )
+    password: str = option(
+        "",
+        "the secret with the USER:PASSWORD that the proxy asks its visitors for",
+        metavar="SECRET",
+        check=guards.password_problems,
+        **_META,
+    )
+    allow_from: Ids = option(
+        (),
+        "one address or network whose clients may use its domains; the proxy refuses all others",
+        metavar="NETWORK",
+        unset="all",
+        check=guards.network_problems,
+        **_META,
+    )
+    rate_limit: Ids = option(
+        (),
+        "the most requests of one client to one node, such as 10/s, or /login=5/m for some paths",
+        metavar="[PATH=]RATE",
+        check=guards.limit_problems,
+        **_META,
+    )
+    error_page: str = option(
+        "",
+        "the HTML file on this computer that visitors see instead of the proxy's 502 and 503",
+        metavar="FILE",
+        check=guards.page_problems,
+        **_META,
     )
     port: int = option(
         0,
@@ -437,6 +466,7 @@ class Service:
     prefix: str = option("", "the start of the ids of its application", derived=True)
     peers: Variables = option((), "the addresses that env_from names, by service", derived=True, **_META)
     config_versions: Variables = option((), "the version of each config, by its path", derived=True, **_META)
+    error_page_version: str = option("", "the version of its error page", derived=True, **_META)
 
     def __post_init__(self) -> None:
         """Convert lists, single ids and None to tuples, and mappings of variables, too."""
@@ -474,8 +504,9 @@ def secret_variables(service: Service) -> list[str]:
 
 
 def needed_secrets(service: Service) -> list[str]:
-    """The names of its own secrets, and of those for its registries."""
-    return list(dict.fromkeys([*service.secrets, *dict(service.registry_login).values()]))
+    """The names of its own secrets, and of those for its registries and its visitors."""
+    names = [*service.secrets, *dict(service.registry_login).values(), service.password]
+    return list(dict.fromkeys(filter(None, names)))
 
 
 def relocated(service: Service, locate: Callable[[str], str]) -> Service:
@@ -485,6 +516,8 @@ def relocated(service: Service, locate: Callable[[str], str]) -> Service:
     if images.is_path(service.image) and not images.problems(service.image):
         path = locate(service.image)
         service = replace(service, image=path if images.is_path(path) else f"./{path}")
+    if service.error_page:
+        service = replace(service, error_page=locate(service.error_page))
     return replace(service, configs=config_files.relocated(service.configs, locate))
 
 

@@ -125,6 +125,7 @@ def read(session: Session, file: ClusterFile, restore: RestoreRequest | None = N
     cluster_secrets, refusals = _offered_secrets(session, file, edited, restores=bool(restore))
     problems += [problem for problem in refusals if (problem.subject, problem.field) not in awaited]
     problems += bundle.wildcard_problems(edited.final, routes_of(file.spec.services))
+    problems += bundle.open_port_problems(edited.final, edited.final.services)
     software = existing.software
     with _collecting(problems):
         software = read_software(session, edited.final.software, has_sources=file.has_cluster)

@@ -7,7 +7,7 @@ from dataclasses import replace
 from ...core.errors import ClusterError, NodeError, Problem, UsageError
 from ...core.proxy import bundle, logins, state
 from ...core.report import listed
-from ...core.spec import streams
+from ...core.spec import guards, streams
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ...core.spec.routes import Route, names_of, routes_of
@@ -15,7 +15,7 @@ from ...core.spec.service import Service
 from ...effects.providers import own_hosts
 from ..facts import postgresql
 from ..facts import redis as redis_facts
-from ..releases import depot, secrets
+from ..releases import configs, depot, secrets
 from ..session import Session
 from . import acme, certificates
 
@@ -38,7 +38,21 @@ def render(session: Session, routes: Sequence[Route], coming: Sequence[Service] 
     passwords = {redis.id: redis_facts.passwords(session, redis)["services"] for redis in used}
     credentials = certificates.credentials(session, names_of(routes))
     credentials = replace(credentials, redis=passwords, logins=_container_logins(session, spec))
+    credentials = replace(credentials, passwords=_passwords(session, routes), pages=_pages(session, routes))
     return bundle.render(spec, routes, nodes, credentials)
+
+
+def _passwords(session: Session, routes: Sequence[Route]) -> dict[str, str]:
+    """The proxy admits nobody to a service whose secret is missing here."""
+    names = {route.guard.password for route in routes} - {""}
+    values = {name: secrets.value(session, name) or "" for name in names}
+    return {name: value for name, value in values.items() if not guards.login_problem(value)}
+
+
+def _pages(session: Session, routes: Sequence[Route]) -> dict[str, str]:
+    versions = {route.guard.page for route in routes} - {""}
+    texts = {version: configs.text(session, version) for version in versions}
+    return {version: text for version, text in texts.items() if text}
 
 
 def _container_logins(session: Session, spec: ClusterSpec) -> dict[str, str]:

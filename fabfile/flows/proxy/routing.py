@@ -48,7 +48,9 @@ def require_possible(session: Session, routes: Sequence[Route], coming: Sequence
     """Raise UsageError with what keeps the proxy from serving those routes."""
     saved_names = names_of(routes_of(session.spec.services))
     added = [route for route in routes if route.name not in saved_names]
-    if problems := bundle.wildcard_problems(session.spec, added):
+    problems = bundle.wildcard_problems(session.spec, added)
+    problems += bundle.open_port_problems(session.spec, coming)
+    if problems:
         raise UsageError(problems)
 
     require_ports(session, routes, coming)

@@ -1,4 +1,4 @@
-"""The texts of configs, which the cluster's folder keeps beside its secrets, each under its version."""
+"""The texts of configs and error pages.  The cluster's folder keeps them beside its secrets, by version."""
 
 import json
 from collections.abc import Collection, Sequence
@@ -8,7 +8,7 @@ from pathlib import Path
 from ...core.errors import Problem, UsageError, named
 from ...core.releases import history
 from ...core.releases.secrets import version_of
-from ...core.spec import configs, references
+from ...core.spec import configs, guards, references
 from ...core.spec.configs import TEMPLATE
 from ...core.spec.service import Service, own_name, redis_ids, secret_variables
 from ...effects.files.text import read_exactly
@@ -55,12 +55,33 @@ def read(session: Session, service: Service, key: bytes) -> Service:
         except UsageError as error:
             problems.append(Problem(service.id, "configs", f"{named('configs')}: {error}"))
             continue
-        versions[path] = file.removesuffix(source) + version_of({"text": content}, key)
-        if text(session, versions[path]) is None:
-            session.store.save_secret(_name(versions[path]), json.dumps(content).encode())
+        versions[path] = file.removesuffix(source) + _keep(session, content, key)
     if problems:
         raise UsageError(problems)
     return replace(service, config_versions=versions)
+
+
+def read_error_page(session: Session, service: Service, key: bytes) -> Service:
+    """The service with the present version of its error page.  Raises UsageError."""
+    saved = session.spec.service(service.id)
+    if saved and saved.error_page == service.error_page and not Path(service.error_page).exists():
+        session.fall_short(f"{service.error_page} does not exist, so {service.id} keeps its error page")
+        return replace(service, error_page_version=saved.error_page_version)
+    try:
+        content = read_exactly(service.error_page, guards.LARGEST_PAGE)
+        if not content:
+            raise UsageError(f"{service.error_page} is empty. Write the page's HTML into it")
+    except UsageError as error:
+        raise UsageError(Problem(service.id, "error_page", f"{named('error_page')}: {error}")) from error
+    return replace(service, error_page_version=_keep(session, content, key))
+
+
+def _keep(session: Session, content: str, key: bytes) -> str:
+    """Store a text, and return its version."""
+    version = version_of({"text": content}, key)
+    if text(session, version) is None:
+        session.store.save_secret(_name(version), json.dumps(content).encode())
+    return version
 
 
 def reference_problems(session: Session, service: Service, others: Sequence[Service]) -> list[Problem]:
@@ -90,6 +111,7 @@ def prune(session: Session) -> None:
     for release in history.stored(session.spec):
         services += [release.service, *release.followers]
     kept = {_name(version) for service in services for _, version in service.config_versions}
+    kept |= {_name(service.error_page_version) for service in session.spec.services}
     for version in session.store.secret_names(_PREFIX):
         if _name(version) not in kept:
             session.store.forget_secret(_name(version))

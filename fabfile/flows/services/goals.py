@@ -11,7 +11,7 @@ from ...core.releases import history, index
 from ...core.releases.secrets import database_problems
 from ...core.services import accounts, image_volumes, variables
 from ...core.services.plan import Goal
-from ...core.spec import family, references, schedule
+from ...core.spec import family, guards, references, schedule
 from ...core.spec.release import Content
 from ...core.spec.service import Service, ip_of, needed_secrets, relocated
 from ...core.spec.service_checks import is_url, variable_of
@@ -49,12 +49,13 @@ def read(
         unknown = _take_secrets(session, service, unsaved, filed or {}, renew=renew_secrets)
         if (service.id, "secrets") not in awaited:
             problems += unknown
+        problems += _password_problems(session, service, unsaved)
 
     answers = images.ask_registries(session, services, unsaved)
     contents = {}
     complete = []
     for service in services:
-        service = replace(relocated(service, whole), release="", config_versions=())
+        service = replace(relocated(service, whole), release="", config_versions=(), error_page_version="")
         with _collecting(problems, service):
             if service.image and not service.extends:
                 contents[service.id] = images.read(session, service, answers, unsaved)
@@ -64,6 +65,9 @@ def read(
             if service.configs:
                 service = configs.read(session, service, secrets.key(session))
                 problems += configs.reference_problems(session, service, [*session.spec.services, *services])
+        with _collecting(problems, service):
+            if service.error_page:
+                service = configs.read_error_page(session, service, secrets.key(session))
         complete.append(service)
     if problems:
         raise UsageError(problems)
@@ -149,11 +153,12 @@ def _take_secrets(
 ) -> list[Problem]:
     """Add the secrets that the cluster lacks, from the environment.  Returns the problems of missing ones."""
     problems = []
+    fields = {service.password: "password"} | dict.fromkeys(service.secrets, "secrets")
     for name in needed_secrets(service):
         stored = secrets.value(session, name)
         offered = keys.of_environment(name) or filed.get(name, "")
         command = f"fab secrets.set {session.spec.name} {name}"
-        field = "secrets" if name in service.secrets else "registry_login"
+        field = fields.get(name, "registry_login")
         if (stored is None or renew) and offered not in ("", stored):
             if predicate := limits.secret_problem(offered):
                 problems.append(Problem(service.id, field, f"the variable {variable_of(name)} {predicate}"))
@@ -167,6 +172,16 @@ def _take_secrets(
                 f"the secret {name} keeps its value. To use the variable's value instead: {command}"
             )
     return problems
+
+
+def _password_problems(session: Session, service: Service, unsaved: Mapping[str, str]) -> list[Problem]:
+    if not service.password:
+        return []
+    value = unsaved.get(service.password) or secrets.value(session, service.password)
+    if value and (predicate := guards.login_problem(value)):
+        text = f"{named('password')}: the secret {variable_of(service.password)} {predicate}"
+        return [Problem(service.id, "password", text)]
+    return []
 
 
 def _read_source(session: Session, service: Service) -> Content:

@@ -127,6 +127,8 @@ def execute(session: Session, steps: Sequence[Step]) -> Result:
             status = running.put(session, late)
 
     _drop_former_routes(session, steps, before)
+    if any(service.password in _unsaved(steps) for service in session.spec.services):
+        routing.route(session, routes_of(session.spec.services))
     if status is None or any(isinstance(step, Restore | Switch) for step in steps):
         status = quorum.require(session)
     saved = {step.subject for step in of_kind(steps, Save)}

@@ -10,7 +10,7 @@ from ...core.errors import NotFound, Problem, UsageError, named, shown
 from ...core.preview import Step
 from ...core.report import listed
 from ...core.services.plan import Goal, secret_step
-from ...core.spec import alerts
+from ...core.spec import alerts, guards
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.service import Service, needed_secrets
 from ...core.spec.service_checks import secret_names, variable_of
@@ -70,6 +70,8 @@ def set_secret(session: Session, name: str, value: str = "", file: str = "") -> 
     proxy_field = certificates.secret_fields(session.spec).get(name)
     if proxy_field and (problem := certificates.value_problem(session, proxy_field, value)):
         raise UsageError(f"the new value of {name} {problem}")
+    if _is_password(session, name) and (problem := guards.login_problem(value)):
+        raise UsageError(f"{name} {problem}")
     if _is_dns_token(session, name):
         dns_access.require_working(session, value)
     steps = receivers.check_secret(session, name, value)
@@ -78,7 +80,8 @@ def set_secret(session: Session, name: str, value: str = "", file: str = "") -> 
     restarted = _save(session, name, value)
     if steps:
         receivers.update(session)
-    if (proxy_field or _databases(session, name)) and any(node.running for node in session.members()):
+    is_for_proxy = proxy_field or _databases(session, name) or _is_password(session, name)
+    if is_for_proxy and any(node.running for node in session.members()):
         loop.take(session, routing.PHASE)
     if _is_dns_token(session, name) and any(node.running for node in session.members()):
         loop.take(session, dns_setup.PHASE)
@@ -125,6 +128,10 @@ def _require_same_backup_key(session: Session, name: str, value: str) -> None:
             f"{name} encrypts the backups in {backup.to}, and cannot change. For a new key, export it, name a"
             " new folder in 'backup', and apply the cluster file"
         )
+
+
+def _is_password(session: Session, name: str) -> bool:
+    return any(service.password == name for service in session.spec.services)
 
 
 def _is_dns_token(session: Session, name: str) -> bool:

@@ -1,11 +1,14 @@
 """Domains and the options of the proxy, as a file states them."""
 
+from dataclasses import replace
 from typing import Any
 
 import pytest
 
 from fabfile.core.files.yaml import dump
 from fabfile.core.pacemaker.cib import parse_services, services_xml
+from fabfile.core.proxy import bundle
+from fabfile.core.releases import history
 from fabfile.core.services.plan import Facts, Goal, plan
 from fabfile.core.spec.previews import preview_ports
 from fabfile.core.spec.routes import during_change, routes_of
@@ -13,6 +16,7 @@ from tests.builders import nodes, service, spec
 from tests.core.clusterfile.files import parsed, refusals
 
 WEB = {"command": "/bin/true", "domain": "shop.example.org", "port": 8000}
+GUARDED = WEB | {"password": "LOGIN"}
 
 
 def refused(services: dict[str, Any], **keys: Any) -> str:
@@ -58,6 +62,21 @@ def test_a_domain_that_is_no_name_with_a_path_is_refused(domain: str, advice: st
             {"a": WEB, "b": WEB | {"domain": "b.org", "redirect-from": "shop.example.org"}},
             "redirect-from: a has shop.example.org already",
         ),
+        ({"web": {"command": "/bin/true", "password": "LOGIN"}}, "password is for the proxy: add domain"),
+        ({"web": WEB | {"allow-from": "10.0.0.1/8"}}, "allow-from must be an IP address or a network"),
+        ({"web": WEB | {"allow-from": "office.example.org"}}, "allow-from must be an IP address"),
+        ({"web": WEB | {"allow-from": []}}, "allow-from is empty"),
+        ({"web": WEB | {"password": ""}}, "password is empty"),
+        ({"web": WEB | {"rate-limit": 10}}, "rate-limit must be requests per s, m or h"),
+        ({"web": WEB | {"rate-limit": "0/s"}}, "rate-limit must be"),
+        ({"web": WEB | {"rate-limit": "/a}=1/s"}}, "rate-limit must be"),
+        ({"web": WEB | {"rate-limit": ["10/s", "100/m"]}}, "has 2 limits for all paths"),
+        ({"web": GUARDED | {"publish": "9000:8000"}}, "publish would let visitors in without password"),
+        ({"web": GUARDED | {"open-ports": 8000}}, "open-ports would let visitors in without password"),
+        ({"web": WEB | {"rate-limit": "1/s", "address": "auto"}}, "address would let visitors in"),
+        ({"web": GUARDED, "b": WEB | {"domain": "b.org"}}, "port leads to port 8000, where web is guarded"),
+        ({"web": GUARDED, "b": {"command": "/bin/b", "publish": "9000:8000"}}, "publish leads to port 8000"),
+        ({"web": GUARDED, "b": {"command": "/bin/b", "open-ports": "7000-9000"}}, "open-ports leads to port"),
         ({"web": WEB | {"port": 443}}, "must not be 443, which the proxy uses"),
         ({"web": WEB | {"port": "1m"}}, "port must be an integer"),
         ({"web": WEB | {"command": "systemd:nginx"}}, "domain applies to command lines"),
@@ -96,6 +115,43 @@ def test_a_secret_that_was_written_in_place_of_its_name_is_not_repeated(keys: di
     refusal = refused({"web": WEB}, **keys)
     assert "must be the name of a secret" in refusal
     assert "private key" not in refusal
+
+
+def test_a_login_that_was_written_in_place_of_its_secret_is_not_repeated() -> None:
+    refusal = refused({"web": WEB | {"password": "alice:open sesame"}})
+    assert "password must be the name of a secret" in refusal
+    assert "sesame" not in refusal
+
+
+@pytest.mark.parametrize(
+    ("keys", "image", "is_refused"),
+    [
+        ({}, "", False),
+        ({"firewall": False}, "", True),
+        ({"close-ports": False}, "", True),
+        ({"firewall": False}, "wiki", False),
+    ],
+)
+def test_a_guard_on_own_hosts_needs_the_firewall(keys: dict[str, Any], image: str, is_refused: bool) -> None:
+    cluster = parsed(
+        {"name": "demo", "hosts": ["a"], **keys, "services": {"web": GUARDED | {"image": image}}}
+    ).spec
+    assert bool(bundle.open_port_problems(cluster, cluster.services)) == is_refused
+
+
+def test_a_guard_restarts_nothing_and_outlasts_a_rollback() -> None:
+    web = service(domains=["a.org"], port=8000)
+    guarded = replace(web, password="LOGIN", allow_from=["10.0.0.0/8"], rate_limit=["10/s", "/login=5/m"])
+    guarded = replace(guarded, error_page="/srv/sorry.html", error_page_version="1")
+    steps = plan(
+        spec(services=(web,)), Goal(services=[guarded]), Facts(present={"web": web}, running=["web"])
+    )
+    assert [(step.action, step.effect) for step in steps] == [
+        ("serve it by name: https://a.org", ""),
+        ("change", ""),
+    ]
+    assert history.with_settings(guarded, web) == guarded
+    assert parse_services(services_xml([guarded], nodes()), nodes()) == {"web": guarded}
 
 
 def test_a_service_with_domains_returns_from_pacemakers_configuration() -> None:

@@ -28,6 +28,8 @@ class Handler(BaseHTTPRequestHandler):
     def do_GET(self) -> None:
         if self.path == "/ready":
             self._respond({}, 500 if os.path.exists("/run/unready") else 200)
+        elif self.path == "/crash":
+            self._crash()
         elif self.path == "/socket":
             self._echo_frames()
         elif self.path == "/events":
@@ -39,9 +41,12 @@ class Handler(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
         body = self.rfile.read(int(self.headers["Content-Length"]))
         if self.path == "/crash":
-            print("about to crash", flush=True)
-            os._exit(1)
+            self._crash()
         self._respond({"sha256": hashlib.sha256(body).hexdigest()}, 503 if self.path == "/busy" else 200)
+
+    def _crash(self) -> None:
+        print("about to crash", flush=True)
+        os._exit(1)
 
     def _respond(self, document: dict[str, Any], status: int = 200) -> None:
         origin = {"node": socket.gethostname(), "service": sys.argv[2], "version": VERSION}
@@ -54,6 +59,7 @@ class Handler(BaseHTTPRequestHandler):
     def _stream_events(self) -> None:
         self.send_response(200)
         self.send_header("Content-Type", "text/event-stream")
+        self.send_header("Node", socket.gethostname())
         self.send_header("Connection", "close")
         self.end_headers()
         self.wfile.write(b"data: first\n\n")

@@ -1,6 +1,9 @@
 """A copy of a web application, which shows what reaches it."""
 
 import json
+import select
+import socket
+import struct
 import threading
 from collections.abc import Iterator
 from contextlib import contextmanager
@@ -11,8 +14,11 @@ class Copy(ThreadingHTTPServer):
     """A request for /held sets `reached`, and waits for `release`.  /events sends an event for each step.
 
     `status` is that of its responses.  With `is_impatient`, it ends each idle connection just as the next
-    request arrives.
+    request arrives.  /hang-up and /reset end as a crash does.  /poll and /silence wait for their client to
+    leave, and then set `abandoned`.  /stream sets `reached` after the first chunk of its body.
     """
+
+    request_queue_size = 128
 
     def __init__(self, node: str) -> None:
         super().__init__(("127.0.0.1", 0), _Handler)
@@ -20,11 +26,27 @@ class Copy(ThreadingHTTPServer):
         self.port = str(self.server_port)
         self.reached = threading.Event()
         self.release = threading.Event()
+        self.abandoned = threading.Event()
         self.status = 200
         self.is_impatient = False
         self.gets = 0
         self.posts = 0
         self.step = threading.Semaphore(0)
+
+    def start(self) -> None:
+        threading.Thread(target=self.serve_forever, args=(0.01,)).start()
+
+    @contextmanager
+    def busy(self) -> Iterator[None]:
+        """Accept no connection, like a server whose only thread is busy and whose backlog is full."""
+        self.shutdown()
+        self.socket.listen(0)
+        try:
+            with socket.create_connection(("127.0.0.1", self.server_port)):
+                yield
+        finally:
+            self.socket.listen(self.request_queue_size)
+            self.start()
 
     def handle_error(self, *_: object) -> None:
         """The proxy resets connections that it no longer needs."""
@@ -53,7 +75,7 @@ class _Handler(BaseHTTPRequestHandler):
         if self.path == "/held":
             self.server.reached.set()
             self.server.release.wait(60)
-        self._respond(self.server.status)
+        self._finish()
 
     def do_POST(self) -> None:
         if self.path == "/too-large":
@@ -69,8 +91,34 @@ class _Handler(BaseHTTPRequestHandler):
             self.rfile.read(int(self.headers["Content-Length"]))
         else:
             while self.rfile.readline() not in (b"\r\n", b""):  # the line after the last chunk
-                pass
-        self._respond(self.server.status)
+                if self.path == "/stream":
+                    self.server.reached.set()
+        self._finish()
+
+    def _finish(self) -> None:
+        if self.path in ("/hang-up", "/reset"):
+            self._crash()
+        elif self.path in ("/poll", "/silence"):
+            self._await_departure()
+        else:
+            self._respond(self.server.status)
+
+    def _crash(self) -> None:
+        self.close_connection = True
+        if self.path == "/reset":
+            self.connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
+            self.rfile.close()
+            self.connection.close()
+
+    def _await_departure(self) -> None:
+        self.close_connection = True
+        if self.path == "/silence":
+            self.send_response(200)
+            self.send_header("Transfer-Encoding", "chunked")
+            self.end_headers()
+        self.server.reached.set()
+        if select.select([self.connection], [], [], 30)[0]:
+            self.server.abandoned.set()
 
     def _respond(self, status: int) -> None:
         headers = {name.lower(): value for name, value in self.headers.items()}
@@ -87,7 +135,6 @@ class _Handler(BaseHTTPRequestHandler):
 
     def _stream_events(self) -> None:
         self.send_response(200)
-        self.send_header("Node", self.server.node)
         self.send_header("Transfer-Encoding", "chunked")
         self.end_headers()
         for _ in range(5):
@@ -99,7 +146,7 @@ class _Handler(BaseHTTPRequestHandler):
 @contextmanager
 def copy(node: str) -> Iterator[Copy]:
     with Copy(node) as server:
-        threading.Thread(target=server.serve_forever, args=(0.01,)).start()
+        server.start()
         try:
             yield server
         finally:

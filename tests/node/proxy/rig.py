@@ -104,6 +104,12 @@ class Proxy:
     def down(self, backend: str) -> set[str]:
         return {server.name for server in self.servers(backend) if server.is_down}
 
+    def connect_http2(self, name: str) -> socket.socket:
+        context = ssl.create_default_context(cadata=certificates.public(AUTHORITY).decode())
+        context.set_alpn_protocols(["h2"])
+        connection = socket.create_connection(("127.0.0.1", self.ports[routes.HTTPS]), 20)
+        return context.wrap_socket(connection, server_hostname=name)
+
     def connect(
         self, name: str, source: str = "127.0.0.1", preface: bytes = b"", *, tls: bool = True
     ) -> HTTPConnection:

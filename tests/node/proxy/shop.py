@@ -20,26 +20,34 @@ NODES = {"node0", "node1"}
 
 @dataclass
 class Shop:
-    """Clients connect to the first of the proxies."""
+    """Clients connect to the first of the proxies, unless they name another `entrance`."""
 
     proxies: list[Proxy]
     copies: list[Copy]
 
-    def connect(self) -> HTTPConnection:
-        return self.proxies[0].connect(DOMAIN)
+    def connect(self, entrance: int = 0) -> HTTPConnection:
+        return self.proxies[entrance].connect(DOMAIN)
 
-    def get(self, headers: dict[str, str] | None = None) -> tuple[int, Any]:
+    def get(self, headers: dict[str, str] | None = None, entrance: int = 0) -> tuple[int, Any]:
         """The status, and what the copy has seen."""
-        with closing(self.connect()) as connection:
+        with closing(self.connect(entrance)) as connection:
             connection.request("GET", "/", headers=headers or {})
             response = connection.getresponse()
             body = response.read()
         return response.status, json.loads(body) if response.status == 200 else None
 
     def answering(self) -> set[str]:
-        """The nodes that answer some requests, and the statuses of those that fail."""
-        responses = [self.get() for _ in range(4)]
+        """The nodes that answer some requests to each proxy, and the statuses of those that fail."""
+        responses = [self.get(entrance=entrance) for entrance in (0, 0, 1, 1)]
         return {seen["node"] if seen else str(status) for status, seen in responses}
+
+    def keep_only(self, index: int) -> Copy:
+        """Let only the copy of one node get requests, and return it."""
+        with self.proxies[1 - index].here():
+            copies.end("web")
+        other = f"node{1 - index}"
+        until(lambda: self.proxies[0].down("waiting:web") == {other, f"{other}.fallback"})
+        return self.copies[index]
 
     @contextmanager
     def holding(self, method: str = "GET") -> Iterator[HTTPConnection]:
@@ -56,14 +64,17 @@ class Shop:
 
 
 @contextmanager
-def running_shop(folder: Path, cluster: dict[str, Any] | None = None, **options: Any) -> Iterator[Shop]:
-    """`cluster`: options of the cluster; the others are those of the service."""
+def running_shop(
+    folder: Path, cluster: dict[str, Any] | None = None, kept: dict[str, Any] | None = None, **options: Any
+) -> Iterator[Shop]:
+    """`cluster`: options of the cluster; `kept`: fields of Credentials.  The others are the service's."""
     web = service(**{"domains": (DOMAIN,), "port": 8000, **options})
     with ExitStack() as stack:
-        started = stack.enter_context(proxies(folder, spec(services=(web,), **cluster or {})))
+        started = stack.enter_context(proxies(folder, spec(services=(web,), **cluster or {}), **kept or {}))
         shop = Shop(started, [stack.enter_context(copy(proxy.name)) for proxy in started])
         for proxy, own in zip(shop.proxies, shop.copies, strict=True):
             with proxy.here():
                 copies.serve("web", own.port)
         until(lambda: all(proxy.passing("service:web") == NODES for proxy in started))
+        until(lambda: not any(proxy.down("waiting:web") for proxy in started))
         yield shop

@@ -50,6 +50,7 @@ def test_a_copy_that_is_about_to_stop_is_no_fallback(shop: Shop) -> None:
         monitor(shop, index, "/bin/false")
     with shop.proxies[1].here():
         copies.withdraw("web")
+        copies.set_stopped(["web"])
     until(lambda: shop.answering() == {"node0"})
     with shop.proxies[0].here():
         copies.withdraw("web")

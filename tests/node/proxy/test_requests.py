@@ -84,8 +84,8 @@ def test_a_body_that_never_comes_gets_408(shop: Shop) -> None:
 
 @pytest.mark.parametrize("framing", ["length", "chunks"])
 def test_a_small_post_for_a_copy_that_has_just_died_goes_to_another_one(shop: Shop, framing: str) -> None:
-    shop.copies[1].shutdown()
-    shop.copies[1].server_close()
+    shop.copies[0].shutdown()
+    shop.copies[0].server_close()
     is_chunked = framing == "chunks"
     for _ in shop.copies:
         with closing(shop.connect()) as connection:
@@ -97,11 +97,11 @@ def test_a_small_post_for_a_copy_that_has_just_died_goes_to_another_one(shop: Sh
 
 
 def test_each_chunk_of_an_event_stream_arrives_at_once(shop: Shop) -> None:
-    for _ in shop.copies:
-        with closing(shop.connect()) as connection:
+    own = shop.keep_only(1)
+    for entrance in (0, 1):
+        with closing(shop.connect(entrance)) as connection:
             connection.request("GET", "/events")
             stream = connection.getresponse()
-            [own] = [copy for copy in shop.copies if copy.node == stream.getheader("Node")]
             delays = []
             for _ in range(5):
                 sent = time.monotonic()

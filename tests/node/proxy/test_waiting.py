@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import closing, contextmanager
 from pathlib import Path
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import pytest
 
@@ -17,6 +17,7 @@ from fabfile.core.spec.database import Database
 from sirikata_node.contract import HEALTH_PATH
 from sirikata_node.proxy import control, copies, stopped, watch
 
+from .clients import PROTOCOLS
 from .rig import until
 from .shop import Shop, running_shop
 
@@ -57,7 +58,7 @@ def waiting(shop: Shop) -> int:
 
 
 @contextmanager
-def visitors(shop: Shop, *requests: tuple[str, bytes | None]) -> Iterator[list[Future[Answer]]]:
+def visitors(shop: Shop, *requests: tuple[Any, ...]) -> Iterator[list[Future[Answer]]]:
     """Those requests, once they all wait."""
     with ThreadPoolExecutor(len(requests)) as pool:
         answers = [pool.submit(visit, shop, *request) for request in requests]
@@ -91,14 +92,54 @@ def test_a_request_waits_although_the_checks_still_believe_in_a_crashed_instance
         assert answer.result() == (200, "node0", None)
 
 
+def test_an_upload_for_a_node_whose_copy_has_just_ended_goes_to_another_one(shop: Shop) -> None:
+    with closing(shop.connect()) as connection, shop.proxies[0].here():
+        copies.end("web")
+        connection.request("POST", "/", UPLOAD)
+        assert connection.getresponse().status == 200
+
+
 def test_a_waiting_request_outlasts_a_reload(shop: Shop) -> None:
     end_copies(shop, 0, 1)
-    with visitors(shop, ("GET", None), ("POST", b"an order")) as answers:
-        shop.proxies[0].reload()
-        until(lambda: len(shop.proxies[0].down("waiting:web")) == 4)
+    with visitors(shop, ("GET", None), ("POST", b"an order"), ("POST", UPLOAD)) as answers:
+        for _ in range(2):
+            shop.proxies[0].reload()
+            until(lambda: len(shop.proxies[0].down("waiting:web")) == 4)
         start_copy(shop, 1)
         assert {answer.result().status for answer in answers} == {200}
+    assert shop.copies[1].posts == 2
+
+
+@pytest.mark.parametrize("size", [8, 100_000])
+@pytest.mark.parametrize("protocol", PROTOCOLS)
+def test_a_request_that_is_abandoned_while_it_waits_is_dropped(shop: Shop, protocol: str, size: int) -> None:
+    end_copies(shop, 0, 1)
+    with closing(PROTOCOLS[protocol](shop)) as client:
+        client.send("POST", "/", bytes(size))
+        until(lambda: waiting(shop) == 1)
+        client.give_up()
+        until(lambda: waiting(shop) == 0, seconds=5)
+        start_copy(shop, 1)
+        assert visit(shop, "POST", b"the second attempt").status == 200
     assert shop.copies[1].posts == 1
+
+
+def test_all_threads_share_the_gate_for_requests_that_have_waited(shop: Shop) -> None:
+    file = shop.proxies[0].folder / "haproxy.cfg"
+    file.write_text(file.read_text().replace("global\n", "global\n  nbthread 16\n"))
+    shop.proxies[0].reload()
+    end_copies(shop, 0, 1)
+    copy = shop.copies[1]
+    with visitors(shop, *[("POST", b"an order", "/held")] * 80) as answers:
+        began = time.monotonic()
+        start_copy(shop, 1)
+        assert copy.reached.wait(20)
+        time.sleep(1)
+        # Eight at once, and five more each second.  A count that lags may admit one more batch.
+        admitted, seconds = copy.posts, time.monotonic() - began
+        copy.release.set()
+        assert admitted <= 16 + 5 * seconds
+        assert {answer.result().status for answer in answers} == {200}
 
 
 @pytest.mark.parametrize("seconds", [0, 1])
@@ -222,7 +263,7 @@ def test_only_a_get_is_repeated_when_it_has_met_the_loss_of_the_database(
         until(lambda: len(shop.proxies[1].down("ready:db")) == 2)
         copy.status = 500
         copy.release.set()
-        until(lambda: answer.done() or control.requests_in_progress("waiting:web"))
+        until(lambda: answer.done() or waiting(shop) or control.requests_in_progress("waiting:web"))
 
         copy.status = 200
         copies.serve("db", "5432")

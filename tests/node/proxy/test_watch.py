@@ -3,7 +3,7 @@
 import select
 import socket
 from collections.abc import Iterator
-from contextlib import contextmanager, suppress
+from contextlib import ExitStack, closing, contextmanager, suppress
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -15,7 +15,7 @@ from sirikata_node.proxy.control import Server
 from tests.builders import spec
 
 from .rig import Proxy, proxies, until
-from .shop import Shop
+from .shop import NODES, Shop
 
 BACKEND = "database-servers:db"
 
@@ -151,10 +151,13 @@ def test_a_client_whose_connection_to_a_lost_primary_has_just_begun_is_not_left_
 
 def test_a_stalled_node_gets_no_new_request_and_finishes_those_that_it_has(shop: Shop) -> None:
     near, far = shop.proxies
-    with shop.holding() as connection:
+    with shop.holding() as connection, ExitStack() as stack:
+        until(lambda: near.passing("service:web") == NODES)
         with stalled(near, far, "waiting:web"):
             look(near, times=watch.LOOKS_SILENT - 1)
-            assert shop.answering() == {"node0"}
+            for _ in range(3):
+                stack.enter_context(closing(shop.connect())).request("POST", "/held", b"an order")
+            until(lambda: shop.copies[0].posts == 3)
         shop.copies[1].release.set()
         assert connection.getresponse().status == 200
 
