@@ -9,6 +9,14 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
+# What the copy sends for these paths, before it hangs up.
+BROKEN = {
+    "/junk": b"hello\r\n\r\n",
+    "/half-head": b"HTTP/1.1 200 OK\r\nA",
+    "/short-body": b"HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nab",
+    "/no-last-chunk": b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n2\r\nab\r\n",
+}
+
 
 class Copy(ThreadingHTTPServer):
     """A request for /held sets `reached`, and waits for `release`.  /events sends an event for each step.
@@ -98,6 +106,9 @@ class _Handler(BaseHTTPRequestHandler):
     def _finish(self) -> None:
         if self.path in ("/hang-up", "/reset"):
             self._crash()
+        elif self.path in BROKEN:
+            self.close_connection = True
+            self.wfile.write(BROKEN[self.path])
         elif self.path in ("/poll", "/silence"):
             self._await_departure()
         else:

@@ -2,11 +2,13 @@
 
 import time
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing
+from contextlib import closing, suppress
+from http.client import IncompleteRead
 from pathlib import Path
 
 import pytest
 
+from .application import BROKEN
 from .clients import PROTOCOLS
 from .rig import until
 from .shop import Shop, running_shop
@@ -53,6 +55,14 @@ def test_a_post_whose_node_is_lost_gets_a_502_which_no_browser_repeats(shop: Sho
         assert copy.reached.wait(20)
         shop.proxies[1].kill()
         assert client.status() == 502
+
+
+def test_a_broken_response_is_an_error_and_is_not_asked_for_again(shop: Shop) -> None:
+    shop.keep_only(1)
+    for path in BROKEN:
+        with suppress(IncompleteRead):
+            assert ask(shop, "GET", path) in (502, 0), path
+    assert hits(shop) == len(BROKEN)
 
 
 @pytest.mark.parametrize("status", [400, 425, 502, 503])
