@@ -32,6 +32,7 @@ nav:
       - guides/compose.md
       - guides/applications.md
       - guides/https.md
+      - guides/guards.md
       - guides/dns.md
       - guides/postgresql.md
       - guides/volumes.md

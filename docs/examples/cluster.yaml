@@ -9,7 +9,7 @@ services:
       address: ${DB_ADDRESS:-auto}
   web:
     source: ./guestbook
-    command: /usr/bin/gunicorn --bind 127.0.0.1:8000 app:app
+    command: /usr/bin/gunicorn --threads 8 --bind 127.0.0.1:8000 app:app
     database: db
     migrate: python3 migrate.py
     ready: http://localhost:8000/health

@@ -47,8 +47,7 @@ def answer(entrance: Site, path: str = "/", body: bytes | None = None) -> Any:
 
 
 def seen(site: Wiki, key: str) -> set[Any]:
-    entrance = site.sites()[0]
-    return {(answer(entrance) or {}).get(key) for _ in range(9)}
+    return {(answer(entrance) or {}).get(key) for entrance in site.sites() * 3}
 
 
 def releases(site: Wiki) -> list[Any]:

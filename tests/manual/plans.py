@@ -148,6 +148,7 @@ SERVICES_PAGES = (
     ),
     Plan("sirikata", before={"BUILD": _BUILD_STAND_IN}, undo=_REMOVE_SERVICES),
     Plan("https", undo=_EMPTY_CLUSTER),
+    Plan("guards", undo=f"{_EMPTY_CLUSTER}; sirikata-cluster secrets.remove demo STAGING_LOGIN"),
     Plan("jobs", undo=_EMPTY_CLUSTER),
     Plan(
         "nodes",

@@ -96,6 +96,8 @@ def create(name: str, *, reaches_metadata: bool) -> int:
     slot = _add_cable(name)
     address = f"{layout.PREFIX}{slot}"
     must("ip", "address", "add", layout.NODE_ADDRESS, "peer", address, "dev", _cable(slot), "scope", "link")
+    # Once the cable is gone, the proxy's connections must fail at once.  It would wait for a busy container.
+    must("ip", "route", "replace", "unreachable", address, "metric", "4096")
     must(*_INSIDE, "ip", "address", "add", address, "peer", layout.NODE_ADDRESS, "dev", "eth0")
     for device in ("lo", "eth0"):
         must(*_INSIDE, "ip", "link", "set", device, "up")

@@ -114,6 +114,7 @@ def _service(service: Service, names: _Names) -> Service:
         env_from=[(variable, _references(text, names)) for variable, text in service.env_from],
         volumes=list(map(names.mount, service.volumes)),
         secrets=list(map(names.secret, service.secrets)),
+        password=service.password and names.secret(service.password),
         registry_login=[(host, names.secret(secret)) for host, secret in service.registry_login],
     )
 

@@ -53,6 +53,12 @@ def applied(*contents: dict[str, Any]) -> ClusterSpec:
     return cluster
 
 
+def test_the_password_of_a_domain_is_a_secret_of_its_application() -> None:
+    web = {"command": "/bin/true", "domain": "blog.example.org", "port": 8000, "password": "LOGIN"}
+    [guarded] = parsed(BLOG | {"services": {"web": web}}).spec.services
+    assert guarded.password == "blog.LOGIN"
+
+
 def test_entries_and_secrets_get_the_name_of_their_application_wherever_they_are_named() -> None:
     cluster = parsed(BLOG).spec
     web, worker = cluster.services
