@@ -106,6 +106,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     "own-hosts": (
         "test_adhoc.py",
         "test_firewall.py",
+        "test_strangers.py",
         "test_shared_master.py",
         "test_stock.py",
     ),

@@ -119,7 +119,7 @@ def prepare(session: Session, wanted: Wanted, consent: Consent, lost: Sequence[N
         always(programs.require_current, rehearse=programs.require_current),
         settings.phase(now),
         operators.PHASE,
-        firewall.PHASE,
+        firewall.phase(now),
         alerts.PHASE,
         software.additions(now.software),
         releases.PHASE,

@@ -64,7 +64,7 @@ def prepare(
         machines.phase(wanted, timeout),
         operators.PHASE,
         access.PHASE,
-        firewall.PHASE,
+        firewall.phase(wanted),
         software.before_puppet(wanted.software),
         rotation.BEFORE_PUPPET,
         membership.phase(meanwhile=loop.take_before_puppet),

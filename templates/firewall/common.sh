@@ -3,7 +3,8 @@
 PATH=$PATH:/usr/sbin
 table=sirikata_cluster
 rules=/etc/sirikata-cluster/firewall.nft
+loader=/etc/sirikata-cluster/firewall.sh
 unit=sirikata-firewall.service
 unit_file=/etc/systemd/system/$unit
 unit_link=/etc/systemd/system/multi-user.target.wants/$unit
-has_table() { nft list table inet "$table" >/dev/null 2>&1; }
+has_table() { nft --terse list table inet "$table" >/dev/null 2>&1; }

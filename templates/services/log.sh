@@ -16,8 +16,9 @@ set -- "$@" --output=json --all --no-pager --quiet --output-fields=MESSAGE,SYSLO
 journalctl "$@" 2>/dev/null || :
 [ "$log" ] || exit 0
 # Until it starts anew, a service writes on to a file that was moved, as logrotate(8) does.
-if read -r pid && [ -f "/proc/$pid/fd/1" ]; then log=/proc/$pid/fd/1; fi \
-  2>/dev/null <"/sys/fs/cgroup/system.slice/$unit/cgroup.procs" || :
+for procs in /sys/fs/cgroup/*.slice/"$unit"/cgroup.procs; do
+  if read -r pid && [ -f "/proc/$pid/fd/1" ]; then log=/proc/$pid/fd/1; fi 2>/dev/null <"$procs" || :
+done
 found=$(stat -L -c '%i %s %Y' -- "$log" 2>/dev/null) || exit 0
 size=${found#* }
 size=${size% *}

@@ -64,7 +64,7 @@ class Neighbourhood:
         processes = {}
         for service in SERVICES:
             words = f"app.py\0{service}\0".encode()
-            unit = f"system.slice/sirikata-service-{service}.service"
+            unit = f"sirikata_services.slice/sirikata-service-{service}.service"
             processes[service] = {
                 (node, pid)
                 for node, group in groups.items()

@@ -27,7 +27,7 @@ HOSTS = ("one", "master")
 DOMAIN = "site.example.org"
 # A service that runs each script which a test hands it.
 SERVANT = "while sleep 2; do if mv /tmp/order /tmp/taken 2>/dev/null; then sh /tmp/taken; fi; done"
-GROUP = "/sys/fs/cgroup/system.slice/sirikata-service-limited.service"
+GROUP = "/sys/fs/cgroup/sirikata_services.slice/sirikata-service-limited.service"
 ESSENTIAL = "corosync pacemaker sirikata-redis-server@queue"
 ESSENTIAL += " sirikata-proxy sirikata-volumes sirikata-volumes-brick"
 # The emulator writes only a few MB each second.

@@ -22,7 +22,7 @@ kill $load
 
 
 def processes(cluster: Cluster) -> list[str]:
-    folder = "/sys/fs/cgroup/system.slice/sirikata-service-{}.service/cgroup.procs"
+    folder = "/sys/fs/cgroup/*.slice/sirikata-service-{}.service/cgroup.procs"
     return [cluster.machine(0).said(f"cat {folder.format(name)}") for name in SERVICES]
 
 

@@ -110,8 +110,7 @@ def test_the_firewall_follows_the_nodes(real_machines: None, tmp_path: Path) -> 
         )
 
         home.ok("adhoc.create", "own", "--host=debian@one", "--host=debian@two")
-        created = home.ok("up", "own")
-        assert "a firewall closes the cluster's internal ports" in created.out + created.err
+        home.ok("up", "own")
         assert "nothing to do" in home.ok("--dry", "up", "own").out
         assert reaches(hosts["two"], master, 8140)
         assert reaches(hosts["one"], "2001:db8::1", 8140)

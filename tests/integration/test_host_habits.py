@@ -61,7 +61,9 @@ def test_strangers_reach_the_port_of_the_application_only_on_request_and_with_a_
     assert "strangers can connect to web at TCP 8000 of node0, node1, node2" in opened.err
     assert all(reaches(address, 8000) for address in addresses)
 
-    assert "strangers" not in rented.owner.cluster.ok("up", "--close-ports").err
+    closed = rented.owner.cluster.ok("up", "--close-ports")
+    assert "web: close TCP 8000 to strangers" in closed.err
+    assert "strangers can connect" not in closed.err
     assert not any(reaches(address, 8000) for address in addresses)
 
 

@@ -134,7 +134,7 @@ def test_a_container_returns_and_leaves_nothing_when_a_program_around_it_is_kill
 
     before = {node: runner(node) for node in site.nodes}
     for node, program in zip(site.nodes, ("launch", "podman", "slirp4netns"), strict=True):
-        site.machine(node).said(f"pkill -KILL --cgroup /system.slice/{UNIT} {program}")
+        site.machine(node).said(f"pkill -KILL --cgroup /sirikata_services.slice/{UNIT} {program}")
     for node in site.nodes:
         eventually(
             lambda node=node: runner(node) not in ("", before[node]), within=30, what=f"{node} restarts"

@@ -18,6 +18,7 @@ from tests.pages import DOCS
 from .checkout import Checkout, checkout
 from .lab import eventually
 from .rig import Rig, rig
+from .stranger import stranger
 from .web import Site, own_authority
 
 pytestmark = pytest.mark.usefixtures("real_machines")
@@ -129,8 +130,9 @@ def test_the_table_has_every_port_that_a_host_opens(rented: Rented) -> None:
 
 
 def test_a_stranger_reaches_only_ssh_and_the_application(rented: Rented) -> None:
-    for host in HOSTS:
-        assert rented.open_ports(host) == {22, 80, 443}
+    with stranger(rented.rig) as outsider:
+        for host in HOSTS:
+            assert outsider.reached(host) == {"tcp/22", "tcp/80", "tcp/443"}
 
 
 def test_a_client_of_the_database_reaches_only_its_port(rented: Rented) -> None:
@@ -157,6 +159,13 @@ def test_without_the_firewall_a_stranger_needs_a_certificate_and_is_asked_for_no
                 tls.recv(1)
         with pytest.raises(psycopg.OperationalError, match=r"no pg_hba\.conf entry"):
             psycopg.connect(host=address, user="db", password="guess", dbname="db")
+
+        # Only systemd could then restrict the metrics to their clients, and here it would ignore them.
+        rented.owner.edit("metrics: true\n", "metrics: true\nmetrics-clients: [192.0.2.7/32]\n")
+        done = rented.owner.fab("up")
+        rented.owner.edit("metrics-clients: [192.0.2.7/32]\n", "")
+        assert (done.exit, "systemd cannot filter addresses" in done.err) == (2, True), done
+        assert not reaches(address, 9100)
     finally:
         rented.owner.edit("firewall: false\n", "firewall: true\n")
         rented.owner.up()
@@ -188,17 +197,10 @@ def test_status_says_when_a_security_update_waits(rented: Rented) -> None:
         host.said(f"rm {source} && apt-get -qq update")
 
 
-def test_clients_of_the_metrics_are_refused_where_systemd_would_ignore_them(rented: Rented) -> None:
-    restricted = "metrics: true\nmetrics-clients: [192.0.2.7/32]\n"
-    rented.owner.edit("metrics: true\n", restricted)
-    try:
-        done = rented.owner.fab("up")
-        assert (done.exit, "systemd cannot filter addresses" in done.err) == (2, True), done
-        with pytest.raises(ConnectionRefusedError):
-            socket.create_connection((rented.rig.hosts["two"].address, 9100), timeout=10)
-    finally:
-        rented.owner.edit(restricted, "metrics: true\n")
-        rented.owner.up()
+def test_the_firewall_admits_only_the_clients_of_the_metrics(rented: Rented) -> None:
+    for client, ports in (("192.0.2.7", set()), (rented.rig.gate, {9100, 9101, 9187, 9664})):
+        with rented.edited("metrics: true\n", f"metrics: true\nmetrics-clients: [{client}/32]\n"):
+            assert rented.open_ports("two") == {22, 80, 443} | ports
 
 
 def test_a_frozen_coordinator_returns_without_erasing_the_primary(rented: Rented) -> None:

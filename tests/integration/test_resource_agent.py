@@ -119,9 +119,7 @@ class Service:
 
     def processes(self) -> list[int]:
         # A control group that is gone has no process.
-        found = self.node.sudo(
-            f"cat /sys/fs/cgroup/system.slice/{quoted(self.unit)}/cgroup.procs 2>/dev/null"
-        )
+        found = self.node.sudo(f"cat /sys/fs/cgroup/*.slice/{quoted(self.unit)}/cgroup.procs 2>/dev/null")
         return [int(pid) for pid in found.out.split()]
 
     def main_process(self) -> int:

@@ -3,9 +3,9 @@
 import os
 import re
 
+from .. import slices
 from ..files import read_text
 
-_GROUPS = "/sys/fs/cgroup/system.slice"
 _NAME = re.compile(r"sirikata-(service|run|build|migrate)-(.+)\.service")
 _TITLES = {
     "service": "{}",
@@ -27,16 +27,24 @@ def is_build(unit: str) -> bool:
 
 def read(unit: str, name: str) -> str:
     """A file of a unit's control group; empty if there is none."""
-    return read_text(f"{_GROUPS}/{unit}/{name}")
+    groups = slices.groups(unit)
+    return read_text(f"{groups[0]}/{name}") if groups else ""
 
 
 def processes() -> dict[str, list[str]]:
     """The ids of their processes, by unit; none without cgroup v2."""
-    names = os.listdir(_GROUPS) if os.path.isdir(_GROUPS) else []
-    return {unit: read(unit, "cgroup.procs").split() for unit in names if _NAME.fullmatch(unit)}
+    groups = {os.path.basename(group): group for group in slices.groups("sirikata-*.service")}
+    return {
+        unit: read_text(f"{group}/cgroup.procs").split()
+        for unit, group in groups.items()
+        if _NAME.fullmatch(unit)
+    }
 
 
 def kill(unit: str) -> None:
     """Without systemd, which may itself be waiting for memory.  Raises OSError."""
-    with open(f"{_GROUPS}/{unit}/cgroup.kill", "w", encoding="ascii") as file:
+    groups = slices.groups(unit)
+    if not groups:
+        raise FileNotFoundError(f"{unit} has no control group")
+    with open(f"{groups[0]}/cgroup.kill", "w", encoding="ascii") as file:
         file.write("1")

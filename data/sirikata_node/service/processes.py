@@ -5,6 +5,7 @@ import re
 import time
 from contextlib import suppress
 
+from .. import slices
 from ..files import read_text
 from .state import State
 
@@ -29,10 +30,11 @@ def services_with_units() -> list[str] | None:
 
     As in templates/services/units.sh.
     """
-    slices = [f"{root}/system.slice" for root in _CGROUP_ROOTS if os.path.isdir(f"{root}/system.slice")]
-    if not slices:
+    roots = [root for root in _CGROUP_ROOTS if os.path.isdir(f"{root}/system.slice")]
+    if not roots:
         return None
-    names = re.findall(r"^sirikata-service-(.+)\.service$", "\n".join(os.listdir(slices[0])), re.MULTILINE)
+    groups = "\n".join(slices.groups("sirikata-service-*.service", roots[0]))
+    names = re.findall(r"/sirikata-service-(.+)\.service$", groups, re.MULTILINE)
     with suppress(FileNotFoundError):
         timers = "\n".join(os.listdir(TRANSIENT_UNITS))
         names += re.findall(r"^sirikata-job@(.+)\.timer$", timers, re.MULTILINE)

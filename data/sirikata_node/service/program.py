@@ -1,5 +1,7 @@
 """A program of the user's as a transient unit: a service, a job, a command, a build or a migration."""
 
+from .. import slices
+
 # systemd counts an end by these signals as a success.  A shell that stays reports them in its exit code.
 REPORTING = ["/bin/sh", "-c", 'trap : HUP INT TERM PIPE; "$@"; exit $?', "sh"]
 
@@ -18,7 +20,8 @@ class Program:
     def request(self, unit: str, defaults: dict[str, str], *options: str) -> list[str]:
         """The command of systemd-run(1).  The program's own settings win over the `defaults`."""
         request = ["systemd-run", "--quiet", "--no-ask-password", f"--unit={unit}", *options]
-        request += [f"--property={name}={value}" for name, value in (defaults | self.properties).items()]
+        properties = {"Slice": slices.SERVICES} | defaults | self.properties
+        request += [f"--property={name}={value}" for name, value in properties.items()]
         program, *arguments = self.command
         # systemd expands variables in arguments.
         return [*request, "--", program, *(word.replace("$", "$$") for word in arguments)]

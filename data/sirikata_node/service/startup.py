@@ -3,7 +3,7 @@
 import os
 import time
 
-from .. import files, ocf
+from .. import files, ocf, slices
 from ..commands import one_line, run
 from ..containers.layout import COMPLETED
 from ..guard import kills
@@ -71,6 +71,8 @@ def unit_properties(service: Service) -> dict[str, str]:
         properties["GuessMainPID"] = "no"
     if service.is_container:
         properties["Type"] = "notify"
+    if parameter("address"):
+        properties["Slice"] = slices.ADDRESSED
     return properties
 
 

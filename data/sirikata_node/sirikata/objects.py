@@ -17,7 +17,7 @@ from ..contract import SERVICE_UNIT_PREFIX
 from ..files import read_text
 from . import scene
 
-UNITS = "/sys/fs/cgroup/system.slice"
+UNITS = "/sys/fs/cgroup/*.slice"
 TIMEOUT = 2  # seconds
 
 # The ids of their services: data/sirikata/presets.yaml.
@@ -64,7 +64,8 @@ def _count(service: str) -> int | None:
 
 def _number(service: str, file: str, pattern: re.Pattern[str]) -> int | None:
     """The number that a pattern finds in that file of one of the service's processes (proc(5))."""
-    for pid in read_text(f"{UNITS}/sirikata-service-{service}.service/cgroup.procs").split():
+    lists = glob(f"{UNITS}/sirikata-service-{service}.service/cgroup.procs")
+    for pid in "".join(map(read_text, lists)).split():
         if match := pattern.search(read_text(f"/proc/{pid}/{file}")):
             return int(match[1])
     return None

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
+from .. import firewall
 from ..contract import SERVED_ARCHIVES
 from ..ec2 import account
 from ..errors import Problem, named, shown
@@ -221,6 +222,7 @@ def _final_problems(existing: ClusterSpec, final: ClusterSpec) -> list[Problem]:
     problems += wish_problems(final.services, final.indexes, capable, final.database_ids, final.redis_ids)
     problems += storage_problems(final)
     problems += reach.problems(final)
+    problems += firewall.problems(final)
 
     for database in final.databases:
         if final.size < LEAST_NODES:

@@ -12,7 +12,10 @@ LOOPBACK = "127.0.0.1"
 
 
 def listening_address(spec: Specification, node: Node) -> str:
-    """The address at which a node's exporters listen.  Local networks and those of EC2 are closed anyway."""
+    """The address at which a node's exporters listen.
+
+    Local networks and those of EC2 are closed anyway.  On own hosts, the firewall closes a private address.
+    """
     if spec.provider != "adhoc" or spec.metrics_clients:
         return node.address
     return node.address if is_private(node.address) else LOOPBACK

@@ -181,20 +181,20 @@ class Specification:
         provider="local",
         in_place=True,
     )
-    # None until the hosts of a new cluster are checked.
+    # None is not stated: a new cluster then gets True, and an existing one keeps its value.
     firewall: bool | None = option(
         False,
-        "close the internal ports of your own hosts to all but the nodes and declared clients",
-        unset="on if a host of a new cluster has a public address",
+        "close the ports of the cluster and its services on your own hosts, except those that they offer",
+        unset="on for a new cluster",
         provider="adhoc",
         tasks=("up",),
         in_place=True,
         pinned=True,
     )
-    # None, the value of a new cluster, closes them.  Clusters from before this option lack it.
+    # None, the value of a new cluster, closes them.
     close_ports: bool | None = option(
         False,
-        "let the firewall close the `port` of each service, so that visitors have to use the proxy",
+        "let the firewall close the ports of services, so that visitors have to use the proxy",
         unset="on for a new cluster",
         provider="adhoc",
         tasks=("up",),
@@ -210,7 +210,7 @@ class Specification:
     metrics_clients: tuple[str, ...] = option(
         (),
         "the networks that may read the metrics, in addition to the nodes",
-        unset="any, but only the node itself if its address is public",
+        unset="none on your own hosts, and otherwise any",
         tasks=(),
         in_place=True,
         valid=proxy.is_network,

@@ -13,6 +13,7 @@ from typing import IO, TYPE_CHECKING, TypeVar, cast
 from ...core import schema
 from ...core.errors import StoreError, UsageError
 from ...core.spec.cluster import ClusterSpec
+from ...core.upgrades import firewall
 from ...core.upgrades.services import from_format_1
 from ..files.text import writing
 
@@ -109,7 +110,7 @@ def read_document(path: Path, kind: type[T], content: bytes | None = None) -> T:
     except ValueError as error:
         raise StoreError(f"{path} cannot be used: {error}. Correct it with an editor") from error
     if number == 1 and isinstance(instance, ClusterSpec):
-        return cast(T, from_format_1(instance))
+        return cast(T, firewall.switched_on(from_format_1(instance)))
     return instance
 
 

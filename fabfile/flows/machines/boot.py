@@ -1,7 +1,6 @@
 """Boot the machines of a specification."""
 
 from collections.abc import Collection, Sequence
-from dataclasses import replace
 
 from ...core import preinstall
 from ...core.cloud_init import Login, user_data
@@ -90,7 +89,7 @@ def launch(
         data_restore.require_present(session)
     if steps := planned(session, existing, roles):
         changes.leave(spec.name, None)
-        if spec.provider == "adhoc" and session.provider.pinned().firewall:
+        if spec.firewall:
             steps.append(Step(spec.name, "set up the firewall"))
         steps.append(Step(spec.name, "set up the booted machines; the changes depend on their state"))
     changes.begin(*steps)
@@ -108,23 +107,10 @@ def launch(
         with session.changing_machines():
             machines = list(session.provider.boot(make_user_data, session.report, roles))
         elsewhere.refuse(session, machines)
-    if spec.firewall is None:
-        _choose_firewall(session)
     contact.require_living(session, machines)
     verb = "joined" if spec.provider == "adhoc" else "booted"
     started = [node for node in machines if node.id not in before and node.role in roles]
     return machines, [f"{verb} {node.name}" for node in started]
-
-
-def _choose_firewall(session: Session) -> None:
-    """Save whether a new cluster of own hosts gets a firewall, now that their addresses are known."""
-    # The provider's specification lacks what this command has saved since, such as volumes.
-    is_wanted = session.provider.pinned().firewall
-    session.save_spec(replace(session.spec, firewall=is_wanted))
-    if is_wanted:
-        session.report.note(
-            "the hosts have public addresses, so a firewall closes the cluster's internal ports"
-        )
 
 
 def _preinstall(session: Session, spec: ClusterSpec) -> None:

@@ -1,17 +1,19 @@
-"""The phase of the firewall: own hosts admit only nodes and declared clients to the internal ports."""
+"""The phase of the firewall: on own hosts, strangers reach only what the services offer them."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
 
 from ...core import firewall
+from ...core.clusterfile.wanted import Wanted
 from ...core.files.contents import Files, packed
 from ...core.firewall import State
 from ...core.look import Question
 from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
+from ...core.spec.service import Service, ip_of
 from ...effects import changes
 from .. import loop
 from ..facts import subnets
@@ -58,13 +60,15 @@ def gather(session: Session) -> Facts:
     )
 
 
-def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
+def plan(spec: ClusterSpec, facts: Facts, coming: Sequence[Service] = ()) -> list[Operation]:
+    """`coming`: the services that a later phase saves.  The ports that they open must not close meanwhile."""
     if not spec.firewall:
         names = [name for name, state in facts.states.items() if state.is_present]
         return [
             Operation([Step(name, "remove the firewall") for name in names], partial(_remove, names=names))
         ]
 
+    spec = replace(spec, services=(*spec.services, *coming))
     members = _member_addresses(spec, facts)
     outdated = {}
     steps = []
@@ -76,7 +80,27 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
             steps.append(
                 Step(node.name, "update the firewall" if state.is_present else "set up the firewall")
             )
-    return [Operation(steps, partial(_set_up, files=outdated, sources=facts.sources))]
+    closings = _closings(spec, [facts.states[name] for name in outdated])
+    set_up = partial(_set_up, files=outdated, sources=facts.sources, closings=closings)
+    return [Operation([*steps, *closings], set_up)]
+
+
+def _closings(spec: ClusterSpec, states: Sequence[State]) -> list[Step]:
+    """A step for each service with ports that strangers reach now, but will not reach any more."""
+    ports: dict[str, set[tuple[str, int]]] = {}
+    for state in states:
+        for subject, socket in firewall.closing(spec, state):
+            ports.setdefault(subject, set()).add((socket.protocol.upper(), socket.port))
+
+    steps = []
+    for subject, closed in ports.items():
+        service = spec.service(subject)
+        action = f"close {', '.join(f'{protocol} {port}' for protocol, port in sorted(closed))} to strangers"
+        if service and service.address:
+            action += f", except at {ip_of(service.address)}"
+        keys = "open-ports or publish" if service else "metrics-clients"
+        steps.append(Step(subject, action, (f"to admit clients, add {keys}",), consent="terminal"))
+    return steps
 
 
 def _member_addresses(spec: ClusterSpec, facts: Facts) -> list[str]:
@@ -88,7 +112,12 @@ def _member_addresses(spec: ClusterSpec, facts: Facts) -> list[str]:
     return addresses
 
 
-def _set_up(session: Session, files: Mapping[str, Files], sources: Mapping[str, tuple[str, ...]]) -> None:
+def _set_up(
+    session: Session,
+    files: Mapping[str, Files],
+    sources: Mapping[str, tuple[str, ...]],
+    closings: Sequence[Step],
+) -> None:
     def set_up(node: Node) -> None:
         archive = packed(files[node.name])
         session.remote.sudo(node, firewall.set_up_script(), stdin=archive, timeout=_INSTALL_TIMEOUT)
@@ -97,6 +126,8 @@ def _set_up(session: Session, files: Mapping[str, Files], sources: Mapping[str, 
     nodes = [node for node in session.running() if node.name in files]
     with session.report.step("set up the firewall"):
         session.remote.fan_out(nodes, "set up the firewall", set_up)
+    for step in closings:
+        session.report.warn(f"{step.subject}: the firewall had to {step.action}; {step.details[0]}")
 
 
 def _remove(session: Session, names: Sequence[str]) -> None:
@@ -108,6 +139,11 @@ def _remove(session: Session, names: Sequence[str]) -> None:
 
 
 PHASE = Phase(questions=questions, gather=gather, plan=plan)
+
+
+def phase(wanted: Wanted) -> Phase[Facts]:
+    coming = wanted.services.services if wanted.services else ()
+    return replace(PHASE, plan=partial(plan, coming=coming))
 
 
 def follow(session: Session, before: ClusterSpec) -> None:

@@ -112,7 +112,7 @@ def require_room(spec: ClusterSpec, facts: Facts) -> None:
 
 def _require_enforced_clients(session: Session) -> None:
     """Raise UsageError if the exporters of a node would be open to more than their clients."""
-    if not (session.spec.metrics and session.spec.metrics_clients):
+    if session.spec.firewall or not (session.spec.metrics and session.spec.metrics_clients):
         return
     nodes = session.running()
     answers = session.patient().answers(nodes, access.can_restrict())

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import replace
 
+from ...core import firewall
 from ...core.errors import UsageError
 from ...core.services import reach
 from ...core.services.capacity import wish_problems
@@ -51,6 +52,7 @@ def check(session: Session, *wanted: Service, keep_others: bool = True) -> list[
     problems += owner_problems([*others, *wanted])
     problems += disk_problems([*others, *wanted], session.spec.volumes)
     problems += reach.problems(replace(session.spec, services=(*others, *wanted)))
+    problems += firewall.problems(replace(session.spec, services=(*others, *wanted)))
     problems += data_restore.change_problems(session, wanted)
     if problems:
         raise UsageError(problems)

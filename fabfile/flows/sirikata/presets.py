@@ -2,6 +2,7 @@
 
 import shlex
 from collections.abc import Mapping, Sequence
+from dataclasses import replace
 from pathlib import Path
 
 from ...core import words
@@ -10,6 +11,7 @@ from ...core.pacemaker.views import ServiceView
 from ...core.preview import Step
 from ...core.services import requirements
 from ...core.services.capacity import wish_problems
+from ...core.sirikata import clients
 from ...core.sirikata.presets import Place, Planned, Presets, followers, parse_presets, plan, plan_world
 from ...core.spec.capabilities import holders, may_run
 from ...core.spec.names import is_public
@@ -49,6 +51,8 @@ def planned(
     else:
         items = [plan(table(), name, given, place, number=number, on=on)]
         items += followers(table(), name, items[0].service.id, place)
+    if spec.provider == "adhoc":
+        items = list(map(_with_client_port, items))
     wanted = [item.service for item in items]
     remaining = place.without(_surplus(items)).with_(wanted).known
     problems = []
@@ -60,6 +64,13 @@ def planned(
     for warning in dict.fromkeys(text for item in items for text in item.warnings):
         session.report.warn(warning)
     return items
+
+
+def _with_client_port(item: Planned) -> Planned:
+    """Let a space open its port for clients, if the firewall cannot read that from its command line."""
+    if item.entry is None or clients.port(item.service) in (0, item.entry.external):
+        return item
+    return replace(item, service=replace(item.service, open_ports=[f"{item.entry.external}/tcp"]))
 
 
 def _surplus(wanted: Sequence[Planned]) -> list[str]:

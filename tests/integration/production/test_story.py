@@ -7,8 +7,9 @@ import pytest
 
 from ..lab import BUSY
 from ..stores import FAULTS
+from ..stranger import listener, stranger
 from .customer import STORES
-from .world import World, world
+from .world import NODES, World, empty_world
 
 pytestmark = [pytest.mark.usefixtures("real_machines"), pytest.mark.timeout(3600)]
 
@@ -20,8 +21,19 @@ FAILOVER_PAUSE = 60
 
 @pytest.fixture(scope="module")
 def production(tmp_path_factory: pytest.TempPathFactory, suite: str) -> Iterator[World]:
-    with world(tmp_path_factory.mktemp("production"), suite) as made:
+    with empty_world(tmp_path_factory.mktemp("production"), suite) as made:
+        # Unlike the containers, it listens on the hosts themselves, and no key names its debugger's port.
+        game = {"command": listener(27015, 5678), "copies": "all", "open-ports": ["27015/udp"]}
+        made.site.document["services"]["game"] = game
+        made.up()
         yield made
+
+
+def require_only_the_offers(production: World) -> None:
+    with stranger(production.hosts) as outsider:
+        for host in NODES.values():
+            assert {"tcp/5678", "udp/5678", "tcp/5432"} <= outsider.listening(host)
+            assert outsider.reached(host) == {"tcp/22", "tcp/80", "tcp/443", "udp/27015"}
 
 
 def test_a_visitor_who_knows_only_the_domain_writes_to_each_store(production: World) -> None:
@@ -33,6 +45,10 @@ def test_a_visitor_who_knows_only_the_domain_writes_to_each_store(production: Wo
         assert order.is_confirmed, order.done
     production.customer.require_all_orders()
     assert production.site.steps() == []
+
+
+def test_a_stranger_reaches_only_ssh_the_proxy_and_the_open_port(production: World) -> None:
+    require_only_the_offers(production)
 
 
 def test_a_deployment_loses_no_order(production: World) -> None:
@@ -64,6 +80,7 @@ def test_the_loss_and_the_return_of_the_first_host_lose_no_order(production: Wor
 
     customer.require_all_orders()
     customer.require_pauses_below(FAILOVER_PAUSE * BUSY, since=began)
+    require_only_the_offers(production)
 
 
 def test_each_store_has_an_encrypted_backup_that_verifies(production: World) -> None:

@@ -47,9 +47,7 @@ class AdhocProvider(Provider):
         self._checked = survey.Checked()
 
     def pinned(self) -> ClusterSpec:
-        if self.spec.firewall is not None or not self._checked.addresses:
-            return self.spec
-        return replace(self.spec, firewall=self._checked.has_public_address)
+        return replace(self.spec, firewall=True) if self.spec.firewall is None else self.spec
 
     def preflight(self, roles: Collection[Role] = ROLES) -> list[Problem]:
         # The private keys that definitions name.  Hosts with others are checked all the same.

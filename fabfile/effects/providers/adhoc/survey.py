@@ -28,7 +28,7 @@ from ....core.adhoc.requirements import (
 from ....core.adhoc.survey import Survey, parse_survey, survey_script
 from ....core.errors import NodeError, Problem
 from ....core.spec.cluster import ClusterSpec
-from ....core.spec.names import is_address, is_private
+from ....core.spec.names import is_address
 from ....core.spec.node import Node, Role
 from ...host import only_addresses
 from ...ssh.config import destination, of_node
@@ -121,14 +121,12 @@ class Checked:
     problems    all problems of the hosts
     addresses   the address at which the others reach each host, by the index of its node
     members     the indices of the nodes whose hosts are members of the cluster already
-    has_public_address  whether any address of any host is outside of the ranges for private networks
     warnings    shortcomings that do not keep the hosts from joining
     """
 
     problems: list[Problem] = field(default_factory=list)
     addresses: dict[int, str] = field(default_factory=dict)
     members: frozenset[int] = frozenset()
-    has_public_address: bool = False
     warnings: list[str] = field(default_factory=list)
 
 
@@ -189,8 +187,7 @@ def check(
         problems, warnings = _probe(remote, spec, found, by_label)
     warnings += namesake_warnings({host.node.name: host.survey for host in found})
     members = frozenset(host.node.index for host in found if host.survey.member)
-    is_public = any(not is_private(address) for host in found for address in host.survey.addresses)
-    return Checked(problems, addresses, members, is_public, warnings)
+    return Checked(problems, addresses, members, warnings)
 
 
 def _choice(
