@@ -40,6 +40,7 @@ PARTS: dict[str, tuple[str, ...]] = {
         "test_rolling.py",
         "test_random_faults.py",
     ),
+    "splits": ("test_splits.py",),
     "postgresql": ("test_postgresql.py",),
     "postgresql-settings": ("test_database_settings.py",),
     "backups": ("test_backups.py",),

@@ -21,6 +21,9 @@ DRAIN_SINGLE = 5
 
 # Ports on each node.
 DATABASE_PEERS_PORT = 12444
+ETCD_CLIENT_PORT = 12379
+ETCD_PEER_PORT = 12380
+PROXY_PEERS_PORT = 12443
 DEPOT_PORT = 12445  # sirikata-depot.socket has it, too
 GLUSTER_PORT = 24007  # that of glusterd: after a lost connection, a client tries no other one
 # Each service has an address in it, at which the proxy of a node listens for containers.
@@ -42,6 +45,8 @@ DNS_UNREACHED = "/run/sirikata-dns/unreached"  # the addresses that do not answe
 ETCD_FOLDER = "/etc/sirikata-cluster/etcd"
 FENCING_KEY = "/etc/sirikata-cluster/fencing.key"
 PROXY_FOLDER = "/etc/sirikata-cluster/proxy"
+QUORUM_FOLDER = "/run/sirikata-quorum"
+QUORUM_ISOLATED = f"{QUORUM_FOLDER}/isolated"  # the nodes that this one did not reach, while it keeps away
 REDIS_FOLDER = "/var/lib/sirikata-redis"
 RELEASES_FOLDER = "/opt/sirikata-cluster"
 SAVED_HOSTS = "/etc/sirikata-cluster/hosts"  # our block of /etc/hosts, from templates/machines/names.sh

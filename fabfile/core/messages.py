@@ -108,3 +108,11 @@ class VolumeState:
     def lacks(self, replica: int) -> bool:
         """Whether this node writes to it as a disk, but not to that replica."""
         return bool(self.locked) and replica not in self.locked
+
+
+def broken_link(node: str, unreached: list[str]) -> str:
+    """Why a node keeps away from the others: sirikata_node/quorum/isolation.py."""
+    return (
+        f"the link between {node} and {', '.join(unreached)} has failed, so {node} has left the cluster."
+        " Check their network and firewalls; it returns by itself once the link has worked for a while"
+    )

@@ -18,7 +18,7 @@ _HELD = ("standby", "maintenance")
 _IN_THE_STATUS = (
     *("agent", "proxy", "certificate", "dns", "job", "redis", "memory", "persistence"),
     *("mount", "replica", "healing", "split-brain", "volume-space", "volume-backup", "updates"),
-    *("volume-lock", "sqlite", "suspended"),
+    *("volume-lock", "sqlite", "suspended", "link"),
 )
 
 

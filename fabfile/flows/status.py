@@ -24,7 +24,7 @@ from ..core.survival import present
 from ..core.verdict import Survival
 from ..core.volumes.state import VolumeView
 from . import inventory, storage
-from .facts import dns, failures, pacemaker, requirements, sirikata
+from .facts import dns, failures, isolation, pacemaker, requirements, sirikata
 from .facts.corosync import links, quorum_device
 from .nodes import elsewhere, updates
 from .proxy import status as proxy
@@ -200,6 +200,7 @@ def status(session: Session) -> Status:
         dns_problems = dns.problems(session, online, cluster)
         problems += dns_problems
         problems += agents.problems(session, online)
+        problems += isolation.problems(session, [node for node in running if node not in online])
         device = quorum_device(session, online)
     if device:
         problems += view_problems(spec, device)

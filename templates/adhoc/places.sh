@@ -3,7 +3,7 @@
 # not goes, apart from files of packages that stay.  Patterns of the shell, without spaces.
 units='puppet corosync pacemaker corosync-notifyd corosync-qdevice corosync-qnetd pacemaker_remote puppetserver puppet-master
   pxp-agent redis-server nginx sirikata-dns sirikata-events sirikata-guard sirikata-hosts sirikata-names
-  sirikata-membership sirikata-interruption'
+  sirikata-membership sirikata-quorum sirikata-interruption'
 places='
   /etc/sirikata-cluster /usr/lib/sirikata-cluster /usr/local/lib/sirikata-cluster /usr/lib/ocf/resource.d/sirikata
   /opt/sirikata /opt/sirikata-cluster /run/sirikata-cluster-releases.lock /var/lib/sirikata /var/log/sirikata /run/sirikata /run/sirikata-cluster/maps /run/sirikata-cluster/applied*

@@ -47,9 +47,7 @@ class Watched:
         raise AssertionError
 
 
-UNFENCED = (
-    "problem: fencing is off, so a service may run twice after a failure. To see why: fab fencing.status demo"
-)
+UNFENCED = "problem: fencing is off, so failovers are slower. To see why: fab fencing.status demo"
 
 
 class Over(Exception):

@@ -41,6 +41,7 @@ SUBJECTS = {
     "fencing": ("node-programs", "own-hosts"),
     "files": ("nodes",),
     "firewall": ("rented-hosts", "own-hosts"),
+    "quorum": ("splits",),
     "guard": ("small-hosts",),
     "images": ("images", "images-hosts"),
     "local": ("lifecycle", "node-programs"),

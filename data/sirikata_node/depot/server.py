@@ -15,6 +15,8 @@ from http.server import BaseHTTPRequestHandler
 from typing import Any
 
 from .. import corosync, master
+from ..contract import QUORUM_FOLDER
+from ..quorum import standing
 from ..releases import layout
 from . import store
 
@@ -27,7 +29,11 @@ def file_at(url: str) -> str:
     match = _URL.fullmatch(url)
     if match is None:
         return ""
-    return layout.blob(match["name"]) if match["archive"] else store.path(match["name"])
+    if match["archive"]:
+        return layout.blob(match["name"])
+    if match["name"] in (standing.MEMBERS_DOCUMENT, standing.ISOLATED_DOCUMENT):
+        return f"{QUORUM_FOLDER}/{match['name']}"
+    return store.path(match["name"])
 
 
 def is_member(certname: str, address: str, cluster: str) -> bool:

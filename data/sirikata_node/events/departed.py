@@ -66,10 +66,14 @@ def _disconnect() -> None:
 def _ports() -> list[int]:
     """Those at which other nodes' clients reach the volumes and the databases of this one."""
     ports = [GLUSTER_PORT] if os.path.exists(layout.SETTINGS) else []
-    for path in glob.glob(f"{_DATABASES}/*"):
-        if port := re.search(r"^port=(\d+)$", read_text(path), re.MULTILINE):
-            ports += [int(port[1]), DATABASE_PEERS_PORT]
-    return ports
+    databases = database_ports()
+    return [*ports, *databases, DATABASE_PEERS_PORT] if databases else ports
+
+
+def database_ports() -> list[int]:
+    """The ports of this node's PostgreSQL servers."""
+    texts = [read_text(path) for path in glob.glob(f"{_DATABASES}/*")]
+    return [int(port) for text in texts for port in re.findall(r"^port=(\d+)$", text, re.MULTILINE)]
 
 
 def _is_in_maintenance() -> bool:

@@ -14,6 +14,7 @@ import time
 from dataclasses import asdict, replace
 
 from .. import corosync
+from ..contract import QUORUM_ISOLATED
 from ..fencing.wake import wake_daemons
 from ..messages import Danger
 from ..notify import notify
@@ -177,7 +178,8 @@ class Monitor:
 
         state = replica.state
         events: list[Event] = []
-        if found:
+        # A node that keeps away knows that the majority runs, which then tells what happens.
+        if found and not os.path.exists(QUORUM_ISOLATED):
             state, events = rules.advance(state, found, time.time(), replica.peers.reports, replica.notices)
         receivers = [receiver.id for receiver in replica.settings.receivers]
         state = rules.with_outbox(state, receivers, replica.sent, self._courier.errors)

@@ -1,9 +1,13 @@
-"""The services that somebody has stopped on purpose, whose requests do not wait."""
+"""The services that somebody has stopped on purpose, whose requests do not wait.
+
+On a node without quorum no request waits: its visitors are better off at another node.
+"""
 
 import os
 from xml.etree import ElementTree
 
 from ..contract import PAUSED, SUSPENDED
+from ..quorum import standing
 from . import copies
 
 CONFIGURATION = "/var/lib/pacemaker/cib/cib.xml"
@@ -39,15 +43,17 @@ class Follower:
     """Tells the proxy of them whenever Pacemaker has written its configuration."""
 
     def __init__(self) -> None:
-        self._version = 0
+        self._version = (0, False)
 
     def look(self) -> None:
         try:
-            version = os.stat(CONFIGURATION).st_mtime_ns
+            is_outside = standing.denial() == standing.NO_QUORUM
+            version = (os.stat(CONFIGURATION).st_mtime_ns, is_outside)
             if version == self._version:
                 return
             cib = ElementTree.parse(CONFIGURATION).getroot()
         except (OSError, ElementTree.ParseError):  # this node has not joined yet
             return
-        copies.set_stopped(stopped_ids(cib))
+        everything = {primitive.get("id", "") for primitive in cib.iter("primitive")}
+        copies.set_stopped(everything if is_outside else stopped_ids(cib))
         self._version = version

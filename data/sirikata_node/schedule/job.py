@@ -14,16 +14,20 @@ import threading
 import time
 from dataclasses import replace
 
-from .. import corosync, files, ocf
+from .. import files, ocf
 from ..commands import run
 from ..events import status
+from ..quorum import standing, view
 from ..service import once
 from ..service.parameters import Service, parameter
 from . import record, timer
 from .record import Record
 
 _ATTEMPTS = 10
-_PAUSE = 3  # seconds
+# All in seconds.
+_PAUSE = 3
+_PATIENCE = 15  # for a new membership
+_POLL_INTERVAL = 0.2
 
 
 def main(arguments: list[str]) -> int:
@@ -35,9 +39,11 @@ def main(arguments: list[str]) -> int:
     service = Service(name)
     try:
         if _lock(service):
+            term = _current_term()
             known = _settled(service)
-            if known.result != "running" and time.time() >= known.next:
-                _run(service, service.unit, attached=False)
+            is_due = known.result != "running" and time.time() >= known.next
+            if is_due and os.path.exists(timer.parameters_file(name)):
+                _run(service, service.unit, term, attached=False)
     except (ocf.Failed, OSError) as error:
         print(error, file=sys.stderr)
         return 1  # systemd tries again
@@ -46,10 +52,27 @@ def main(arguments: list[str]) -> int:
 
 def run_now(service: Service, unit: str) -> int:
     """Run a job for the user, who sees its output.  Raises Failed while it runs already."""
+    term = _current_term()
     known = _settled(service) if _lock(service) else replace(record.read(service.name), result="running")
     if known.result == "running":
         raise ocf.Failed(f"a run is in progress on {known.node}, and a job never overlaps itself")
-    return _run(service, unit, attached=True)
+    return _run(service, unit, term, attached=True)
+
+
+def _current_term() -> int:
+    """A number that stays the same while this node belongs to the majority.  Raises Failed if it does not.
+
+    A node that wakes from a pause has an old record, and believes in its quorum.  So this waits until the
+    monitor of the quorum has judged the present membership, and has taken the timers away if it must.
+    """
+    deadline = time.monotonic() + _PATIENCE
+    while not standing.denial() and time.monotonic() < deadline:
+        current = view.read(_PATIENCE)
+        confirmed = standing.confirmed()
+        if current and confirmed and current.ring == confirmed.ring:
+            return confirmed.term
+        time.sleep(_POLL_INTERVAL)
+    raise ocf.Failed(standing.denial() or "this node is not sure of its quorum")
 
 
 def _lock(service: Service) -> bool:
@@ -92,13 +115,13 @@ def _mark(service: Service) -> list[str]:
     return ["attrd_updater", f"--name=sirikata-runs-{service.name}"]
 
 
-def _run(service: Service, unit: str, *, attached: bool) -> int:
+def _run(service: Service, unit: str, term: int, *, attached: bool) -> int:
     node = parameter("CRM_meta_on_node")
     begun = Record(timer.calendar_id(), timer.next_time(), int(time.time()), node, "running")
     run(*_mark(service), "--update=1")
     try:
         with once.holding_release(service):
-            _claim(service, begun)
+            _claim(service, begun, term)
             code, reason = _execute(service, unit, attached=attached)
         _conclude(service, begun, reason)
         return code
@@ -106,16 +129,15 @@ def _run(service: Service, unit: str, *, attached: bool) -> int:
         run(*_mark(service), "--delete")
 
 
-def _claim(service: Service, begun: Record) -> None:
-    """Raises Failed unless a majority has the claim.
+def _claim(service: Service, begun: Record, term: int) -> None:
+    """Raises Failed unless a majority has the claim, and this node has been in it since it read the record.
 
     Corosync delivers a message to its sender before all others have it, but not the next one as well.
     """
-    if corosync.has_quorum():
-        record.write(service.name, replace(begun, reason="claimed"))
-        record.write(service.name, begun)
-    if not corosync.has_quorum():
-        raise ocf.Failed("this node has no quorum")
+    record.write(service.name, replace(begun, reason="claimed"))
+    record.write(service.name, begun)
+    if _current_term() != term:
+        raise ocf.Failed("this node has been outside the majority")
 
 
 def _execute(service: Service, unit: str, *, attached: bool) -> tuple[int, str]:

@@ -23,7 +23,7 @@ def parameters_file(job: str) -> str:
     return f"{FOLDER}/{job}.json"
 
 
-def _timer(service: Service) -> str:
+def timer_unit(service: Service) -> str:
     return f"sirikata-job@{service.name}.timer"
 
 
@@ -57,8 +57,8 @@ def start(service: Service) -> None:
     os.makedirs(FOLDER, mode=0o700, exist_ok=True)
     files.replace(parameters_file(service.name), json.dumps(parameters).encode(), 0o600)
 
-    run("systemctl", "stop", "--", _timer(service))
-    request = ["systemd-run", "--quiet", f"--unit={_timer(service).removesuffix('.timer')}.service"]
+    run("systemctl", "stop", "--", timer_unit(service))
+    request = ["systemd-run", "--quiet", f"--unit={timer_unit(service).removesuffix('.timer')}.service"]
     request += [f"--timer-property=OnCalendar={calendar}" for calendar in _calendars()]
     # At once, too: a time may have passed while no node had the timer.
     request += ["--on-active=1", "--timer-property=AccuracySec=1s", "--timer-property=RemainAfterElapse=yes"]
@@ -68,14 +68,14 @@ def start(service: Service) -> None:
 
 
 def monitor(service: Service) -> None:
-    if Unit(_timer(service), Deadline(ocf.timeout(20))).state().name != "active":
+    if Unit(timer_unit(service), Deadline(ocf.timeout(20))).state().name != "active":
         raise ocf.Failed("", ocf.NOT_RUNNING)
 
 
 def stop(service: Service) -> None:
     """A run in progress goes on while the job only restarts or moves."""
     deadline = Deadline(ocf.timeout(40))
-    if not Unit(_timer(service), deadline).stop(kill_after=deadline.remaining()):
+    if not Unit(timer_unit(service), deadline).stop(kill_after=deadline.remaining()):
         raise ocf.Failed("its timer does not stop")
     files.remove(parameters_file(service.name))
     unit = Unit(service.unit, deadline)

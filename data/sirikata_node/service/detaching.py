@@ -5,6 +5,7 @@ from collections.abc import Callable
 from functools import partial
 
 from .. import files, ocf
+from ..quorum import takeover
 from . import failures, place, waiting
 from .background import Operation
 from .parameters import Service, parameter
@@ -26,6 +27,7 @@ def start(service: Service, action: Action) -> None:
         if stopping.is_unfinished:
             raise ocf.Failed("its last stop has failed")
         waiting.before_start(service)
+        takeover.await_turn(service)
 
     files.remove(service.failing_file)
     place.forget(service)

@@ -194,10 +194,7 @@ def fencing_problems(spec: ClusterSpec, found: ClusterStatus) -> list[str]:
     elif not spec.fencing and not lacks_devices(spec):
         problems.append(turned_off(name))
     elif not found.fenced and not lacks_devices(spec):
-        problems.append(
-            "fencing is off, so a service may run twice after a failure. To see why: fab fencing.status"
-            f" {name}"
-        )
+        problems.append(f"fencing is off, so failovers are slower. To see why: fab fencing.status {name}")
     if not (spec.fencing and found.fenced and found.quorate):
         return problems
     step = f"To see why: fab fencing.status {name}; to try again: fab up {name}"

@@ -8,7 +8,7 @@ import json
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from ..contract import ETCD_FOLDER
+from ..contract import ETCD_CLIENT_PORT, ETCD_FOLDER, ETCD_PEER_PORT
 from ..files import answers
 from ..files.contents import Files
 from ..look import Question
@@ -18,8 +18,8 @@ from ..spec.database import majority
 from ..templates import render, script
 
 # Not 2379 and 2380: a host may have an etcd of its own.
-CLIENT_PORT = 12379
-PEER_PORT = 12380
+CLIENT_PORT = ETCD_CLIENT_PORT
+PEER_PORT = ETCD_PEER_PORT
 PORTS = (CLIENT_PORT, PEER_PORT)
 LOCAL = f"localhost:{CLIENT_PORT}"
 _MOST_MEMBERS = 5

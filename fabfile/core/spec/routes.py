@@ -4,7 +4,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
-from ..contract import DATABASE_PEERS_PORT, DEPOT_PORT
+from ..contract import DATABASE_PEERS_PORT, DEPOT_PORT, PROXY_PEERS_PORT
 from ..errors import Problem, named
 from . import direct_ports, guards, published
 from .service import Service, node_port
@@ -12,7 +12,7 @@ from .service import Service, node_port
 # The proxy's ports on every node.
 HTTP: Final = 80
 HTTPS: Final = 443
-PEERS: Final = 12443
+PEERS: Final = PROXY_PEERS_PORT
 DATABASE_PEERS: Final = DATABASE_PEERS_PORT
 METRICS: Final = 9101
 # Where nodes fetch releases, routes and certificates from each other.

@@ -16,7 +16,7 @@ from . import placement
 SPLIT_BRAIN = Gap(
     "split-brain",
     (),
-    "two nodes without fencing both run the services if one of them is only cut off",
+    "of two nodes without fencing, the second takes no single instance and no job over by itself",
     "Add a third node, a 'quorum-device' or fencing",
 )
 

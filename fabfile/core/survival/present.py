@@ -93,7 +93,7 @@ def _has_spare_vote(spec: ClusterSpec, facts: Facts) -> bool:
 
 
 def _recovery_gaps(spec: ClusterSpec, facts: Facts) -> Iterator[Gap]:
-    """Why Pacemaker would not start the services of a lost node elsewhere, or would start them twice."""
+    """Why Pacemaker would not start the services of a lost node elsewhere."""
     cluster = facts.cluster
     if cluster.maintenance:
         text = "the cluster is in maintenance, so no service moves"

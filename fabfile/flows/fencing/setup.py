@@ -35,7 +35,7 @@ def reconcile_fencing(session: Session, nodes: Sequence[Node] = ()) -> list[str]
 
     `nodes`: the members, if other running nodes have not joined yet.  The devices are tested on every node
     before the cluster relies on them.  If fencing cannot be enabled, that is a warning: the cluster works
-    without it, but a service may run twice after a failure.
+    without it, but its failovers are slower.
     """
     nodes = nodes or session.running()
     configured = core.configured(pacemaker.cib(session, nodes))
@@ -177,7 +177,7 @@ def warnings(spec: ClusterSpec, configured: core.Configured, problems: Sequence[
     if configured.enabled:
         effect = "fencing does not work now, so the services of a lost node would not start elsewhere"
     else:
-        effect = "fencing is off, so a service may run twice after a failure"
+        effect = "fencing is off, so failovers are slower"
     return [f"{effect}: {'; '.join(problems)}"]
 
 

@@ -135,7 +135,7 @@ def test_what_cannot_be_relied_on_is_a_warning(said: str, fences: Fencing | None
     assert setup.reconcile_fencing(session) == []
     assert not {"devices", "rely"} & set(remote.steps())
     (warning,) = session.report.warnings  # type: ignore[attr-defined]
-    assert "a service may run twice" in warning
+    assert "failovers are slower" in warning
     assert why in warning
 
 

@@ -160,7 +160,7 @@ def test_without_quorum_there_is_one_incident_and_then_one_for_the_node_that_sta
     scene.run("db", "node2")
     scene.wait(10)
     assert scene.messages == [
-        "firing: the cluster has no quorum without node1, node2, so it runs no services",
+        "firing: no services run on node0, for lack of a quorum without node1, node2",
         "resolved: the cluster has quorum again",
         "firing: node1 was lost and fenced; web runs on node0 after 607.0 s",
     ]
@@ -414,9 +414,7 @@ def cut_off_node0(scene: Scene) -> None:
 def test_a_node_that_returns_does_not_report_the_others_as_lost(scene: Scene) -> None:
     cut_off_node0(scene)
     scene.wait(5)
-    assert scene.messages == [
-        "firing: the cluster has no quorum without node1, node2, so it runs no services"
-    ]
+    assert scene.messages == ["firing: no services run on node0, for lack of a quorum without node1, node2"]
     assert "node-lost" not in scene.kinds
     assert not scene.state.quorate, "its state would outrank that of the majority"
 

@@ -41,7 +41,7 @@ _OF_A_NODE = (
 )
 _OF_THE_CLUSTER = (
     *("master", "certificate", "dns", "replica", "volume-backup", "hourly-backup", "updates", "suspended"),
-    *("redis", "redis-failover", "memory", "persistence", "sqlite"),
+    *("redis", "redis-failover", "memory", "persistence", "sqlite", "link"),
 )
 _CRITICAL = ("split-brain", "redis", "suspended")
 # The seconds for which it has to be gone, longer than the pause between two checks.
@@ -53,6 +53,7 @@ _RESOLUTIONS = {
     "low-memory": "the programs of {0} no longer wait for memory",
     "master": "the Puppet master responds again",
     "agent": "the Puppet agent of {0} works again",
+    "link": "{0} no longer has a broken link",
     "proxy": "the proxy of {0} responds again",
     "certificate": "{0} has no expiring certificate any more",
     "dns": "the DNS records are updated again",

@@ -91,7 +91,9 @@ def _without_quorum(review: Review) -> None:
         text = f"the cluster has had no coordinator for {grace} s, so it recovers no services"
     else:
         grace = _NO_QUORUM if lost else _NO_QUORUM_AFTER_SHUTDOWNS
-        text = f"the cluster has no quorum without {listed(absent)}, so it runs no services"
+        # The absent nodes may be a majority that runs everything.
+        present = [name for name in status.nodes if name not in absent]
+        text = f"no services run on {listed(present)}, for lack of a quorum without {listed(absent)}"
     if not review.persists(QUORUM, grace) or review.is_open("quorum", "cluster"):
         return
 

@@ -23,7 +23,7 @@ from ...messages import Danger
 from ...postgresql.repository import Repository
 from ...postgresql.server import Failure, Server, installed
 from ..review import listed
-from . import filesystems, proxy, puppet, storage, suspensions, updates
+from . import filesystems, links, proxy, puppet, storage, suspensions, updates
 from .databases import SlowChecks, etcd_dangers
 from .filesystems import Usage
 from .jobs import Jobs
@@ -130,7 +130,7 @@ class Probes:
         ]
         if reason := read_text(DNS_PROBLEM):
             dangers.append(Danger("dns", "records", node, f"the DNS records are not updated: {reason}"))
-        dangers += updates.dangers(node) + suspensions.dangers(node)
+        dangers += updates.dangers(node) + suspensions.dangers(node) + links.dangers(node)
         dangers += kill_dangers(node, kills.recent())
         if memory.is_stalling():
             dangers.append(stall_danger(node, memory.sample().sizes))

@@ -22,6 +22,7 @@ class sirikata_cluster::services {
   $everywhere = {
     'tools/sirikata-events'     => 'events',
     'tools/sirikata-guard'      => 'launch',
+    'tools/sirikata-quorum'     => 'launch',
     'tools/sirikata-names'      => 'names',
     'tools/sirikata-membership' => 'membership',
   }

@@ -1,0 +1,263 @@
+"""Without fencing, nothing runs twice in a split, and one broken link stops no visitor of the majority."""
+
+import os
+import time
+from collections import Counter
+from collections.abc import Iterator, Sequence
+from contextlib import contextmanager, suppress
+from dataclasses import dataclass
+from http.client import HTTPException
+from pathlib import Path
+
+import pytest
+
+from fabfile.core.contract import HEALTH_PATH
+
+from ..campaign import witness
+from ..campaign.faults import KINDS, Victim
+from .lab import SUDO, Cluster, Home, call, eventually
+from .stores import Stores
+from .web import Site, node_addresses
+from .website import await_service, describe_shop, sites, sql
+
+COMMAND = ("sleep", "424243")
+# It ignores TERM, for longer than any takeover.
+SINGLE = {"command": f"""/bin/sh -c 'trap "" TERM; exec {" ".join(COMMAND)}'""", "stop-timeout": 25}
+RUNS = "/var/tmp/job-runs"
+JOB = {"command": f"/bin/sh -c 'date +%H:%M >>{RUNS}'", "schedule": "* * * * *"}
+FAULTS = {kind.name: kind for kind in KINDS}
+
+
+@dataclass
+class Watched:
+    """A cluster with the single instance, and a witness of it outside the machines."""
+
+    cluster: Cluster
+    witness: witness.Witness
+
+    def places(self) -> list[str]:
+        return [node for node, _ in self.witness.looks(time.monotonic())[-1].running]
+
+    def place(self) -> str:
+        eventually(lambda: len(self.places()) == 1, within=60, what="it runs once")
+        return self.places()[0]
+
+    def await_successor(self, former: str) -> None:
+        eventually(lambda: set(self.places()) - {former}, within=40, what="another node runs it")
+
+    def twice(self, since: float) -> list[witness.Twice]:
+        return witness.twice(self.witness.looks(since))
+
+    def victim(self, node: str) -> Victim:
+        return Victim(self.cluster.id, node, COMMAND)
+
+
+@contextmanager
+def watching(cluster: Cluster, nodes: Sequence[str]) -> Iterator[Watched]:
+    with witness.Witness(cluster.id, nodes, COMMAND) as eyes:
+        yield Watched(cluster, eyes)
+
+
+def describe(home: Home, folder: Path, suite: str) -> Stores:
+    made = describe_shop(home, folder, suite)
+    made.document["fencing"] = False
+    made.document["services"]["web"].pop("build")
+    made.document["services"]["web"]["command"] = "/usr/bin/python3 app.py 8000 web"
+    made.document["services"] |= {"single": SINGLE, "job": JOB}
+    return made
+
+
+@pytest.fixture(scope="module")
+def shop(home: Home, suite: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Stores]:
+    made = describe(home, tmp_path_factory.mktemp("splits"), suite)
+    made.up()
+    yield made
+    made.cluster.ok("down", "--delete-data")
+
+
+@pytest.fixture
+def watched(shop: Stores) -> Iterator[Watched]:
+    """After the test, no acknowledged write is lost, and no minute had two runs of the job."""
+    await_service(shop)
+    with watching(shop.cluster, shop.nodes) as made:
+        yield made
+    await_service(shop)
+    shop.require_all_keys()
+    shop.require_all_files()
+    minutes = Counter(
+        word for node in shop.nodes for word in shop.machine(node).sudo(f"cat {RUNS}").out.split()
+    )
+    assert set(minutes.values()) <= {1}, minutes
+
+
+@contextmanager
+def deaf_to(cluster: Cluster, *pairs: tuple[str, str]) -> Iterator[None]:
+    """The first node of each pair gets no packet from the second."""
+
+    def nft(node: str, script: str) -> None:
+        assert call([*SUDO, "ip", "netns", "exec", f"sirikata-{cluster.id}.{node}", "nft", script]).exit == 0
+
+    addresses = node_addresses(cluster)
+    for node, other in pairs:
+        rule = f"type filter hook input priority 0; ip saddr {addresses[int(other[4:])]} drop;"
+        nft(node, f"table ip broken {{ chain input {{ {rule} }}; }}")
+    try:
+        yield
+    finally:
+        for node, _ in pairs:
+            nft(node, "delete table ip broken")
+
+
+def takes_writes(shop: Stores) -> bool:
+    return sql(shop, f"create table written_{time.time_ns()} ()") == "CREATE TABLE"
+
+
+def timeline(cluster: Cluster) -> str:
+    return " ".join(cluster.ok("cluster.timeline").out.split())
+
+
+def status_of(site: Site, path: str = "/") -> int:
+    with suppress(OSError, HTTPException):
+        return site.request(path=path)[0]
+    return 0
+
+
+@pytest.mark.parametrize(
+    "fault", ["cable pulled", "corosync stopped", "corosync killed", "pacemaker-controld killed"]
+)
+def test_a_single_instance_that_ignores_its_signal_never_runs_twice(watched: Watched, fault: str) -> None:
+    began = time.monotonic()
+    former = watched.place()
+    [process] = watched.victim(former).find("service")
+    assert FAULTS[fault].make(watched.victim(former))
+    try:
+        eventually(lambda: process not in watched.victim(former).find("service"), within=20, what="it ends")
+        watched.place()
+    finally:
+        FAULTS[fault].lift(watched.victim(former))
+    watched.cluster.await_online()
+    watched.place()
+    assert watched.twice(began) == []
+
+
+def test_a_node_that_wakes_ends_its_instance_and_repeats_no_run(shop: Stores, watched: Watched) -> None:
+    former = watched.place()
+    shop.cluster.ok("service.move", "job", former[4:])
+    earlier = sum(len(shop.machine(node).sudo(f"cat {RUNS}").out) for node in shop.others(former))
+    began = time.monotonic()
+    assert FAULTS["machine frozen"].make(watched.victim(former))
+    try:
+        watched.await_successor(former)
+        healthy = watched.witness.looks(time.monotonic())[-1].running
+        eventually(
+            lambda: (
+                sum(len(shop.machine(node).sudo(f"cat {RUNS}").out) for node in shop.others(former)) > earlier
+            ),
+            within=90,
+            what="another node runs the job",
+        )
+    finally:
+        FAULTS["machine frozen"].lift(watched.victim(former))
+
+    await_service(shop)
+    assert all(overlap.seconds < 2 for overlap in watched.twice(began)), watched.twice(began)
+    assert watched.witness.looks(time.monotonic())[-1].running == healthy
+
+
+@pytest.mark.parametrize("ways", [2, 1], ids=["both ways", "one way"])
+def test_with_a_broken_link_two_nodes_serve_and_the_third_refuses(
+    shop: Stores, watched: Watched, ways: int
+) -> None:
+    cluster = shop.cluster
+    ends = [watched.place(), shop.primary()]
+    if ends[0] == ends[1]:
+        ends[1] = shop.others(ends[0])[0]
+    websites = dict(zip(shop.nodes, sites(shop), strict=True))
+    earlier = timeline(cluster)
+    began = time.monotonic()
+
+    def refusing() -> list[str]:
+        return [node for node in ends if status_of(websites[node], HEALTH_PATH) == 503]
+
+    with deaf_to(cluster, *[(ends[0], ends[1]), (ends[1], ends[0])][:ways]):
+        eventually(lambda: len(refusing()) == 1, within=45, what="one node fails its health path")
+        [outside] = refusing()
+        majority = shop.others(outside)
+        shop.await_writes(majority)
+        eventually(lambda: takes_writes(shop), within=45, what="the database takes writes")
+        print(f"{outside} is outside, and all stores take writes after {time.monotonic() - began:.0f} s")
+
+        assert {status_of(websites[node]) for node in majority for _ in range(10)} == {200}
+        asked = time.monotonic()
+        assert status_of(websites[outside]) == 503
+        assert time.monotonic() - asked < 5
+        assert watched.place() in majority
+        [other] = set(ends) - {outside}
+        cause = f"the link between {outside} and {other} has failed"
+        assert cause in str(cluster.status()["problems"])
+        alert = f"alert: {cause}"
+        eventually(lambda: timeline(cluster).count(alert) > earlier.count(alert), within=60, what="an alert")
+
+    # A link that returns only for a moment changes nothing.
+    healthy = watched.witness.looks(time.monotonic())[-1].running
+    with deaf_to(cluster, (ends[0], ends[1])):
+        shop.await_writes(majority)
+    while status_of(websites[outside], HEALTH_PATH) != 200:
+        assert {status_of(websites[node]) for node in majority} == {200}
+        assert time.monotonic() - began < 600, f"{outside} does not return"
+    assert watched.twice(began) == []
+    assert watched.witness.looks(time.monotonic())[-1].running == healthy
+
+
+def test_the_primary_leaves_with_its_node_which_returns_when_the_quorum_needs_it(
+    shop: Stores, watched: Watched
+) -> None:
+    cluster = shop.cluster
+    cluster.ok("postgresql.switch", "db", "--index=1")
+    cluster.ok("service.move", "single", "1")
+    websites = dict(zip(shop.nodes, sites(shop), strict=True))
+    began = time.monotonic()
+
+    def all_serve(*nodes: str) -> bool:
+        return all(status_of(websites[node]) == 200 for node in nodes) and takes_writes(shop)
+
+    # Corosync drops node1, which learns of that only much later.
+    with deaf_to(cluster, ("node1", "node2"), ("node2", "node1")):
+        eventually(lambda: status_of(websites["node1"], HEALTH_PATH) == 503, within=45, what="node1 leaves")
+        eventually(lambda: all_serve("node0", "node2"), within=45, what="the others serve")
+        print(f"the database has failed over after {time.monotonic() - began:.0f} s")
+        assert watched.place() != "node1"
+        assert watched.twice(began) == []
+
+        assert watched.victim("node2").set("cgroup.freeze", 1)
+        try:
+            eventually(lambda: all_serve("node0", "node1"), within=60, what="node1 is back")
+            assert watched.place() != "node2"
+        finally:
+            watched.victim("node2").set("cgroup.freeze", 0)
+    assert all(overlap.seconds < 2 for overlap in watched.twice(began)), watched.twice(began)
+
+
+def test_of_two_nodes_the_second_runs_it_only_if_the_first_is_known_to_be_off(
+    home: Home, suite: str, tmp_path: Path
+) -> None:
+    name = f"pair-{os.getpid()}"
+    document = {"name": name, "size": 2, "suite": suite, "fencing": False}
+    pair = Stores(Cluster(home, name), tmp_path, document | {"services": {"single": SINGLE | {"on": 1}}})
+    pair.up()
+    cluster = pair.cluster
+    with watching(cluster, pair.nodes) as watched:
+        assert watched.place() == "node1"
+        with deaf_to(cluster, ("node0", "node1")):
+            watched.await_successor("node1")
+        cluster.await_online()
+        watched.place()
+
+        assert watched.victim("node0").cut_power()
+        advice = f"fab fencing.confirm {name} 0"
+        eventually(lambda: advice in cluster.fab("cluster.status").out, within=40, what="the status says why")
+        assert watched.places() == []
+        cluster.ok("fencing.confirm", "0")
+        eventually(lambda: watched.places() == ["node1"], within=90, what="the second node runs it")
+        assert watched.twice(0) == []
+    cluster.ok("down")
