@@ -9,7 +9,7 @@ from ..lab import BUSY
 from ..stores import FAULTS
 from ..stranger import listener, stranger
 from .customer import STORES
-from .world import NODES, World, empty_world
+from .world import NODES, World, marked_world
 
 pytestmark = [pytest.mark.usefixtures("real_machines"), pytest.mark.timeout(3600)]
 
@@ -21,7 +21,7 @@ FAILOVER_PAUSE = 60
 
 @pytest.fixture(scope="module")
 def production(tmp_path_factory: pytest.TempPathFactory, suite: str) -> Iterator[World]:
-    with empty_world(tmp_path_factory.mktemp("production"), suite) as made:
+    with marked_world(tmp_path_factory.mktemp("production"), suite) as made:
         # Unlike the containers, it listens on the hosts themselves, and no key names its debugger's port.
         game = {"command": listener(27015, 5678), "copies": "all", "open-ports": ["27015/udp"]}
         made.site.document["services"]["game"] = game
@@ -94,3 +94,19 @@ def test_each_store_has_an_encrypted_backup_that_verifies(production: World) -> 
         assert production.bucket.names(f"shop/{repository}/snapshots/"), repository
     production.bucket.require_encrypted("quince77", *(order.id for order in orders))
     production.await_whole()
+
+
+def test_a_confined_container_has_only_what_its_keys_leave_it(production: World) -> None:
+    script = f"""
+        grep -E 'CapBnd|NoNewPrivs' /proc/self/status | cut -f2
+        touch /file || echo read-only
+        for peer in queue/6379 web/8000 {production.zone.address}/{production.zone.port}; do
+            if bash -c ": </dev/tcp/$peer"; then echo "$peer"; fi
+        done
+    """
+    said = production.site.cluster.ok("service.run", "archive", script, "--exec").out.split()
+    assert said == ["0000000000000001", "1", "read-only", "queue/6379"]
+
+
+def test_the_secrets_are_only_where_the_manual_has_them(production: World) -> None:
+    assert production.leaked() == []
