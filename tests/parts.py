@@ -191,6 +191,7 @@ ON_EACH_RELEASE = (
 # These follow `--debian` too, and run on Debian 12 only on request.
 ON_ANY_RELEASE = (
     "neighbours",
+    "splits",
     "outages",
     "images",
     "compose-project",

@@ -12,6 +12,7 @@ from ..core.clusterfile.wanted import Wanted
 from ..core.ec2.account import own_name
 from ..core.errors import UsageError
 from ..core.preview import Step
+from ..core.proxy.bundle import open_port_problems
 from ..core.services.plan import secret_step
 from ..core.services.resize import grown, removal_problems, without
 from ..core.spec.capabilities import by_name
@@ -43,6 +44,7 @@ def requested(session: Session, request: Request, *, force: bool = False, shrink
     problems = [
         *add.size_problems(spec, target.size, shrink=shrink, force=force),
         *problems_of(session, target),
+        *open_port_problems(target, target.services),
     ]
     leaving = list(reversed(spec.indexes[target.size :]))
     remaining = spec
