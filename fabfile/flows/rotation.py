@@ -69,13 +69,6 @@ def rotate(session: Session, *, keep_authorities: bool = False) -> Distribution 
     # The key comes first: it is urgent, and Puppet fails while the members have another one than its master.
     pending = _new(session)
     distribution = distribute.rotate_key(session, then=_steps(session.spec, pending))
-    if not session.spec.own_master:
-        session.report.warn(
-            f"the Puppet master {session.spec.puppet_master} keeps its certificate authority, since it may"
-            " serve other machines"
-        )
-    if not pending.stages:
-        return distribution
     _enter(session, pending)
     _complete(session)
     return _with_authorities(session, distribution)
@@ -84,7 +77,7 @@ def rotate(session: Session, *, keep_authorities: bool = False) -> Distribution 
 def _new(session: Session) -> Rotation:
     secrets = [authorities.SECRETS[kind] for kind in authorities.existing(session)]
     successors = {secret: authorities.generate(session).decode() for secret in secrets}
-    stages: list[str] = [PUPPET] if session.spec.own_master else []
+    stages = [PUPPET]
     if successors:
         stages += [TRUST, SIGN, RETIRE]
     return Rotation(stages=tuple(stages), successors=successors)

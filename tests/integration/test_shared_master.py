@@ -1,13 +1,15 @@
 """A Puppet master of the user's own, reached over SSH.  Two clusters share it in tests/campaign."""
 
 from collections.abc import Iterator
+from pathlib import Path
 
 import pytest
 
 from fabfile.effects import keys
 
 from . import lab
-from .lab import Home, Machine, eventually, machine
+from .lab import Cluster, Home, Machine, eventually, machine
+from .test_rotation import AGENT, is_accepted
 
 HOST = "sirikata-master-test"
 USER_DATA = """#cloud-config
@@ -76,3 +78,39 @@ def test_a_master_that_cannot_be_reached_is_named(person: Home) -> None:
     assert unused in done.err
     assert "Traceback" not in done.err
     person.fab("down", "four", "cluster.destroy", "four")
+
+
+def test_a_rotation_ends_the_nodes_certificates_and_an_authority_that_serves_only_them(
+    person: Home, master: Machine, tmp_path: Path
+) -> None:
+    address = person.environment["MASTER"]
+    authority = 'cat "$(puppet config print --section server cacert)"'
+    cluster = Cluster(person, "five")
+
+    def rotate() -> str:
+        """Returns its warnings.  A former operator has copied the certificate of a node."""
+        copy = tmp_path / "copy.pem"
+        copy.write_text(cluster.machine(0).said(f"cat {AGENT}"))
+        assert is_accepted((address, 8140, copy))
+        done = cluster.ok("corosync.rotate-key")
+        eventually(lambda: not is_accepted((address, 8140, copy)), within=20, what="the copy is refused")
+        copy.write_text(cluster.machine(0).said(f"cat {AGENT}"))
+        assert is_accepted((address, 8140, copy))
+        return done.err
+
+    try:
+        cluster.ok("up", "--size=1", f"--puppet-master={address}")
+        first = master.said(authority)
+        assert "keeps its authority" not in rotate()
+        second = master.said(authority)
+        assert second != first
+
+        master.said(
+            "systemctl stop puppetserver && puppetserver ca generate --ca-client --force"
+            " --certname mail.example.org && systemctl start puppetserver"
+        )
+        assert "which also serves mail.example.org" in rotate()
+        assert master.said(authority) == second
+        assert "no changes" in cluster.ok("up").err
+    finally:
+        person.fab("down", "five", "cluster.destroy", "five")

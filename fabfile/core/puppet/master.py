@@ -252,6 +252,18 @@ def discard_authority_script() -> str:
     return script(*LOCKED, "puppet/master-discard-authority.sh")
 
 
+def renew_authority_script(spec: ClusterSpec) -> str:
+    """Restarts a server of the user's with a new certificate authority, unless that serves others too."""
+    return script(*LOCKED, "puppet/master-renew-authority.sh", cluster=spec.name)
+
+
+def kept_certificates(output: str) -> tuple[list[str], list[str]]:
+    """The names of the cluster's certificates and of all others, if that script has kept the authority."""
+    lines = [line.partition(" ") for line in output.splitlines()]
+    own = [name for whose, _, name in lines if whose == "ours"]
+    return own, [name for whose, _, name in lines if whose == "other"]
+
+
 def publish_script(spec: ClusterSpec, file: str, size: int) -> str:
     """Installs a file of that many bytes for the cluster's nodes from its standard input."""
     return script(*FOUND, "puppet/master-publish.sh", cluster=spec.name, id=spec.id, file=file, size=size)

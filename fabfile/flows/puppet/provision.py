@@ -6,14 +6,24 @@ from ...core.errors import ClusterError
 from ...core.files.transfer import Placed
 from ...core.pacemaker.formation import prepared_script
 from ...core.puppet.files import digest
-from ...core.puppet.master import MODULE, discard_authority_script, fails_fast, forget_script
+from ...core.puppet.master import (
+    MODULE,
+    discard_authority_script,
+    fails_fast,
+    forget_script,
+    kept_certificates,
+    renew_authority_script,
+)
 from ...core.puppet.runs import reset_certificates_script
+from ...core.report import listed
 from ...core.spec.node import Node, master
 from ...core.templates import script
 from ..nodes import transfer
 from ..session import Session
 from . import agents, host
 from . import master as puppet_master
+
+_MOST_NAMED = 3  # other machines of a master, in a warning
 
 
 def provision(session: Session, skipped: Collection[str] = ()) -> list[str]:
@@ -48,8 +58,7 @@ def apply(session: Session, machines: Sequence[Node], skipped: Collection[str] =
     if stale and not new_master:
         names = [node.certname(session.spec.name) for node in stale]
         host.find(session).sudo(forget_script(names))
-    reset = reset_certificates_script()
-    session.remote.fan_out(stale, "reset certificates", lambda node: session.remote.sudo(node, reset))
+    _reset_certificates(session, stale)
 
     due = agents.due(session, [node for node in nodes if node.name not in skipped])
     runs = agents.run(session, due, new_master=new_master) if due else {}
@@ -62,11 +71,37 @@ def apply(session: Session, machines: Sequence[Node], skipped: Collection[str] =
 
 
 def discard_authority(session: Session) -> None:
-    """Delete the authority of the cluster's own master.  provision() then treats that master as a new one."""
+    """Make the master refuse all certificates that nodes have had.  provision() then gets them new ones."""
+    if not session.spec.own_master:
+        _renew_on_own_host(session)
+        return
+    # provision() treats a master without a certificate as a new one.
     server = host.own(session)
     certified = session.store.state().certified
     session.store.update_state(certified=tuple(machine for machine in certified if machine != server.node.id))
     server.sudo(discard_authority_script())
+
+
+def _renew_on_own_host(session: Session) -> None:
+    """An authority that also serves others has to stay, so it revokes the cluster's certificates instead."""
+    server = host.find(session)
+    with session.report.step(f"replace the certificates of the Puppet master {server.name}"):
+        done = server.sudo(renew_authority_script(session.spec), timeout=puppet_master.TIMEOUT)
+        signed, others = kept_certificates(done.out)
+        names = {*signed, *(node.certname(session.spec.name) for node in session.members())}
+        server.sudo(forget_script(sorted(names)))
+    _reset_certificates(session, session.running())
+
+    if others:
+        session.report.warn(
+            f"{server.name} has revoked the former certificates of the nodes, but keeps its authority, which"
+            f" also serves {listed(others[:_MOST_NAMED])}. If its key may be known, replace it yourself"
+        )
+
+
+def _reset_certificates(session: Session, nodes: Sequence[Node]) -> None:
+    reset = reset_certificates_script()
+    session.remote.fan_out(nodes, "reset certificates", lambda node: session.remote.sudo(node, reset))
 
 
 _FAIL_FAST = "/etc/systemd/system/pacemaker.service.d/fail-fast.conf"
