@@ -250,7 +250,7 @@ def test_of_two_nodes_the_second_runs_it_only_if_the_first_is_known_to_be_off(
         assert watched.place() == "node1"
         with deaf_to(cluster, ("node0", "node1")):
             watched.await_successor("node1")
-        cluster.await_online()
+        cluster.await_online("node0", "node1")
         watched.place()
 
         assert watched.victim("node0").cut_power()

@@ -273,5 +273,6 @@ SKIPPED_PAGES = {
     "CONTRIBUTING": "its commands set up the clone and run the tests, and its code belongs into the sources",
     "dns": "its provider is a foreign host; tests/integration/test_dns.py has the same line for BIND",
     "production": "tests/integration/pages/test_production.py types it, with stand-ins for its foreign hosts",
+    "containers": "its image is made up; the story of production has a container with the same keys",
     "architecture": "its code is an excerpt of the sources",
 }

@@ -24,8 +24,10 @@ def with_service(*left_out: str) -> dict[str, Any]:
     of_job = ("schedule", "timezone", "time-limit")
     of_image = ("image", "dockerfile", "registry-login", "require-current-image", "entrypoint", "links")
     of_image += ("literal", "local-volumes", "hostname", "build-target")
+    of_image += ("reaches", "internal", "read-only", "cap-drop", "cap-add", "no-new-privileges")
+    guards = ("password", "allow-from", "rate-limit")
     left_out = (*left_out, *of_job, *of_image, "extends", "with", "address", "run-once", "tls", "data-mount")
-    keys = {key: value for key, value in samples.SERVICE.items() if key not in left_out}
+    keys = {key: value for key, value in samples.SERVICE.items() if key not in (*left_out, *guards)}
     job = {"extends": "web", "command": "./run", **{key: samples.SERVICE[key] for key in of_job}}
     web = keys | {"database": "db/shop", "ready": "http://localhost:8000/"}
     beside = {"command": "/bin/true", "with": "other", "address": "auto"}
@@ -34,6 +36,7 @@ def with_service(*left_out: str) -> dict[str, Any]:
     services["container"] = {key: samples.SERVICE[key] for key in of_image} | {"image": "./make"}
     services["setup"] = {"image": "./make", "run-once": True}
     services["front"] = {"image": "./make", "domain": "front.example.org", "port": 443, "tls": True}
+    services["front"] |= {key: samples.SERVICE[key] for key in guards}
     bound = {"on": 1, "failover": False, "data": "/srv/store"}
     services["store"] = {"image": "./make", **bound, "data-mount": "/data"}
     return {"volumes": samples.SECTIONS["volumes"], "services": services}
@@ -60,6 +63,7 @@ def test_a_file_is_planned_from_nothing(
     (tmp_path / "make/Containerfile").write_text("FROM scratch")
     (tmp_path / "make/Dockerfile").write_text("FROM scratch")
     (tmp_path / "app.ini").write_text("a = b")
+    (tmp_path / "sorry.html").write_text("<h1>Sorry</h1>")
     (tmp_path / "motd").write_text("hello")
     file = tmp_path / "cluster.yaml"
     file.write_text(dump({"name": "brand-new", **FILES[key]}))
