@@ -113,6 +113,7 @@ def anchors(page: Path) -> set[str]:
 # Patterns of values that differ from run to run, each with its placeholder.
 _VARYING = {
     r"node\d": "node#",
+    r"\b[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}\b": "REQUEST-ID",
     r"198\.18\.\d+\.": "198.18.#.",
     r"(198\.19\.\d+|203\.0\.113)\.\d+": "PUBLIC-ADDRESS",
     r"\d+\.\d s": "#.# s",
