@@ -14,7 +14,7 @@ def cluster_name() -> str:
     names = _configured("cluster_name")
     if names:
         return names[0]
-    return _runtime_keys().get("totem.cluster_name", "")
+    return runtime_keys().get("totem.cluster_name", "")
 
 
 def member_addresses() -> list[str]:
@@ -35,7 +35,7 @@ def address_of(node: str) -> str:
             return settings["ring0_addr"]
 
     # Corosync keeps running if its file is damaged, and so must the services.
-    keys = _runtime_keys()
+    keys = runtime_keys()
     for key, value in keys.items():
         if key.endswith(".name") and value == node:
             return keys.get(key.removesuffix("name") + "ring0_addr", "")
@@ -56,7 +56,7 @@ def departed_addresses() -> list[str]:
 
 def own_name() -> str:
     """This node's name in the cluster, which may differ from its host name; empty if Corosync is silent."""
-    keys = _runtime_keys("nodelist.", timeout=_TIMEOUT)
+    keys = runtime_keys("nodelist.", timeout=_TIMEOUT)
     position = keys.get("nodelist.local_node_pos")
     return keys.get(f"nodelist.node.{position}.name", "")
 
@@ -71,6 +71,7 @@ def _configured(key_pattern: str) -> list[str]:
     return re.findall(rf"^\s*{key_pattern}:\s*(\S+)", read_text(CONFIGURATION), re.MULTILINE)
 
 
-def _runtime_keys(*prefixes: str, timeout: float | None = None) -> dict[str, str]:
-    output = run("corosync-cmapctl", *prefixes, timeout=timeout).out
+def runtime_keys(*arguments: str, timeout: float | None = None) -> dict[str, str]:
+    """The keys that corosync-cmapctl(8) prints for those arguments; none if Corosync is silent."""
+    output = run("corosync-cmapctl", *arguments, timeout=timeout).out
     return dict(re.findall(r"^(\S+) \(\w+\) = (\S+)", output, re.MULTILINE))

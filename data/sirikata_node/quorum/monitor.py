@@ -115,7 +115,8 @@ class Monitor:
         elif current.has_two_nodes and not self._may_go_on_alone():
             cluster = corosync.cluster_name()
             first = self.members.first
-            reason = f"{first} may still run it. If it is off: fab fencing.confirm {cluster} {first[4:]}"
+            index = first.removeprefix("node")
+            reason = f"{first} may still run it. If it is off: fab fencing.confirm {cluster} {index}"
         else:
             if self._lease.confirm(heard):
                 self._end_singles("this node has been without quorum")

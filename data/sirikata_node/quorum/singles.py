@@ -8,11 +8,10 @@ from xml.etree import ElementTree
 from .. import files
 from ..commands import run
 from ..guard import units
+from ..proxy.stopped import CONFIGURATION
 from ..schedule import timer
 from ..service.parameters import Service
 
-# Pacemaker's saved configuration, which can be read while Pacemaker hangs.
-_CONFIGURATION = "/var/lib/pacemaker/cib/cib.xml"
 _OPTIONS = "configuration/crm_config/*"
 _TRUE = ("true", "on", "yes", "y", "1")
 _TIMEOUT = 2  # seconds
@@ -46,9 +45,9 @@ def _is_set(parent: ElementTree.Element, path: str, name: str, *, default: bool 
 
 
 def saved_cib() -> ElementTree.Element:
-    """Empty on a node that has not joined yet."""
+    """The configuration on the disk, which is there also while Pacemaker hangs; empty on a new node."""
     try:
-        return ElementTree.parse(_CONFIGURATION).getroot()
+        return ElementTree.parse(CONFIGURATION).getroot()
     except (OSError, ElementTree.ParseError):
         return ElementTree.Element("cib")
 

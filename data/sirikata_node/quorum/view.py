@@ -1,9 +1,10 @@
-"""The membership as this node's Corosync sees it: corosync-quorumtool(8), cmap_keys(7)."""
+"""The membership as this node's Corosync sees it: corosync-quorumtool(8), cmapruntime_keys(7)."""
 
 import re
 from typing import NamedTuple
 
 from ..commands import run
+from ..corosync import runtime_keys
 
 
 class View(NamedTuple):
@@ -40,7 +41,7 @@ def read(timeout: float) -> View | None:
 
 def members(timeout: float) -> Members | None:
     """None if Corosync does not answer within that many seconds."""
-    keys = _keys("nodelist.", "runtime.members.", "runtime.config.totem.", timeout=timeout)
+    keys = runtime_keys("nodelist.", "runtime.members.", "runtime.config.totem.", timeout=timeout)
     if "runtime.config.totem.consensus" not in keys:
         return None
 
@@ -61,16 +62,11 @@ def members(timeout: float) -> Members | None:
 def tokens(timeout: float) -> str:
     """How often this node has got the token of its ring; empty if Corosync does not answer in time."""
     key = "stats.srp.orf_token_rx"
-    return _keys("-m", "stats", key, timeout=timeout).get(key, "")
+    return runtime_keys("-m", "stats", key, timeout=timeout).get(key, "")
 
 
 def last_pause(timeout: float) -> tuple[float, float]:
     """When Corosync has last stood still: the end in seconds since 1970, and the seconds that it lasted."""
-    keys = _keys("-m", "stats", "stats.schedmiss.0.", timeout=timeout)
+    keys = runtime_keys("-m", "stats", "stats.schedmiss.0.", timeout=timeout)
     end = float(keys.get("stats.schedmiss.0.timestamp", 0))
     return end / 1000, float(keys.get("stats.schedmiss.0.delay", 0)) / 1000
-
-
-def _keys(*arguments: str, timeout: float) -> dict[str, str]:
-    output = run("corosync-cmapctl", *arguments, timeout=timeout).out
-    return dict(re.findall(r"^(\S+) \(\w+\) = (\S+)", output, re.MULTILINE))
