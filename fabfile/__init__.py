@@ -12,7 +12,6 @@ from .console import program as program  # first: what fails while the rest is i
 from invoke.collection import Collection
 
 from .console import hooks as hooks
-from .core.contract import VERSION
 from .core.errors import (
     ClusterError,
     NodeError,
@@ -24,6 +23,7 @@ from .core.errors import (
     UsageError,
 )
 from .core.lazy import loader
+from .node.shared.contract import VERSION
 from .tasks import (
     adhoc,
     alerts,

@@ -13,7 +13,12 @@ from fabfile.flows.phase import Phase
 from tests.paths import ROOT
 
 PACKAGE = ROOT / "fabfile"
-MODULES = sorted(PACKAGE.rglob("*.py"))
+# The modules that run on the user's computer.
+MODULES = sorted(
+    path
+    for path in PACKAGE.rglob("*.py")
+    if not path.is_relative_to(PACKAGE / "node") or path.is_relative_to(PACKAGE / "node/shared")
+)
 LAYERS = {"core", "effects", "flows", "library", "console", "tasks"}
 # Modules that may be imported inside a function, because `fab --list` must not pay for them.
 SLOW = {"boto3", "botocore", "jinja2", "rich"}
@@ -28,6 +33,8 @@ def name(path: Path) -> str:
 
 
 def layer(path: Path) -> str | None:
+    if name(path).startswith("node/shared/"):
+        return "effects" if "dns_providers" in path.parts else "core"
     first = path.relative_to(PACKAGE).parts[0].removesuffix(".py")
     return first if first in LAYERS else None
 
@@ -157,9 +164,13 @@ DOORS = {
     ),
     "clouds": (
         {"boto3", "botocore"},
-        {f"effects/providers/ec2/{module}.py" for module in ("api", "errors")} | {"effects/dns/route53.py"},
+        {f"effects/providers/ec2/{module}.py" for module in ("api", "errors")}
+        | {"node/shared/dns_providers/route53.py"},
     ),
-    "DNS providers": ({"requests", "dns.query"}, {"effects/dns/rest.py", "effects/dns/rfc2136.py"}),
+    "DNS providers": (
+        {"requests", "dns.query"},
+        {"node/shared/dns_providers/rest.py", "node/shared/dns_providers/rfc2136.py"},
+    ),
     "serving pages": ({"flask", "werkzeug", "werkzeug.serving"}, {"effects/web.py"}),
     "programs": ({"subprocess"}, {"effects/host.py"}),
     "randomness": (

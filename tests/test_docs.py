@@ -204,9 +204,9 @@ def literals(path: Path) -> Iterator[tuple[int, str]]:
 
 
 @cache
-def texts(folder: str = "fabfile") -> list[str]:
+def texts() -> list[str]:
     """Every text in the code, with `…` for the values of an f-string."""
-    return [text for path in sorted((ROOT / folder).rglob("*.py")) for _, text in literals(path)]
+    return [text for path in sorted((ROOT / "fabfile").rglob("*.py")) for _, text in literals(path)]
 
 
 @cache
@@ -243,7 +243,7 @@ def quoted() -> list[str]:
 @pytest.mark.parametrize("message", quoted())
 def test_a_message_that_is_explained_is_one_of_the_code(message: str) -> None:
     pattern = re.escape(message).replace("…", ".*")
-    assert any(re.search(pattern, text, re.DOTALL) for text in texts() + texts("data/sirikata_node")), message
+    assert any(re.search(pattern, text, re.DOTALL) for text in texts()), message
 
 
 @pytest.mark.parametrize(

@@ -90,7 +90,7 @@ def test_what_the_sources_call_is_allowed_and_nothing_else() -> None:
 def test_what_the_nodes_call_is_allowed_by_their_policy_and_nothing_else() -> None:
     known = set(Session().get_service_model("ec2").operation_names)
     used = set()
-    for path in (ROOT / "data/sirikata_node").rglob("*.py"):
+    for path in (ROOT / "fabfile/node").rglob("*.py"):
         constants = [
             node.value for node in ast.walk(ast.parse(path.read_text())) if isinstance(node, ast.Constant)
         ]

@@ -9,9 +9,9 @@ from itertools import pairwise, takewhile
 from invoke.exceptions import Exit, ParseError
 from invoke.program import Program
 
-from ..core import words
 from ..core.errors import UsageError
 from ..core.printable import printable_line
+from ..node.shared import words
 from . import former
 from .help import COMMON_TASKS
 

@@ -1,9 +1,9 @@
-"""The scripts that fill and read the depot of a node: see sirikata_node/depot/."""
+"""The scripts that fill and read the depot of a node: see node/depot/."""
 
 from collections.abc import Mapping
 from typing import Final
 
-from .contract import DEPOT_FOLDER
+from ..node.shared.contract import DEPOT_FOLDER
 from .files.contents import packed
 from .look import Question
 from .puppet import archives

@@ -11,11 +11,11 @@ from dataclasses import dataclass
 from ipaddress import collapse_addresses, ip_network
 from typing import Final, NamedTuple
 
+from ..node.shared.contract import SERVICE_UNIT_PREFIX
 from . import storage
 from .adhoc.connectivity import TCP_PORT as PUPPET_PORT
 from .adhoc.connectivity import UDP_PORT as COROSYNC_PORT
 from .closed_ports import public_ports
-from .contract import SERVICE_UNIT_PREFIX
 from .errors import Problem, named
 from .files import answers
 from .files.contents import Files

@@ -14,6 +14,7 @@ if TYPE_CHECKING:
 _PACKAGE = Path(__file__).resolve().parents[1]
 # The folder with `templates/` and `data/`: the installed package, or its parent in a clone.
 ROOT = _PACKAGE if (_PACKAGE / "templates").is_dir() else _PACKAGE.parent
+NODE_PACKAGE = _PACKAGE / "node"
 
 
 def render(template: str, **values: Any) -> str:

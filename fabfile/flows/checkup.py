@@ -7,8 +7,8 @@ from ..core.alerts import monitor
 from ..core.alerts.monitor import Monitor
 from ..core.errors import ClusterError
 from ..core.fencing.configuration import turned_off
-from ..core.messages import Danger
 from ..core.spec.cluster import ClusterSpec
+from ..node.shared.messages import Danger
 from .backups import secrets
 from .session import Session
 from .status import Status

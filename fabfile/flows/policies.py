@@ -4,7 +4,6 @@ import json
 from string import Template
 
 from ..core.backups.places import in_use
-from ..core.contract import TAG_ID
 from ..core.ec2.account import bucket_statements, buckets
 from ..core.errors import ClusterError, UsageError
 from ..core.spec.cluster import ClusterSpec, name_problems
@@ -14,6 +13,7 @@ from ..effects.providers.ec2 import instances
 from ..effects.providers.ec2.api import partition, usual_region
 from ..effects.providers.ec2.catalog import in_region, network
 from ..effects.store.store import Store
+from ..node.shared.contract import TAG_ID
 
 
 def policy(*, imports: bool = False) -> str:

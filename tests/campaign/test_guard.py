@@ -11,7 +11,7 @@ from shlex import quote
 
 import pytest
 
-from sirikata_node.service.startup import OOM_SCORE
+from fabfile.node.service.startup import OOM_SCORE
 from tests.paths import ROOT
 
 from ..integration.lab import eventually, person
@@ -47,7 +47,7 @@ def booted(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Emulated]:
     folder = tmp_path_factory.mktemp("guard")
     packed = io.BytesIO()
     with tarfile.open(fileobj=packed, mode="w", dereference=True) as tar:
-        tar.add(ROOT / "data/sirikata_node", "opt/sirikata_node")
+        tar.add(ROOT / "fabfile/node", "opt/sirikata_node")
         unit = ROOT / "data/puppet/modules/sirikata_cluster/files/tools/sirikata-guard.service"
         tar.add(unit, f"etc/systemd/system/{unit.name}")
 

@@ -8,8 +8,8 @@ import pytest
 from hypothesis import assume, given, settings
 from hypothesis import strategies as st
 
-from fabfile.core import words
 from fabfile.core.pacemaker import cib
+from fabfile.node.shared import words
 from tests.core.clusterfile.files import services_of
 
 # Neither a surrogate nor a NUL, which no argument can hold.

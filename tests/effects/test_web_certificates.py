@@ -3,7 +3,7 @@
 import pytest
 
 from fabfile.effects import certificates, web_certificates
-from sirikata_node.proxy import certificates as on_nodes
+from fabfile.node.proxy import certificates as on_nodes
 
 ISSUER = certificates.authority("a company")
 PEM = certificates.issue(ISSUER, ["*.example.org"], client=False)

@@ -9,7 +9,6 @@ from dataclasses import dataclass, field
 from functools import partial
 from typing import Any, cast
 
-from fabfile.core.contract import SUSPENDED
 from fabfile.core.errors import NodeError
 from fabfile.core.fencing.device import Fencing
 from fabfile.core.pacemaker import edit, influence, stickiness
@@ -28,6 +27,7 @@ from fabfile.core.templates import ROOT
 from fabfile.effects.ssh.fan_out import fan_out
 from fabfile.effects.store.store import ClusterState
 from fabfile.flows.session import Session
+from fabfile.node.shared.contract import SUSPENDED
 from tests.builders import nodes, spec
 
 from .fakes import asked

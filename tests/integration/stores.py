@@ -16,7 +16,7 @@ from typing import Any
 
 import yaml
 
-from fabfile.core.contract import GLUSTER_PORT
+from fabfile.node.shared.contract import GLUSTER_PORT
 
 from ..campaign.faults import KINDS, Victim
 from .lab import SUDO, Cluster, Done, Home, Machine, call, eventually

@@ -14,8 +14,8 @@ import pytest
 
 from fabfile.core.backups import places
 from fabfile.effects import certificates
-from sirikata_node.actions import Failure
-from sirikata_node.backups import restic as node_restic
+from fabfile.node.actions import Failure
+from fabfile.node.backups import restic as node_restic
 
 from .lab import Cluster, Home, eventually
 from .minio import BUCKET, PORT, Minio, minio

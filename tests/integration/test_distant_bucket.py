@@ -14,12 +14,12 @@ from fabfile.core.backups.places import Access
 from fabfile.core.postgresql import timelines
 from fabfile.core.postgresql.repository import configuration
 from fabfile.core.spec.database import Database
-from sirikata_node import actions
-from sirikata_node.backups import restic, settings
-from sirikata_node.backups.s3 import Bucket
-from sirikata_node.postgresql import program, repository, restore, scratch
-from sirikata_node.postgresql.repository import Repository
-from sirikata_node.postgresql.server import Server, output, write_file
+from fabfile.node import actions
+from fabfile.node.backups import restic, settings
+from fabfile.node.backups.s3 import Bucket
+from fabfile.node.postgresql import program, repository, restore, scratch
+from fabfile.node.postgresql.repository import Repository
+from fabfile.node.postgresql.server import Server, output, write_file
 
 from . import programs
 from .clock import zone_where_the_night_begins

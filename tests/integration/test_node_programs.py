@@ -7,7 +7,6 @@ from pathlib import Path
 
 import pytest
 
-from tests.node.launch import FOLDER
 from tests.paths import ROOT
 from tests.releases.checkout import Checkout, check_out
 
@@ -80,7 +79,7 @@ def test_a_release_with_a_new_module_arrives_without_an_interruption(
     for name in ("data", "fabfile", "templates"):
         shutil.copytree(ROOT / name, tmp_path / name, symlinks=True)
     # A mixture of both releases would fail to import one of the two names.
-    package = tmp_path / FOLDER.relative_to(ROOT) / "sirikata_node"
+    package = tmp_path / "fabfile/node"
     (package / "commands.py").rename(package / "renamed.py")
     for module in package.rglob("*.py"):
         module.write_text(module.read_text().replace(".commands import", ".renamed import"))

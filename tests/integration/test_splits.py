@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from fabfile.core.contract import HEALTH_PATH
+from fabfile.node.shared.contract import HEALTH_PATH
 
 from ..campaign import witness
 from ..campaign.faults import KINDS, Victim

@@ -9,7 +9,7 @@ from functools import partial
 
 import pytest
 
-from fabfile.core.contract import GLUSTER_PORT
+from fabfile.node.shared.contract import GLUSTER_PORT
 
 from .damage import REPLICA
 from .lab import SUDO, Home, call, eventually

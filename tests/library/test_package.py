@@ -133,7 +133,7 @@ def test_what_is_installed_finds_its_templates_and_data(python: Path, project: P
         " import data\nprint(ROOT.name, len(data()), any('pycache' in name for name in data()), (ROOT /"
         " 'templates').is_dir())"
     )
-    paths = [*(ROOT / "data/puppet").rglob("*"), *(ROOT / "data/sirikata_node").rglob("*")]
+    paths = [*(ROOT / "data/puppet").rglob("*"), *(ROOT / "fabfile/node").rglob("*.py")]
     served = len([path for path in paths if path.is_file() and "__pycache__" not in path.parts])
     assert run(python, project, "-c", code).stdout == f"sirikata_cluster {served} False True\n"
 

@@ -1,11 +1,18 @@
 """Programs of the nodes as processes on this machine."""
 
+import atexit
+import shutil
 import sys
+import tempfile
 from pathlib import Path
 
-import sirikata_node
+from tests.paths import ROOT
 
-FOLDER = Path(sirikata_node.__file__).parents[1]
+# It has the package under the name that nodes know, without the rest of the tool.
+FOLDER = Path(tempfile.mkdtemp(prefix="sirikata-node-"))
+FOLDER.chmod(0o755)
+(FOLDER / "sirikata_node").symlink_to(ROOT / "fabfile/node")
+atexit.register(shutil.rmtree, FOLDER)
 
 
 def command(program: str, constants: dict[str, object] | None = None) -> list[str]:

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node import accounts
-from sirikata_node.service import environment
+from fabfile.node import accounts
+from fabfile.node.service import environment
 
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can give files away")
 DAEMON = 1

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node.containers import hosts, peers, podman
-from sirikata_node.containers.image import Image
+from fabfile.node.containers import hosts, peers, podman
+from fabfile.node.containers.image import Image
 
 
 @pytest.fixture

@@ -14,8 +14,8 @@ from cryptography import x509
 from cryptography.hazmat.primitives import hashes, serialization
 from cryptography.hazmat.primitives.asymmetric import ec
 
-from sirikata_node import corosync_files as program
-from sirikata_node import master as puppet
+from fabfile.node import corosync_files as program
+from fabfile.node import master as puppet
 
 
 def conf(version: int) -> bytes:

@@ -14,11 +14,11 @@ from pathlib import Path
 import pytest
 
 from fabfile.effects import certificates
-from sirikata_node import corosync, master
-from sirikata_node.contract import SERVED_ARCHIVES
-from sirikata_node.depot import refresh, server, store, suppliers
-from sirikata_node.releases import archives
-from tests.paths import ROOT
+from fabfile.node import corosync, master
+from fabfile.node.depot import refresh, server, store, suppliers
+from fabfile.node.releases import archives
+from fabfile.node.shared.contract import SERVED_ARCHIVES
+from tests.node.launch import FOLDER
 
 AUTHORITY = certificates.authority("Puppet")
 MEMBERS = "".join(
@@ -56,7 +56,7 @@ class Pair:
 
     def accept(self, listener: socket.socket) -> None:
         """Start a server for each connection, as systemd does."""
-        environment = os.environ | {"PYTHONPATH": str(ROOT / "data")}
+        environment = os.environ | {"PYTHONPATH": str(FOLDER)}
         with suppress(OSError):
             while True:
                 with listener.accept()[0] as connection:

@@ -7,11 +7,11 @@ import botocore.awsrequest
 import botocore.credentials
 import pytest
 
-from sirikata_node import ocf
-from sirikata_node.ec2 import address_rules as rules
-from sirikata_node.ec2.client import ApiError, parse_response
-from sirikata_node.ec2.signature import Credentials, signed_headers
-from sirikata_node.ec2.transport import Response
+from fabfile.node import ocf
+from fabfile.node.ec2 import address_rules as rules
+from fabfile.node.ec2.client import ApiError, parse_response
+from fabfile.node.ec2.signature import Credentials, signed_headers
+from fabfile.node.ec2.transport import Response
 
 NETWORK = ("10.0.1.0/24", ["10.0.0.0/16", "10.7.0.0/16"])
 

@@ -5,11 +5,11 @@ from datetime import UTC, datetime, timedelta
 
 import pytest
 
-from sirikata_node.contract import TAG_ID, TAG_IMPORTED, TAG_INDEXES, TAG_POWER
-from sirikata_node.ec2.instances import STOP, TERMINATE, Instance
-from sirikata_node.fencing import ec2_rules as rules
-from sirikata_node.fencing import local
-from sirikata_node.fencing.protocol import FAILURE, OFF, SUCCESS, Failed
+from fabfile.node.ec2.instances import STOP, TERMINATE, Instance
+from fabfile.node.fencing import ec2_rules as rules
+from fabfile.node.fencing import local
+from fabfile.node.fencing.protocol import FAILURE, OFF, SUCCESS, Failed
+from fabfile.node.shared.contract import TAG_ID, TAG_IMPORTED, TAG_INDEXES, TAG_POWER
 
 NOW = datetime(2026, 1, 31, 18, tzinfo=UTC)
 TAGS = {TAG_ID: "web-1", TAG_INDEXES: "1"}

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node import files
+from fabfile.node import files
 
 
 def test_a_file_is_replaced_only_if_it_differs(tmp_path: Path) -> None:

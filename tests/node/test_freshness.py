@@ -6,7 +6,7 @@ from typing import Any
 
 import pytest
 
-from sirikata_node.releases import layout, sync
+from fabfile.node.releases import layout, sync
 
 OLD, NEW = 1_000_000, 2_000_000  # seconds since 1970
 

@@ -8,9 +8,9 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node.events.probing.probes import kill_dangers, stall_danger
-from sirikata_node.guard import disk, kills, memory, open_files
-from sirikata_node.guard.kills import Kill
+from fabfile.node.events.probing.probes import kill_dangers, stall_danger
+from fabfile.node.guard import disk, kills, memory, open_files
+from fabfile.node.guard.kills import Kill
 
 MIB = 1 << 20
 WEB = "sirikata-service-web.service"

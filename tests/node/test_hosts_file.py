@@ -5,7 +5,7 @@ import subprocess
 import pytest
 
 from fabfile.core.adhoc.membership import release_program
-from sirikata_node.hosts_file import repaired
+from fabfile.node.hosts_file import repaired
 
 BLOCK = "192.0.2.10 node0.demo node0\n192.0.2.11 node1.demo node1\n"
 OURS = f"# sirikata-cluster begin\n{BLOCK}# sirikata-cluster end\n"

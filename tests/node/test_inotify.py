@@ -3,7 +3,7 @@
 import time
 from pathlib import Path
 
-from sirikata_node import inotify
+from fabfile.node import inotify
 
 
 def waited(watch: inotify.Watch, folder: Path, seconds: float) -> float:

@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node.service.interpreters import problem
+from fabfile.node.service.interpreters import problem
 
 CRLF = "serve has Windows line ends (CRLF). Convert them to LF"
 

@@ -6,10 +6,10 @@ from pathlib import Path
 import pytest
 
 from fabfile.core.services.logs import last_run_script, parse_log
-from sirikata_node.ocf import Failed
-from sirikata_node.service import failures
-from sirikata_node.service.logs import Output
-from sirikata_node.service.parameters import Service
+from fabfile.node.ocf import Failed
+from fabfile.node.service import failures
+from fabfile.node.service.logs import Output
+from fabfile.node.service.parameters import Service
 from tests.programs import run_with
 
 # Above the largest pid_max of Linux.

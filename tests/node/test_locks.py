@@ -7,7 +7,7 @@ from pathlib import Path
 import pytest
 
 from fabfile.core.templates import script
-from sirikata_node.proxy import control, layout
+from fabfile.node.proxy import control, layout
 
 
 @pytest.fixture(params=["new", "of an earlier version"])

@@ -6,8 +6,8 @@ import pytest
 
 from fabfile.core.services import change
 from fabfile.core.spec.service import Service
-from sirikata_node.events.crm_mon import ClusterStatus, MemberState, ResourceState
-from sirikata_node.service.order import Relations, is_fenced
+from fabfile.node.service.order import Relations, is_fenced
+from fabfile.node.shared.crm_mon import ClusterStatus, MemberState, ResourceState
 from tests.builders import nodes, service
 
 BACK = service("back")

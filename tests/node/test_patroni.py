@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node.postgresql.patroni import data, health, leases, role
-from sirikata_node.postgresql.patroni.etcd import Entry
+from fabfile.node.postgresql.patroni import data, health, leases, role
+from fabfile.node.postgresql.patroni.etcd import Entry
 
 
 @pytest.mark.parametrize(

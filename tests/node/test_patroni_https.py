@@ -11,7 +11,7 @@ from pathlib import Path
 import pytest
 
 from fabfile.effects import certificates
-from sirikata_node.postgresql.patroni import https
+from fabfile.node.postgresql.patroni import https
 
 
 @pytest.fixture

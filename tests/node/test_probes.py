@@ -9,10 +9,10 @@ from http.server import BaseHTTPRequestHandler, HTTPServer
 
 import pytest
 
-from sirikata_node.service import processes
-from sirikata_node.service.parameters import Service
-from sirikata_node.service.probes import Probe
-from sirikata_node.service.state import State
+from fabfile.node.service import processes
+from fabfile.node.service.parameters import Service
+from fabfile.node.service.probes import Probe
+from fabfile.node.service.state import State
 from tests.receivers import webhook
 
 # Opens a socket for each argument, `tcp ADDRESS` or `udp ADDRESS`, and prints the port of the first.

@@ -5,7 +5,7 @@ from importlib import import_module
 
 import pytest
 
-from sirikata_node import MODULES
+from fabfile.node import MODULES
 from tests.paths import ROOT
 
 
@@ -21,4 +21,4 @@ def launched_names() -> list[str]:
 
 @pytest.mark.parametrize("name", launched_names())
 def test_each_launched_name_leads_to_a_program(name: str) -> None:
-    assert callable(import_module(f"sirikata_node.{MODULES.get(name, name)}").main)
+    assert callable(import_module(f"fabfile.node.{MODULES.get(name, name)}").main)

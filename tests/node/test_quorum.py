@@ -5,7 +5,7 @@ from xml.etree import ElementTree
 import pytest
 
 from fabfile.core.pacemaker import cib, edit
-from sirikata_node.quorum import GRACE, SILENCE, TAKEOVER, rules, singles
+from fabfile.node.quorum import GRACE, SILENCE, TAKEOVER, rules, singles
 from tests.builders import nodes, service
 
 DETECTION = 8

@@ -6,10 +6,10 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node.service import probes, readiness
-from sirikata_node.service.parameters import Service
-from sirikata_node.service.state import State
-from sirikata_node.service.systemd import Deadline
+from fabfile.node.service import probes, readiness
+from fabfile.node.service.parameters import Service
+from fabfile.node.service.state import State
+from fabfile.node.service.systemd import Deadline
 from tests.receivers import Webhook, webhook
 
 NAME = "--name=sirikata-unready-web"

@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node import ocf
-from sirikata_node.releases import archives, layout, sirikata, sync, tree
-from sirikata_node.service import validation
-from sirikata_node.service.parameters import Service
-from sirikata_node.software import packages
+from fabfile.node import ocf
+from fabfile.node.releases import archives, layout, sirikata, sync, tree
+from fabfile.node.service import validation
+from fabfile.node.service.parameters import Service
+from fabfile.node.software import packages
 
 
 @pytest.fixture(autouse=True)

@@ -2,9 +2,9 @@
 
 import pytest
 
-from sirikata_node import ocf
-from sirikata_node.service.probes import endpoint
-from sirikata_node.service.state import State, verdict
+from fabfile.node import ocf
+from fabfile.node.service.probes import endpoint
+from fabfile.node.service.state import State, verdict
 
 
 @pytest.mark.parametrize(

@@ -2,9 +2,9 @@
 
 import pytest
 
-from sirikata_node import ocf
-from sirikata_node.service.parameters import Service
-from sirikata_node.service.validation import validate
+from fabfile.node import ocf
+from fabfile.node.service.parameters import Service
+from fabfile.node.service.validation import validate
 
 
 @pytest.mark.parametrize(

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node import sticky
+from fabfile.node import sticky
 
 NOBODY = 65534
 as_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can give a file to another user")

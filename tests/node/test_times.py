@@ -8,7 +8,7 @@ import pytest
 from cronsim import CronSim
 
 from fabfile.core.spec import schedule
-from sirikata_node.schedule import timer
+from fabfile.node.schedule import timer
 
 CHANGES = [
     ("Europe/Berlin", datetime(2031, 10, 25, 23, 10, tzinfo=UTC)),

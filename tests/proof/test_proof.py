@@ -164,7 +164,7 @@ def test_a_change_runs_the_parts_that_its_folders_name_whether_it_is_committed_o
         add(file)
         git("add", ".")
         git("commit", "--message", file)
-    add("data/sirikata_node/schedule/new")
+    add("fabfile/node/schedule/new")
 
     code, output = checkout.prove("--changed")
     assert code == 0, output

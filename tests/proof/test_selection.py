@@ -27,7 +27,7 @@ def selected(*files: str) -> list[str]:
             ["proxy", "handovers", "certificates", "visitors-13", "visitors-12"],
         ),
         ("fabfile/flows/rotation.py", ["rotation"]),
-        ("data/sirikata_node/guard/memory.py", ["small-hosts"]),
+        ("fabfile/node/guard/memory.py", ["small-hosts"]),
     ],
 )
 def test_a_file_adds_the_parts_of_its_subject(file: str, runs: list[str]) -> None:
@@ -48,7 +48,7 @@ def test_a_change_of_everything_stays_within_the_limit_and_names_the_rest() -> N
 
 
 def test_each_folder_of_a_subject_names_parts_that_exist() -> None:
-    parents = ("fabfile/core", "fabfile/flows", "data/sirikata_node", "data/programs", "templates")
+    parents = ("fabfile/core", "fabfile/flows", "fabfile/node", "data/programs", "templates")
     files = [path.relative_to(ROOT) for path in content.all_files(ROOT)]
     folders = {file.parent.name for file in files if str(file.parent.parent) in parents}
     assert folders - set(selection.SUBJECTS) == set(), "add them to SUBJECTS"

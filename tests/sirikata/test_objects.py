@@ -5,7 +5,7 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node.sirikata import objects
+from fabfile.node.sirikata import objects
 
 from .conftest import Processes, soon
 from .test_standin import TABULAR, start, start_space, write_map_and_scene

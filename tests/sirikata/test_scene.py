@@ -4,7 +4,7 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node.sirikata import scene
+from fabfile.node.sirikata import scene
 
 from . import pack
 

@@ -8,8 +8,8 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node import corosync
-from sirikata_node.sirikata import servermap
+from fabfile.node import corosync
+from fabfile.node.sirikata import servermap
 
 from .conftest import Pacemaker, Processes, ask, soon, start_servermap
 

@@ -22,7 +22,7 @@ from fabfile.effects import keys
 from fabfile.effects.ssh.runner import Remote
 from fabfile.effects.store.store import Store
 from fabfile.flows.puppet import programs
-from sirikata_node.fencing import local as fence_agent
+from fabfile.node.fencing import local as fence_agent
 from tests import builders
 from tests.core.releases.test_history import CONTENT
 from tests.flows import simulated

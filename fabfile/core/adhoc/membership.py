@@ -9,7 +9,7 @@ Man pages: dpkg-query(1), apt-get(8), apt-mark(8), tar(1), systemctl(1).
 
 from typing import Final
 
-from ..contract import SAVED_HOSTS, STATE_FOLDER
+from ...node.shared.contract import SAVED_HOSTS, STATE_FOLDER
 from ..templates import render, script
 
 # The records of a membership; `cluster` is its marker, `before` the host's earlier state.

@@ -5,8 +5,8 @@ from ipaddress import ip_address
 from statistics import median
 from typing import Final
 
+from ...node.shared.messages import storage_weakness
 from ..errors import Problem
-from ..messages import storage_weakness
 from ..spec.cluster import ClusterSpec
 from ..spec.node import Role
 from .connectivity import TCP_PORT, UDP_PORT

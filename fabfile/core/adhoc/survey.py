@@ -9,7 +9,7 @@ from dataclasses import dataclass, field
 
 import msgspec
 
-from ..contract import VOLUMES_FOLDER
+from ...node.shared.contract import VOLUMES_FOLDER
 from ..templates import script
 from .membership import HOME
 

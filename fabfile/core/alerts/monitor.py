@@ -8,10 +8,10 @@ from typing import Final
 
 import msgspec
 
-from ..contract import LAUNCH
+from ...node.shared.contract import LAUNCH
+from ...node.shared.messages import Danger
 from ..errors import ClusterError
 from ..look import Question
-from ..messages import Danger
 from ..pacemaker import edit
 from ..result import Result
 from ..templates import script
@@ -40,7 +40,7 @@ class Incident:
 
 @dataclass(frozen=True, kw_only=True)
 class Shared:
-    """A part of the state that the monitors share: sirikata_node/events/state.py.
+    """A part of the state that the monitors share: node/events/state.py.
 
     version  the state with the highest one counts
     sender   the node that sends the messages

@@ -1,4 +1,4 @@
-"""The receivers as the nodes get them, with the values of secrets: sirikata_node/events/settings.py."""
+"""The receivers as the nodes get them, with the values of secrets: node/events/settings.py."""
 
 import hashlib
 import json

@@ -1,4 +1,4 @@
-"""The events of a cluster, as the nodes keep them: sirikata_node/events/sharing/timeline.py."""
+"""The events of a cluster, as the nodes keep them: node/events/sharing/timeline.py."""
 
 import json
 from collections.abc import Iterable

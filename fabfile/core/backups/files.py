@@ -1,4 +1,4 @@
-"""The files that a node needs for backups.  sirikata_node/backups/settings.py has the same paths."""
+"""The files that a node needs for backups.  node/backups/settings.py has the same paths."""
 
 import json
 from collections.abc import Mapping

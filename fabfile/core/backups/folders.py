@@ -1,11 +1,11 @@
-"""The backups of the data folders of services.  sirikata_node/backups/folders.py makes them."""
+"""The backups of the data folders of services.  node/backups/folders.py makes them."""
 
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
 from datetime import timedelta
 from typing import Final
 
-from ..contract import BACKUP_OVERDUE
+from ...node.shared.contract import BACKUP_OVERDUE
 from ..look import Question, json_reader
 from ..services.data import Folder, folder_of, folders
 from ..spec.cluster import ClusterSpec
@@ -107,7 +107,7 @@ def backed_up(spec: ClusterSpec) -> list[DataFolder]:
 
 
 def settings(data: DataFolder, repository: Repository) -> dict[str, object]:
-    """A folder as sirikata_node/backups/settings.py describes it."""
+    """A folder as node/backups/settings.py describes it."""
     return {
         "name": data.repository,
         "folder": str(data.folder),

@@ -50,7 +50,7 @@ class Entry:
 
 
 class Repository(TypedDict):
-    """sirikata_node/backups/settings.py describes it."""
+    """node/backups/settings.py describes it."""
 
     place: str
     cluster: str

@@ -4,8 +4,8 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Any
 
+from ...node.shared.contract import SERVED_ARCHIVES
 from .. import firewall
-from ..contract import SERVED_ARCHIVES
 from ..ec2 import account
 from ..errors import Problem, named, shown
 from ..postgresql import options as database_options

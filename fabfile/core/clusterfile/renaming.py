@@ -4,7 +4,7 @@ import re
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass, replace
 
-from ..contract import NODE_REFERENCES
+from ...node.shared.contract import NODE_REFERENCES
 from ..spec import references
 from ..spec.application import Application
 from ..spec.cluster import ClusterSpec

@@ -5,7 +5,7 @@ from dataclasses import dataclass, replace
 from dataclasses import field as dataclass_field
 from typing import Any
 
-from .. import words
+from ...node.shared import words
 from ..errors import Problem, UsageError, shown
 from ..files.yaml import Path
 from ..postgresql.file import DATABASE

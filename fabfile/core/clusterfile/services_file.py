@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass
 from typing import Any, TypeVar
 
-from .. import words
+from ...node.shared import words
 from ..files.yaml import Document, Path
 from ..postgresql.file import DATABASE
 from ..services import typed

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import fields, replace
 from typing import Any
 
-from ..contract import SERVED_ARCHIVES
+from ...node.shared.contract import SERVED_ARCHIVES
 from ..ec2.account import own_name
 from ..files.yaml import dump
 from ..postgresql import file as database_file

@@ -3,7 +3,7 @@
 import re
 from typing import Any
 
-from .. import words
+from ...node.shared import words
 from . import secrets, syntax
 from .draft import Draft
 

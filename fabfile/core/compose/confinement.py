@@ -3,7 +3,7 @@
 import re
 from typing import Any
 
-from ..contract import ALL_CAPABILITIES, CAPABILITIES
+from ...node.shared.contract import ALL_CAPABILITIES, CAPABILITIES
 from ..spec.streams import NOTHING
 from . import relations, syntax
 from .draft import Draft

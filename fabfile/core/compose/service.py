@@ -4,7 +4,7 @@ import re
 from collections.abc import Mapping
 from typing import Any
 
-from .. import words
+from ...node.shared import words
 from ..errors import shown
 from ..spec import placeholders
 from . import confinement, disks, images, mounts, relations, roles, secrets, settings, syntax

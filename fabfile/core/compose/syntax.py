@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any
 
-from .. import words
+from ...node.shared import words
 from ..services.typed import TRUTH
 
 _PORT = re.compile(r"(?:(?:(?P<ip>.+):)?(?P<public>[0-9-]*):)?(?P<target>[0-9-]+)(?:/(?P<protocol>\w+))?")

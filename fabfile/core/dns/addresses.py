@@ -4,8 +4,8 @@ from collections.abc import Collection, Sequence
 from ipaddress import ip_address
 from typing import Final
 
+from ...node.shared.dns_cib import Host
 from ..look import Question
-from ..pacemaker.dns import Host
 from ..spec.names import is_address, is_loopback, is_private
 from ..spec.node import Node
 from ..templates import script

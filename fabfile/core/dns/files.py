@@ -4,7 +4,7 @@ import hashlib
 import json
 from typing import Any, Final
 
-from ..contract import DNS_ACCOUNT, DNS_ADDRESS_TIMER
+from ...node.shared.contract import DNS_ACCOUNT, DNS_ADDRESS_TIMER
 from ..files import answers
 from ..files.contents import Files
 from ..look import Question
@@ -21,7 +21,7 @@ def names(spec: ClusterSpec) -> list[str]:
 
 
 def account(spec: ClusterSpec, token: str) -> dict[str, Any]:
-    """The fields of Account in effects/dns/provider.py."""
+    """The fields of Account in node/shared/dns_providers/provider.py."""
     dns = spec.dns
     return {
         "provider": dns.provider,

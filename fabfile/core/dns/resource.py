@@ -3,8 +3,8 @@
 import xml.etree.ElementTree as ET
 from dataclasses import replace
 
+from ...node.shared.dns_cib import RESOURCE, Parameters, parse
 from ..pacemaker import edit
-from ..pacemaker.dns import RESOURCE, Parameters, parse
 
 _AGENT = {"class": "ocf", "provider": "sirikata", "type": "dns"}
 _OPERATIONS = {

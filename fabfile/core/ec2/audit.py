@@ -5,7 +5,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Literal
 
-from ..contract import TAG_ID
+from ...node.shared.contract import TAG_ID
 from ..spec.cluster import ClusterSpec
 from .instances import clusters, is_living
 from .tags import tags_of

@@ -5,7 +5,7 @@ from collections.abc import Collection, Iterable, Mapping
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING
 
-from ..contract import TAG_ID, TAG_IMPORTED, TAG_INDEXES, TAG_POWER, TAG_ROLE
+from ...node.shared.contract import TAG_ID, TAG_IMPORTED, TAG_INDEXES, TAG_POWER, TAG_ROLE
 from ..errors import UsageError
 from ..spec.cluster import ClusterSpec
 from ..spec.node import MASTER_INDEX, Node, Role, State, machine_name

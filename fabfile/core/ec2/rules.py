@@ -9,7 +9,7 @@ from collections.abc import Callable, Collection, Iterable, Sequence
 from dataclasses import dataclass
 from typing import TYPE_CHECKING, cast
 
-from ..contract import GLUSTER_PORT
+from ...node.shared.contract import GLUSTER_PORT
 from ..errors import Problem, named, shown
 from ..spec import redis, routes
 

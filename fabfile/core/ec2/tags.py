@@ -8,8 +8,8 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict, replace
 from typing import TYPE_CHECKING
 
+from ...node.shared.contract import TAG_ID, TAG_IMPORTED, TAG_INDEXES, TAG_ROLE
 from .. import schema
-from ..contract import TAG_ID, TAG_IMPORTED, TAG_INDEXES, TAG_ROLE
 from ..errors import Problem, UsageError
 from ..spec.cluster import ClusterSpec, validate
 from ..spec.ec2 import tag_pairs

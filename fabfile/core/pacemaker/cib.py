@@ -7,7 +7,7 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import Any
 
-from .. import words
+from ...node.shared import words
 from ..errors import ClusterError
 from ..printable import is_printable
 from ..spec import placeholders, references, schedule

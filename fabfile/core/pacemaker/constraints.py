@@ -8,7 +8,7 @@ import xml.etree.ElementTree as ET
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from ..contract import READY_PREFIX
+from ...node.shared.contract import READY_PREFIX
 from ..errors import NotFound
 from ..spec.agents import agent_of
 from ..spec.node import Node
@@ -73,7 +73,7 @@ def copies_id(service_id: str) -> str:
 
 
 def ready_attribute(service_id: str) -> str:
-    """The attribute that is 1 on each node whose copy is ready: sirikata_node/service/readiness.py."""
+    """The attribute that is 1 on each node whose copy is ready: node/service/readiness.py."""
     return f"{READY_PREFIX}{service_id}"
 
 

@@ -3,7 +3,7 @@
 import xml.etree.ElementTree as ET
 from collections.abc import Iterator, Mapping, Sequence
 
-from ..contract import SUSPENDED
+from ...node.shared.contract import SUSPENDED
 from ..report import listed
 from . import cib as services
 from .addresses import is_address

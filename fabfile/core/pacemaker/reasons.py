@@ -7,7 +7,8 @@ import re
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
-from ..contract import ACCOUNT_PREFIX
+from ...node.shared.contract import ACCOUNT_PREFIX
+from ...node.shared.crm_mon import ENDED as ENDED
 from ..report import listed
 from ..spec.capabilities import names_of
 from ..spec.cluster import ClusterSpec
@@ -15,15 +16,14 @@ from ..spec.service import Service, database_of, stop_seconds
 from ..spec.types import required_capability
 from .addresses import resource_id
 from .constraints import CAPABLE
-from .crm_mon import ENDED as ENDED
 from .rolling import held_for
 from .status import RUNNING, ClusterStatus, Failure, MemberState, ResourceState
 
 # The bytes that Pacemaker keeps of the reason which an agent gives for a failure.
 _REASON = 128
-# How our agent replaces characters in that reason: sirikata_node/ocf.py.
+# How our agent replaces characters in that reason: node/ocf.py.
 _HARMLESS = str.maketrans('\t"<>&', " '()+")
-# Separates the cause of a failed start from the service's last output: sirikata_node/service/agent.py.
+# Separates the cause of a failed start from the service's last output: node/service/agent.py.
 _OUTPUT = ". It wrote: "
 _OUTPUT_PATH = re.compile(r"/dev/std(out|err)|/(dev|proc/self)/fd/[12]\b")
 # The journal is a socket, and a log file may belong to root.

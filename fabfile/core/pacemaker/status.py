@@ -3,20 +3,20 @@
 from collections.abc import Sequence
 from functools import lru_cache
 
+from ...node.shared import crm_mon
+from ...node.shared.crm_mon import ROLL as ROLL
+from ...node.shared.crm_mon import RUNNING as RUNNING
+from ...node.shared.crm_mon import Ban as Ban
+from ...node.shared.crm_mon import ClusterStatus as ClusterStatus
+from ...node.shared.crm_mon import FailCount as FailCount
+from ...node.shared.crm_mon import Failure as Failure
+from ...node.shared.crm_mon import FenceEvent as FenceEvent
+from ...node.shared.crm_mon import MemberState as MemberState
+from ...node.shared.crm_mon import ResourceState as ResourceState
+from ...node.shared.crm_mon import Unready as Unready
+from ...node.shared.crm_mon import events as events
 from ..errors import ClusterError
 from ..result import Result
-from . import crm_mon
-from .crm_mon import ROLL as ROLL
-from .crm_mon import RUNNING as RUNNING
-from .crm_mon import Ban as Ban
-from .crm_mon import ClusterStatus as ClusterStatus
-from .crm_mon import FailCount as FailCount
-from .crm_mon import Failure as Failure
-from .crm_mon import FenceEvent as FenceEvent
-from .crm_mon import MemberState as MemberState
-from .crm_mon import ResourceState as ResourceState
-from .crm_mon import Unready as Unready
-from .crm_mon import events as events
 
 # Without Pacemaker it fails, but still prints XML with the reason; parse_status() reads either.
 STATUS_COMMAND = "TZ=UTC0 crm_mon --output-as=xml"

@@ -1,6 +1,6 @@
 """Keeps a single instance on its node between the stop and the start of a restart.
 
-The resource agent marks that node: sirikata_node/service/place.py.  Pacemaker Explained, "Rules".
+The resource agent marks that node: node/service/place.py.  Pacemaker Explained, "Rules".
 """
 
 import xml.etree.ElementTree as ET

@@ -3,6 +3,7 @@
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
+from ...node.shared import dns_cib as dns
 from ..spec.agents import visible
 from ..spec.capabilities import capabilities, node_type
 from ..spec.cluster import ClusterSpec
@@ -10,7 +11,7 @@ from ..spec.node import Node
 from ..spec.previews import preview_url
 from ..spec.service import Service
 from ..spec.types import DEFAULT
-from . import dns, readiness
+from . import readiness
 from .addresses import at_own_address, bracketed, is_address, reached
 from .reasons import holds, reasons
 from .status import RUNNING, ClusterStatus, ResourceState

@@ -8,7 +8,7 @@ import json
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, field
 
-from ..contract import ETCD_CLIENT_PORT, ETCD_FOLDER, ETCD_PEER_PORT
+from ...node.shared.contract import ETCD_CLIENT_PORT, ETCD_FOLDER, ETCD_PEER_PORT
 from ..files import answers
 from ..files.contents import Files
 from ..look import Question

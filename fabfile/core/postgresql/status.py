@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from datetime import datetime
 from typing import Any
 
-from ..contract import BACKUP_OVERDUE
+from ...node.shared.contract import BACKUP_OVERDUE
 from ..errors import ClusterError
 from ..look import Question
 from ..printable import plural

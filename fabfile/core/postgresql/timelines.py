@@ -10,8 +10,8 @@ from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 from typing import Any
 
+from ...node.shared.messages import Target
 from ..errors import UsageError
-from ..messages import Target
 from . import repository
 from .repository import Backup, Repository, position
 

@@ -8,7 +8,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import Final
 
-from ..contract import ACME_DOCUMENT, DEPOT_FOLDER, PROXY_FOLDER
+from ...node.shared.contract import ACME_DOCUMENT, DEPOT_FOLDER, PROXY_FOLDER
 from ..files import answers
 from ..look import Question
 from ..puppet.master import FOUND

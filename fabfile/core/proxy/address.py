@@ -3,7 +3,7 @@
 import xml.etree.ElementTree as ET
 from collections.abc import Sequence
 
-from ..contract import PROXY_DOWN
+from ...node.shared.contract import PROXY_DOWN
 from ..pacemaker import addresses, edit
 from ..pacemaker.addresses import Agent
 from ..pacemaker.constraints import PROXY_GUARD

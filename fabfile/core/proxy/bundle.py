@@ -1,6 +1,6 @@
 """The bundle: all files of the nodes' proxies, as one document.
 
-sirikata_node/proxy/sync.py fetches it, so a node that was off catches up by itself.
+node/proxy/sync.py fetches it, so a node that was off catches up by itself.
 """
 
 import base64
@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Final, NamedTuple
 
-from ..contract import HEALTH_PATH, PROXY_DOCUMENT
+from ...node.shared.contract import HEALTH_PATH, PROXY_DOCUMENT
 from ..errors import Problem, named
 from ..metrics import access
 from ..pacemaker.addresses import bracketed

@@ -5,7 +5,7 @@ They hold Sirikata, the releases of services, the user's Puppet code, and the co
 
 from collections.abc import Collection, Mapping, Sequence
 
-from ..contract import SERVED_ARCHIVES
+from ...node.shared.contract import SERVED_ARCHIVES
 from ..releases import history
 from ..spec.cluster import ClusterSpec
 from ..templates import script

@@ -28,6 +28,7 @@ MODULE = "sirikata_cluster"
 # The user's software in the cluster's private folder, for cluster.adopt.
 SOFTWARE = "software.json"
 _PYTHON = f"modules/{MODULE}/files/python"
+SERVED_PACKAGE = f"{_PYTHON}/sirikata_node"
 # The beginning of scripts on a master: a lock; Puppet's server in the PATH; `find_home`, which needs
 # `cluster` and `id`.
 LOCKED = ("puppet/environment.sh", "sh/create-lock.sh", "puppet/master-lock.sh")

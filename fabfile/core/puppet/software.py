@@ -5,7 +5,7 @@ import json
 import posixpath
 from typing import Any
 
-from ..contract import SERVED_ARCHIVES
+from ...node.shared.contract import SERVED_ARCHIVES
 from ..spec import replicas
 from ..spec.capabilities import capabilities
 from ..spec.cluster import ClusterSpec

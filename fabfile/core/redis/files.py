@@ -1,10 +1,10 @@
-"""The files of a Redis on a node.  sirikata_node/redis/member.py has the same paths."""
+"""The files of a Redis on a node.  node/redis/member.py has the same paths."""
 
 import hashlib
 import json
 from collections.abc import Mapping, Sequence
 
-from ..contract import REDIS_FOLDER
+from ...node.shared.contract import REDIS_FOLDER
 from ..files.contents import Files
 from ..spec import replicas
 from ..spec.cluster import ClusterSpec
@@ -18,7 +18,7 @@ LOGINS = ("services", "cluster", "administrator", "replication")
 
 
 def has_relay(spec: ClusterSpec, redis: Redis) -> bool:
-    """Whether replies wait until a replica has their writes: sirikata_node/redis/relay.py."""
+    """Whether replies wait until a replica has their writes: node/redis/relay.py."""
     return redis.is_queue and len(spec.holders) > 1
 
 

@@ -8,7 +8,7 @@ import hashlib
 import json
 from collections.abc import Mapping, Sequence
 
-from ..contract import ACCOUNT_PREFIX
+from ...node.shared.contract import ACCOUNT_PREFIX
 from ..spec.release import Image
 from ..spec.service import Service
 from .entries import Entry
@@ -23,7 +23,7 @@ def object_name(sha256: str, *, executable: bool) -> str:
 
 
 def index_of(entries: Sequence[Entry], names: Mapping[str, str]) -> bytes:
-    """The index for sirikata_node/releases/tree.py.  `names`: the object of each file, by its path."""
+    """The index for node/releases/tree.py.  `names`: the object of each file, by its path."""
     rows = [[entry.kind, entry.path, names.get(entry.path, entry.target)] for entry in entries]
     return json.dumps(rows, separators=(",", ":")).encode()
 

@@ -1,10 +1,10 @@
-"""The manifest: the releases and secrets that the nodes are to have.  sirikata_node/releases/ reads it."""
+"""The manifest: the releases and secrets that the nodes are to have.  node/releases/ reads it."""
 
 import json
 from collections.abc import Mapping, Sequence
 from dataclasses import asdict, dataclass
 
-from ..contract import RELEASES_DOCUMENT, SIRIKATA_ENTRY
+from ...node.shared.contract import RELEASES_DOCUMENT, SIRIKATA_ENTRY
 from ..spec.capabilities import may_run
 from ..spec.cluster import ClusterSpec
 from ..spec.node import node_name
@@ -120,7 +120,7 @@ def migrate_script() -> Script:
 
 
 def stop_migration_command(service: Service) -> str:
-    """End the migration of a service, if one runs on this node: sirikata_node/releases/jobs.py."""
+    """End the migration of a service, if one runs on this node: node/releases/jobs.py."""
     return f"systemctl stop sirikata-migrate-{service.id}"
 
 

@@ -1,4 +1,4 @@
-"""The account of a service that names no user.  A node creates it on first use: sirikata_node/accounts.py.
+"""The account of a service that names no user.  A node creates it on first use: node/accounts.py.
 
 A saved program without a user runs as root.  Only services from before version 2.0 are saved like that.
 """
@@ -6,7 +6,7 @@ A saved program without a user runs as root.  Only services from before version 
 from collections.abc import Collection, Sequence
 from dataclasses import replace
 
-from ..contract import ACCOUNT_PREFIX
+from ...node.shared.contract import ACCOUNT_PREFIX
 from ..errors import Problem, named
 from ..spec import family, mounts
 from ..spec.agents import agent_of

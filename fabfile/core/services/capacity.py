@@ -5,7 +5,8 @@ import xml.etree.ElementTree as ET
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from itertools import combinations, islice
 
-from .. import limits, words
+from ...node.shared import words
+from .. import limits
 from ..errors import Problem, named, shown
 from ..pacemaker import cib
 from ..pacemaker.addresses import binds

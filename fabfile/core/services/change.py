@@ -4,9 +4,10 @@ import xml.etree.ElementTree as ET
 from collections.abc import Collection, Mapping, Sequence
 from copy import deepcopy
 
-from ..contract import PAUSED, PLACE_PREFIX, PLACES_SET, SUSPENDED
+from ...node.shared import dns_cib as dns
+from ...node.shared.contract import PAUSED, PLACE_PREFIX, PLACES_SET, SUSPENDED
 from ..errors import Problem
-from ..pacemaker import dns, edit, influence, orders, stickiness
+from ..pacemaker import edit, influence, orders, stickiness
 from ..pacemaker.addresses import IPADDR2, Agent, is_address
 from ..pacemaker.cib import ADVISED, AGENT, META, ON_TRIAL, PREVIOUS, is_own, service_resource, services_xml
 from ..pacemaker.constraints import (

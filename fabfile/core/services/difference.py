@@ -4,7 +4,7 @@ from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass, fields, replace
 from typing import Any
 
-from .. import words
+from ...node.shared import words
 from ..pacemaker import cib
 from ..preview import Step
 from ..spec import placeholders

@@ -5,7 +5,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
-from .. import words
+from ...node.shared import words
 from ..files.yaml import dump
 from ..spec.env_files import EnvFiles
 from ..spec.family import all_as_written

@@ -1,4 +1,4 @@
-"""The runs of scheduled jobs, as the nodes record them in the CIB: sirikata_node/schedule/record.py."""
+"""The runs of scheduled jobs, as the nodes record them in the CIB: node/schedule/record.py."""
 
 import xml.etree.ElementTree as ET
 from collections.abc import Collection
@@ -7,7 +7,7 @@ from datetime import UTC, datetime
 
 import msgspec
 
-from ..contract import COMPLETED_PREFIX, JOBS_SET
+from ...node.shared.contract import COMPLETED_PREFIX, JOBS_SET
 from ..pacemaker import edit
 
 _PREFIX = "sirikata-job-"
@@ -55,7 +55,7 @@ def runs(cib: str) -> dict[str, Runs]:
 
 
 def allow_another_run(cib: ET.Element, service_id: str) -> None:
-    """Let a container that runs once do so at its next start: sirikata_node/service/completion.py."""
+    """Let a container that runs once do so at its next start: node/service/completion.py."""
     for pair in cib.iterfind(f".//nvpair[@name='{COMPLETED_PREFIX}{service_id}']"):
         pair.set("value", "again")
 

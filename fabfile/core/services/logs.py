@@ -7,7 +7,7 @@ last change, so that the latest node comes last.  Man pages: journalctl(1), syst
 import json
 from dataclasses import dataclass, replace
 
-from ..contract import SERVICE_UNIT_PREFIX
+from ...node.shared.contract import SERVICE_UNIT_PREFIX
 from ..templates import script
 
 # Between the journal's entries and the log file; no entry starts with it, as they are JSON objects.

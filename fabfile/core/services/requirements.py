@@ -3,8 +3,8 @@
 import posixpath
 from collections.abc import Collection, Mapping
 
-from .. import words
-from ..contract import ACCOUNT_PREFIX
+from ...node.shared import words
+from ...node.shared.contract import ACCOUNT_PREFIX
 from ..look import Question
 from ..spec import mounts
 from ..spec.agents import agent_of

@@ -8,7 +8,7 @@ import xml.etree.ElementTree as ET
 from collections.abc import Collection, Mapping
 from dataclasses import dataclass
 
-from ..contract import PAUSED
+from ...node.shared.contract import PAUSED
 from ..errors import ClusterError
 from ..pacemaker import edit
 from ..pacemaker.addresses import resource_id

@@ -1,12 +1,12 @@
 """Services and databases that a command has stopped for a while, and has to start again.
 
-A mark tells them from those that a user has stopped.  The nodes read it in sirikata_node/proxy/stopped.py.
+A mark tells them from those that a user has stopped.  The nodes read it in node/proxy/stopped.py.
 """
 
 import xml.etree.ElementTree as ET
 from collections.abc import Collection
 
-from ..contract import SUSPENDED
+from ...node.shared.contract import SUSPENDED
 from ..pacemaker import edit
 from ..templates import Script, script
 from .change import ROLE

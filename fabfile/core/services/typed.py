@@ -9,7 +9,7 @@ import re
 from collections.abc import Iterable, Mapping
 from typing import Any, Final
 
-from .. import words
+from ...node.shared import words
 from ..errors import Problem, named, shown
 from ..files.yaml import inside
 from ..spec.options import Option

@@ -3,7 +3,7 @@
 from collections import Counter
 from collections.abc import Sequence
 
-from .. import words
+from ...node.shared import words
 from ..errors import Problem, named, shown
 
 # The options on which the cluster's checks rely, and why.

@@ -8,7 +8,7 @@ from typing import Any
 
 import msgspec
 
-from .. import words
+from ...node.shared import words
 from ..errors import Problem, UsageError, named, shown
 from ..printable import is_printable
 from ..schema import instance
@@ -156,7 +156,7 @@ class Place:
         return replace(self, known=tuple(service for service in self.known if service.id not in ids))
 
     def name(self, service_id: str) -> str:
-        """The host name by which all nodes reach the service, as in sirikata_node.sirikata.places."""
+        """The host name by which all nodes reach the service, as in node.sirikata.places."""
         return f"{service_id}.service.{self.cluster}"
 
 

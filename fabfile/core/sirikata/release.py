@@ -7,7 +7,7 @@ import re
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
-from ..contract import SERVED_ARCHIVES, SIRIKATA_FOLDER
+from ...node.shared.contract import SERVED_ARCHIVES, SIRIKATA_FOLDER
 from ..errors import Problem, named
 from ..files.transfer import is_sha256
 from ..spec.cluster import ClusterSpec

@@ -6,7 +6,7 @@
 import re
 from collections import Counter
 
-from .. import words
+from ...node.shared import words
 from ..errors import shown
 from ..printable import is_printable
 

@@ -9,7 +9,7 @@ from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 from typing import Final
 
-from ..contract import REDIS_FOLDER, RELEASES_FOLDER, VOLUMES_FOLDER
+from ...node.shared.contract import REDIS_FOLDER, RELEASES_FOLDER, VOLUMES_FOLDER
 from ..errors import shown
 
 VOLUME_NAME: Final = r"[a-z][a-z0-9_-]{0,30}"

@@ -9,8 +9,8 @@ import ipaddress
 import re
 from typing import Final
 
+from ...node.shared.contract import ACCOUNT_PREFIX
 from .. import limits
-from ..contract import ACCOUNT_PREFIX
 
 # RFC 1123, with the underscore that an alias of ~/.ssh/config may have.
 HOST: Final = r"[A-Za-z0-9_]([A-Za-z0-9._-]{0,252}[A-Za-z0-9])?"

@@ -17,7 +17,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Final
 
-from ..contract import NODE_REFERENCES
+from ...node.shared.contract import NODE_REFERENCES
 from .node import Node
 from .service import Service, ip_of
 

@@ -2,7 +2,7 @@
 
 from collections.abc import Collection
 
-from ..contract import ALL_CAPABILITIES, CAPABILITIES
+from ...node.shared.contract import ALL_CAPABILITIES, CAPABILITIES
 from ..errors import shown
 
 

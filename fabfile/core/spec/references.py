@@ -4,7 +4,7 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Final
 
-from ..contract import NODE_REFERENCES
+from ...node.shared.contract import NODE_REFERENCES
 from ..errors import named, shown
 
 # What a service may refer to of its own database and its own Redis.

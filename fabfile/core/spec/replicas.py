@@ -1,6 +1,6 @@
 """What volumes and Redis need of the nodes with their replicas: host names, packages and ports."""
 
-from ..contract import GLUSTER_PORT
+from ...node.shared.contract import GLUSTER_PORT
 from .cluster import ClusterSpec
 
 

@@ -4,7 +4,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
-from ..contract import DATABASE_PEERS_PORT, DEPOT_PORT, PROXY_PEERS_PORT
+from ...node.shared.contract import DATABASE_PEERS_PORT, DEPOT_PORT, PROXY_PEERS_PORT
 from ..errors import Problem, named
 from . import direct_ports, guards, published
 from .service import Service, node_port

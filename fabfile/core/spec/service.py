@@ -10,8 +10,8 @@ from dataclasses import KW_ONLY, dataclass, field, fields, replace
 from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
-from .. import words
-from ..contract import DRAIN_COPY, DRAIN_SINGLE, RELEASES_FOLDER
+from ...node.shared import words
+from ...node.shared.contract import DRAIN_COPY, DRAIN_SINGLE, RELEASES_FOLDER
 from ..errors import Problem, named
 from . import amounts, direct_ports, guards, images, mounts, privileges, published, references
 from . import configs as config_files
@@ -575,7 +575,7 @@ def release_owner(service: Service) -> str:
 
 
 def release_folder(service: Service) -> str:
-    """The folder of a service's release on the nodes, as in sirikata_node/releases/layout.py."""
+    """The folder of a service's release on the nodes, as in node/releases/layout.py."""
     return f"{RELEASES_FOLDER}/releases/{release_owner(service)}/{service.release}"
 
 

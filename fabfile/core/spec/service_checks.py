@@ -16,7 +16,8 @@ from collections.abc import Callable
 from ipaddress import ip_address, ip_interface
 from signal import Signals
 
-from .. import limits, words
+from ...node.shared import words
+from .. import limits
 from ..errors import named, shown
 from ..printable import is_printable
 from . import agents

@@ -6,14 +6,14 @@ from dataclasses import dataclass
 from ipaddress import IPv4Address, IPv4Network
 from typing import Final
 
-from ..contract import SERVICES_NETWORK
+from ...node.shared.contract import SERVICES_NETWORK
 from ..errors import Problem, named, shown
 from . import published, routes
 from .database import Database
 from .redis import Redis
 from .service import Service, own_name, redis_ids
 
-# Inside containers, each id has one of these addresses.  As in sirikata_node/containers/network.py.
+# Inside containers, each id has one of these addresses.  As in node/containers/network.py.
 _NETWORK: Final = IPv4Network(SERVICES_NETWORK)
 _TAKEN: Final = {22: "SSH", routes.HTTP: "HTTP", routes.HTTPS: "HTTPS", 8140: "Puppet"}
 # The proxies, etcd, volumes and Redis.

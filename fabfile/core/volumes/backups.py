@@ -27,7 +27,7 @@ class VolumeBackup:
 
 
 def parse(snapshots: Sequence[Any]) -> list[VolumeBackup]:
-    """The snapshots that a node lists: sirikata_node/backups/restic.py.  Oldest first."""
+    """The snapshots that a node lists: node/backups/restic.py.  Oldest first."""
     return [
         VolumeBackup(
             id=snapshot["id"],

@@ -1,4 +1,4 @@
-"""The files of volumes on a node.  sirikata_node/volumes/layout.py has the same paths.
+"""The files of volumes on a node.  node/volumes/layout.py has the same paths.
 
 All volumes are folders of one GlusterFS file system.  Its volume files are those that glusterd would write,
 without the translators of features that are not used.
@@ -9,8 +9,7 @@ import json
 from collections.abc import Collection, Mapping
 from typing import Final
 
-from ..backups.places import Repository
-from ..contract import (
+from ...node.shared.contract import (
     BRICK_UNIT,
     COMPARE_TIMER,
     GLUSTER_PORT,
@@ -20,6 +19,7 @@ from ..contract import (
     VOLUME_SETTINGS,
     VOLUMES_FOLDER,
 )
+from ..backups.places import Repository
 from ..files.contents import Files
 from ..spec import replicas
 from ..spec.cluster import ClusterSpec

@@ -3,11 +3,11 @@
 from collections.abc import Mapping
 from dataclasses import dataclass, field, replace
 
+from ...node.shared.contract import FULL
+from ...node.shared.messages import VolumeState
 from ..backups.times import iso_time
-from ..contract import FULL
 from ..errors import Problem
 from ..look import Question, json_reader
-from ..messages import VolumeState
 from ..spec.cluster import ClusterSpec
 from ..templates import script
 

@@ -4,7 +4,6 @@ import shlex
 from dataclasses import dataclass
 
 from ...core.alerts import monitor, settings, urls
-from ...core.contract import LAUNCH
 from ...core.errors import ClusterError, NotFound, UsageError, shown
 from ...core.preview import Step
 from ...core.report import listed
@@ -12,6 +11,7 @@ from ...core.spec.alerts import HEARTBEAT, Alert
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ...effects import changes
+from ...node.shared.contract import LAUNCH
 from ..session import Session
 from . import phase
 

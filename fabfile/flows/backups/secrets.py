@@ -10,7 +10,6 @@ from typing import Any
 
 from ...core.alerts.settings import needed_secrets
 from ...core.backups.places import SECRETS, Entry
-from ...core.contract import ACCOUNT_PREFIX
 from ...core.errors import ClusterError
 from ...core.postgresql.files import REPLICATOR
 from ...core.preview import Step
@@ -19,6 +18,7 @@ from ...core.spec.cluster import ClusterSpec
 from ...core.spec.service import needed_secrets as secrets_of
 from ...effects import changes, keys
 from ...effects.store import log
+from ...node.shared.contract import ACCOUNT_PREFIX
 from ..facts import authorities, places, postgresql
 from ..phase import Operation, Phase
 from ..proxy import acme, certificates

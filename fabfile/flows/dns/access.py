@@ -8,9 +8,9 @@ from ...core.spec.cluster import ClusterSpec
 from ...core.spec.dns import located
 from ...core.spec.routes import routes_of
 from ...effects import keys
-from ...effects.dns.provider import DnsError
-from ...effects.dns.zones import UnknownZone
 from ...effects.store import log
+from ...node.shared.dns_providers.provider import DnsError
+from ...node.shared.dns_providers.zones import UnknownZone
 from ..releases import secrets
 from ..session import Session
 from . import claims, facts

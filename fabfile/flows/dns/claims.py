@@ -12,9 +12,9 @@ from ...core.dns import files
 from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
 from ...effects import changes
-from ...effects.dns.domain import Domain, marker_name
-from ...effects.dns.provider import DnsError, Record
 from ...effects.ssh.fan_out import at_once
+from ...node.shared.dns_providers.domain import Domain, marker_name
+from ...node.shared.dns_providers.provider import DnsError, Record
 from ..alerts import history
 from ..facts import dns, pacemaker
 from ..phase import Operation, Phase

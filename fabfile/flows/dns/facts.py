@@ -5,15 +5,15 @@ from collections.abc import Sequence
 from ...core.dns import addresses as own
 from ...core.dns import files
 from ...core.errors import UsageError
-from ...core.pacemaker import dns as cib
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ...effects import host
-from ...effects.dns.domain import Domain
-from ...effects.dns.provider import Account
-from ...effects.dns.zones import AT_ONCE, Zones
 from ...effects.ssh.config import destination
 from ...effects.ssh.fan_out import at_once
+from ...node.shared import dns_cib as cib
+from ...node.shared.dns_providers.domain import Domain
+from ...node.shared.dns_providers.provider import Account
+from ...node.shared.dns_providers.zones import AT_ONCE, Zones
 from ..facts import dns
 from ..releases import secrets
 from ..replicas.actions import Program

@@ -8,13 +8,13 @@ from typing import Any
 from ...core.clusterfile.wanted import Wanted
 from ...core.dns import addresses, files, resource
 from ...core.look import Question
-from ...core.pacemaker import dns as cib
-from ...core.pacemaker.dns import RESOURCE
 from ...core.preview import Step
 from ...core.report import listed
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.names import is_private
 from ...core.spec.node import Node
+from ...node.shared import dns_cib as cib
+from ...node.shared.dns_cib import RESOURCE
 from ..facts import dns
 from ..loop import Loop
 from ..phase import Operation, Phase

@@ -9,9 +9,9 @@ from ...core.preview import Step
 from ...core.report import listed
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.routes import names_of, routes_of
-from ...effects.dns.provider import DnsError
-from ...effects.dns.zones import AT_ONCE, UnknownZone, Zones
 from ...effects.ssh.fan_out import at_once
+from ...node.shared.dns_providers.provider import DnsError
+from ...node.shared.dns_providers.zones import AT_ONCE, UnknownZone, Zones
 from ..facts import dns
 from ..releases import secrets
 from ..session import Session

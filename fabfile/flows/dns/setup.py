@@ -9,11 +9,11 @@ from ...core.dns import files, resource
 from ...core.files import answers
 from ...core.files.contents import Files
 from ...core.look import Question
-from ...core.pacemaker.dns import RESOURCE, Parameters
 from ...core.pacemaker.edit import Edit
 from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
+from ...node.shared.dns_cib import RESOURCE, Parameters
 from ..facts import dns, pacemaker
 from ..pacemaker import configuration
 from ..phase import Operation, Phase

@@ -4,9 +4,9 @@ from collections.abc import Sequence
 
 from ...core.dns import files
 from ...core.errors import ClusterError, NodeError
-from ...core.pacemaker import dns as cib
 from ...core.spec.node import Node
 from ...core.templates import script
+from ...node.shared import dns_cib as cib
 from ..facts import dns
 from ..pacemaker import member
 from ..session import Session

@@ -6,13 +6,13 @@ from datetime import datetime
 from typing import Any
 
 from ...core.errors import NodeError, UsageError
-from ...core.messages import Target
 from ...core.postgresql import repository, status, timelines
 from ...core.postgresql.timelines import End, Inventory
 from ...core.result import Result
 from ...core.spec.database import VERSIONS, Database
 from ...core.spec.node import Node
 from ...effects.store import files
+from ...node.shared.messages import Target
 from ..session import Session
 from . import places, postgresql
 

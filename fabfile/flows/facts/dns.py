@@ -2,14 +2,14 @@
 
 from collections.abc import Sequence
 
-from ...core.contract import DNS_PROBLEM, DNS_UNREACHED
 from ...core.dns import files
 from ...core.look import Question
 from ...core.pacemaker import edit
-from ...core.pacemaker.dns import RESOURCE, Cluster, parse
 from ...core.pacemaker.status import ClusterStatus
 from ...core.report import listed
 from ...core.spec.node import Node
+from ...node.shared.contract import DNS_PROBLEM, DNS_UNREACHED
+from ...node.shared.dns_cib import RESOURCE, Cluster, parse
 from ..session import Session
 from . import pacemaker
 

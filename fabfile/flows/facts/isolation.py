@@ -1,11 +1,11 @@
-"""The nodes that keep away from the others, since one of their links is broken: sirikata_node/quorum/."""
+"""The nodes that keep away from the others, since one of their links is broken: node/quorum/."""
 
 from collections.abc import Sequence
 
-from ...core.contract import QUORUM_ISOLATED
 from ...core.look import Question
-from ...core.messages import broken_link
 from ...core.spec.node import Node
+from ...node.shared.contract import QUORUM_ISOLATED
+from ...node.shared.messages import broken_link
 from ..session import Session
 
 _UNREACHED = Question(f"cat {QUORUM_ISOLATED}", lambda result: result.out.split(), checked=False)

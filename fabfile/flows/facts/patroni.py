@@ -4,7 +4,6 @@ import json
 from collections.abc import Sequence
 from typing import Any, TypeVar
 
-from ...core.contract import LAUNCH
 from ...core.errors import ClusterError
 from ...core.files.contents import Files
 from ...core.look import Question
@@ -12,6 +11,7 @@ from ...core.postgresql import conversion, etcd, patroni, resources
 from ...core.postgresql.files import REPLICATOR
 from ...core.spec.database import Database
 from ...core.spec.node import Node
+from ...node.shared.contract import LAUNCH
 from ..session import Session
 from . import authorities, pacemaker, postgresql
 
@@ -61,7 +61,7 @@ def running(session: Session) -> list[Database]:
 
 
 def request(session: Session, node: str, action: str, **arguments: object) -> Any:
-    """Call a function of sirikata_node.postgresql.patroni.admin on that node.  Raises NodeError."""
+    """Call a function of node.postgresql.patroni.admin on that node.  Raises NodeError."""
     [target] = [member for member in session.running() if member.name == node]
     command = f"{LAUNCH} patroni.admin {action}"
     done = session.remote.sudo(target, command, stdin=json.dumps(arguments).encode(), timeout=_TIMEOUT)

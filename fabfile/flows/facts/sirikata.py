@@ -1,4 +1,4 @@
-"""The objects in the spaces of a Sirikata world, as the nodes count them: sirikata_node.sirikata.objects."""
+"""The objects in the spaces of a Sirikata world, as the nodes count them: node.sirikata.objects."""
 
 import re
 from collections.abc import Sequence
@@ -8,10 +8,10 @@ from functools import partial
 import msgspec
 
 from ...core.alerts import monitor
-from ...core.contract import LAUNCH
 from ...core.look import Question
 from ...core.result import Result
 from ...core.spec.node import Node
+from ...node.shared.contract import LAUNCH
 from ..session import Session
 from . import pacemaker, requirements
 
@@ -33,7 +33,7 @@ class World:
     """A cluster's world.
 
     objects   their number in each space, by its id; None for one that does not run or does not answer
-    problems  the loss of objects that the monitors have reported: sirikata_node.events.incidents.world
+    problems  the loss of objects that the monitors have reported: node.events.incidents.world
     """
 
     objects: dict[str, int | None] = field(default_factory=dict)

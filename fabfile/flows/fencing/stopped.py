@@ -35,7 +35,7 @@ def confirm(session: Session, index: int) -> str:
         raise ClusterError("\n".join(look.problems) or session.none_runs())
     if name in status.online:
         raise UsageError(f"{name} is online: only a node whose power is off can be confirmed")
-    # Without fencing, the second of two nodes waits for this: sirikata_node/quorum/monitor.py.
+    # Without fencing, the second of two nodes waits for this: node/quorum/monitor.py.
     is_awaited = session.spec.size == 2 and not status.fencing and index == min(session.spec.indexes)
     if name not in status.unclean and not is_awaited:
         raise UsageError(

@@ -5,11 +5,11 @@ from dataclasses import dataclass
 from functools import partial
 from typing import Any
 
-from ...core.contract import SAVED_HOSTS
 from ...core.look import Question
 from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
+from ...node.shared.contract import SAVED_HOSTS
 from ..phase import Operation, Phase
 from ..session import Session
 from . import hosts

@@ -3,7 +3,6 @@
 from collections.abc import Mapping, Sequence
 from functools import partial
 
-from ...core.contract import LAUNCH
 from ...core.errors import ClusterError, Problem, UsageError, named
 from ...core.files import answers
 from ...core.files.contents import packed
@@ -14,6 +13,7 @@ from ...core.services import suspension
 from ...core.spec.database import VERSIONS, Database
 from ...core.spec.node import Node
 from ...core.templates import script
+from ...node.shared.contract import LAUNCH
 from ..facts import patroni as facts
 from ..facts import postgresql, subnets
 from ..pacemaker import configuration

@@ -1,20 +1,18 @@
 """The cluster's Puppet master: its setup, and the files that it serves."""
 
-import os
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from functools import cache
-from pathlib import Path
 
-from ...core.contract import VERSION
 from ...core.errors import ClusterError, UsageError
 from ...core.look import Question
 from ...core.preview import Step
 from ...core.puppet import master as core
 from ...core.puppet import shared
 from ...core.puppet.files import File, Layout, Secrets, checksums, digest, pack
-from ...core.templates import ROOT, script
+from ...core.templates import NODE_PACKAGE, ROOT, script
 from ...effects import changes
+from ...node.shared.contract import VERSION
 from ..session import Session
 from . import archives, host
 from .host import MasterHost
@@ -218,13 +216,10 @@ def _not_booted(session: Session) -> ClusterError:
 
 @cache
 def data() -> Mapping[str, bytes]:
-    """The files that a master serves, by their path below data/puppet."""
-    files: dict[str, Path] = {}
-    # The nodes' package is a link.
-    for folder, _, names in os.walk(DATA, followlinks=True):
-        # Python may have compiled bytecode from these programs.
-        if Path(folder).name != "__pycache__":
-            files |= {Path(folder, name).relative_to(DATA).as_posix(): Path(folder, name) for name in names}
+    """The files that a master serves, by their path below data/puppet.  The nodes' package is among them."""
+    files = {path.relative_to(DATA).as_posix(): path for path in DATA.rglob("*") if path.is_file()}
+    for path in NODE_PACKAGE.rglob("*.py"):
+        files[f"{core.SERVED_PACKAGE}/{path.relative_to(NODE_PACKAGE).as_posix()}"] = path
     return {name: files[name].read_bytes() for name in sorted(files)}
 
 

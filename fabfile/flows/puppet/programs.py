@@ -2,7 +2,6 @@
 
 from functools import partial
 
-from ...core.contract import LAUNCH, VERSION
 from ...core.errors import ClusterError, StoreError
 from ...core.look import Question
 from ...core.preview import Step
@@ -11,6 +10,7 @@ from ...core.report import listed
 from ...core.spec.node import Node
 from ...core.team import versions
 from ...effects import changes
+from ...node.shared.contract import LAUNCH, VERSION
 from ..session import Session
 from . import agents, host, master
 

@@ -62,7 +62,7 @@ def acquire(session: Session, service: Service, origin: str, unsaved: secrets.Un
 def _request(
     session: Session, service: Service, origin: str, scratch: Path
 ) -> tuple[dict[str, Any], list[Path]]:
-    """The request for sirikata_node/images/acquire.py, and the files that follow it."""
+    """The request for node/images/acquire.py, and the files that follow it."""
     if not is_path(service.image):
         name = parse(service.image)
         return {"kind": "registry", "name": str(name), "repository": name.repository, "digest": origin}, []

@@ -4,9 +4,9 @@ import time
 from collections.abc import Mapping
 
 from ...core import depot
-from ...core.contract import DEPOT_FOLDER
 from ...core.errors import NodeError
 from ...core.spec.node import Node
+from ...node.shared.contract import DEPOT_FOLDER
 from ..puppet import host
 from ..session import Session
 

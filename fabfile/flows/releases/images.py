@@ -22,7 +22,7 @@ from . import archives, secrets
 
 _TIMEOUT = 60  # seconds, longer than a node waits for a registry
 
-# For each service, what its registry has said: sirikata_node/images/digests.py.
+# For each service, what its registry has said: node/images/digests.py.
 Answers = dict[str, dict[str, Any]]
 
 

@@ -1,4 +1,4 @@
-"""Calls of the nodes' programs for volumes, Redis and backups: sirikata_node/actions.py."""
+"""Calls of the nodes' programs for volumes, Redis and backups: node/actions.py."""
 
 import json
 from collections.abc import Collection

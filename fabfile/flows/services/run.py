@@ -3,7 +3,6 @@
 import json
 from contextlib import suppress
 
-from ...core.contract import LAUNCH
 from ...core.errors import ClusterError, NodeError, Problem, UsageError, named
 from ...core.pacemaker.cib import agent_parameters
 from ...core.preview import Step
@@ -16,6 +15,7 @@ from ...core.spec.service import Service
 from ...core.templates import script
 from ...effects import changes, host, keys
 from ...effects.ssh import openssh
+from ...node.shared.contract import LAUNCH
 from ..alerts import history
 from ..facts import pacemaker, volumes
 from ..facts import redis as redis_facts

@@ -4,7 +4,6 @@ from dataclasses import dataclass
 from functools import partial
 from pathlib import Path
 
-from ...core.contract import SERVED_ARCHIVES
 from ...core.errors import Problem, UsageError, named
 from ...core.files.transfer import is_sha256, parse_checksum
 from ...core.preview import Step
@@ -15,6 +14,7 @@ from ...core.sirikata.release import Release
 from ...effects import changes
 from ...effects.files import archive
 from ...effects.files.text import expanded
+from ...node.shared.contract import SERVED_ARCHIVES
 from ..pacemaker import quorum, settling
 from ..puppet import host
 from ..session import Session

@@ -5,7 +5,6 @@ from collections.abc import Mapping, Sequence
 from dataclasses import replace
 from pathlib import Path
 
-from ...core import words
 from ...core.errors import Problem, UsageError
 from ...core.pacemaker.views import ServiceView
 from ...core.preview import Step
@@ -20,6 +19,7 @@ from ...core.spec.service import validate
 from ...core.spec.types import TYPES
 from ...core.templates import ROOT
 from ...effects import changes
+from ...node.shared import words
 from ..pacemaker import member, quorum
 from ..services import apply, views
 from ..services.hosts import answered

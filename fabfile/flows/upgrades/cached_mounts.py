@@ -9,11 +9,9 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 
 from ...core.clusterfile.wanted import Wanted
-from ...core.contract import MOUNT_UNIT
 from ...core.errors import ClusterError, Problem, UsageError, shown
 from ...core.files import answers
 from ...core.look import Question
-from ...core.messages import VolumeState
 from ...core.preview import Step
 from ...core.report import listed
 from ...core.result import Result
@@ -24,6 +22,8 @@ from ...core.spec.volume import Volume, users
 from ...core.templates import script, text
 from ...core.volumes import files, state
 from ...core.volumes.state import States
+from ...node.shared.contract import MOUNT_UNIT
+from ...node.shared.messages import VolumeState
 from .. import loop
 from ..facts import volumes as facts
 from ..phase import Operation, Phase

@@ -5,16 +5,16 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Any
 
-from ...core.contract import MOUNT_UNIT
 from ...core.errors import ClusterError
 from ...core.look import Question
-from ...core.messages import VolumeState
 from ...core.preview import Step
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ...core.spec.volume import Volume
 from ...core.volumes import files, state
 from ...core.volumes.state import States
+from ...node.shared.contract import MOUNT_UNIT
+from ...node.shared.messages import VolumeState
 from ..facts import volumes as facts
 from ..phase import Operation, Phase, steps_of
 from ..replicas.actions import VOLUMES

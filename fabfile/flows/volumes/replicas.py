@@ -4,13 +4,13 @@ import time
 from collections.abc import Collection, Mapping, Sequence
 from contextlib import nullcontext
 
-from ...core.contract import BRICK_UNIT, GLUSTER_PORT, MOUNT_UNIT, SLOWEST_HEALING
 from ...core.errors import ClusterError, UsageError
 from ...core.files import answers
 from ...core.report import listed
 from ...core.spec.node import Node
 from ...core.volumes import files, state
 from ...core.volumes.state import State, States
+from ...node.shared.contract import BRICK_UNIT, GLUSTER_PORT, MOUNT_UNIT, SLOWEST_HEALING
 from ..facts import volumes as facts
 from ..puppet import programs
 from ..replicas import places, ports

@@ -5,13 +5,13 @@ from dataclasses import replace
 from functools import partial
 from typing import Any
 
-from ...core.contract import VOLUMES_FOLDER
 from ...core.errors import Problem, UsageError
 from ...core.look import Question
-from ...core.messages import storage_weakness
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.volume import Volume
 from ...core.templates import script
+from ...node.shared.contract import VOLUMES_FOLDER
+from ...node.shared.messages import storage_weakness
 from ..phase import UNSTATED, Operation, Phase
 from ..session import Session
 

@@ -7,12 +7,12 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from fabfile.core.contract import TAG_IMPORTED
 from fabfile.core.ec2.tags import cluster_tags, launch_tags, names, spec_from_tags
 from fabfile.core.errors import UsageError
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.ec2 import Ec2Options, ec2_problems
 from fabfile.core.spec.service import Service
+from fabfile.node.shared.contract import TAG_IMPORTED
 
 SPEC = ClusterSpec(
     name="web",

@@ -5,8 +5,9 @@ from pathlib import Path
 
 import pytest
 
-from fabfile.core.pacemaker import crm_mon, reasons, views
+from fabfile.core.pacemaker import reasons, views
 from fabfile.core.pacemaker.formation import until_script
+from fabfile.node.shared import crm_mon
 from tests import builders
 from tests.programs import run_with
 

@@ -6,7 +6,7 @@ import pytest
 
 from fabfile.core.pacemaker import readiness, views
 from fabfile.core.pacemaker.status import parse_status
-from sirikata_node.events import status as monitor_status
+from fabfile.node.events import status as monitor_status
 from tests import builders
 
 SPEC = builders.spec(size=3, services=(builders.service("web", copies="all"),))

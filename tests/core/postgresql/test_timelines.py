@@ -8,7 +8,7 @@ import pytest
 from fabfile.core.errors import UsageError
 from fabfile.core.postgresql import timelines
 from fabfile.core.postgresql.timelines import End, Inventory
-from sirikata_node.postgresql.repository import runs
+from fabfile.node.postgresql.repository import runs
 
 # Backups at 10:05 and 10:25.  The primary failed at 10:10.  At 10:30 the state of 10:15 was restored.
 FAILED = "1\t0/5000100\tno recovery target specified\n"

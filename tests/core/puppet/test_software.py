@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from fabfile.core.contract import SERVED_ARCHIVES
 from fabfile.core.puppet import software
 from fabfile.core.spec.software import KeptEntry, KeptFile, Need, Software, problems
+from fabfile.node.shared.contract import SERVED_ARCHIVES
 from tests.builders import spec
 
 CONF = KeptFile(

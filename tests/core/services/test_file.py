@@ -7,12 +7,12 @@ import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
-from fabfile.core import words
 from fabfile.core.errors import UsageError
 from fabfile.core.services.difference import differing, plan
 from fabfile.core.services.file import write
 from fabfile.core.spec.relations import set_problems
 from fabfile.core.spec.service import Service, validate
+from fabfile.node.shared import words
 from tests.core.clusterfile.files import services_of
 
 

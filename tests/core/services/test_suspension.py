@@ -7,7 +7,7 @@ import pytest
 from fabfile.core.pacemaker import edit
 from fabfile.core.pacemaker.foreign import foreign
 from fabfile.core.services import change, suspension
-from sirikata_node.proxy import stopped
+from fabfile.node.proxy import stopped
 from tests.builders import nodes, service
 
 IDS = ("web", "worker")

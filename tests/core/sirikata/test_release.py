@@ -5,11 +5,11 @@ from pathlib import Path
 
 import pytest
 
-from fabfile.core.contract import SERVED_ARCHIVES
 from fabfile.core.sirikata import release
 from fabfile.core.sirikata.release import Release
 from fabfile.core.spec.cluster import ClusterSpec, validate
 from fabfile.core.spec.service import Service
+from fabfile.node.shared.contract import SERVED_ARCHIVES
 
 A, B = "a" * 64, "b" * 64
 

@@ -8,7 +8,7 @@ from fabfile.core.services.capacity import wish_problems
 from fabfile.core.spec.node import Node
 from fabfile.core.spec.placeholders import NAMES, fill, used, values
 from fabfile.core.spec.service import Service
-from sirikata_node.service.parameters import PLACEHOLDER
+from fabfile.node.service.parameters import PLACEHOLDER
 
 NODE = Node(index=1, name="node1", address="10.0.0.2", ssh_host="", state="running", id="x")
 VALUES = values(Service(id="web", command="/bin/true"), NODE, "demo")

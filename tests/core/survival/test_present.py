@@ -8,11 +8,11 @@ import pytest
 
 from fabfile.core.corosync.device import DeviceView
 from fabfile.core.pacemaker import addresses, views
-from fabfile.core.pacemaker.crm_mon import Ban, FailCount, MemberState, ResourceState
 from fabfile.core.redis.state import RedisView
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.survival import present
 from fabfile.core.volumes.state import VolumeView
+from fabfile.node.shared.crm_mon import Ban, FailCount, MemberState, ResourceState
 from tests import builders
 from tests.core.pacemaker.test_reasons import cluster, resource
 from tests.pages import DOCS

@@ -10,7 +10,7 @@ from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.flows.alerts import phase
 from fabfile.flows.alerts.phase import Facts
 from fabfile.flows.phase import steps_of
-from sirikata_node.events.settings import parse
+from fabfile.node.events.settings import parse
 from tests.builders import spec
 
 HOOKED = spec(alerts=(Alert(id="ops", webhook="OPS"),))

@@ -6,13 +6,13 @@ from dataclasses import replace
 import pytest
 
 from fabfile.core.dns import addresses, resource
-from fabfile.core.pacemaker.dns import Host, Parameters, parse
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.node import Node
-from fabfile.effects.dns.domain import Domain
-from fabfile.effects.dns.provider import Record
 from fabfile.flows.dns import claims
 from fabfile.flows.phase import steps_of
+from fabfile.node.shared.dns_cib import Host, Parameters, parse
+from fabfile.node.shared.dns_providers.domain import Domain
+from fabfile.node.shared.dns_providers.provider import Record
 
 SPEC = ClusterSpec(name="shop", uid="1111", size=1)
 

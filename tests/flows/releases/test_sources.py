@@ -14,7 +14,7 @@ from fabfile.core.spec.release import Content
 from fabfile.effects.files.unpack import zstd
 from fabfile.flows.releases import sources
 from fabfile.flows.session import Session
-from sirikata_node.releases import archives, layout, tree
+from fabfile.node.releases import archives, layout, tree
 from tests.builders import nodes, spec
 from tests.flows.scripted import scripted
 

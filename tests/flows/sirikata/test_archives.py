@@ -5,10 +5,10 @@ from pathlib import Path
 
 import pytest
 
-from fabfile.core.contract import SERVED_ARCHIVES
 from fabfile.core.errors import ClusterError
 from fabfile.flows.puppet import archives, host
 from fabfile.flows.session import Session
+from fabfile.node.shared.contract import SERVED_ARCHIVES
 from tests.builders import nodes, spec
 from tests.flows.scripted import Scripted, master, scripted
 

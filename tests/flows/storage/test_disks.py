@@ -7,12 +7,12 @@ from typing import Any
 import pytest
 
 from fabfile.core.errors import UsageError
-from fabfile.core.messages import VolumeState
 from fabfile.core.services.data import change_problems
 from fabfile.core.spec.service import Service
 from fabfile.core.volumes import state
 from fabfile.flows.phase import steps_of
 from fabfile.flows.volumes import disks
+from fabfile.node.shared.messages import VolumeState
 from tests.core.clusterfile.files import parsed, refusals
 
 from .test_volumes import CURRENT, MEDIA, SPEC, by_node

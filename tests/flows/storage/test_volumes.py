@@ -7,15 +7,15 @@ import pytest
 
 from fabfile.core.adhoc.requirements import storage_problems
 from fabfile.core.adhoc.survey import Survey
-from fabfile.core.contract import MOUNT_UNIT
 from fabfile.core.errors import UsageError
-from fabfile.core.messages import VolumeState
 from fabfile.core.preview import Step
 from fabfile.core.spec.volume import Volume
 from fabfile.core.volumes import backups, files, state
 from fabfile.core.volumes.state import State
 from fabfile.flows.phase import steps_of
 from fabfile.flows.volumes import phase, storage
+from fabfile.node.shared.contract import MOUNT_UNIT
+from fabfile.node.shared.messages import VolumeState
 from tests import builders
 
 MEDIA = Volume(name="media", created=True)

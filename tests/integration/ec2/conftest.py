@@ -24,4 +24,4 @@ def home_of_its_own(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
 @pytest.fixture(autouse=True)
 def no_metadata_of_this_host(monkeypatch: pytest.MonkeyPatch) -> None:
     """Programs of the nodes reach only a metadata service that the test gives them."""
-    monkeypatch.setattr("sirikata_node.ec2.metadata.URL", "")
+    monkeypatch.setattr("fabfile.node.ec2.metadata.URL", "")

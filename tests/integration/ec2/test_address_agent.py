@@ -14,9 +14,9 @@ import pytest
 
 from fabfile import flows
 from fabfile.core.errors import UsageError
-from sirikata_node.ec2 import address_agent
-from sirikata_node.ec2.client import ApiError, Client
-from sirikata_node.ec2.metadata import Metadata
+from fabfile.node.ec2 import address_agent
+from fabfile.node.ec2.client import ApiError, Client
+from fabfile.node.ec2.metadata import Metadata
 from tests.ec2lab.addresses import mac_of
 from tests.ec2lab.iam import PROFILE
 from tests.ec2lab.laboratory import Laboratory
@@ -92,11 +92,11 @@ def _members(lab: Laboratory, tmp_path: Path, monkeypatch: Any, capsys: Any, **e
 
     def run(member: Member, words: tuple[str, ...], ip: str) -> tuple[int, str, str]:
         with monkeypatch.context() as patch:
-            patch.setattr("sirikata_node.ec2.metadata.URL", member.metadata)
-            patch.setattr("sirikata_node.ec2.interface._ip", member.ip)
-            patch.setattr("sirikata_node.ec2.addresses.STATE_FOLDER", str(member.state))
-            patch.setattr("sirikata_node.corosync.CONFIGURATION", str(corosync))
-            patch.setattr("sirikata_node.ec2.interface.POLL_INTERVAL", 0.01)
+            patch.setattr("fabfile.node.ec2.metadata.URL", member.metadata)
+            patch.setattr("fabfile.node.ec2.interface._ip", member.ip)
+            patch.setattr("fabfile.node.ec2.addresses.STATE_FOLDER", str(member.state))
+            patch.setattr("fabfile.node.corosync.CONFIGURATION", str(corosync))
+            patch.setattr("fabfile.node.ec2.interface.POLL_INTERVAL", 0.01)
             for name, value in {"ip": ip, "endpoint": lab.url, "CRM_meta_timeout": "3000"}.items():
                 patch.setenv(f"OCF_RESKEY_{name}", value)
             earlier_calls = len(lab.calls)

@@ -15,7 +15,7 @@ import pytest
 
 from fabfile.core.fencing.metadata import metadata_problems
 from fabfile.effects.providers.ec2.api import forget_sessions
-from sirikata_node.fencing import ec2 as agent
+from fabfile.node.fencing import ec2 as agent
 from tests.ec2lab.iam import PROFILE
 from tests.ec2lab.laboratory import Laboratory
 from tests.ec2lab.life import Timing
@@ -70,8 +70,8 @@ def member(
 
     def run(options: dict[str, str]) -> Said:
         with monkeypatch.context() as patch:
-            patch.setattr("sirikata_node.ec2.metadata.URL", metadata)
-            patch.setattr("sirikata_node.ec2.client.FIRST_PAUSE", 0.001)
+            patch.setattr("fabfile.node.ec2.metadata.URL", metadata)
+            patch.setattr("fabfile.node.ec2.client.FIRST_PAUSE", 0.001)
             text = "".join(f"{name}={value}\n" for name, value in options.items())
             patch.setattr("sys.stdin", io.StringIO(text))
             code = agent.main([])
@@ -213,7 +213,7 @@ def test_without_permission_it_fails_and_says_which_policy_is_needed(member: Mem
 def test_without_an_instance_profile_it_fails_and_says_how_to_get_one(
     member: Member, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    monkeypatch.setattr("sirikata_node.fencing.ec2_power.PROFILE_DELAY", 0.1)
+    monkeypatch.setattr("fabfile.node.fencing.ec2_power.PROFILE_DELAY", 0.1)
     member.lab.iam.profiles.clear()
     for action in ("monitor", "off"):
         said = member.does(action)

@@ -9,7 +9,6 @@ import pytest
 from botocore.exceptions import ClientError
 
 from fabfile import flows
-from fabfile.core.contract import TAG_ID
 from fabfile.core.ec2.tags import launch_tags
 from fabfile.core.errors import Preflight, UsageError
 from fabfile.core.report import Silent
@@ -20,6 +19,7 @@ from fabfile.effects.providers.ec2.api import Api
 from fabfile.effects.store.store import Store
 from fabfile.flows import loop
 from fabfile.flows.session import Session
+from fabfile.node.shared.contract import TAG_ID
 from tests.ec2lab.laboratory import Laboratory
 from tests.ec2lab.life import Timing
 from tests.integration.ec2.tools import Cluster, a_spec

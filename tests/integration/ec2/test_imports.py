@@ -5,9 +5,9 @@ from dataclasses import replace
 
 import pytest
 
-from fabfile.core.contract import TAG_ID
 from fabfile.core.errors import UsageError
 from fabfile.effects.providers.ec2 import imports, instances
+from fabfile.node.shared.contract import TAG_ID
 from tests.ec2lab.laboratory import Laboratory
 
 from .tools import MASTERLESS, Cluster, launch_other

@@ -7,7 +7,7 @@ from collections.abc import Iterator, Mapping
 from concurrent.futures import ThreadPoolExecutor
 from fnmatch import fnmatch
 
-from fabfile.core.contract import RELEASES_FOLDER
+from fabfile.node.shared.contract import RELEASES_FOLDER
 
 from ..lab import ROOT, Machine
 from ..stores import Stores

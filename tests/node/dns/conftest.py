@@ -5,10 +5,11 @@ from pathlib import Path
 import pytest
 
 from fabfile.effects.host import free_port
-from sirikata_node.dns import challenge, hetzner, keeper, provider, servers
-from sirikata_node.dns import zones as zones_module
-from sirikata_node.dns.provider import Account, Record
-from sirikata_node.dns.zones import Zones
+from fabfile.node.dns import challenge, keeper, servers
+from fabfile.node.shared.dns_providers import hetzner, provider
+from fabfile.node.shared.dns_providers import zones as zones_module
+from fabfile.node.shared.dns_providers.provider import Account, Record
+from fabfile.node.shared.dns_providers.zones import Zones
 from tests.dns_apis import TOKEN, Clock, route53, stand_in
 from tests.nameserver import NameServer, name_server
 

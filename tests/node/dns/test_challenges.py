@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from sirikata_node.dns import challenge, servers
-from sirikata_node.dns.provider import DnsError
-from sirikata_node.dns.zones import Zones
+from fabfile.node.dns import challenge, servers
+from fabfile.node.shared.dns_providers.provider import DnsError
+from fabfile.node.shared.dns_providers.zones import Zones
 from tests.dns_apis import Clock, route53, stand_in
 from tests.nameserver import ZONE, NameServer
 

@@ -5,11 +5,11 @@ from dataclasses import replace
 
 import pytest
 
-from sirikata_node.actions import Failure
-from sirikata_node.dns import keeper, rules
-from sirikata_node.dns.cib import Cluster, Parameters
-from sirikata_node.dns.provider import Account
-from sirikata_node.dns.zones import Zones
+from fabfile.node.actions import Failure
+from fabfile.node.dns import keeper, rules
+from fabfile.node.shared.dns_cib import Cluster, Parameters
+from fabfile.node.shared.dns_providers.provider import Account
+from fabfile.node.shared.dns_providers.zones import Zones
 from tests.dns_apis import Api, Clock, stand_in
 
 from .conftest import STAND_INS, account

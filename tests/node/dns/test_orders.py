@@ -18,7 +18,7 @@ from tests.builders import spec
 from tests.integration.pebble import Pebble, pebble
 from tests.integration.programs import require
 from tests.nameserver import ZONE, NameServer, daemon
-from tests.paths import ROOT
+from tests.node.launch import FOLDER
 
 from .conftest import account
 
@@ -45,7 +45,9 @@ if os.path.exists("lag"):
     os.remove("lag")
     sys.argv[-1] = "former"
 sys.path.insert(0, {data!r})
-from sirikata_node.dns import challenge, cib, node, provider
+from sirikata_node.dns import challenge, node
+from sirikata_node.shared import dns_cib as cib
+from sirikata_node.shared.dns_providers import provider
 challenge.CHALLENGES = "removed"
 node.cluster = cib.Cluster
 node.account = lambda parameters: provider.Account(**{account!r})
@@ -89,7 +91,7 @@ def client(bind: NameServer, tmp_path: Path) -> Iterator[Client]:
     for name in ("acme", "depot"):
         (tmp_path / name).mkdir()
     settings = asdict(replace(account("rfc2136", bind.server, bind.token()), ttl=TTL))
-    (tmp_path / "launch").write_text(_LAUNCHER.format(data=str(ROOT / "data"), account=settings))
+    (tmp_path / "launch").write_text(_LAUNCHER.format(data=str(FOLDER), account=settings))
     port = free_port(0)
     (tmp_path / "unbound.conf").write_text(_RESOLVER.format(port=port, zone_port=bind.port))
     resolver = [require("/usr/sbin/unbound", "unbound"), "-d", "-c", str(tmp_path / "unbound.conf")]

@@ -5,9 +5,9 @@ from itertools import pairwise
 
 import pytest
 
-from sirikata_node.dns.domain import Domain, marker_name
-from sirikata_node.dns.provider import DnsError, Record
-from sirikata_node.dns.zones import AT_ONCE, UnknownZone, Zones
+from fabfile.node.shared.dns_providers.domain import Domain, marker_name
+from fabfile.node.shared.dns_providers.provider import DnsError, Record
+from fabfile.node.shared.dns_providers.zones import AT_ONCE, UnknownZone, Zones
 from tests.dns_apis import Clock, route53, stand_in
 from tests.nameserver import ZONE, NameServer
 

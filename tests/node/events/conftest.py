@@ -1,6 +1,6 @@
 import pytest
 
-from sirikata_node.events.sending import courier
+from fabfile.node.events.sending import courier
 from tests.node.launch import command
 
 

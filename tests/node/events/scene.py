@@ -3,10 +3,10 @@
 from dataclasses import replace
 from typing import Any
 
-from sirikata_node.events.incidents import rules
-from sirikata_node.events.review import Event, Report
-from sirikata_node.events.state import State
-from sirikata_node.events.status import Failure, Fencing, Node, Resource, Status
+from fabfile.node.events.incidents import rules
+from fabfile.node.events.review import Event, Report
+from fabfile.node.events.state import State
+from fabfile.node.events.status import Failure, Fencing, Node, Resource, Status
 
 NODES = ("node0", "node1", "node2")
 

@@ -3,12 +3,12 @@
 import time
 from dataclasses import asdict
 
-from sirikata_node.events.incidents import rules
-from sirikata_node.events.review import Event, Review
-from sirikata_node.events.sending.courier import Courier
-from sirikata_node.events.settings import Receiver, Settings
-from sirikata_node.events.state import State, from_json
-from sirikata_node.events.status import Status
+from fabfile.node.events.incidents import rules
+from fabfile.node.events.review import Event, Review
+from fabfile.node.events.sending.courier import Courier
+from fabfile.node.events.settings import Receiver, Settings
+from fabfile.node.events.state import State, from_json
+from fabfile.node.events.status import Status
 
 
 class Sender:

@@ -2,7 +2,7 @@
 
 import pytest
 
-from sirikata_node.events import attributes, status
+from fabfile.node.events import attributes, status
 from tests.paths import ROOT
 
 WHOLE = (ROOT / "tests/core/pacemaker/golden/pacemaker-2.1-failed-resource.xml").read_text()

@@ -5,11 +5,11 @@ from dataclasses import replace
 
 import pytest
 
-from sirikata_node.events.sending import courier
-from sirikata_node.events.sending.refusals import Cause, Refusal
-from sirikata_node.events.sending.retries import Schedule
-from sirikata_node.events.settings import Receiver, Settings
-from sirikata_node.events.state import Message, State
+from fabfile.node.events.sending import courier
+from fabfile.node.events.sending.refusals import Cause, Refusal
+from fabfile.node.events.sending.retries import Schedule
+from fabfile.node.events.settings import Receiver, Settings
+from fabfile.node.events.state import Message, State
 from tests.node.launch import command
 from tests.receivers import Mailbox, Webhook, mail_server, webhook
 

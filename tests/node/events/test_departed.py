@@ -1,6 +1,6 @@
 """Which connections of a node that has left are ended."""
 
-from sirikata_node.events.departed import silent_connections
+from fabfile.node.events.departed import silent_connections
 
 LISTING = """\
 ESTAB 0 0 10.0.0.1:24007 10.0.0.3:49148 bbr lastsnd:56 lastrcv:7012 lastack:52 minrtt:0.008

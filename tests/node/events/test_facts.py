@@ -4,9 +4,9 @@ import json
 
 import pytest
 
-from sirikata_node.events import spool, status
-from sirikata_node.events.probing import probes
-from sirikata_node.events.status import Node, Resource, Status
+from fabfile.node.events import spool, status
+from fabfile.node.events.probing import probes
+from fabfile.node.events.status import Node, Resource, Status
 from tests.paths import ROOT
 
 

@@ -5,8 +5,8 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node.events.probing import filesystems, probes
-from sirikata_node.events.probing.filesystems import Usage
+from fabfile.node.events.probing import filesystems, probes
+from fabfile.node.events.probing.filesystems import Usage
 
 MOUNTINFO = r"""22 1 254:1 / / rw,relatime shared:1 - ext4 /dev/vda1 rw
 23 22 0:21 / /sys/firmware/efi/efivars rw shared:2 - efivarfs efivarfs rw

@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node.events.probing.jobs import Jobs
-from sirikata_node.schedule import timer
+from fabfile.node.events.probing.jobs import Jobs
+from fabfile.node.schedule import timer
 
 
 @pytest.mark.parametrize(

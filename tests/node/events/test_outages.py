@@ -4,9 +4,9 @@ from dataclasses import replace
 
 import pytest
 
-from sirikata_node.events import status
-from sirikata_node.events.status import Failure, Node, Resource
-from sirikata_node.messages import Danger
+from fabfile.node.events import status
+from fabfile.node.events.status import Failure, Node, Resource
+from fabfile.node.shared.messages import Danger
 
 from .scene import NODES, Scene
 

@@ -4,7 +4,7 @@ import socket
 
 import pytest
 
-from sirikata_node.events.probing import puppet
+from fabfile.node.events.probing import puppet
 from tests.receivers import free_port, webhook
 
 HERE = "127.0.0.1"

@@ -2,7 +2,7 @@
 
 import pytest
 
-from sirikata_node.events.status import Resource
+from fabfile.node.events.status import Resource
 
 from .scene import NODES, Scene
 

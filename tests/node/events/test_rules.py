@@ -5,10 +5,10 @@ from dataclasses import asdict, replace
 
 import pytest
 
-from sirikata_node.events import state
-from sirikata_node.events.incidents import rules
-from sirikata_node.events.status import Failure, Node, Resource
-from sirikata_node.messages import Danger
+from fabfile.node.events import state
+from fabfile.node.events.incidents import rules
+from fabfile.node.events.status import Failure, Node, Resource
+from fabfile.node.shared.messages import Danger
 
 from .scene import NODES, Scene
 

@@ -13,10 +13,10 @@ from typing import Any
 import pytest
 from aiosmtpd.smtp import AuthResult
 
-from sirikata_node.events.sending import send
-from sirikata_node.events.sending.retries import Attempt
-from sirikata_node.events.settings import Receiver
-from sirikata_node.events.state import Message
+from fabfile.node.events.sending import send
+from fabfile.node.events.sending.retries import Attempt
+from fabfile.node.events.settings import Receiver
+from fabfile.node.events.state import Message
 from tests.node.launch import command
 from tests.receivers import free_port, mail_server, webhook
 

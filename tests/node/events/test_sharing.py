@@ -2,11 +2,11 @@
 
 from pathlib import Path
 
-from sirikata_node.events.review import Event, Report
-from sirikata_node.events.sharing import timeline
-from sirikata_node.events.sharing.disk import Disk
-from sirikata_node.events.sharing.peers import Peers
-from sirikata_node.events.sharing.timeline import Timeline
+from fabfile.node.events.review import Event, Report
+from fabfile.node.events.sharing import timeline
+from fabfile.node.events.sharing.disk import Disk
+from fabfile.node.events.sharing.peers import Peers
+from fabfile.node.events.sharing.timeline import Timeline
 
 from .scene import Scene
 

@@ -2,8 +2,8 @@
 
 import pytest
 
-from sirikata_node.events.probing.updates import overdue
-from sirikata_node.software.updates import parse
+from fabfile.node.events.probing.updates import overdue
+from fabfile.node.software.updates import parse
 
 DAY = 24 * 3600
 ROLL = ". To update all machines: fab cluster.roll demo --upgrade"

@@ -3,9 +3,9 @@
 import json
 from dataclasses import asdict
 
-from sirikata_node.events import state
-from sirikata_node.events.incidents import rules
-from sirikata_node.events.sending import retries
+from fabfile.node.events import state
+from fabfile.node.events.incidents import rules
+from fabfile.node.events.sending import retries
 
 from .scene import Scene
 

@@ -4,7 +4,7 @@ from dataclasses import replace
 
 import pytest
 
-from sirikata_node.events.status import Resource
+from fabfile.node.events.status import Resource
 
 from .scene import NODES, Scene
 

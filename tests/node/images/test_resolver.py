@@ -14,7 +14,7 @@ import dns.query
 import dns.rcode
 import pytest
 
-from sirikata_node.containers import network, resolver
+from fabfile.node.containers import network, resolver
 from tests.integration.lab import eventually
 
 

@@ -3,7 +3,7 @@
 import os
 from pathlib import Path
 
-from sirikata_node.images import times
+from fabfile.node.images import times
 
 
 def test_a_file_keeps_its_time_for_as_long_as_it_keeps_its_content(tmp_path: Path) -> None:

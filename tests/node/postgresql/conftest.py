@@ -7,8 +7,8 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node.postgresql import scratch
-from sirikata_node.postgresql.server import Server
+from fabfile.node.postgresql import scratch
+from fabfile.node.postgresql.server import Server
 
 
 @pytest.fixture(scope="module")

@@ -6,8 +6,8 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node.postgresql import dumps, scratch
-from sirikata_node.postgresql.server import Failure, Server, output
+from fabfile.node.postgresql import dumps, scratch
+from fabfile.node.postgresql.server import Failure, Server, output
 
 # A row that looks like a line which the dump's roles lose.
 ROW = 'CREATE ROLE "postgres";'

@@ -2,7 +2,7 @@
 
 import pytest
 
-from sirikata_node.postgresql import gaps
+from fabfile.node.postgresql import gaps
 
 
 def name(short: str) -> str:

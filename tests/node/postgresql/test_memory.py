@@ -2,7 +2,7 @@
 
 import pytest
 
-from sirikata_node.postgresql.memory import settings
+from fabfile.node.postgresql.memory import settings
 
 
 @pytest.mark.parametrize(

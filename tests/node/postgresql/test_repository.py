@@ -6,9 +6,9 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node.postgresql import repository
-from sirikata_node.postgresql.repository import Repository
-from sirikata_node.postgresql.server import Failure, Server, output, write_file
+from fabfile.node.postgresql import repository
+from fabfile.node.postgresql.repository import Repository
+from fabfile.node.postgresql.server import Failure, Server, output, write_file
 
 from .test_restore import configure
 

@@ -14,10 +14,10 @@ from fabfile.core.errors import UsageError
 from fabfile.core.postgresql import timelines
 from fabfile.core.postgresql.repository import configuration
 from fabfile.core.spec.database import Database
-from sirikata_node.messages import Target
-from sirikata_node.postgresql import gaps, repository, restore, scratch
-from sirikata_node.postgresql.repository import Repository
-from sirikata_node.postgresql.server import Failure, Server, make_folder, output, write_file
+from fabfile.node.postgresql import gaps, repository, restore, scratch
+from fabfile.node.postgresql.repository import Repository
+from fabfile.node.postgresql.server import Failure, Server, make_folder, output, write_file
+from fabfile.node.shared.messages import Target
 
 
 @dataclass

@@ -2,8 +2,8 @@
 
 import pytest
 
-from sirikata_node.postgresql import trial
-from sirikata_node.postgresql.server import Server
+from fabfile.node.postgresql import trial
+from fabfile.node.postgresql.server import Server
 
 
 def test_every_bad_setting_is_named_with_its_reason(server: Server) -> None:

@@ -27,8 +27,8 @@ from fabfile.core.spec import routes
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.node import Node
 from fabfile.effects import certificates
-from sirikata_node.proxy import certificates as served
-from sirikata_node.proxy import control, layout
+from fabfile.node.proxy import certificates as served
+from fabfile.node.proxy import control, layout
 from tests.builders import nodes
 
 HAPROXY = os.environ.get("HAPROXY", "/usr/sbin/haproxy")

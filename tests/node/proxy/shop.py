@@ -8,7 +8,7 @@ from http.client import HTTPConnection
 from pathlib import Path
 from typing import Any
 
-from sirikata_node.proxy import copies
+from fabfile.node.proxy import copies
 from tests.builders import service, spec
 
 from .application import Copy, copy

@@ -6,11 +6,11 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node.proxy import copies
-from sirikata_node.service import probes, readiness, routing
-from sirikata_node.service.parameters import Service
-from sirikata_node.service.state import State
-from sirikata_node.service.systemd import Deadline
+from fabfile.node.proxy import copies
+from fabfile.node.service import probes, readiness, routing
+from fabfile.node.service.parameters import Service
+from fabfile.node.service.state import State
+from fabfile.node.service.systemd import Deadline
 
 from .rig import until
 from .shop import NODES, Shop

@@ -15,8 +15,8 @@ from typing import NamedTuple
 import pytest
 
 from fabfile.core.spec.guards import LARGEST_PAGE
-from sirikata_node.contract import HEALTH_PATH
-from sirikata_node.proxy import copies
+from fabfile.node.proxy import copies
+from fabfile.node.shared.contract import HEALTH_PATH
 
 from .rig import until
 from .shop import DOMAIN, Shop, running_shop

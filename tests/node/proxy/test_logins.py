@@ -19,8 +19,8 @@ from fabfile.core.spec.database import Database
 from fabfile.core.spec.redis import Redis
 from fabfile.core.spec.service import Service
 from fabfile.effects.host import free_port
-from sirikata_node.postgresql import scratch
-from sirikata_node.proxy import copies, layout, watch
+from fabfile.node.postgresql import scratch
+from fabfile.node.proxy import copies, layout, watch
 from tests.builders import nodes, spec
 
 from .rig import Proxy, proxies, until

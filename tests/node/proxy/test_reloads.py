@@ -3,7 +3,7 @@
 import re
 from contextlib import closing
 
-from sirikata_node.proxy import copies
+from fabfile.node.proxy import copies
 
 from .rig import until
 from .shop import NODES, Shop

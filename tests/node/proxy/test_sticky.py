@@ -7,7 +7,7 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node.proxy import copies
+from fabfile.node.proxy import copies
 
 from .rig import until
 from .shop import DOMAIN, NODES, Shop, running_shop

@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
 from pathlib import Path
 
-from sirikata_node.proxy import copies
+from fabfile.node.proxy import copies
 from tests.builders import service, spec
 
 from .rig import Proxy, proxies, until

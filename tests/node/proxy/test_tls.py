@@ -10,7 +10,7 @@ import pytest
 
 from fabfile.core.spec.service import Service
 from fabfile.effects import certificates
-from sirikata_node.proxy import copies
+from fabfile.node.proxy import copies
 from tests.builders import spec
 
 from .rig import proxies, until

@@ -14,8 +14,8 @@ import pytest
 from fabfile.core.proxy import bundle
 from fabfile.core.services import change
 from fabfile.core.spec.database import Database
-from sirikata_node.contract import HEALTH_PATH
-from sirikata_node.proxy import control, copies, stopped, watch
+from fabfile.node.proxy import control, copies, stopped, watch
+from fabfile.node.shared.contract import HEALTH_PATH
 
 from .clients import PROTOCOLS
 from .rig import until

@@ -10,8 +10,8 @@ from pathlib import Path
 import pytest
 
 from fabfile.core.spec.database import Database
-from sirikata_node.proxy import control, copies, watch
-from sirikata_node.proxy.control import Server
+from fabfile.node.proxy import control, copies, watch
+from fabfile.node.proxy.control import Server
 from tests.builders import spec
 
 from .rig import Proxy, proxies, until

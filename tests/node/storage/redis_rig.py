@@ -16,12 +16,12 @@ from typing import Any
 
 import pytest
 
-from fabfile.core.contract import REDIS_FOLDER
 from fabfile.core.redis.files import LOGINS, files
 from fabfile.core.spec import replicas
 from fabfile.core.spec.redis import Redis
 from fabfile.effects import certificates
-from sirikata_node.redis import client, member, record
+from fabfile.node.redis import client, member, record
+from fabfile.node.shared.contract import REDIS_FOLDER
 from tests import builders
 from tests.node import launch
 from tests.node.proxy.rig import until

@@ -6,11 +6,11 @@ from typing import Any
 
 import pytest
 
-from sirikata_node.backups import nights
-from sirikata_node.messages import VolumeState
-from sirikata_node.redis import health as redis
-from sirikata_node.volumes import health as volumes
-from sirikata_node.volumes.settings import Repository, Settings
+from fabfile.node.backups import nights
+from fabfile.node.redis import health as redis
+from fabfile.node.shared.messages import VolumeState
+from fabfile.node.volumes import health as volumes
+from fabfile.node.volumes.settings import Repository, Settings
 
 NOW = 1_800_000_000
 HOLDERS = {"a": "node0", "b": "node1", "c": "node2"}

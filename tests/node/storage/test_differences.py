@@ -2,9 +2,9 @@
 
 import pytest
 
-from sirikata_node.volumes import compare, layout
-from sirikata_node.volumes.differences import Difference, unfinished_renames
-from sirikata_node.volumes.views import Entry
+from fabfile.node.volumes import compare, layout
+from fabfile.node.volumes.differences import Difference, unfinished_renames
+from fabfile.node.volumes.views import Entry
 
 FILE = Entry(identity=1, mode=0o100644, uid=0, gid=0, size=5)
 OTHER = FILE._replace(identity=2)

@@ -4,8 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node.volumes import disk, layout
-from sirikata_node.volumes.disks.renewal import Schedule
+from fabfile.node.volumes import disk, layout
+from fabfile.node.volumes.disks.renewal import Schedule
 
 TWO = [0, 1]
 ALL = [0, 1, 2]

@@ -13,9 +13,9 @@ from typing import Any
 
 import pytest
 
-from sirikata_node.volumes import compare, views
-from sirikata_node.volumes.repairs import Repairs
-from sirikata_node.volumes.walk import Walk
+from fabfile.node.volumes import compare, views
+from fabfile.node.volumes.repairs import Repairs
+from fabfile.node.volumes.walk import Walk
 
 SKIPPED = "top/middle/deep/skipped"
 
@@ -68,7 +68,7 @@ def volume(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Volume:
     monkeypatch.setattr(views, "CACHED", 0)
     monkeypatch.setattr(Repairs, "repair", repair)
     monkeypatch.setattr(Repairs, "finish_renames", lambda *_: set())
-    monkeypatch.setattr("sirikata_node.volumes.walk._STEADY", 0)
+    monkeypatch.setattr("fabfile.node.volumes.walk._STEADY", 0)
     return made
 
 
@@ -140,8 +140,8 @@ def test_two_renames_that_are_met_on_their_way_are_no_lasting_difference(
             7: (volume.folder / "0/moved/surplus").unlink,
         }
     )
-    monkeypatch.setattr("sirikata_node.volumes.walk.time", clock)
-    monkeypatch.setattr("sirikata_node.volumes.walk._STEADY", 5)
+    monkeypatch.setattr("fabfile.node.volumes.walk.time", clock)
+    monkeypatch.setattr("fabfile.node.volumes.walk._STEADY", 5)
     walk = Walk(range(3), Repairs(["a", "b", "c"]), lambda _path, _entry: False)
 
     walk.run("")

@@ -10,11 +10,11 @@ from time import monotonic, sleep, time
 
 import pytest
 
-from sirikata_node import corosync
-from sirikata_node.actions import Failure
-from sirikata_node.backups import copies, folders, nights, owners, restic
-from sirikata_node.backups.settings import Folder, Repository
-from sirikata_node.service import pause
+from fabfile.node import corosync
+from fabfile.node.actions import Failure
+from fabfile.node.backups import copies, folders, nights, owners, restic
+from fabfile.node.backups.settings import Folder, Repository
+from fabfile.node.service import pause
 
 
 @pytest.mark.parametrize(

@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node.volumes import locks, sqlite
+from fabfile.node.volumes import locks, sqlite
 
 LOCK = (
     "------ = ------\ngranted-posix-lock[0] = owner = 6bbe0b3be2938bbc, cmd = F_SETLKW fl_type = F_WRLCK,"

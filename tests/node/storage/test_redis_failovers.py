@@ -5,7 +5,7 @@ from collections.abc import Iterator
 
 import pytest
 
-from sirikata_node.redis import client
+from fabfile.node.redis import client
 from tests.node.proxy.rig import until
 
 from .redis_rig import BALLAST, Caller, Node, needs_redis, running

@@ -9,8 +9,8 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node.redis import aof, member
-from sirikata_node.redis.member import Member
+from fabfile.node.redis import aof, member
+from fabfile.node.redis.member import Member
 
 # This program is the server, too, if it is called so.
 PROGRAM = "redis-check-rdb"

@@ -8,7 +8,7 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node.redis.client import Unavailable
+from fabfile.node.redis.client import Unavailable
 from tests.node.proxy.rig import until
 
 from .redis_rig import BALLAST, PASSWORDS, Node, needs_redis, running

@@ -5,9 +5,9 @@ import io
 import pytest
 
 from fabfile.core.templates import text
-from sirikata_node.redis import client, record, rules
-from sirikata_node.redis.record import Record
-from sirikata_node.redis.rules import Currency, Opinion
+from fabfile.node.redis import client, record, rules
+from fabfile.node.redis.record import Record
+from fabfile.node.redis.rules import Currency, Opinion
 
 UP = Opinion("a")
 DOWN = Opinion("a", is_down=True)

@@ -3,8 +3,8 @@
 import pytest
 
 from fabfile.core.templates import text
-from sirikata_node.redis.rules import Info, Opinion
-from sirikata_node.redis.succession import LONGEST_SILENCE, QUARANTINE, Doubt, may_succeed
+from fabfile.node.redis.rules import Info, Opinion
+from fabfile.node.redis.succession import LONGEST_SILENCE, QUARANTINE, Doubt, may_succeed
 
 UP = Opinion("a")
 DOWN = Opinion("a", is_down=True)

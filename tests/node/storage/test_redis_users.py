@@ -5,8 +5,8 @@ from contextlib import closing
 
 import pytest
 
-from sirikata_node.redis import logins, member
-from sirikata_node.redis.client import Unavailable
+from fabfile.node.redis import logins, member
+from fabfile.node.redis.client import Unavailable
 from tests.node.proxy.rig import until
 
 from .redis_rig import PASSWORDS, Caller, Node, needs_redis, running

@@ -9,10 +9,10 @@ from pathlib import Path
 
 import pytest
 
-from sirikata_node.volumes import views
-from sirikata_node.volumes.differences import Difference
-from sirikata_node.volumes.repairs import Repairs
-from sirikata_node.volumes.walk import Walk
+from fabfile.node.volumes import views
+from fabfile.node.volumes.differences import Difference
+from fabfile.node.volumes.repairs import Repairs
+from fabfile.node.volumes.walk import Walk
 
 
 @dataclass
@@ -38,7 +38,7 @@ def test_a_difference_is_not_forgotten_because_its_folder_heals(
     entry = views.entry
     monkeypatch.setattr(views, "entry", lambda replica, path: entry(replica, path) if path else folder)
     monkeypatch.setattr(views, "CACHED", 0)
-    monkeypatch.setattr("sirikata_node.volumes.walk._STEADY", 0)
+    monkeypatch.setattr("fabfile.node.volumes.walk._STEADY", 0)
     # The folder is whole when it is entered.
     marks = iter([False, *[True] * marked_looks])
     monkeypatch.setattr(Walk, "_lacks_entries", lambda _walk, _folder: next(marks, False))

@@ -4,7 +4,6 @@ from collections import Counter
 from collections.abc import Mapping, Sequence
 from typing import TYPE_CHECKING
 
-from ....core.contract import TAG_ID
 from ....core.ec2.instances import Slot, census, slot_of, state_of
 from ....core.ec2.rules import Rule, Side, gap_between
 from ....core.ec2.tags import IMPORTED_AT_ONCE, OURS, import_tags, tags_of
@@ -12,6 +11,7 @@ from ....core.errors import Problem, UsageError
 from ....core.spec.cluster import ClusterSpec
 from ....core.spec.node import GONE
 from ....core.spec.types import spanned
+from ....node.shared.contract import TAG_ID
 from . import instances, security_groups
 from .api import Api
 

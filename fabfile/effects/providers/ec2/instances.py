@@ -6,11 +6,11 @@ from collections.abc import Collection, Iterable, Mapping, Sequence
 from contextlib import suppress
 from typing import TYPE_CHECKING
 
-from ....core.contract import TAG_ID
 from ....core.ec2.audit import Holdings, Remainder
 from ....core.ec2.instances import FoundCluster, clusters, is_living
 from ....core.ec2.tags import GROUP_TAG, GROUP_TAG_VALUE, TAG_NAME, tags_of
 from ....core.spec.cluster import ClusterSpec
+from ....node.shared.contract import TAG_ID
 from ... import notices
 from ...store.store import Store
 from .api import Api

@@ -15,7 +15,6 @@ from dataclasses import asdict, dataclass
 from datetime import UTC, datetime
 from typing import TYPE_CHECKING
 
-from ....core.contract import TAG_ID, TAG_POWER
 from ....core.ec2.instances import census, displaced, is_living, missing, nodes, state_of, zones_of
 from ....core.ec2.launch import LaunchTarget, Offer, markets, offers, placed, request, spreads, token
 from ....core.ec2.lifetime import ending, ending_of
@@ -25,6 +24,7 @@ from ....core.report import Report
 from ....core.spec.cluster import ClusterSpec
 from ....core.spec.ec2 import console
 from ....core.spec.node import MASTER_INDEX, Node, Role, machine_name
+from ....node.shared.contract import TAG_ID, TAG_POWER
 from ...ssh.fan_out import at_once
 from ...store.store import Store
 from ..base import ROLES, UserData

@@ -9,9 +9,9 @@ from collections.abc import Callable
 from dataclasses import replace
 from typing import Any, TypeVar
 
-from ....core.contract import TAG_ID
 from ....core.errors import ClusterError
 from ....core.preview import Step
+from ....node.shared.contract import TAG_ID
 from ... import changes, notices
 from . import instances
 from .api import Api, Timeouts, repeat

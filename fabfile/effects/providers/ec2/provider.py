@@ -7,7 +7,6 @@ from functools import partial
 from pathlib import Path
 from typing import TYPE_CHECKING
 
-from ....core.contract import TAG_IMPORTED, TAG_POWER
 from ....core.ec2.account import own_name
 from ....core.ec2.instances import (
     as_node,
@@ -35,6 +34,7 @@ from ....core.spec.cluster import ClusterSpec
 from ....core.spec.ec2 import machine_type
 from ....core.spec.node import GONE, Node, Role, State, machine_name
 from ....core.ssh.hostkeys import fingerprint, shown_keys
+from ....node.shared.contract import TAG_IMPORTED, TAG_POWER
 from ... import changes
 from ...store.home import HOME_VARIABLE
 from ...store.store import Store

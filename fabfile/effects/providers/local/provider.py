@@ -11,7 +11,6 @@ from dataclasses import replace
 from pathlib import Path
 from typing import cast
 
-from ....core.contract import FENCING_KEY
 from ....core.errors import ClusterError, NodeError, Preflight, Problem, named
 from ....core.fencing.device import Device, Fencing
 from ....core.preview import Step
@@ -22,6 +21,7 @@ from ....core.spec.access import NetworkAccess
 from ....core.spec.cluster import THIS_MACHINE, ClusterSpec
 from ....core.spec.node import MASTER_INDEX, MASTER_NAME, Node, Role, State, machine_name, node_name
 from ....core.templates import ROOT
+from ....node.shared.contract import FENCING_KEY
 from ... import changes, host
 from ...ssh.fan_out import at_once, fan_out
 from ..base import ROLES, Provider, UserData

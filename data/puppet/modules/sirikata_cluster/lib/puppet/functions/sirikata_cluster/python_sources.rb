@@ -1,8 +1,7 @@
 # The texts of all Python files below a folder, by their relative paths, in sorted order.
 Puppet::Functions.create_function(:'sirikata_cluster::python_sources') do
   def python_sources(folder)
-    # `**` alone would not enter a package that is a link.
-    paths = Dir.glob('*/**/*.py', base: folder).sort
+    paths = Dir.glob('**/*.py', base: folder).sort
     paths.map { |path| [path, File.read(File.join(folder, path), encoding: 'UTF-8')] }.to_h
   end
 end

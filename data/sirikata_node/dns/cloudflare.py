@@ -1,1 +1,0 @@
-../../../fabfile/effects/dns/cloudflare.py

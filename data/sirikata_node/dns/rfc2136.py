@@ -1,1 +1,0 @@
-../../../fabfile/effects/dns/rfc2136.py

@@ -1,1 +1,0 @@
-../../../fabfile/core/pacemaker/crm_mon.py

@@ -1,1 +1,0 @@
-../../../fabfile/core/words.py

@@ -1,0 +1,41 @@
+"""Where releases and secrets are on a node.  templates/services/lacks.sh has the same paths."""
+
+from ..shared.contract import RELEASES_FOLDER, SIRIKATA_FOLDER
+
+ROOT = RELEASES_FOLDER
+SECRETS = "/etc/sirikata-cluster/secrets"
+BUILD_CACHES = "/var/cache/sirikata-builds"
+SIRIKATA = SIRIKATA_FOLDER
+LOCK = "/run/sirikata-cluster-releases.lock"
+# Fetches what is missing, and repeats that until it succeeds.
+UNIT = "sirikata-releases.service"
+
+
+def blob_folder() -> str:
+    """Has the layers of images and the packed archives of sources.  As in templates/depot/."""
+    return f"{ROOT}/images/blobs"
+
+
+def blob(sha256: str) -> str:
+    return f"{blob_folder()}/{sha256}"
+
+
+def archive_folder(sha256: str) -> str:
+    return f"{ROOT}/archives/{sha256}"
+
+
+def release_folder(service: str, release: str) -> str:
+    return f"{ROOT}/releases/{service}/{release}"
+
+
+def ready_file(service: str, release: str) -> str:
+    """Exists once a release is complete.  A rename cannot say so: builds record the path of their folder."""
+    return f"{release_folder(service, release)}.ready"
+
+
+def secrets_file(service: str, version: str) -> str:
+    return f"{SECRETS}/{service}.{version}"
+
+
+def build_cache(service: str) -> str:
+    return f"{BUILD_CACHES}/{service}"
