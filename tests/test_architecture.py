@@ -131,7 +131,7 @@ def test_core_is_pure() -> None:
 DOORS = {
     "SSH": (
         {"paramiko", "fabric"},
-        {"console/program.py", "tasks/__init__.py", "library/cluster.py"}
+        {"console/program.py", "tasks/__init__.py", "library/cluster/machines.py"}
         | {
             f"effects/ssh/{module}.py"
             for module in (
@@ -208,7 +208,9 @@ def calls(path: Path) -> Iterator[tuple[ast.Call, str]]:
 
 
 def test_locks_are_taken_in_the_library() -> None:
-    for path in [each for each in MODULES if name(each) not in ("flows/session.py", "library/cluster.py")]:
+    for path in [
+        each for each in MODULES if not name(each).startswith(("flows/session", "library/cluster/"))
+    ]:
         for call, called in calls(path):
             taken = isinstance(call.func, ast.Attribute) and called in ("changing", "locked", "lock")
             assert not taken, f"{name(path)}:{call.lineno} takes a lock"

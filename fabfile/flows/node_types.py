@@ -153,7 +153,7 @@ def _withdraw(session: Session, node: Node, kind: str) -> None:
 
 def _wait_moved(session: Session, node: Node, services: list[Service]) -> None:
     """Wait until the services have left a node.  Raises ClusterError if one stays."""
-    configuration.until(session, seconds=settling.seconds_for(services))
+    configuration.wait_for_services(session, seconds=settling.seconds_for(services))
     ids = {service.id for service in services}
     for view in views.overview(session):
         if view.id in ids and node.name in view.node.split():

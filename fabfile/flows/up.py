@@ -15,24 +15,30 @@ from . import account, applications, rotation, settings
 from .alerts import phase as alerts
 from .backups import edits as wanted_backups
 from .backups import phase as backups
-from .backups import restore, secrets
+from .backups import restore as backup_restore
+from .backups import secrets as backed_up_secrets
 from .data import restore as data_restore
 from .dns import claims as dns_claims
 from .dns import keeper as dns_keeper
 from .dns import setup as dns_setup
 from .fencing import phase as fencing
 from .loop import Loop
-from .machines import access, exposure, firewall, names
+from .machines import access as outbound_access
+from .machines import exposure, firewall
+from .machines import names as host_names
 from .machines import phase as machines
 from .membership import phase as membership
-from .membership import release, remove, votes
+from .membership import release as debian_release
+from .membership import remove as node_removal
+from .membership import votes
 from .metrics import phase as metrics
 from .pacemaker import capabilities
 from .proxy import routing
 from .puppet import phase as puppet
 from .releases import phase as releases
 from .replicas.kind import Added
-from .services import failures, network, views
+from .services import failures, views
+from .services import network as service_addresses
 from .services import phase as services
 from .session import Session
 from .software import phase as software
@@ -59,16 +65,16 @@ def prepare(
     loop = Loop(session, consent=consent or Consent(), locate=wanted.error)
     loop.phases = [
         settings.phase(wanted),
-        remove.before_repairs(wanted),
+        node_removal.before_repairs(wanted),
         account.phase(wanted),
         machines.phase(wanted, timeout),
         operators.PHASE,
-        access.PHASE,
+        outbound_access.PHASE,
         firewall.phase(wanted),
         software.before_puppet(wanted.software),
         rotation.BEFORE_PUPPET,
         membership.phase(meanwhile=loop.take_before_puppet),
-        names.PHASE,
+        host_names.PHASE,
         puppet.PHASE,
         votes.PHASE,
         fencing.PHASE,
@@ -76,29 +82,29 @@ def prepare(
         backups.PHASE,
         alerts.PHASE,
         capabilities.PHASE,
-        network.PHASE,
+        service_addresses.PHASE,
         data_restore.PHASE,
-        release.PHASE,
+        debian_release.RESTORE_CONFIGURATION,
         *(phase for kind in KINDS for phase in kind.before_software()),
         software.additions(wanted.software),
         cached_mounts.phase(wanted),
         *(phase for kind in KINDS for phase in kind.before_services(wanted, added)),
-        restore.end(wanted.final),
+        backup_restore.end(wanted.final),
         releases.PHASE,
         dns_setup.PHASE,
         routing.PHASE,
         services.phase(wanted.services),
         services.repairs(wanted.repaired),
-        release.AFTER_SERVICES,
+        debian_release.RESTORE_STOPS,
         dns_claims.phase(wanted),
         dns_keeper.PHASE,
         *(phase for kind in KINDS for phase in kind.after_services(wanted)),
         software.removals(wanted.software),
         applications.removals(wanted.final),
-        remove.after_services(wanted),
+        node_removal.after_services(wanted),
         metrics.PHASE,
         rotation.PHASE,
-        secrets.PHASE,
+        backed_up_secrets.PHASE,
     ]
     return loop
 
@@ -137,7 +143,7 @@ def bring_up(loop: Loop, foreign: Collection[str] = ()) -> None:
         if service_id not in foreign:
             logs = f"fab service.logs {loop.session.spec.name} {service_id}"
             loop.session.fall_short(f"{service_id} has failed, and does not run. To see why: {logs}")
-    _report(loop, failed, is_new=is_new)
+    _report_result(loop, failed, is_new=is_new)
 
 
 def _failed_services(session: Session) -> list[str]:
@@ -147,8 +153,8 @@ def _failed_services(session: Session) -> list[str]:
     return [view.id for view in views.overview(session) if view.state == "failed"]
 
 
-def _report(loop: Loop, failed: Sequence[str], *, is_new: bool) -> None:
-    """The setup of new machines is always the same, so only the timeline lists it."""
+def _report_result(loop: Loop, failed: Sequence[str], *, is_new: bool) -> None:
+    """Say what `up` has done.  Only the timeline lists the setup of new machines, which never varies."""
     spec = loop.session.spec
     report = loop.session.report
     if failed:

@@ -70,7 +70,7 @@ def up(
     if file:
         typed = options.parse.Typed()
         moment = options.parse.moment(typed, time)
-        described = _read(typed, file, {**arguments, "suite": ""} if drill else arguments)
+        described = _read_cluster_file(typed, file, {**arguments, "suite": ""} if drill else arguments)
         if drill:
             name = "" if name == described.spec.name else name
             described = library.clusterfile.drill(described, arguments["suite"])
@@ -99,7 +99,9 @@ def up(
     show.clusters.brought_up(status)
 
 
-def _read(typed: "options.parse.Typed", file: str, arguments: Mapping[str, Any]) -> "ClusterFile":
+def _read_cluster_file(
+    typed: "options.parse.Typed", file: str, arguments: Mapping[str, Any]
+) -> "ClusterFile":
     """The cluster of a file.  Raises UsageError with its problems, and with options beside it."""
     for flag in flags.of_task("up"):
         if arguments[flag.parameter]:

@@ -54,7 +54,7 @@ def _apply_software(session: Session, wanted: Software) -> None:
 
 def _remove_node(session: Session, index: int) -> None:
     session.save_spec(without(session.spec, index))
-    staging.publish(session)
+    staging.publish_manifest(session)
 
 
 def install(patch: pytest.MonkeyPatch) -> None:

@@ -182,7 +182,7 @@ def test_an_application_leaves_the_stopped_and_broken_services_of_others_alone(s
 def test_the_clusters_file_repairs_the_services_of_applications_as_they_are_saved(shared: Project) -> None:
     shared.cluster.edit(lambda cib: change.halt(cib, ["blog-web"]))
     shared.cluster.edit(lambda cib: change.drop(cib, ["shop-web"]))
-    stated = wanted.read(shared.cluster.session, text.load(str(shared.folder / "cluster.file.yaml")))
+    stated = wanted.read_wanted(shared.cluster.session, text.load(str(shared.folder / "cluster.file.yaml")))
     steps = loop.take(shared.cluster.session, phase.repairs(stated.repaired))
     assert [(step.subject, step.action) for step in steps] == [("shop-web", "add")]
 

@@ -108,7 +108,7 @@ def plan(spec: ClusterSpec, goal: Goal, facts: Facts) -> list[Step]:
     removals = _removal_steps(spec, goal, facts)
     removed = {step.subject for step in removals}
     goal = replace(goal, services=[service for service in goal.services if service.id not in removed])
-    if problems := _irreversible(goal, facts):
+    if problems := _irreversible_deployments(goal, facts):
         raise UsageError(problems)
 
     saved = {service.id: service for service in spec.services}
@@ -129,7 +129,7 @@ def plan(spec: ClusterSpec, goal: Goal, facts: Facts) -> list[Step]:
     if problems := ports.problems(transition, changes):
         raise UsageError(problems)
 
-    steps = [*_secret_steps(goal, facts), *_abandoned(spec, goal, deliveries), *deliveries]
+    steps = [*_secret_steps(goal, facts), *_cancellation_steps(spec, goal, deliveries), *deliveries]
     steps += _route_steps(transition, goal, facts)
     steps += changes
     steps += _dependent_restarts(transition, changes)
@@ -140,7 +140,7 @@ def plan(spec: ClusterSpec, goal: Goal, facts: Facts) -> list[Step]:
 
 
 def _run_once_first(services: Sequence[Service]) -> list[Service]:
-    """Those that run once prepare for the new releases of the others."""
+    """Order the services so that those that run once can prepare for the new releases of the others."""
     first = [service for service in in_start_order(services) if service.run_once]
     return first + [service for service in services if not service.run_once]
 
@@ -186,7 +186,7 @@ def differences(spec: ClusterSpec, goal: Goal, facts: Facts) -> difference.Plan:
     )
 
 
-def _irreversible(goal: Goal, facts: Facts) -> list[Problem]:
+def _irreversible_deployments(goal: Goal, facts: Facts) -> list[Problem]:
     """The deployments whose resources would be replaced at the same time."""
     problems = []
     for service in goal.services:
@@ -241,7 +241,7 @@ def secret_step(name: str, value: str, *, replaces: bool) -> SaveSecret:
     return SaveSecret(name, "save its value", value=value, replaces=False)
 
 
-def _abandoned(spec: ClusterSpec, goal: Goal, deliveries: Sequence[Step]) -> list[Step]:
+def _cancellation_steps(spec: ClusterSpec, goal: Goal, deliveries: Sequence[Step]) -> list[Step]:
     """The unfinished deployments that no new one resumes or replaces, except those of other services."""
     deployed = {step.subject for step in deliveries if isinstance(step, Stage) and step.content}
     others = {service.id for service in spec.services} - {service.id for service in goal.services}
@@ -363,7 +363,7 @@ def _needs_switch(saved: Service, present: Service, wanted: Service, facts: Fact
 
 
 def _placement_steps(transition: Transition, saved: Service, present: Service, wanted: Service) -> list[Step]:
-    """A service gets its place and relations before its switch: they may name services that come or go."""
+    """Plan a service's place and relations.  They precede its switch, since they may name new services."""
     placed = interim.placed(saved, wanted, transition.after.values())
     change = Changed(before=present, after=history.with_settings(placed, present))
     if differing(change.before, change.after):
@@ -405,7 +405,7 @@ def _has_worked(spec: ClusterSpec, facts: Facts, saved: Service) -> bool:
 
 
 def _dependent_restarts(transition: Transition, changes: Sequence[Step]) -> list[Step]:
-    """Pacemaker also restarts the services that start after one that restarts."""
+    """List the services that Pacemaker restarts because they start after one that restarts."""
     restarted = {step.subject for step in changes if step.effect == "restart"}
 
     known = transition.after

@@ -25,7 +25,7 @@ from ..session import Session, unsaved
 from . import wanted
 
 
-def checked_request(
+def restore_request(
     consent: Consent, *, restore: bool, time: datetime | None, drill: bool = False
 ) -> RestoreRequest | None:
     """The restore that the flags of `up --file` ask for.  Raises UsageError if they do not fit together."""
@@ -54,7 +54,7 @@ def require_new(file: ClusterFile, report: Report, restore: RestoreRequest | Non
     except UsageError as error:
         problems += error.problems
     try:
-        wanted.read(unsaved(empty, report), file, restore)
+        wanted.read_wanted(unsaved(empty, report), file, restore)
     except UsageError as error:
         problems += error.problems
     if problems:
@@ -63,9 +63,9 @@ def require_new(file: ClusterFile, report: Report, restore: RestoreRequest | Non
 
 def plan(session: Session, file: ClusterFile) -> list[str]:
     """In a dry run, announce the steps of apply().  Returns what other tools have configured."""
-    stated = wanted.checked(session, file, force=True)
+    stated = wanted.read_and_check(session, file, force=True)
     wanted.save_local_parts(session, stated)
-    loop, _ = _prepare(session, stated, Consent(), lambda view, passwords: None)
+    loop, _ = _prepare_loop(session, stated, Consent(), lambda view, passwords: None)
     # First, since steps that boot machines leave them unknown.
     others = unmanaged(loop.batched())
     with session.store.keeping_archives():
@@ -88,9 +88,9 @@ def apply(
     """
     if file.is_drill and session.spec.restore and session.spec.restore.isolated:
         file = replace(file, spec=replace(file.spec, outbound=False))
-    stated = wanted.checked(session, file, force=force, restore=restore)
+    stated = wanted.read_and_check(session, file, force=force, restore=restore)
     wanted.save_local_parts(session, stated)
-    loop, waiting = _prepare(session, stated, consent, added)
+    loop, waiting = _prepare_loop(session, stated, consent, added)
     try:
         with session.store.keeping_archives():
             up.bring_up(loop, foreign=set(session.spec.ids).difference(file.spec.ids))
@@ -100,9 +100,9 @@ def apply(
             session.report.warn(waiting.text())
         # What the file has saved so far is no change by a command.
         if loop.steps:
-            _finish(session, file, stated)
+            _remember_and_prune(session, file, stated)
         raise
-    _finish(session, file, stated)
+    _remember_and_prune(session, file, stated)
     waiting.require_none()
     applications.release_claims(session, stated.final or session.spec)
     return loop.steps
@@ -124,7 +124,9 @@ def remove_application(session: Session, name: str, *, delete_data: bool) -> Non
     )
 
 
-def _prepare(session: Session, stated: Wanted, consent: Consent, added: Added) -> tuple[Loop, outage.Waiting]:
+def _prepare_loop(
+    session: Session, stated: Wanted, consent: Consent, added: Added
+) -> tuple[Loop, outage.Waiting]:
     """The loop for a file, and the steps that it leaves out because hosts are down."""
     lost = outage.lost_hosts(session)
     if not lost:
@@ -135,8 +137,8 @@ def _prepare(session: Session, stated: Wanted, consent: Consent, added: Added) -
     return loop, waiting
 
 
-def _finish(session: Session, file: ClusterFile, stated: Wanted) -> None:
-    wanted.remember(session, stated, file.owners)
+def _remember_and_prune(session: Session, file: ClusterFile, stated: Wanted) -> None:
+    wanted.remember_applied(session, stated, file.owners)
     session.store.prune_archives(archives.subjects(session.spec))
 
 

@@ -76,17 +76,17 @@ def is_blank(session: Session) -> bool:
     return settings.is_unused(session) and not (session.spec.services or session.spec.software)
 
 
-def checked(
+def read_and_check(
     session: Session, file: ClusterFile, *, force: bool, restore: RestoreRequest | None = None
 ) -> Wanted:
-    """Like read(), with the checks of the machines and their provider."""
+    """Like read_wanted(), and check that the machines and their provider allow the result."""
     saved = session.spec
     if file.has_cluster and is_blank(session):
         redefined = provider_for(replace(without_contents(file), uid=saved.uid), session.store).pinned()
         session = session.reopen(redefined)
     if ("ec2",) in file.lines and file.spec.provider == "local":
         session.report.warn("'ec2:' is empty, so the machines are on this host. For EC2, add its 'region'")
-    wanted = read(session, file, restore)
+    wanted = read_wanted(session, file, restore)
     target = wanted.settings
     assert target is not None
 
@@ -105,8 +105,11 @@ def checked(
     return wanted
 
 
-def read(session: Session, file: ClusterFile, restore: RestoreRequest | None = None) -> Wanted:
-    """What a file states.  Changes only archives of the home.  Raises UsageError with every problem."""
+def read_wanted(session: Session, file: ClusterFile, restore: RestoreRequest | None = None) -> Wanted:
+    """Read all that a file states or names.  Raises UsageError with every problem.
+
+    Only the archives of the home change.
+    """
     existing = session.spec
     edited = edits(existing, file, is_new=session.unused)
     problems = data_restore.change_problems(session, file.spec.services)
@@ -133,7 +136,7 @@ def read(session: Session, file: ClusterFile, restore: RestoreRequest | None = N
     with _collecting(problems):
         suppliers = replace(existing, databases=tuple(edited.databases), redis=edited.final.redis)
         planned = replace(session, spec=private.remembered(suppliers, file))
-        goal = goals.read(
+        goal = goals.read_goal(
             planned,
             file.spec.services,
             renew_secrets=True,
@@ -164,7 +167,7 @@ def read(session: Session, file: ClusterFile, restore: RestoreRequest | None = N
         final=final,
         access=access,
         restore=restore,
-        undone=_undone(session, final, {**cluster_secrets, **goal.secrets}),
+        undone=_undone_commands(session, final, {**cluster_secrets, **goal.secrets}),
         error=file.error,
     )
 
@@ -184,7 +187,7 @@ def _offered_secrets(
 
 
 def _databases(existing: ClusterSpec, file: ClusterFile) -> list[Database]:
-    """The cluster's file also has those of applications, since it says where their backups go."""
+    """Return the databases that a file sets.  The cluster's file also sets applications' backups."""
     entries = with_used_databases(existing, ownership.whole(existing, file).spec)
     return [entry for entry in entries if file.has_cluster or entry.id in file.spec.database_ids]
 
@@ -208,7 +211,7 @@ def save_local_parts(session: Session, wanted: Wanted) -> None:
         session.save_spec(target)
 
 
-def remember(session: Session, wanted: Wanted, owners: Collection[str]) -> None:
+def remember_applied(session: Session, wanted: Wanted, owners: Collection[str]) -> None:
     """Note the values of a file's owners, so that their next file can tell what commands have changed."""
     earlier = json.loads(session.store.secret(_APPLIED) or "{}")
     saved = applied.values(session.spec, _stored_secrets(session))
@@ -218,7 +221,8 @@ def remember(session: Session, wanted: Wanted, owners: Collection[str]) -> None:
         session.store.save_secret(_APPLIED, content)
 
 
-def _undone(session: Session, final: ClusterSpec, new_secrets: dict[str, str]) -> list[Step]:
+def _undone_commands(session: Session, final: ClusterSpec, new_secrets: dict[str, str]) -> list[Step]:
+    """Return a step for each change by a command that the file would undo."""
     content = session.store.secret(_APPLIED)
     if content is None:
         return []

@@ -55,7 +55,7 @@ def form(session: Session, nodes: Sequence[Node]) -> list[str]:
         wait_for_members(session, nodes)
         if changed and any(report.resources for report in reports.values()):
             # Otherwise the status would still show services that are starting.
-            configuration.until(session, seconds=SETTLE_TIMEOUT)
+            configuration.wait_for_services(session, seconds=SETTLE_TIMEOUT)
     return changed
 
 

@@ -167,7 +167,7 @@ def plan(spec: ClusterSpec, waiting: bool) -> list[Operation]:
     return [Operation([Step(spec.name, "restore Pacemaker's configuration")], restore)] if waiting else []
 
 
-PHASE = Phase(gather=gather, plan=plan, precedes_puppet=needs_no_puppet)
+RESTORE_CONFIGURATION = Phase(gather=gather, plan=plan, precedes_puppet=needs_no_puppet)
 
 
 def _gather_configured(session: Session) -> Collection[str]:
@@ -181,4 +181,4 @@ def _plan_stops(spec: ClusterSpec, configured: Collection[str]) -> list[Operatio
     return [Operation(steps, lambda session: session.save_spec(replace(session.spec, kept_stopped=waiting)))]
 
 
-AFTER_SERVICES = Phase(gather=_gather_configured, plan=_plan_stops)
+RESTORE_STOPS = Phase(gather=_gather_configured, plan=_plan_stops)

@@ -183,7 +183,7 @@ def _adapt_to_size(session: Session, name: str) -> None:
     if any(not path.endswith("/nodes") for path in changed):  # only the server reads the list of its nodes
         provision.apply(session, machines)
     if manifest.is_needed(session.spec):  # it names the nodes of each release
-        staging.publish(session)
+        staging.publish_manifest(session)
     fencing.reconcile_fencing(session)
     routes = routes_of(session.spec.services)
     if bundle.is_needed(session.spec, routes):

@@ -34,16 +34,19 @@ def change(
     seconds: float = TIMEOUT,
     watch: Callable[[ClusterStatus], bool] = lambda status: False,
 ) -> ClusterStatus:
-    """Edit the cluster's configuration, and wait until the cluster has applied it; see until().
+    """Edit the cluster's configuration, and wait until the cluster has applied it.
 
-    `seconds=0`: do not wait.  The change is applied completely or not at all.  Raises ClusterError.
+    The wait is that of wait_for_services(); `seconds=0`: do not wait.  The change is applied completely or
+    not at all.  Raises ClusterError.
     """
     script_for = partial(configure_script, running=running, stopped=stopped, seconds=seconds)
     output = _patch(session, edit, script_for)
-    return until(session, running=running, stopped=stopped, seconds=seconds, watch=watch, output=output)
+    return wait_for_services(
+        session, running=running, stopped=stopped, seconds=seconds, watch=watch, output=output
+    )
 
 
-def drop(session: Session, ids: Collection[str], *, seconds: float = TIMEOUT) -> ClusterStatus:
+def drop_services(session: Session, ids: Collection[str], *, seconds: float = TIMEOUT) -> ClusterStatus:
     """Remove stopped services with all that refers to them, and wait like settle()."""
     script_for = partial(configure_script, about=ids, seconds=seconds)
     output = _patch(session, partial(services.drop, ids=ids), script_for)
@@ -76,10 +79,10 @@ def remove(session: Session, ids: Sequence[str], between: Callable[[], object] =
     """
     change(session, partial(suspension.suspend, ids=ids), stopped=ids, seconds=_STOP_TIMEOUT)
     between()
-    drop(session, ids)
+    drop_services(session, ids)
 
 
-def until(
+def wait_for_services(
     session: Session,
     *,
     running: Collection[str] = (),
@@ -118,7 +121,7 @@ def settle(
 ) -> ClusterStatus:
     """The status once the cluster has settled, apart from slow starts and stops of other services.
 
-    Otherwise like until().
+    Otherwise like wait_for_services().
     """
     deadline = time.monotonic() + seconds
     while True:

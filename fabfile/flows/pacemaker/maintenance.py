@@ -51,7 +51,7 @@ def switch(session: Session, *, on: bool, index: int | None = None, service: str
                 )
             raise ClusterError(text)
         if not on:
-            configuration.until(session, seconds=settling.seconds_for(session.spec.services))
+            configuration.wait_for_services(session, seconds=settling.seconds_for(session.spec.services))
     return target
 
 

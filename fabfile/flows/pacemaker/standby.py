@@ -73,4 +73,4 @@ def free(session: Session, node: Node, *, mark: str = "") -> None:
     changes.begin(Step(node.name, "end its standby, so that it runs services again"))
     with session.report.step(f"end the standby of {node.name}"):
         member.run(session, session.running(), standby_script(node.name, on=False, roll=mark))
-        configuration.until(session, seconds=settling.seconds_for(session.spec.services))
+        configuration.wait_for_services(session, seconds=settling.seconds_for(session.spec.services))

@@ -24,7 +24,7 @@ _CHUNK = 1 << 20  # bytes
 Download = Callable[[Path], None]
 
 
-def supply(session: Session) -> None:
+def upload_missing(session: Session) -> None:
     """Upload the archives that the cluster lacks, once.  The nodes fetch them from there."""
     if not host.is_down(session):
         on_master.supply(session, host.find(session))
@@ -69,7 +69,7 @@ def locate(session: Session, checksums: Collection[str]) -> dict[str, Download]:
     return downloads
 
 
-def retrieve(session: Session) -> None:
+def download_missing(session: Session) -> None:
     """Download the archives that another home has uploaded: a new master will need them.
 
     Most commands work without them, so a failure is a warning.  Archives that only a lost machine has are

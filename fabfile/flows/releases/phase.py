@@ -38,11 +38,11 @@ def questions(session: Session, node: Node) -> list[Question[Any]]:
     if not manifest.is_needed(session.spec):
         return []
     if node.role == "node":
-        return [_lacking(session, node)]
+        return [_unstaged_question(session, node)]
     return [published_checksum(session.spec, manifest.FILE)]
 
 
-def _lacking(session: Session, node: Node) -> Question[frozenset[str]]:
+def _unstaged_question(session: Session, node: Node) -> Question[frozenset[str]]:
     spec = session.spec
     needs = [f"sirikata {spec.sirikata_sha256}"] if spec.sirikata_url else []
     for service in spec.services:
@@ -63,8 +63,8 @@ def gather(session: Session) -> Facts:
         lacks_release = service.release and history.content_of(spec, service) is None
         if lacks_release or secrets.variables(session, service) is None:
             unknown.append(service.id)
-    answers = session.ask(session.running(), lambda node: _lacking(session, node))
-    checksum = hashlib.sha256(staging.render(session)).hexdigest()
+    answers = session.ask(session.running(), lambda node: _unstaged_question(session, node))
+    checksum = hashlib.sha256(staging.render_manifest(session)).hexdigest()
     return Facts(
         published=host.is_down(session)
         or host.ask(session, published_checksum(spec, manifest.FILE)) == checksum,
@@ -81,7 +81,7 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
         steps.append(Step(spec.puppet_master or MASTER_NAME, "get the list of releases and secrets"))
     for name, needs in facts.lacking.items():
         steps += [Step(name, f"stage the {need}") for need in needs]
-    return [Operation(steps, _stage)]
+    return [Operation(steps, _stage_saved_releases)]
 
 
 def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
@@ -93,10 +93,10 @@ def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
     ]
 
 
-def _stage(session: Session) -> None:
+def _stage_saved_releases(session: Session) -> None:
     subjects = [manifest.SIRIKATA, *map(manifest.subject, session.spec.services)]
     try:
-        staging.stage(session, "releases and secrets", subjects)
+        staging.stage_releases(session, "releases and secrets", subjects)
     except ClusterError as error:
         # Other services need not wait for this one.  The step remains, so `up` fails in the end.
         session.report.warn(str(error))
@@ -109,7 +109,7 @@ def stage_before_joining(session: Session) -> list[str]:
     names = [name for name, needs in gather(session).lacking.items() if needs]
     if not names:
         return []
-    staging.stage(session, "releases and secrets", subjects=())
+    staging.stage_releases(session, "releases and secrets", subjects=())
     return [f"staged releases and secrets on {name}" for name in names]
 
 

@@ -16,8 +16,8 @@ from ..session import Session
 _PROGRESS_BYTES = 16_000_000
 
 
-def read(session: Session, location: str, subject: str) -> Content:
-    """The content of a folder, an archive or a URL.  Only files that no archive has yet are packed.
+def pack_source(session: Session, location: str, subject: str) -> Content:
+    """Pack the files of a folder, an archive or a URL that no archive has yet.  Returns their content.
 
     `subject` is the id of its service.  Raises UsageError with every problem.
     """

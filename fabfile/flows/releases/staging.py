@@ -23,7 +23,7 @@ _SILENCE = 30
 _WATCHED_CLIENT = {"PGOPTIONS": "-c client_connection_check_interval=1000"}
 
 
-def render(
+def render_manifest(
     session: Session, candidates: Sequence[Service] = (), unsaved: secrets.Unsaved | None = None
 ) -> bytes:
     """The manifest for the services of the specification, and for new versions with unsaved secrets."""
@@ -37,15 +37,15 @@ def render(
     return manifest.render(session.spec, [*session.spec.services, *candidates], files, key)
 
 
-def publish(
+def publish_manifest(
     session: Session, candidates: Sequence[Service] = (), unsaved: secrets.Unsaved | None = None
 ) -> list[Node]:
     """Give the cluster the archives and the manifest.  Returns the nodes that have the manifest."""
-    archives.supply(session)
-    return depot.publish(session, manifest.FILE, render(session, candidates, unsaved))
+    archives.upload_missing(session)
+    return depot.publish(session, manifest.FILE, render_manifest(session, candidates, unsaved))
 
 
-def synchronize(
+def synchronize_nodes(
     session: Session, nodes: Sequence[Node], shown: Node | None = None
 ) -> dict[str, dict[str, Failure] | NodeError]:
     """Let nodes stage what the manifest lists.  Returns each node's failures, or why it does not respond.
@@ -77,7 +77,7 @@ def synchronize(
     return session.remote.fan_out(nodes, "fetch releases", fetch)
 
 
-def stage(
+def stage_releases(
     session: Session,
     title: str,
     subjects: Collection[str],
@@ -89,11 +89,11 @@ def stage(
     A lost node catches up when it is back.  Raises NodeFailures if a node fails to stage one of the
     `subjects`, UsageError if that is only for lack of space.
     """
-    nodes = publish(session, candidates, unsaved)
+    nodes = publish_manifest(session, candidates, unsaved)
     with session.report.step(f"stage {title}"):
         built = [service for service in candidates or session.spec.services if service.build]
         builders = [node for node in nodes for service in built if may_run(session.spec, service, node.index)]
-        answers = synchronize(session, nodes, builders[0] if builders else None)
+        answers = synchronize_nodes(session, nodes, builders[0] if builders else None)
 
     staged = []
     errors: dict[str, ClusterError] = {}
@@ -121,20 +121,20 @@ def stage(
     return staged
 
 
-def prune(session: Session) -> None:
+def prune_releases(session: Session) -> None:
     """Delete the releases and secrets that the specification does not name, everywhere.
 
     The command has its result by now, so a failure is only a warning.
     """
     try:
-        nodes = publish(session)
+        nodes = publish_manifest(session)
         archives.prune(session)
-        synchronize(session, nodes)
+        synchronize_nodes(session, nodes)
     except ClusterError as error:
         session.report.warn(f"old releases and secrets stay on the machines for now: {error}")
 
 
-def migrate(
+def run_migration(
     session: Session,
     nodes: Sequence[Node],
     service: Service,

@@ -26,14 +26,14 @@ def add(session: Session, service: Service) -> ServiceView:
     [service] = with_bases(session, [service])
     others = check(session, service)
     nodes = session.running()
-    goal = goals.read(session, addresses.chosen(session, [service]))
+    goal = goals.read_goal(session, addresses.chosen(session, [service]))
     service = goal.services[0]
     hosts.look(session, nodes, [service])
     settling.require_free(session, quorum.require(session), [service.id])
 
     # The plan repeats a handover that was interrupted.
     on_trial = trial.marked(pacemaker.cib(session, nodes))
-    present = planning.present(session).keys() - on_trial
+    present = planning.configured_services(session).keys() - on_trial
     saved = session.spec.service(service.id)
     if service.id in present:
         if saved and saved.release and differing(saved, service) == ["release"]:
@@ -45,7 +45,7 @@ def add(session: Session, service: Service) -> ServiceView:
     # Pacemaker refuses a service whose relations name one that it lacks.
     services = in_start_order([*others, service])
     missing = needed(service.id, services) - present
-    result = reconcile.run(
+    result = reconcile.reach_goal(
         session, replace(goal, services=[other for other in services if other.id in missing])
     )
     return running.require_running(session, result.status, service.id)
@@ -56,7 +56,9 @@ def _await_running(session: Session, service: Service) -> ServiceView:
     changes.begin()
     seconds = settling.seconds_for([service] * len(session.running()))
     attempts = Attempts([service], quorum.require(session).failures)
-    status = configuration.until(session, running=[service.id], seconds=seconds, watch=attempts.are_hopeless)
+    status = configuration.wait_for_services(
+        session, running=[service.id], seconds=seconds, watch=attempts.are_hopeless
+    )
     return running.require_running(session, status, service.id)
 
 

@@ -40,10 +40,10 @@ def apply(
             session.report.warn(str(problem))
 
     session.running()  # without nodes, no source is read
-    goal = goals.read(session, addresses.chosen(session, wanted), keep_others=keep_others)
+    goal = goals.read_goal(session, addresses.chosen(session, wanted), keep_others=keep_others)
     of_applications = {name for application in session.spec.applications for name in application.ids}
     goal = replace(goal, remove_others=not keep_others, untouched=of_applications, start_stopped=True)
-    facts = planning.gather(session, goal, pacemaker.cib(session, session.running()))
+    facts = planning.gather_facts(session, goal, pacemaker.cib(session, session.running()))
     steps = plan.plan(session.spec, goal, facts)
     differences = _with_other_steps(plan.differences(session.spec, goal, facts), steps)
     if compare:
@@ -51,9 +51,9 @@ def apply(
         show(differences)
         return differences
 
-    reconcile.begin(session, steps)
+    reconcile._check_and_announce(session, steps)
     show(differences)
-    result = reconcile.execute(session, reconcile.with_images(session, goal, steps))
+    result = reconcile.take_steps(session, reconcile._with_images(session, goal, steps))
     # Unchanged services have to run, too.
     ids = [service.id for service in wanted if service.id not in session.spec.held_services]
     reconcile.require_running(session, result, ids)

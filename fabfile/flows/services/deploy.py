@@ -60,7 +60,7 @@ def releases(session: Session, service_id: str) -> list[ReleaseView]:
     saved = session.spec.service(service_id)
     found = history.of(session.spec, release_owner(saved) if saved else service_id)
     if not found:
-        _saved(session, service_id)
+        _saved_service(session, service_id)
     return [
         ReleaseView(
             number=release.number,
@@ -104,7 +104,7 @@ def deploy(session: Session, service_id: str, source: str, settings: Mapping[str
     return, with the reason and the log.
     """
     wanted = with_changes(session, service_id, source, settings)
-    return update(session, goals.read(session, [wanted]))
+    return update(session, goals.read_goal(session, [wanted]))
 
 
 def update(session: Session, goal: Goal) -> Deployed:
@@ -115,7 +115,7 @@ def update(session: Session, goal: Goal) -> Deployed:
 
     # The same files from another place are no change.
     unmoved = with_known_source(session.spec, goal)
-    return _reach(session, goal if planning.steps(session, unmoved) else unmoved)
+    return _deploy_goal(session, goal if planning.steps_to(session, unmoved) else unmoved)
 
 
 def rollback(session: Session, service_id: str, number: int | None = None) -> Deployed:
@@ -127,12 +127,12 @@ def rollback(session: Session, service_id: str, number: int | None = None) -> De
     current = history.with_status(session.spec, service_id, "current")
     if current and number in (None, current.number) and _is_unfinished(session, service_id):
         _require_switchable(session, service_id)
-        return _reach(session, Goal(services=[saved, *_extending(session, service_id)]))
-    release = _earlier(session, service_id, number)
+        return _deploy_goal(session, Goal(services=[saved, *_followers(session, service_id)]))
+    release = _rollback_target(session, service_id, number)
     if release == current:
         changes.begin()
-        return _result(session, quorum.require(session), service_id, changed=False)
-    return _reach(session, _goal_of_rollback(session, [release]))
+        return _deployed(session, quorum.require(session), service_id, changed=False)
+    return _deploy_goal(session, _goal_of_rollback(session, [release]))
 
 
 def rollback_application(session: Session, name: str) -> list[Deployed]:
@@ -143,15 +143,15 @@ def rollback_application(session: Session, name: str) -> list[Deployed]:
         raise UsageError(
             Problem(name, "", "no service of its last deployment has an earlier release that ran well")
         )
-    result = reconcile.run(session, _goal_of_rollback(session, earlier))
-    return [_result(session, result.status, release.service.id, changed=True) for release in earlier]
+    result = reconcile.reach_goal(session, _goal_of_rollback(session, earlier))
+    return [_deployed(session, result.status, release.service.id, changed=True) for release in earlier]
 
 
 def _goal_of_rollback(session: Session, earlier: Sequence[Release]) -> Goal:
     """Raises UsageError or ClusterError with the obstacles."""
     services = []
     for release in earlier:
-        family_members = _as_released(session, _saved(session, release.service.id), release)
+        family_members = _as_released(session, _saved_service(session, release.service.id), release)
         needed = [name for service in family_members for name in service.secrets]
         if lacking := [name for name in needed if secrets.value(session, name) is None]:
             text = f"release {release.number} needs the secret {lacking[0]}. To set it: fab secrets.set"
@@ -160,14 +160,14 @@ def _goal_of_rollback(session: Session, earlier: Sequence[Release]) -> Goal:
     check(session, *services)
     for release in earlier:
         _require_switchable(session, release.service.id)
-    return goals.with_versions(session, Goal(services=services, rollbacks=earlier))
+    return goals.with_secret_versions(session, Goal(services=services, rollbacks=earlier))
 
 
 def _as_released(session: Session, base: Service, release: Release) -> list[Service]:
     """A service, and those that extend it, in their places with the settings that they had in a release."""
     earlier = {service.id: service for service in (release.service, *release.followers)}
     wanted = [_with_settings(base, release.service)]
-    for follower in _extending(session, base.id):
+    for follower in _followers(session, base.id):
         if follower.id in earlier:
             wanted.append(_with_settings(follower, earlier[follower.id]))
     return [*wanted, *family.following(session.spec.services, wanted)]
@@ -181,23 +181,23 @@ def _with_settings(saved: Service, earlier: Service) -> Service:
     return wanted
 
 
-def _extending(session: Session, service_id: str) -> list[Service]:
+def _followers(session: Session, service_id: str) -> list[Service]:
     return [service for service in session.spec.services if service.extends == service_id]
 
 
 def _saved_base(session: Session, service_id: str) -> Service:
-    """Like _saved().  Raises UsageError for a service that extends another one."""
-    saved = _saved(session, service_id)
+    """Like _saved_service().  Raises UsageError for a service that extends another one."""
+    saved = _saved_service(session, service_id)
     if saved.extends:
         text = f"runs from the releases of {saved.extends}. Name that service: {service_id} moves with it"
         raise UsageError(Problem(service_id, "", text))
     return saved
 
 
-def _reach(session: Session, goal: Goal) -> Deployed:
+def _deploy_goal(session: Session, goal: Goal) -> Deployed:
     wanted = goal.services[0]
-    result = reconcile.run(session, goal)
-    return _result(session, result.status, wanted.id, changed=bool(result.steps))
+    result = reconcile.reach_goal(session, goal)
+    return _deployed(session, result.status, wanted.id, changed=bool(result.steps))
 
 
 def _is_unfinished(session: Session, service_id: str) -> bool:
@@ -208,17 +208,17 @@ def _is_unfinished(session: Session, service_id: str) -> bool:
 
 def migrate(session: Session, service_id: str) -> None:
     """Run the migration of a service's current release again.  Raises UsageError if it has none."""
-    service = _saved(session, service_id)
+    service = _saved_service(session, service_id)
     if not service.migrate:
         remedy = f"fab service.deploy {session.spec.name} {service_id} SOURCE --migrate=SCRIPT"
         raise UsageError(Problem(service_id, "", f"has no migration. To set one: {remedy}"))
     planning.require_suppliers(session, [service])
     changes.begin(Step(service_id, f"migrate: {service.migrate}"))
-    nodes = staging.stage(session, service_id, [manifest.subject(service)])
-    staging.migrate(session, nodes, service, keys.mark())
+    nodes = staging.stage_releases(session, service_id, [manifest.subject(service)])
+    staging.run_migration(session, nodes, service, keys.mark())
 
 
-def _saved(session: Session, service_id: str) -> Service:
+def _saved_service(session: Session, service_id: str) -> Service:
     """The service in the specification.  Raises NotFound, or UsageError if only the cluster has it."""
     service = views.definition(session, service_id)
     if session.spec.service(service_id) is None:
@@ -233,7 +233,7 @@ def _require_switchable(session: Session, service_id: str) -> None:
     """Raise ClusterError if Pacemaker would not restart a service."""
     name = session.spec.name
     settling.require_free(session, quorum.require(session), [service_id])
-    if service_id not in planning.present(session):
+    if service_id not in planning.configured_services(session):
         raise ClusterError(f"the cluster does not know {service_id}. To add it again: fab up {name}")
     if service_id in change.halted(pacemaker.cib(session, session.running())):
         raise ClusterError(
@@ -241,7 +241,7 @@ def _require_switchable(session: Session, service_id: str) -> None:
         )
 
 
-def _earlier(session: Session, service_id: str, number: int | None) -> Release:
+def _rollback_target(session: Session, service_id: str, number: int | None) -> Release:
     """The release to return to.  Raises UsageError if there is none."""
     listing = f"To list them: fab service.releases {session.spec.name} {service_id}"
     if number is None:
@@ -256,7 +256,7 @@ def _earlier(session: Session, service_id: str, number: int | None) -> Release:
     )
 
 
-def _result(session: Session, status: ClusterStatus, service_id: str, *, changed: bool) -> Deployed:
+def _deployed(session: Session, status: ClusterStatus, service_id: str, *, changed: bool) -> Deployed:
     current = history.with_status(session.spec, service_id, "current")
     view = running.require_running(session, status, service_id)
     return Deployed(service=view, number=current.number if current else 0, changed=changed)

@@ -22,7 +22,7 @@ from ..releases.acquire import acquire
 from ..session import Session
 
 
-def read(
+def read_goal(
     session: Session,
     services: Sequence[Service],
     *,
@@ -31,7 +31,7 @@ def read(
     awaited: Collection[tuple[str, str]] = (),
     filed: Mapping[str, str] | None = None,
 ) -> Goal:
-    """The goal of running valid services.  Raises UsageError with every problem.
+    """Read the sources, files and secrets of valid services.  Raises UsageError with every problem.
 
     `renew_secrets`: variables of the environment also replace the secrets that the cluster has.
     `keep_others`: the saved services stay, so those that extend one of these follow it.
@@ -76,7 +76,7 @@ def read(
     if keep_others:
         released += family.following(session.spec.services, released)
     goal = Goal(services=released, contents=contents, secrets=unsaved, without_user=without_user)
-    return with_versions(session, goal)
+    return with_secret_versions(session, goal)
 
 
 @contextmanager
@@ -111,8 +111,8 @@ def _with_releases(
     return released
 
 
-def with_images(session: Session, goal: Goal) -> Goal:
-    """The goal after a node has pulled or built its awaited images.  No service changes."""
+def acquire_images(session: Session, goal: Goal) -> Goal:
+    """Let a node pull or build the awaited images.  Returns the goal with them; no service changes."""
     contents = {}
     by_origin: dict[str, Content] = {}
     for service in goal.services:
@@ -126,7 +126,7 @@ def with_images(session: Session, goal: Goal) -> Goal:
     return replace(goal, services=services, contents={**goal.contents, **contents})
 
 
-def with_versions(session: Session, goal: Goal) -> Goal:
+def with_secret_versions(session: Session, goal: Goal) -> Goal:
     """The goal with the versions of its secrets, which also cover the present addresses of others."""
     addresses = {service.id: ip_of(service.address) for service in (*session.spec.services, *goal.services)}
     services = []
@@ -140,7 +140,7 @@ def with_versions(session: Session, goal: Goal) -> Goal:
 
 
 def _zone_problems(session: Session, service: Service) -> list[Problem]:
-    """A zone that a service has already is known to the nodes, whose list may be newer than this host's."""
+    """Check a new time zone.  The nodes know those of saved services, and their list may be newer."""
     if service.timezone in ("", *(saved.timezone for saved in session.spec.services)):
         return []
     known = time_zones.names()
@@ -185,6 +185,7 @@ def _password_problems(session: Session, service: Service, unsaved: Mapping[str,
 
 
 def _read_source(session: Session, service: Service) -> Content:
+    """Pack the source of a service, unless its saved release stands in for a URL or a missing folder."""
     known = session.spec.service(service.id)
     deployed = history.content_of(session.spec, known) if known and known.source == service.source else None
     if deployed and is_stored(session, deployed):
@@ -193,7 +194,7 @@ def _read_source(session: Session, service: Service) -> Content:
         if not Path(service.source).exists():
             session.fall_short(f"{service.source} does not exist, so {service.id} keeps its files")
             return deployed
-    return sources.read(session, service.source, service.id)
+    return sources.pack_source(session, service.source, service.id)
 
 
 def is_stored(session: Session, content: Content) -> bool:

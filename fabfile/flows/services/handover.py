@@ -49,7 +49,7 @@ def _start(session: Session, tried: Sequence[Save], begun: list[Save]) -> None:
     changed = of_kind(tried, Change)
     services = [*(step.service for step in added), *(step.configured for step in changed)]
     if services:
-        before = {service.id: switch.look(session, service) for service in services}
+        before = {service.id: switch.read_activity(session, service) for service in services}
         begun += [*added, *changed]
         _put(session, services, added)
         _require_running(session, services)
@@ -60,7 +60,7 @@ def _start(session: Session, tried: Sequence[Save], begun: list[Save]) -> None:
     for step in of_kind(tried, Switch):
         begun.append(step)
         with failures.explaining(session, step.service):
-            switch.forward(session, step.service)
+            switch.switch_and_watch(session, step.service)
 
 
 def _put(session: Session, services: Sequence[Service], added: Sequence[Add]) -> None:
@@ -76,7 +76,7 @@ def _put(session: Session, services: Sequence[Service], added: Sequence[Add]) ->
 
     replaced = {step.replaces for step in added}
     draining = [service for service in session.spec.services if service.id in replaced]
-    running.put(session, services, also=begin_trial, displaced=draining)
+    running.configure_services(session, services, also=begin_trial, displaced=draining)
 
 
 def _require_running(session: Session, services: Sequence[Service]) -> None:
@@ -96,11 +96,11 @@ def _undo(session: Session, begun: Sequence[Save], handovers: Sequence[Handover]
     try:
         for step in reversed(of_kind(begun, Switch)):
             with session.report.step(f"return {step.subject} to its former settings"):
-                switch.back(session, saved[step.subject])
+                switch.switch_back(session, saved[step.subject])
         former = [saved[step.subject] for step in of_kind(begun, Change) if step.subject in saved]
         added = [step.service for step in of_kind(begun, Add)]
         if former or added:
-            running.put(session, former, added)
+            running.configure_services(session, former, added)
             addresses.release(session, added)
         routing.route(session, routes_of(session.spec.services))
     except ClusterError as error:

@@ -66,7 +66,7 @@ def move(session: Session, service_id: str, index: int) -> ServiceView:
             if not error.said:  # the connection broke
                 raise
             raise ClusterError(_failure_on(session, service, node.name) or error.said) from error
-        status = configuration.until(
+        status = configuration.wait_for_services(
             session, running=[service_id], seconds=seconds, watch=attempts.are_hopeless, output=output
         )
     has_arrived = node.name in nodes_running(status, service_id)
@@ -157,13 +157,13 @@ def restart(session: Session, service_id: str, *, runs_again: bool = False) -> S
         configuration.change(session, partial(jobs.allow_another_run, service_id=service_id), seconds=0)
     restarting = restart_script(service_id, seconds=seconds)
     if _is_running(session, service_id):
-        return running.run(session, "restart", service, restarting, seconds, followers)
+        return running.start_by_script(session, "restart", service, restarting, seconds, followers)
     before = ET.fromstring(pacemaker.cib(session, session.running()))
     # Stopped first, so that a start in progress is not repeated.
     configuration.change(session, partial(suspension.suspend, ids=[service_id]), seconds=0)
     try:
         running.abort_starts(session, [service_id])
-        return running.run(session, "restart", service, restarting, seconds)
+        return running.start_by_script(session, "restart", service, restarting, seconds)
     except ClusterError:
         with suppress(ClusterError):  # the first error is the reason
             configuration.change(session, partial(_as_before, before=before, ids=[service_id]), seconds=0)
@@ -225,7 +225,7 @@ def cleanup(session: Session, service_id: str) -> ServiceView:
     changes.begin(Step(service_id, "clear its failures, so that it is started again if it does not run"))
     if not _is_running(session, service_id):
         running.abort_starts(session, [service_id], background=True)
-    return running.run(session, "clean up", service, cleanup_script(service_id), seconds)
+    return running.start_by_script(session, "clean up", service, cleanup_script(service_id), seconds)
 
 
 def _is_running(session: Session, service_id: str) -> bool:

@@ -63,9 +63,9 @@ def questions(session: Session, node: Node) -> list[Question[Any]]:
     return asked
 
 
-def _facts(session: Session, goal: Goal, cib: str) -> Facts:
-    goal = goals.with_versions(session, goal)
-    services = planning.gather(session, goal, cib)
+def _gather_facts(session: Session, goal: Goal, cib: str) -> Facts:
+    goal = goals.with_secret_versions(session, goal)
+    services = planning.gather_facts(session, goal, cib)
     if not (cib and session.spec.services):
         return Facts(goal, services)
     # The phase of databases corrects their own constraints.
@@ -84,36 +84,43 @@ def _facts(session: Session, goal: Goal, cib: str) -> Facts:
 
 
 def gather_saved(session: Session) -> Facts:
+    """Gather the facts for restoring the saved services."""
     services = in_start_order(session.spec.services)
     cib = pacemaker.cib(session, session.running()) if services else ""
-    return _facts(session, Goal(services=services), cib)
+    return _gather_facts(session, Goal(services=services), cib)
 
 
 def gather_wanted(goal: Goal, session: Session) -> Facts:
+    """Gather the facts for the services of a file, and choose their addresses."""
     services = accounts.with_restored_root(session.spec, goal.services, goal.without_user)
     goal = replace(goal, services=addresses.chosen(session, services))
-    return _facts(session, goal, pacemaker.cib(session, session.running()))
+    return _gather_facts(session, goal, pacemaker.cib(session, session.running()))
 
 
 def forecast(goal: Goal, session: Session) -> list[Operation]:
-    """New addresses stay `auto`, since machines and databases get theirs first."""
+    """Plan the services of a file before any phase has run, and warn of their risks.
+
+    New addresses stay `auto`, since machines and databases get theirs first.
+    """
     services = [with_known_address(session.spec, service) for service in goal.services]
     services = [_with_coming_password(session, goal, service) for service in services]
     cib = pacemaker.cib_if_formed(session)
-    facts = _facts(session, replace(goal, services=services), cib)
-    operations = plan(session.spec, facts, execute=_reach)
+    facts = _gather_facts(session, replace(goal, services=services), cib)
+    operations = plan(session.spec, facts, execute=_deploy_wanted_services)
     steps = steps_of(operations)
     for sentence in accounts.warnings(services) + advice.of_settings(session.spec, services):
         session.report.warn(sentence)
     if cib:
         _warn_of_probes(session, steps)
     if of_kind(steps, Reroute) or planning.adds_streams(session, steps):
-        routing.require_ports(session, planning.routes_meanwhile(session, steps), planning.coming(steps))
+        routing.require_ports(
+            session, planning.routes_meanwhile(session, steps), planning.saved_services(steps)
+        )
     return operations
 
 
 def _with_coming_password(session: Session, goal: Goal, service: Service) -> Service:
-    """A service gets new secrets if an earlier phase is going to create its database."""
+    """Mark a service's secrets as new if an earlier phase is going to create its database."""
     server = session.spec.database(database_of(service))
     if server is None or secrets.variables(session, service, goal.secrets) is not None:
         return service
@@ -141,6 +148,7 @@ def with_known_address(spec: ClusterSpec, service: Service) -> Service:
 def plan(
     spec: ClusterSpec, facts: Facts, *, execute: Callable[[Session, Goal, Sequence[Step]], None]
 ) -> list[Operation]:
+    """Plan the repairs of constraints, and then the steps to the goal, which `execute` takes."""
     relations = [
         Step(service_id, "relate it to the promoted copy") for service_id in facts.follow_any_replica
     ]
@@ -160,7 +168,7 @@ def plan(
         Operation(spared, _spare_clients),
         Operation(kept, _keep_restarts_in_place),
         Operation(released, partial(_release_dependents, ids=facts.await_dependencies)),
-        Operation(resumed, partial(_resume, ids=facts.suspended)),
+        Operation(resumed, partial(_start_suspended, ids=facts.suspended)),
         Operation(batch, lambda session: execute(session, facts.goal, batch)),
     ]
 
@@ -185,18 +193,18 @@ def _release_dependents(session: Session, ids: Sequence[str]) -> None:
     configuration.change(session, partial(orders.release, ids=ids), seconds=0)
 
 
-def _resume(session: Session, ids: Sequence[str]) -> None:
+def _start_suspended(session: Session, ids: Sequence[str]) -> None:
     seconds = settling.seconds_for(session.spec.services)
     with session.report.step(f"start {listed(ids)}"):
         configuration.change(session, partial(suspension.resume, ids=ids), running=ids, seconds=seconds)
 
 
-def _restore(session: Session, goal: Goal, steps: Sequence[Step]) -> None:
+def _restore_saved_services(session: Session, goal: Goal, steps: Sequence[Step]) -> None:
     """Take the steps to the saved services; those that they start have to run."""
-    blocked = _blocked(session)
+    blocked = _blocked_by_lost_databases(session)
     steps = [step for step in steps if step.subject not in blocked]
     planning.require_possible(session, steps)
-    result = reconcile.execute(session, steps)
+    result = reconcile.take_steps(session, steps)
     started = []
     for step in steps:
         if isinstance(step, Add | Restore | Switch) or (isinstance(step, Change) and not step.stays_stopped):
@@ -206,15 +214,15 @@ def _restore(session: Session, goal: Goal, steps: Sequence[Step]) -> None:
         running.require_running(session, result.status, service_id)
 
 
-def _reach(session: Session, goal: Goal, steps: Sequence[Step]) -> None:
+def _deploy_wanted_services(session: Session, goal: Goal, steps: Sequence[Step]) -> None:
     """Take the steps to the services of a file, all of which have to run."""
     planning.require_possible(session, steps)
-    result = reconcile.execute(session, steps)
+    result = reconcile.take_steps(session, steps)
     ids = [service.id for service in goal.services if service.id not in session.spec.held_services]
     reconcile.require_running(session, result, ids)
 
 
-def _blocked(session: Session) -> set[str]:
+def _blocked_by_lost_databases(session: Session) -> set[str]:
     """The ids of the services that refer to a database which Pacemaker lacks: it would refuse the change."""
     spec = session.spec
     cib = pacemaker.cib(session, session.running())
@@ -228,7 +236,7 @@ def _blocked(session: Session) -> set[str]:
 PHASE = Phase(
     questions=questions,
     gather=gather_saved,
-    plan=partial(plan, execute=_restore),
+    plan=partial(plan, execute=_restore_saved_services),
     precedes_puppet=needs_no_puppet,
 )
 
@@ -238,11 +246,13 @@ def repairs(ids: Collection[str]) -> Phase[Any]:
 
     def gather(session: Session) -> Facts:
         services = [service for service in in_start_order(session.spec.services) if service.id in ids]
-        facts = _facts(session, Goal(services=services), pacemaker.cib(session, session.running()))
+        facts = _gather_facts(session, Goal(services=services), pacemaker.cib(session, session.running()))
         return Facts(facts.goal, facts.services)
 
     return (
-        Phase(questions=questions, gather=gather, plan=partial(plan, execute=_restore)) if ids else UNSTATED
+        Phase(questions=questions, gather=gather, plan=partial(plan, execute=_restore_saved_services))
+        if ids
+        else UNSTATED
     )
 
 
@@ -256,10 +266,10 @@ def phase(goal: Goal | None) -> Phase[Facts]:
         nonlocal wanted
         if wanted.awaits_images:
             planning.require_possible(session, steps)
-            wanted = goals.with_images(session, wanted)
+            wanted = goals.acquire_images(session, wanted)
             planned = gather_wanted(wanted, session).goal
-            steps = planning.steps(session, planned)
-        _reach(session, planned, steps)
+            steps = planning.steps_to(session, planned)
+        _deploy_wanted_services(session, planned, steps)
 
     return Phase(
         questions=questions,

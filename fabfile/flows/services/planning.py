@@ -24,12 +24,12 @@ from . import goals, hosts, views
 _ON_THE_NODE = {"address", "command", "ready", "health", "user", "cwd", "cpu", "source", "image", "timezone"}
 
 
-def present(session: Session) -> dict[str, Service]:
+def configured_services(session: Session) -> dict[str, Service]:
     """The services in Pacemaker's configuration, by id.  Raises ClusterError if no node has one."""
     return pacemaker.parsed(session, pacemaker.cib(session, session.running()), session.members())
 
 
-def gather(session: Session, goal: Goal, cib: str) -> Facts:
+def gather_facts(session: Session, goal: Goal, cib: str) -> Facts:
     """The facts for a goal; `cib` is empty while no node has a configuration.
 
     Raises UsageError for ids that resources of other tools have.
@@ -61,10 +61,10 @@ def gather(session: Session, goal: Goal, cib: str) -> Facts:
     )
 
 
-def steps(session: Session, goal: Goal) -> list[Step]:
+def steps_to(session: Session, goal: Goal) -> list[Step]:
     """The steps to a goal on a running cluster.  Raises UsageError if there is no safe way."""
     cib = pacemaker.cib(session, session.running())
-    return plan.plan(session.spec, goal, gather(session, goal, cib))
+    return plan.plan(session.spec, goal, gather_facts(session, goal, cib))
 
 
 def require_hosts(session: Session, planned: Sequence[Step]) -> None:
@@ -87,10 +87,10 @@ def require_possible(session: Session, planned: Sequence[Step]) -> None:
         settling.require_free(session, status, touched)
     require_suppliers(session, [step.service for step in of_kind(planned, Stage)])
     if needs_routes_first(planned) or adds_streams(session, planned):
-        routing.require_possible(session, routes_meanwhile(session, planned), coming(planned))
+        routing.require_possible(session, routes_meanwhile(session, planned), saved_services(planned))
 
 
-def coming(planned: Sequence[Step]) -> list[Service]:
+def saved_services(planned: Sequence[Step]) -> list[Service]:
     """The services that the steps save."""
     return [step.service for step in of_kind(planned, Save)]
 
@@ -98,7 +98,7 @@ def coming(planned: Sequence[Step]) -> list[Service]:
 def adds_streams(session: Session, planned: Sequence[Step]) -> bool:
     """Whether the proxy has to carry more TCP connections before the steps."""
     saved = session.spec.services
-    return streams.of([*saved, *coming(planned)]) != streams.of(saved)
+    return streams.of([*saved, *saved_services(planned)]) != streams.of(saved)
 
 
 def routes_meanwhile(session: Session, planned: Sequence[Step]) -> list[Route]:

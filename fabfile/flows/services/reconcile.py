@@ -1,6 +1,6 @@
 """The only code that stages, migrates, configures, switches, saves, undoes and prunes services.
 
-A command or a phase states its Goal, core/services/plan.py turns that into steps, and execute() takes them.
+A command or a phase states its Goal, core/services/plan.py plans the steps, and take_steps() takes them.
 """
 
 from collections.abc import Collection, Iterator, Sequence
@@ -57,45 +57,45 @@ class Result:
     status: ClusterStatus
 
 
-def run(session: Session, goal: Goal) -> Result:
-    """Plan, check and take the steps to a goal.  A dry run ends here.  Raises like execute()."""
+def reach_goal(session: Session, goal: Goal) -> Result:
+    """Plan, check and take the steps to a goal.  A dry run ends here.  Raises like take_steps()."""
     before = session.spec
-    steps = planning.steps(session, goal)
-    begin(session, steps)
-    result = execute(session, with_images(session, goal, steps))
+    steps = planning.steps_to(session, goal)
+    _check_and_announce(session, steps)
+    result = take_steps(session, _with_images(session, goal, steps))
     keeper.follow(session)
     backups.follow(session, before)
     return result
 
 
-def with_images(session: Session, goal: Goal, steps: Sequence[Step]) -> Sequence[Step]:
-    """The steps with the ids of their releases, which are known once a node has the images."""
-    return planning.steps(session, goals.with_images(session, goal)) if goal.awaits_images else steps
+def _with_images(session: Session, goal: Goal, steps: Sequence[Step]) -> Sequence[Step]:
+    """Let a node pull or build the awaited images, and plan again with the ids of their releases."""
+    return planning.steps_to(session, goals.acquire_images(session, goal)) if goal.awaits_images else steps
 
 
-def begin(session: Session, steps: Sequence[Step]) -> None:
+def _check_and_announce(session: Session, steps: Sequence[Step]) -> None:
     """Raise the obstacles to the steps, and announce them.  A dry run ends here."""
     planning.require_possible(session, steps)
     saved = [step.service for step in of_kind(steps, Save)]
     for sentence in accounts.warnings(saved) + advice.of_settings(session.spec, saved):
         session.report.warn(sentence)
     if changes.active():
-        rehearse(session, steps)
+        _simulate_steps(session, steps)
     changes.begin(*steps)
 
 
-def rehearse(session: Session, steps: Sequence[Step]) -> None:
+def _simulate_steps(session: Session, steps: Sequence[Step]) -> None:
     """In a dry run, leave the result of the steps for the commands that follow."""
-    _record(session, steps)
+    _record_pending_releases(session, steps)
     removed = [step.subject for step in of_kind(steps, Remove)]
     services = [step.service for step in of_kind(steps, Save)]
     _save_secrets(session, steps)
-    _save(session, steps, services, removed)
+    _save_services(session, steps, services, removed)
     configured = [step.service for step in of_kind(steps, Save) if type(step) is not Save]
     changes.leave_services(session.spec.name, removed, configured)
 
 
-def execute(session: Session, steps: Sequence[Step]) -> Result:
+def take_steps(session: Session, steps: Sequence[Step]) -> Result:
     """Take the steps.  May be interrupted: the next plan has the rest, or the way back.
 
     Raises ClusterError if one fails, after the deployments were undone.  Services that were only added or
@@ -111,34 +111,34 @@ def execute(session: Session, steps: Sequence[Step]) -> Result:
     with _giving_up_on_error(session, steps):
         # A migration in a container reaches its database through the proxy.
         if planning.adds_streams(session, steps):
-            routing.route(session, routes_of(session.spec.services), planning.coming(steps))
-        _stage(session, steps)
+            routing.route(session, routes_of(session.spec.services), planning.saved_services(steps))
+        _stage_and_migrate(session, steps)
         # Former routes stay until the change has worked.
         if needs_routes_first(steps):
-            routing.route(session, planning.routes_meanwhile(session, steps), planning.coming(steps))
-        handover.execute(session, steps, _unsaved(steps))
-        status = _configure(session, steps)
-        _restore(session, steps)
-        _switch(session, steps)
-        _correct(session, steps)
-        _change_stopped(session, steps)
+            routing.route(session, planning.routes_meanwhile(session, steps), planning.saved_services(steps))
+        handover.execute(session, steps, _new_secrets(steps))
+        status = _add_change_and_remove(session, steps)
+        _restore_saved_services(session, steps)
+        _switch_or_undo(session, steps)
+        _switch_without_undo(session, steps)
+        _change_stopped_services(session, steps)
         if late := [step.service for step in of_kind(steps, Add) if step.is_late]:
-            _save(session, steps, late)
-            status = running.put(session, late)
+            _save_services(session, steps, late)
+            status = running.configure_services(session, late)
 
     _drop_former_routes(session, steps, before)
-    if any(service.password in _unsaved(steps) for service in session.spec.services):
+    if any(service.password in _new_secrets(steps) for service in session.spec.services):
         routing.route(session, routes_of(session.spec.services))
     if status is None or any(isinstance(step, Restore | Switch) for step in steps):
         status = quorum.require(session)
     saved = {step.subject for step in of_kind(steps, Save)}
     for sentence in readiness.doubts(status, saved):
         session.report.warn(sentence)
-    proven = history.prove(session.spec, saved - set(_idle(status, saved)))
+    proven = history.prove(session.spec, saved - set(_not_running(status, saved)))
     if proven != session.spec:
         session.save_spec(proven)
     if of_kind(steps, Stage) or _manifest_differs(session, before):
-        staging.prune(session)
+        staging.prune_releases(session)
         configs.prune(session)
     return Result(steps, status)
 
@@ -149,18 +149,20 @@ def require_running(session: Session, result: Result, ids: Sequence[str]) -> Non
     # Those that the steps have started were waited for already.
     started = {step.subject for step in result.steps if isinstance(step, Add | Change | Restore)}
     has_failed = not started.isdisjoint(failed_to_start(status, ids))
-    if not has_failed and not started.issuperset(_idle(status, ids)):
+    if not has_failed and not started.issuperset(_not_running(status, ids)):
         services = [service for service in session.spec.services if service.id in ids]
         seconds = settling.seconds_for(services)
         attempts = Attempts(services, status.failures)
         with session.report.step("wait until the services run"):
-            status = configuration.until(session, running=ids, seconds=seconds, watch=attempts.are_hopeless)
-    if idle := _idle(status, ids):
+            status = configuration.wait_for_services(
+                session, running=ids, seconds=seconds, watch=attempts.are_hopeless
+            )
+    if idle := _not_running(status, ids):
         raise failures.not_running(session, failed_first(status, idle))
 
 
-def _idle(status: ClusterStatus, ids: Collection[str]) -> list[str]:
-    """The ids of those services that do not run."""
+def _not_running(status: ClusterStatus, ids: Collection[str]) -> list[str]:
+    """Return the ids of those services that do not run."""
     started = set()
     for resource in status.resources:
         if resource.role in RUNNING and resource.nodes and not resource.failed:
@@ -184,14 +186,14 @@ def _giving_up_on_error(session: Session, steps: Sequence[Step]) -> Iterator[Non
     except ClusterError:
         if ids:
             session.save_spec(history.settle(session.spec, ids, "failed"))
-            staging.prune(session)
+            staging.prune_releases(session)
         if planning.adds_streams(session, steps):
             with suppress(ClusterError):  # `up` closes the ports, too
                 routing.route(session, routes_of(session.spec.services))
         raise
 
 
-def _record(session: Session, steps: Sequence[Step]) -> None:
+def _record_pending_releases(session: Session, steps: Sequence[Step]) -> None:
     """Save the deployments as pending."""
     spec = session.spec
     now = datetime.now(UTC).strftime("%Y-%m-%d %H:%M:%S")
@@ -204,7 +206,7 @@ def _record(session: Session, steps: Sequence[Step]) -> None:
         session.save_spec(spec)
 
 
-def _stage(session: Session, steps: Sequence[Step]) -> None:
+def _stage_and_migrate(session: Session, steps: Sequence[Step]) -> None:
     """Give every node the releases and the secrets, and run the migrations.  No service changes."""
     services = [step.service for step in of_kind(steps, Stage)]
     if not services:
@@ -212,13 +214,13 @@ def _stage(session: Session, steps: Sequence[Step]) -> None:
             access.isolate_drill(session)
         return
     data_restore.restore(session, services)  # a migration may change the data
-    _record(session, steps)
-    unsaved = _unsaved(steps)
+    _record_pending_releases(session, steps)
+    unsaved = _new_secrets(steps)
 
     title = listed([service.id for service in services])
     subjects = [manifest.subject(service) for service in services]
     try:
-        nodes = staging.stage(session, title, subjects, services, unsaved)
+        nodes = staging.stage_releases(session, title, subjects, services, unsaved)
     except NodeFailures as error:
         raise ClusterError(f"{error}\nNo service was changed") from error
     hosts.check_staged(session, nodes, services)
@@ -227,12 +229,13 @@ def _stage(session: Session, steps: Sequence[Step]) -> None:
     for step in of_kind(steps, Migrate):
         pending = history.with_status(session.spec, step.subject, "pending")
         deployment = staging.deployment_name(pending) if pending else keys.mark()
-        staging.migrate(session, nodes, step.service, deployment, unsaved)
+        staging.run_migration(session, nodes, step.service, deployment, unsaved)
 
 
 def _drop_former_routes(session: Session, steps: Sequence[Step], before: Session) -> None:
+    """Remove the routes and streams that were kept in case the change failed."""
     routes = routes_of(session.spec.services)
-    carried = streams.of([*before.spec.services, *planning.coming(steps)])
+    carried = streams.of([*before.spec.services, *planning.saved_services(steps)])
     drops_streams = carried != streams.of(session.spec.services)
     if needs_routes_first(steps):
         if drops_streams or set(routes) != set(planning.routes_meanwhile(before, steps)):
@@ -245,7 +248,7 @@ def _drop_former_routes(session: Session, steps: Sequence[Step], before: Session
             session.fall_short(f"the proxy keeps their names until the next `up`: {error}")
 
 
-def _configure(session: Session, steps: Sequence[Step]) -> ClusterStatus | None:
+def _add_change_and_remove(session: Session, steps: Sequence[Step]) -> ClusterStatus | None:
     """Add, change and remove services by one change of the cluster.  Returns its status after that change.
 
     They are saved first, so that the same command or `up` completes the change after an interruption.  If the
@@ -262,21 +265,21 @@ def _configure(session: Session, steps: Sequence[Step]) -> ClusterStatus | None:
     before = session.spec
     _save_secrets(session, _secrets_for(services, steps))
     forgotten = [step.subject for step in removals if step.is_saved_first]
-    _save(session, steps, [*services, *unrelated], forgotten)
+    _save_services(session, steps, [*services, *unrelated], forgotten)
     status = None
     former = list(before.services)
     if added or changed or leaving:
-        former += planning.present(session).values()
+        former += planning.configured_services(session).values()
         try:
-            status = running.put(session, [*added, *changed], leaving)
+            status = running.configure_services(session, [*added, *changed], leaving)
         except ClusterError as error:
             # Removed services that are gone show that only the answer was lost.
-            if not (forgotten and running.refused(session, forgotten)):
+            if not (forgotten and running.lacks_all(session, forgotten)):
                 if forgotten or _was_refused(session, added, error):
                     session.save_spec(before)
                 raise
 
-    _save(session, steps, (), [step.subject for step in removals])
+    _save_services(session, steps, (), [step.subject for step in removals])
     addresses.release(session, former)
     return status
 
@@ -293,7 +296,7 @@ def _is_saved_last(step: Save) -> bool:
 def _secrets_for(services: Sequence[Service], steps: Sequence[Step]) -> list[SaveSecret]:
     """The secrets that those services need, except new values that a failed switch would take back."""
     needed = {name for service in services for name in service.secrets}
-    unproven = {name for step in _switches(steps) if step.may_undo for name in step.service.secrets}
+    unproven = {name for step in _remaining_switches(steps) if step.may_undo for name in step.service.secrets}
     return [
         step
         for step in of_kind(steps, SaveSecret)
@@ -304,41 +307,42 @@ def _secrets_for(services: Sequence[Service], steps: Sequence[Step]) -> list[Sav
 def _was_refused(session: Session, added: Sequence[Service], error: ClusterError) -> bool:
     """Whether the cluster is unchanged after an error, as opposed to only its answer being lost."""
     if added:
-        return running.refused(session, [service.id for service in added])
+        return running.lacks_all(session, [service.id for service in added])
     return not isinstance(error, NodeError) or bool(error.said)
 
 
-def _switches(steps: Sequence[Step]) -> list[Switch]:
+def _remaining_switches(steps: Sequence[Step]) -> list[Switch]:
     """The switches that no handover has taken."""
     return [step for step in of_kind(steps, Switch) if not step.on_trial]
 
 
-def _restore(session: Session, steps: Sequence[Step]) -> None:
+def _restore_saved_services(session: Session, steps: Sequence[Step]) -> None:
+    """Return the services that differ from their saved state, as after an interruption."""
     for step in of_kind(steps, Restore):
         with session.report.step(f"restore the release and the settings of {step.subject}"):
-            switch.back(session, step.service)
+            switch.switch_back(session, step.service)
 
 
-def _switch(session: Session, steps: Sequence[Step]) -> None:
+def _switch_or_undo(session: Session, steps: Sequence[Step]) -> None:
     """Switch the services that have worked, one at a time, then save them.  If one fails, all return."""
     begun: list[Service] = []
     try:
-        for step in _switches(steps):
+        for step in _remaining_switches(steps):
             if step.may_undo:
                 begun.append(step.service)
-                switch.forward(session, step.service)
+                switch.switch_and_watch(session, step.service)
     except switch.DidNotStayUp as error:
         lines = failures.explain(session, begun[-1], error)
         for service in reversed(begun):
-            lines.append(_undo(session, service.id))
-        raise ClusterError(secrets.masked(session, "\n".join(lines), begun, _unsaved(steps))) from error
+            lines.append(_undo_switch(session, service.id))
+        raise ClusterError(secrets.masked(session, "\n".join(lines), begun, _new_secrets(steps))) from error
 
     _save_secrets(session, steps)
     stopped = [step.service for step in of_kind(steps, Change) if step.stays_stopped]
-    _save(session, steps, [*begun, *stopped])
+    _save_services(session, steps, [*begun, *stopped])
 
 
-def _undo(session: Session, service_id: str) -> str:
+def _undo_switch(session: Session, service_id: str) -> str:
     """Switch a service back to its saved state.  Returns the result as a sentence."""
     saved = session.spec.service(service_id)
     assert saved is not None
@@ -346,7 +350,7 @@ def _undo(session: Session, service_id: str) -> str:
     target = f"release {current.number}" if current else "its former settings"
     try:
         with session.report.step(f"return {service_id} to {target}"):
-            switch.back(session, saved)
+            switch.switch_back(session, saved)
         view = views.find(session, service_id)
     except ClusterError as error:
         return f"{service_id} could not return to {target}: {error}. To try again: fab up {session.spec.name}"
@@ -354,14 +358,14 @@ def _undo(session: Session, service_id: str) -> str:
     return f"{service_id} has returned to {target}, and is {view.state}{place}"
 
 
-def _correct(session: Session, steps: Sequence[Step]) -> None:
+def _switch_without_undo(session: Session, steps: Sequence[Step]) -> None:
     """Save and switch the services that have no way back, such as those that have never worked."""
-    services = [step.service for step in _switches(steps) if not step.may_undo]
-    _save(session, steps, services)
+    services = [step.service for step in _remaining_switches(steps) if not step.may_undo]
+    _save_services(session, steps, services)
     lines = []
     for service in services:
         try:
-            switch.forward(session, service)
+            switch.switch_and_watch(session, service)
         except switch.DidNotStayUp as error:
             lines += failures.explain(session, service, error)
             lines.append(f"{service.id} keeps its new settings, since it has no working ones to return to")
@@ -369,21 +373,23 @@ def _correct(session: Session, steps: Sequence[Step]) -> None:
         raise ClusterError(secrets.masked(session, "\n".join(lines), services))
 
 
-def _change_stopped(session: Session, steps: Sequence[Step]) -> None:
+def _change_stopped_services(session: Session, steps: Sequence[Step]) -> None:
+    """Give stopped services their new settings, without starting them."""
     services = [step.configured for step in of_kind(steps, Change) if step.stays_stopped]
     if services:
-        running.put(session, services, keep_stopped=[service.id for service in services])
+        running.configure_services(session, services, keep_stopped=[service.id for service in services])
 
 
-def _unsaved(steps: Sequence[Step]) -> dict[str, str]:
+def _new_secrets(steps: Sequence[Step]) -> dict[str, str]:
+    """Return the values that the steps save, by name."""
     return {step.subject: step.value for step in of_kind(steps, SaveSecret)}
 
 
 def _save_secrets(session: Session, steps: Sequence[Step]) -> None:
-    secrets.save(session, _unsaved(steps))
+    secrets.save(session, _new_secrets(steps))
 
 
-def _save(
+def _save_services(
     session: Session, steps: Sequence[Step], services: Sequence[Service], removed: Collection[str] = ()
 ) -> None:
     """Save services with their releases as the current ones, and forget the removed ones, in one write."""
@@ -405,13 +411,13 @@ def _save(
 
 def _manifest_differs(session: Session, before: Session) -> bool:
     is_needed = manifest.is_needed(before.spec) or manifest.is_needed(session.spec)
-    return is_needed and staging.render(session) != staging.render(before)
+    return is_needed and staging.render_manifest(session) != staging.render_manifest(before)
 
 
-def forget(session: Session, ids: Collection[str]) -> None:
+def forget_services(session: Session, ids: Collection[str]) -> None:
     """Delete services from the specification of a cluster whose nodes do not run."""
     former = session.spec.services
     changes.leave_services(session.spec.name, ids)
-    _save(session, (), (), ids)
+    _save_services(session, (), (), ids)
     changes.begin(*(Step(service_id, "forget") for service_id in ids))
     addresses.release(session, former)

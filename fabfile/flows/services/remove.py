@@ -57,6 +57,6 @@ def _remove(session: Session, ids: Sequence[str]) -> None:
     running = [node for node in session.members() if node.running]
     if running:
         _require_removable(session, running, ids)
-        reconcile.run(session, Goal(services=(), removed=ids))
+        reconcile.reach_goal(session, Goal(services=(), removed=ids))
     else:
-        reconcile.forget(session, ids)
+        reconcile.forget_services(session, ids)

@@ -25,7 +25,7 @@ from ..session import Session
 from . import agents, reach, views
 
 
-def put(
+def configure_services(
     session: Session,
     new: Sequence[Service],
     gone: Sequence[Service] = (),
@@ -71,14 +71,14 @@ def put(
         change.halt(cib, leaving, before=ids)
         also(cib)
 
-    watch = partial(_watch, session, attempts, ids, leaving)
+    watch = partial(_report_progress, session, attempts, ids, leaving)
     with session.report.step(_title(ids, leaving)):
         status = configuration.change(
             session, edit, running=awaited, stopped=leaving, seconds=seconds, watch=watch
         )
         active = [resource.id for resource in status.resources if resource.id in leaving and resource.active]
         if active:
-            _undo(session, before, [*ids, *leaving])
+            _restore_configuration(session, before, [*ids, *leaving])
             problem = f"{listed(active)} could not be stopped, so nothing was changed"
             raise ClusterError("\n".join([problem, *views.explained(session, active)]))
         if leaving:
@@ -87,13 +87,13 @@ def put(
                 drop = partial(change.drop, ids=leaving)
                 status = configuration.change(session, drop, running=awaited, seconds=seconds, watch=watch)
             else:
-                status = configuration.drop(session, leaving, seconds=seconds)
+                status = configuration.drop_services(session, leaving, seconds=seconds)
         reduced = _losing_copies(before, started)
         if reduced:
             # Their former copies have passed for the new instance.
             status = configuration.settle(session, reduced, seconds=seconds, watch=watch)
         if any(service.copies and nodes_running(status, service.id) for service in started):
-            status = _await_all(session, attempts, status, seconds)
+            status = _await_all_copies(session, attempts, status, seconds)
 
     if have_run := [service.id for service in dependents if nodes_running(status, service.id)]:
         configuration.change(session, partial(orders.release, ids=have_run), seconds=0)
@@ -102,7 +102,7 @@ def put(
     return status
 
 
-def _undo(session: Session, before: ET.Element, ids: Sequence[str]) -> None:
+def _restore_configuration(session: Session, before: ET.Element, ids: Sequence[str]) -> None:
     """Configure those services as in that CIB again, or warn."""
     try:
         configuration.change(session, lambda cib: change.restore(cib, before, ids))
@@ -133,10 +133,10 @@ def _title(ids: Sequence[str], leaving: Sequence[str]) -> str:
     return " and ".join(actions)
 
 
-def _watch(
+def _report_progress(
     session: Session, attempts: Attempts, ids: Sequence[str], leaving: Sequence[str], status: ClusterStatus
 ) -> bool:
-    """Report the progress of put(), and abort starts of leaving services.  Returns whether to give up."""
+    """Report how many services run, and abort starts of leaving services.  Returns whether to give up."""
     if ids:
         done = [service_id for service_id in ids if nodes_running(status, service_id)]
         session.report.node("services", f"{len(done)} of {len(ids)} run")
@@ -160,7 +160,9 @@ def _status(session: Session) -> ClusterStatus:
     return session.answers([node], pacemaker.STATUS)[node.name]
 
 
-def _await_all(session: Session, attempts: Attempts, status: ClusterStatus, seconds: int) -> ClusterStatus:
+def _await_all_copies(
+    session: Session, attempts: Attempts, status: ClusterStatus, seconds: int
+) -> ClusterStatus:
     """The status once all services and copies run or are overdue, or the cluster has settled."""
     if attempts.are_complete(status):
         return status
@@ -177,7 +179,7 @@ def abort_starts(session: Session, ids: Sequence[str], *, background: bool = Fal
         )
 
 
-def refused(session: Session, ids: Sequence[str]) -> bool:
+def lacks_all(session: Session, ids: Sequence[str]) -> bool:
     """Whether the cluster certainly has none of those services, whatever the output of a change was."""
     try:
         services = pacemaker.services(session, session.running())
@@ -186,7 +188,7 @@ def refused(session: Session, ids: Sequence[str]) -> bool:
     return services.keys().isdisjoint(ids)
 
 
-def run(
+def start_by_script(
     session: Session,
     action: str,
     service: Service,
@@ -206,12 +208,12 @@ def run(
             output = member.run(session, session.running(), script, seconds=seconds)
         except NodeError as error:
             raise _not_running(session, service.id, error.said or str(error)) from error
-        status = configuration.until(
+        status = configuration.wait_for_services(
             session, running=[service.id], seconds=seconds, watch=attempts.are_hopeless, output=output
         )
         require_running(session, status, service.id)
 
-        status = _await_all(session, attempts, status, seconds)
+        status = _await_all_copies(session, attempts, status, seconds)
         for started in services:
             _require_former_copies(session, started, former, status)
         return require_running(session, status, service.id)

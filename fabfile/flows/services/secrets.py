@@ -148,10 +148,10 @@ def _save(session: Session, name: str, value: str) -> list[str] | None:
         changes.begin(*([] if is_same else [step]))
         return None if is_same else []
 
-    goal = goals.with_versions(session, Goal(services=users, secrets={name: value}, add_missing=False))
-    present = planning.present(session)
+    goal = goals.with_secret_versions(session, Goal(services=users, secrets={name: value}, add_missing=False))
+    present = planning.configured_services(session)
     outdated = [service for service in goal.services if _is_outdated(session, service, present)]
-    result = reconcile.run(session, replace(goal, services=outdated))
+    result = reconcile.reach_goal(session, replace(goal, services=outdated))
     if not result.steps:
         return None
     return [step.subject for step in result.steps if step.effect == "restart"]

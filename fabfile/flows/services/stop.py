@@ -33,7 +33,9 @@ def stop(session: Session, service_id: str) -> ServiceView:
     with session.report.step(f"stop {service_id}"):
         configuration.change(session, partial(change.halt, ids=[service_id]), seconds=0)
         running.abort_starts(session, [service_id], background=True)
-        status = configuration.until(session, stopped=[service_id], seconds=settling.seconds_for([service]))
+        status = configuration.wait_for_services(
+            session, stopped=[service_id], seconds=settling.seconds_for([service])
+        )
     if any(resource.id == service_id and resource.active for resource in status.resources):
         raise ClusterError(
             "\n".join([f"{service_id} has not stopped", *views.explained(session, [service_id])])

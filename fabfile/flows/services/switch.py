@@ -41,20 +41,20 @@ class DidNotStayUp(ClusterError):
         self.node = node
 
 
-def forward(session: Session, target: Service) -> None:
+def switch_and_watch(session: Session, target: Service) -> None:
     """Switch to the target, and wait until each copy is ready and stays up.
 
     Raises DidNotStayUp at the first failure, which leaves the remaining copies as they are.
     """
-    began = look(session, target)
+    began = read_activity(session, target)
     saved = session.spec.service(target.id)
     if saved and _was_begun(session, saved, target, began):
         # Nobody has seen whether those copies have stayed up.
         with session.report.step(f"undo the interrupted change of {target.id}"):
-            back(session, saved)
-        began = look(session, target)
+            switch_back(session, saved)
+        began = read_activity(session, target)
     if not began.starts:
-        began = _pause(session, target)
+        began = _end_failing_starts(session, target)
     watch = _Watch(session, target, began)
 
     def restart(nodes: Sequence[str], before: Activity) -> Activity:
@@ -64,7 +64,7 @@ def forward(session: Session, target: Service) -> None:
         with session.report.step(f"restart {target.id}{place}"):
             return watch.await_start(nodes, before)
 
-    _roll(session, target, began, restart)
+    _restart_copies(session, target, began, restart)
     if watch.unproven:
         with session.report.step(f"watch that {target.id} stays up"):
             watch.await_uptime()
@@ -72,62 +72,64 @@ def forward(session: Session, target: Service) -> None:
 
 def await_uptime(session: Session, service: Service, before: Activity) -> None:
     """Wait until a service that was just started has stayed up.  Raises DidNotStayUp."""
-    now = look(session, service)
+    now = read_activity(session, service)
     started = [node for node, _ in now.starts.items() - before.starts.items()]
     if started:
         with session.report.step(f"watch that {service.id} stays up"):
             _Watch(session, service, now).await_start(started, before)
 
 
-def _pause(session: Session, service: Service) -> Activity:
+def _end_failing_starts(session: Session, service: Service) -> Activity:
     """End the starts of a service that runs nowhere: their failures must not count for its next settings."""
     with session.report.step(f"end the attempts to start {service.id}"):
         pause = partial(change.pause, service_id=service.id)
-        _surviving(session, partial(configuration.change, session, pause, seconds=0))
+        _retry_on_lost_member(session, partial(configuration.change, session, pause, seconds=0))
         _abort_and_forget(session, service)
-    return look(session, service)
+    return read_activity(session, service)
 
 
 def _abort_and_forget(session: Session, service: Service) -> None:
     """Wait until the cluster has settled, without the starts and the failures of other settings."""
     running.abort_starts(session, [service.id])
     settle = partial(configuration.settle, session, [service.id], seconds=settling.seconds_for([service]))
-    status = _surviving(session, settle)
+    status = _retry_on_lost_member(session, settle)
     # Failures of the other release would keep the service off its nodes.
     if any(count.resource == service.id for count in status.fail_counts):
-        _surviving(session, lambda: member.run(session, session.running(), forget_script([service.id])))
-        _surviving(session, settle)
+        _retry_on_lost_member(
+            session, lambda: member.run(session, session.running(), forget_script([service.id]))
+        )
+        _retry_on_lost_member(session, settle)
 
 
 def _was_begun(session: Session, saved: Service, target: Service, now: Activity) -> bool:
     """Whether a node has the target's parameters, although they were never saved."""
     if agent_parameters(saved) == agent_parameters(target):
         return False
-    cib = _surviving(session, lambda: pacemaker.cib(session, session.running()))
+    cib = _retry_on_lost_member(session, lambda: pacemaker.cib(session, session.running()))
     return len(rolling.outdated(cib, target, now.status.online)) < len(now.status.online)
 
 
-def back(session: Session, target: Service) -> None:
+def switch_back(session: Session, target: Service) -> None:
     """Switch to settings that are known to work, from any state.  The caller checks the result."""
 
     def settle(nodes: Sequence[str], before: Activity) -> Activity:
         _abort_and_forget(session, target)
-        return look(session, target)
+        return read_activity(session, target)
 
-    _roll(session, target, look(session, target), settle)
+    _restart_copies(session, target, read_activity(session, target), settle)
 
 
-def _roll(
+def _restart_copies(
     session: Session, target: Service, now: Activity, wait: Callable[[Sequence[str], Activity], Activity]
 ) -> None:
     """Change the parameters.  `wait` gets the nodes on which a start is due, and returns the next state."""
-    cib = _surviving(session, lambda: pacemaker.cib(session, session.running()))
+    cib = _retry_on_lost_member(session, lambda: pacemaker.cib(session, session.running()))
     waiting = rolling.outdated(cib, target, now.status.online)
     serving = [node for node in waiting if node in now.starts]
     idle = [node for node in waiting if node not in serving]
 
     if not (target.copies and now.starts):
-        _configure(session, target, {})
+        _write_parameters(session, target, {})
         if waiting:
             wait(list(waiting), now)
         return
@@ -135,7 +137,7 @@ def _roll(
     # Nodes that serve nothing lose nothing, and those that are offline never start with old parameters.
     waiting = {node: waiting[node] for node in serving}
     if not waiting:
-        _configure(session, target, {})
+        _write_parameters(session, target, {})
         if idle:
             wait([], now)
     while waiting:
@@ -144,29 +146,33 @@ def _roll(
         if node == now.holder and len(now.starts) > 1:
             now = _move_address(session, target, node)
         del waiting[node]
-        _configure(session, target, waiting)
+        _write_parameters(session, target, waiting)
         now = wait([node], now)
 
 
-def _configure(session: Session, target: Service, waiting: Parameters) -> None:
+def _write_parameters(session: Session, target: Service, waiting: Parameters) -> None:
+    """Give Pacemaker the target's parameters, except on the `waiting` nodes, which keep theirs."""
+
     def edit(cib: ET.Element) -> None:
         change.put(cib, [target], session.members(), addresses.agent(session))
         rolling.hold_back(cib, target.id, waiting)
 
-    _surviving(session, partial(configuration.change, session, edit, seconds=0))
+    _retry_on_lost_member(session, partial(configuration.change, session, edit, seconds=0))
 
 
 def _move_address(session: Session, target: Service, node: str) -> Activity:
     """Move the address to another ready copy.  The next monitor of this copy would mark it as ready again."""
 
     def has_moved() -> Activity | None:
-        now = look(session, target)
+        now = read_activity(session, target)
         return now if now.holder not in ("", node) else None
 
     unmark = f"attrd_updater --name={ready_attribute(target.id)} --node={node} --delete"
     with session.report.step(f"move the address of {target.id} off {node}"):
-        _surviving(session, lambda: member.run(session, session.running(), unmark))
-        return wait_until(has_moved, timeout=target.monitor + 10, poll=_POLL) or look(session, target)
+        _retry_on_lost_member(session, lambda: member.run(session, session.running(), unmark))
+        return wait_until(has_moved, timeout=target.monitor + 10, poll=_POLL) or read_activity(
+            session, target
+        )
 
 
 @dataclass
@@ -222,7 +228,7 @@ class _Watch:
             raise DidNotStayUp("", f"it was not seen to stay up within {seconds} s")
 
     def _look(self) -> Activity:
-        now = look(self.session, self.target)
+        now = read_activity(self.session, self.target)
         for failure in now.failures - self.began.failures:
             if failure.node in self.restarted:
                 reason = "it exited" if failure.operation == ENDED else failure.reason
@@ -239,8 +245,11 @@ class _Watch:
         return now
 
 
-def look(session: Session, service: Service) -> Activity:
-    """The service now.  Raises ClusterError if the cluster stays without quorum or coordinator."""
+def read_activity(session: Session, service: Service) -> Activity:
+    """Return the starts and failures of a service, as the coordinator sees them now.
+
+    Raises ClusterError if the cluster stays without quorum or coordinator.
+    """
 
     def ask() -> Activity | None:
         views = {}
@@ -260,8 +269,8 @@ def look(session: Session, service: Service) -> Activity:
     return now
 
 
-def _surviving(session: Session, action: Callable[[], T]) -> T:
-    """The result of an action that may be repeated, on another member if the first one is lost."""
+def _retry_on_lost_member(session: Session, action: Callable[[], T]) -> T:
+    """Run an action that may be repeated; if its member is lost, run it on another one."""
     for attempt in session.rounds():
         try:
             return action()

@@ -108,12 +108,12 @@ def _versions(session: Session, nodes: Sequence[Node]) -> dict[str, str]:
 def _distribute(session: Session, nodes: Sequence[Node], release: Release, fallback: ClusterSpec) -> None:
     """Install it on every node.  If no node succeeds, the `fallback` is saved."""
     try:
-        staging.stage(session, f"Sirikata {release.short}", [manifest.SIRIKATA])
+        staging.stage_releases(session, f"Sirikata {release.short}", [manifest.SIRIKATA])
     except NodeFailures as error:
         updated = [name for name, version in _versions(session, nodes).items() if version == release.sha256]
         if not updated:
             session.save_spec(fallback)
-            staging.publish(session)
+            staging.publish_manifest(session)
             kept = releases.current(fallback).short
             raise ClusterError(f"{error}\nNothing changed: every node keeps Sirikata {kept}") from error
         session.report.warn(
@@ -142,7 +142,7 @@ def _revert(session: Session, broken: Release, spec: ClusterSpec, ran: Sequence[
     session.store.update_state(rolling_back_to=former.sha256)
     session.save_spec(spec)
     try:
-        staging.stage(session, f"Sirikata {former.short}", [manifest.SIRIKATA])
+        staging.stage_releases(session, f"Sirikata {former.short}", [manifest.SIRIKATA])
         _restart_reverted(session, ran)
     except ClusterError as error:
         return (
@@ -241,7 +241,7 @@ def _await_verdict(session: Session, trial: Trial, services: Sequence[Service]) 
     ids = [service.id for service in services]
     uptime = max((service.min_uptime for service in _sirikata_services(services)), default=0)
     while True:
-        status = configuration.until(
+        status = configuration.wait_for_services(
             session,
             running=ids,
             seconds=settling.seconds_for(services),
@@ -268,7 +268,7 @@ def _wait_running(session: Session, services: Sequence[Service]) -> None:
     if not missing:
         return
     ids = [service.id for service in missing]
-    configuration.until(session, running=ids, seconds=settling.seconds_for(missing))
+    configuration.wait_for_services(session, running=ids, seconds=settling.seconds_for(missing))
 
     states = _states(session)
     failed = [service.id for service in services if states.get(service.id) != "running"]

@@ -45,10 +45,10 @@ def remove(session: Session, ids: Sequence[str]) -> None:
     unordered = replace(session.spec, services=tuple(services))
     if changes.active():
         session.save_spec(unordered)
-        reconcile.rehearse(session, removals)
+        reconcile._simulate_steps(session, removals)
         return
 
     dependents = [step.subject for step in stops]
     configuration.change(session, lambda cib: change.halt(cib, dependents), seconds=0)
     session.save_spec(unordered)
-    reconcile.execute(session, removals)
+    reconcile.take_steps(session, removals)

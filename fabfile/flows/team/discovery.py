@@ -63,7 +63,7 @@ def install(session: Session, record: Record) -> Session:
     replace_home(session, Replica(session.store, spec.provider), record)
     session = session.reopen(session.store.spec())
     if not changes.active():
-        archives.retrieve(session)
+        archives.download_missing(session)
     return session
 
 

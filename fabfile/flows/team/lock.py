@@ -51,7 +51,7 @@ def held(session: Session, task: str, wait: float = 0) -> Iterator[Session]:
         remote = session.remote
         remote.guard = lambda node: leases.guard(remote, node)
         try:
-            archives.retrieve(session)
+            archives.download_missing(session)
             yield session
         except Exception:
             _finish(session, replica, leases)

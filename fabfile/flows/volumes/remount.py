@@ -45,7 +45,7 @@ def _ban(session: Session, services: Sequence[Service], node: str) -> None:
     vacate = script("volumes/vacate.sh", prefix=_PREFIX, resources=resources, node=node)
     member.run(session, session.running(), vacate)
     with_volumes = [service for service in session.spec.services if service.volumes]
-    configuration.until(session, seconds=settling.seconds_for(with_volumes))
+    configuration.wait_for_services(session, seconds=settling.seconds_for(with_volumes))
 
 
 def _lift_bans(session: Session) -> None:

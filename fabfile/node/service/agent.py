@@ -33,6 +33,7 @@ _JUST_STARTED = 5
 
 
 def start(service: Service) -> None:
+    """Start the unit of a service, wait until it is ready, and let the proxies send it requests."""
     output = logs.Output(service)
     output.note_start()
     validate(service)
@@ -48,7 +49,9 @@ def start(service: Service) -> None:
         _launch_unless_running(service, unit, deadline)
         state = startup.wait_until_ready(service, unit, deadline)
     except startup.NotStarted as error:
-        raise ocf.Failed(_abandon_start(service, unit, deadline, output, _reason(service, error))) from error
+        raise ocf.Failed(
+            _abandon_start(service, unit, deadline, output, _start_failure(service, error))
+        ) from error
 
     files.remove(service.environment_file)  # systemd has read it
     if service.container_value(COMPLETED):
@@ -64,7 +67,7 @@ def start(service: Service) -> None:
     doubts.review(service, state)
 
 
-def _reason(service: Service, error: startup.NotStarted) -> str:
+def _start_failure(service: Service, error: startup.NotStarted) -> str:
     """Why a start has failed, with the cause first: Pacemaker keeps only 128 bytes."""
     if isinstance(error, startup.NotReady):
         return f"it {error}"
@@ -99,6 +102,7 @@ def _abandon_start(service: Service, unit: Unit, deadline: Deadline, output: log
 
 
 def monitor(service: Service) -> None:
+    """Raise Failed unless the service runs and is healthy; tell the cluster whether it is ready."""
     deadline = Deadline(ocf.timeout(20))
     files.remove(service.shortcut_file)
     try:
@@ -162,6 +166,7 @@ def _check_health(service: Service, deadline: Deadline) -> Probe:
 
 
 def _has_just_started(service: Service) -> bool:
+    """Whether this is the monitor operation that Pacemaker runs right after a start."""
     try:
         return (
             detaching.is_run_by_pacemaker()
@@ -172,6 +177,7 @@ def _has_just_started(service: Service) -> bool:
 
 
 def stop(service: Service) -> None:
+    """Drain the requests of a service, and end all of its processes."""
     deadline = Deadline(ocf.timeout(40))
     unit = Unit(service.unit, deadline)
     files.remove(service.running_file)

@@ -34,7 +34,7 @@ def variables(monkeypatch: pytest.MonkeyPatch) -> None:
 
 def accepted(keys: dict[str, Any], saved_place: str = "", restore: RestoreRequest | None = None) -> Backup:
     session = unsaved(replace(new_spec("demo"), backup=Backup(to=saved_place)), Silent())
-    final = wanted.read(session, parsed({"name": "demo", "outbound": True, **keys}), restore).final
+    final = wanted.read_wanted(session, parsed({"name": "demo", "outbound": True, **keys}), restore).final
     assert final
     return final.backup
 

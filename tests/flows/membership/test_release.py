@@ -89,11 +89,11 @@ def test_a_stopped_service_stays_stopped_on_machines_that_are_given_the_services
 
     # With a database, the kept configuration has no services.
     cluster.present, cluster.places, cluster.stopped, cluster.constraints = {}, {}, set(), ""
-    loop.take(cluster.session, release.AFTER_SERVICES)
+    loop.take(cluster.session, release.RESTORE_STOPS)
     loop.take(cluster.session, services.PHASE)
     assert (set(cluster.places), cluster.stopped) == ({"web"}, {"mails"})
 
-    loop.take(cluster.session, release.AFTER_SERVICES)
+    loop.take(cluster.session, release.RESTORE_STOPS)
     assert cluster.spec.held_services == ()
 
 

@@ -58,7 +58,9 @@ def assembled(session: Session, content: Content, root: Path, monkeypatch: pytes
 def test_a_node_gets_the_files_that_are_not_ignored(
     session: Session, app: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    release = assembled(session, sources.read(session, str(app), "web"), tmp_path / "node", monkeypatch)
+    release = assembled(
+        session, sources.pack_source(session, str(app), "web"), tmp_path / "node", monkeypatch
+    )
     paths = {path.relative_to(release).as_posix() for path in release.rglob("*")}
     assert paths == {
         ".deployignore",
@@ -78,18 +80,18 @@ def test_a_node_gets_the_files_that_are_not_ignored(
 def test_a_change_needs_an_archive_of_its_own_size(
     session: Session, app: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    first = sources.read(session, str(app), "web")
+    first = sources.pack_source(session, str(app), "web")
     os.utime(app / "large")
-    assert sources.read(session, str(app), "web") == first
+    assert sources.pack_source(session, str(app), "web") == first
 
     (app / "twin").write_text("other")
-    second = sources.read(session, str(app), "web")
+    second = sources.pack_source(session, str(app), "web")
     [(_, size)] = set(second.archives) - set(first.archives)
     assert size < 1000
     assert (assembled(session, second, tmp_path / "node", monkeypatch) / "twin").read_text() == "other"
 
     (app / "large").unlink()
-    assert set(first.archives).isdisjoint(sources.read(session, str(app), "web").archives)
+    assert set(first.archives).isdisjoint(sources.pack_source(session, str(app), "web").archives)
 
 
 def test_a_tar_archive_and_a_zip_file_are_the_same_release_as_their_folder(
@@ -102,14 +104,15 @@ def test_a_tar_archive_and_a_zip_file_are_the_same_release_as_their_folder(
         for path in app.rglob("*"):
             packed.write(path, path.relative_to(app))
     indexes = {
-        sources.read(session, str(tmp_path / name), "web").index for name in ("app", "app.tar.xz", "app.zip")
+        sources.pack_source(session, str(tmp_path / name), "web").index
+        for name in ("app", "app.tar.xz", "app.zip")
     }
     assert len(indexes) == 1
 
 
 def paths_in(session: Session, source: Path, monkeypatch: pytest.MonkeyPatch) -> set[str]:
     release = assembled(
-        session, sources.read(session, str(source), "web"), source.parent / "node", monkeypatch
+        session, sources.pack_source(session, str(source), "web"), source.parent / "node", monkeypatch
     )
     return {path.relative_to(release).as_posix() for path in release.rglob("*")}
 
@@ -163,7 +166,7 @@ def test_a_name_in_a_zip_file_is_read_in_its_encoding(
 
 def test_backslashes_do_not_lead_out_of_the_folder(session: Session, tmp_path: Path) -> None:
     with pytest.raises(UsageError, match="outside of its folder"):
-        sources.read(session, str(write_zip(tmp_path / "app.zip", ["..\\a"], 0)), "web")
+        sources.pack_source(session, str(write_zip(tmp_path / "app.zip", ["..\\a"], 0)), "web")
 
 
 def test_a_tar_archive_of_macos_is_entered_also_with_zstandard(
@@ -187,12 +190,12 @@ def test_a_file_that_cannot_be_unpacked_is_called_what_it_is(
 ) -> None:
     (tmp_path / "app").write_bytes(content)
     with pytest.raises(UsageError, match=re.escape(problem.replace("APP", str(tmp_path / "app")))):
-        sources.read(session, str(tmp_path / "app"), "web")
+        sources.pack_source(session, str(tmp_path / "app"), "web")
 
 
 def refusal_of(folder: Path) -> str:
     try:
-        sources.read(scripted(spec(), nodes())[0], str(folder), "web")
+        sources.pack_source(scripted(spec(), nodes())[0], str(folder), "web")
     except UsageError as error:
         return str(error)
     return ""
@@ -241,7 +244,7 @@ def test_an_archive_that_leaves_its_folder_is_refused_here_and_on_nodes(
             tar.addfile(member, io.BytesIO())
 
     with pytest.raises(UsageError):
-        sources.read(session, str(tmp_path / "bad.tar"), "web")
+        sources.pack_source(session, str(tmp_path / "bad.tar"), "web")
     (tmp_path / "node/folder").mkdir(parents=True)
     with pytest.raises(archives.Rejected):
         archives.unpack(str(tmp_path / "bad.tar"), str(tmp_path / "node/folder"))
@@ -252,5 +255,5 @@ def test_every_problem_of_a_folder_is_named_with_the_way_out(session: Session, a
     (app / "python").symlink_to("/usr/bin/python3")
     os.mkfifo(app / "pipe")
     with pytest.raises(UsageError) as raised:
-        sources.read(session, str(app), "web")
+        sources.pack_source(session, str(app), "web")
     assert [".deployignore" in problem for problem in raised.value.problems] == [True, True]

@@ -72,7 +72,7 @@ def test_a_saved_service_keeps_root_and_its_process_until_it_gets_a_user(with_ro
     assert apply.apply(with_root.session, [service(user="root")]).empty
     assert (users(with_root), with_root.starts) == ({"web": "root"}, starts)
 
-    phase.forecast(goals.read(with_root.session, [service()]), with_root.session)
+    phase.forecast(goals.read_goal(with_root.session, [service()]), with_root.session)
     [warning] = with_root.report.warnings
     assert "web runs as root" in warning and "'user: service-web'" in warning
 

@@ -85,7 +85,7 @@ def hand_over(session: Session, database: Database, roles: Handover) -> None:
 
     session.remote.fan_out(nodes_named(session, answering), "start Patroni", restart)
     run_on(session, database, [await_primary(session, database).primary], "conversion/probe.sh")
-    configuration.until(session)
+    configuration.wait_for_services(session)
     configuration.change(session, partial(conversion.end, database=database))
     if roles.standby in answering:
         await_streaming(session, database, roles.standby)
