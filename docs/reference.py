@@ -5,6 +5,7 @@
 """
 
 import inspect
+import json
 import re
 import sys
 from pathlib import Path
@@ -12,10 +13,12 @@ from xml.sax.saxutils import escape
 
 from fabfile import ns
 from fabfile.core.spec.cluster import CLUSTER_OPTIONS
+from fabfile.core.spec.options import Form
 from fabfile.core.spec.service_options import FIELDS, markdown
 
 DOCS = Path(__file__).resolve().parent
 AGENT = DOCS.parent / "data/puppet/modules/sirikata_cluster/files/agents/service"
+DECLARED = DOCS.parent / "fabfile/node/service/declared.py"
 KEYWORDS = DOCS.parent / "fabfile/library/options.py"
 BEGIN, END = "<!-- options: written by `python -m docs.reference` -->\n", "<!-- end of options -->\n"
 
@@ -72,6 +75,7 @@ def pages() -> dict[Path, str]:
         DOCS / "reference/tasks.md": reference(),
         services: f"{before}{BEGIN}\n{markdown()}\n{END}{rest.partition(END)[2]}",
         AGENT: agent(AGENT.read_text()),
+        DECLARED: declared(),
         KEYWORDS: keywords(),
     }
 
@@ -85,6 +89,33 @@ def keywords() -> str:
             kind = "str" if option.choices and not option.is_list else inspect.formatannotation(option.type)
             text += f"    {option.name}: {kind}\n"
     return text
+
+
+def declared() -> str:
+    """The module with the defaults and the checks of the agent's parameters.  Nodes lack the declarations."""
+    defaults = ""
+    forms = ""
+    for option in FIELDS.values():
+        if not option.parameter:
+            continue
+        if default := option.agent_default or option.default:
+            defaults += f'    "{option.name}": {json.dumps(str(default))},\n'
+        if form := option.agent_check or (_NUMBER if option.type is int else None):
+            forms += f'    "{option.name}": ({json.dumps(form.pattern)}, {json.dumps(form.wanted)}),\n'
+    return _DECLARED.format(defaults=defaults, forms=forms)
+
+
+_NUMBER = Form("[0-9]+", "a number")
+_DECLARED = '''\
+"""The agent's parameters.  `python -m docs.reference` writes this file from the options of a service."""
+
+DEFAULTS = {{
+{defaults}}}
+
+# A regular expression for the whole value, and the valid values in words.
+FORMS = {{
+{forms}}}
+'''
 
 
 def agent(text: str) -> str:

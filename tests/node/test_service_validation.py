@@ -32,6 +32,8 @@ from fabfile.node.service.validation import validate
         ("kill_mode", "none", ocf.ERR_CONFIGURED, "kill_mode"),
         ("stop_signal", "SIGNOTHING", ocf.ERR_CONFIGURED, "stop_signal"),
         ("start_timeout", "soon", ocf.ERR_CONFIGURED, "start_timeout"),
+        ("open_files", "many", ocf.ERR_CONFIGURED, "not a number: many"),
+        ("port", "65536", ocf.ERR_CONFIGURED, "not a port"),
         ("memory", "much", ocf.ERR_CONFIGURED, "memory"),
         ("cpu", "all", ocf.ERR_CONFIGURED, "cpu"),
         ("cpu", "0", ocf.ERR_CONFIGURED, "cpu"),

@@ -17,6 +17,17 @@ TASKS: Final = {
 }
 
 
+@dataclass(frozen=True)
+class Form:
+    """The check of a text by a regular expression for all of it.  `wanted`: the valid texts in words."""
+
+    pattern: str
+    wanted: str
+
+    def __call__(self, text: str) -> list[str]:
+        return [] if re.fullmatch(self.pattern, text) else [f"must be {self.wanted}, got {shown(text)}"]
+
+
 @dataclass(frozen=True, kw_only=True)
 class Option:
     """An option of a cluster, a service, a database, a volume or a Redis.
@@ -63,6 +74,11 @@ class Option:
     split      whether it is split into words as a shell would
     relation   whether it names other services
     derived    whether this tool computes it, so that commands and files do not have it
+
+    What the resource agent knows of a parameter, by node/service/declared.py:
+    agent_default  its value if the resource lacks it; by default, `default`
+    agent_check    the values with which a service may start; by default any text, or any number.  It must
+                   accept all values that any version has written, since a running cluster keeps them
     """
 
     name: str
@@ -102,6 +118,9 @@ class Option:
     split: bool = False
     relation: bool = False
     derived: bool = False
+
+    agent_default: str = ""
+    agent_check: Form | None = None
 
     @property
     def key(self) -> str:

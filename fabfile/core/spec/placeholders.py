@@ -9,19 +9,18 @@
 They are replaced in the command line, in both probes and in the paths, but not in the values of variables:
 wherever one is a whole word, with none of [A-Za-z0-9_] at either side.  A shell's variable, `$NODE` or
 `${NODE}`, is left alone.  To pass such a word unchanged, let a shell combine it: /bin/sh -c 'exec
-/usr/bin/program NO""DE'.  The resource agent (service.py) does the same: keep the two alike.
+/usr/bin/program NO""DE'.
 """
 
-import re
 from collections.abc import Mapping
 from dataclasses import replace
 from typing import Final
 
 from ...node.shared.contract import NODE_REFERENCES
+from ...node.shared.placeholders import PLACEHOLDER, pid_folder
 from .node import Node
 from .service import Service, ip_of
 
-NAMES = ("PIDFILE", "FQDN", "NODE", "ADDRESS", "WORKDIR")
 # The default folder; Puppet has the same (manifests/folders.pp).
 WORKDIR = "/var/lib/sirikata-cluster/work"
 # What takes as many bytes as anything that a placeholder stands for: the longest names of nodes and clusters,
@@ -41,17 +40,16 @@ MEANINGS: Final[Mapping[str, str]] = {
     "ADDRESS": "its floating address, or else that of its node",
     "WORKDIR": "its node's folder for data",
 }
-_PLACE = re.compile(r"(?<![A-Za-z0-9_$])(?<!\$\{)(" + "|".join(NAMES) + r")(?![A-Za-z0-9_])")
 
 
 def used(text: str) -> set[str]:
     """The placeholders in a text."""
-    return set(_PLACE.findall(text))
+    return set(PLACEHOLDER.findall(text))
 
 
 def fill(text: str, values: Mapping[str, str]) -> str:
     """The text with the placeholders replaced; those without a value stay."""
-    return _PLACE.sub(lambda match: values.get(match.group(), match.group()), text)
+    return PLACEHOLDER.sub(lambda match: values.get(match.group(), match.group()), text)
 
 
 def as_references(text: str) -> str:
@@ -73,4 +71,4 @@ def values(service: Service, node: Node, cluster: str, workdir: str = WORKDIR) -
     address = ip_of(service.address) or node.address
     known = {"NODE": node.name, "FQDN": node.certname(cluster), "ADDRESS": address, "WORKDIR": workdir}
     # Without a path, the resource agent chooses one for a command that uses PIDFILE.
-    return known | {"PIDFILE": fill(service.pidfile, known) or f"/run/sirikata/{service.id}/pid"}
+    return known | {"PIDFILE": fill(service.pidfile, known) or f"{pid_folder(service.id)}/pid"}

@@ -58,6 +58,7 @@ class Service:
 
     A field is declared here and nowhere else: the options of `fab service.add`, the words of a file, the
     parameters of Cluster.add_service() and the documentation are views of it (service_options.py).
+    `python -m docs.reference` derives the resource agent's defaults, checks and meta-data from it.
     Its command lines and paths may hold placeholders (placeholders.py).
     """
 
@@ -109,7 +110,12 @@ class Service:
         False, "run its container to the end once for each release; it is ready once that has succeeded"
     )
     user: str = option(
-        "", "the user to run as", metavar="USER", unset="an account of its own", check=checks.user
+        "",
+        "the user to run as",
+        metavar="USER",
+        unset="an account of its own",
+        check=checks.user,
+        agent_default="root",
     )
     cwd: str = option("", "the working directory", unset="/, or its release", **_PATH)
     env: Variables = option((), "environment variables", metavar="KEY=VALUE", check=checks.environment)
@@ -328,12 +334,14 @@ class Service:
     )
     beside: Ids = option((), "a service to share a node with", word="with", **_IDS)
     apart_from: Ids = option((), "a service never to share a node with", **_IDS)
-    start_timeout: int = option(60, "seconds to become ready", **_SECONDS)
+    start_timeout: int = option(60, "seconds to become ready", agent_check=checks.timeout, **_SECONDS)
     stop_timeout: int | None = option(
         None,
         "seconds to stop, before it is killed",
         type=int,
         unset=f"{STOP_TIMEOUT}, or {_WORKER_STOP_TIMEOUT} for a worker",
+        agent_default=str(STOP_TIMEOUT),
+        agent_check=checks.timeout,
         **_SECONDS,
     )
     stop_signal: str = option(
@@ -345,6 +353,7 @@ class Service:
         metavar="MODE",
         unset="the main one first",
         check=checks.kill_mode,
+        agent_check=checks.kill_mode,
     )
     memory: str = option(
         "", "the memory limit, such as 512M", metavar="SIZE", check=checks.memory, convert=amounts.as_memory

@@ -12,7 +12,6 @@ node that runs the service; without a HOST it is that node's loopback, 127.0.0.1
 import re
 import unicodedata
 from collections import Counter
-from collections.abc import Callable
 from ipaddress import ip_address, ip_interface
 from signal import Signals
 
@@ -23,6 +22,7 @@ from ..printable import is_printable
 from . import agents
 from .application import NAME as APPLICATION_NAME
 from .names import is_user
+from .options import Form
 
 # The address of a service for which an unused one is chosen.
 AUTO = "auto"
@@ -41,32 +41,29 @@ _LONGEST_DOMAIN = 200  # characters; it is part of the names of files
 _PREFIX = re.compile(r"(/(?!\.{1,2}(/|$))[A-Za-z0-9._~-]{1,100}){0,10}/?")
 
 
-def _form(pattern: str, wanted: str) -> Callable[[str], list[str]]:
-    return lambda text: [] if re.fullmatch(pattern, text) else [f"must be {wanted}, got {shown(text)}"]
-
-
-# signal(7), with the real-time ones as systemd writes them.  The resource agent has the same list.
-signal = _form(
+# signal(7), with the real-time ones as systemd writes them.
+signal = Form(
     r"(SIG)?(HUP|INT|QUIT|ILL|TRAP|ABRT|BUS|FPE|KILL|USR1|SEGV|USR2|PIPE|ALRM|TERM|STKFLT|CHLD|CONT|STOP|TSTP|TTIN|TTOU"
     r"|URG|XCPU|XFSZ|VTALRM|PROF|WINCH|IO|PWR|SYS|RTMIN(\+([1-9]|[12][0-9]|30))?|RTMAX(-([1-9]|[12][0-9]|30))?)",
     "a signal, such as TERM, INT or QUIT",
 )
 # systemd.kill(5).  Its other modes leave processes behind.
-kill_mode = _form("control-group|mixed", "control-group or mixed")
+kill_mode = Form("control-group|mixed", "control-group or mixed")
+timeout = Form("0*[1-9][0-9]*", "a number of seconds")
 # Copies run on all nodes, in the second case with one that leads.
-copies = _form("all|promotable", "all or promotable")
+copies = Form("all|promotable", "all or promotable")
 # As systemd reads it (systemd.resource-control(5), MemoryMax=).
-memory = _form("[1-9][0-9]{0,8}[MGT]", "a whole number of M, G or T, such as 512M")
-cpu = _form(
+memory = Form("[1-9][0-9]{0,8}[MGT]", "a whole number of M, G or T, such as 512M")
+cpu = Form(
     r"(?=.*[1-9])([0-9]{1,3}(\.[0-9]{1,2})?|[0-9]{1,5}%)",
     "a number of cores, such as 1.5, or percent of one core, such as 150%",
 )
-database = _form(r"[a-z][a-z0-9_-]*(/[a-z_][a-z0-9_-]*)?", "the id of a database, or ID/NAME, such as db")
-host_header = _form(
+database = Form(r"[a-z][a-z0-9_-]*(/[a-z_][a-z0-9_-]*)?", "the id of a database, or ID/NAME, such as db")
+host_header = Form(
     rf"({_HOST.pattern})(:[0-9]{{1,5}})?", "a host name, such as www.example.edu, or NAME:PORT"
 )
-timezone = _form(r"[A-Za-z][A-Za-z0-9_+-]*(/[A-Za-z0-9_+-]+){0,2}", "a time zone, such as Europe/Berlin")
-folder = _form(r"(/(?!\.{1,2}(/|$))[ -.0-~]+){2,}", "the path of a folder such as /var/lib/web")
+timezone = Form(r"[A-Za-z][A-Za-z0-9_+-]*(/[A-Za-z0-9_+-]+){0,2}", "a time zone, such as Europe/Berlin")
+folder = Form(r"(/(?!\.{1,2}(/|$))[ -.0-~]+){2,}", "the path of a folder such as /var/lib/web")
 
 
 def identifier(text: str) -> list[str]:

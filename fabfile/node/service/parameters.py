@@ -11,18 +11,12 @@ from ..files import read_text
 from ..releases import layout
 from ..shared import words
 from ..shared.contract import NODE_REFERENCES, SERVICE_UNIT_PREFIX
+from ..shared.placeholders import PLACEHOLDER, pid_folder
+from .declared import DEFAULTS
 
-DEFAULTS = {
-    "user": "root",
-    "stop_signal": "TERM",
-    "stop_timeout": "20",
-    "start_timeout": "60",
-}
 STATE_FOLDER = "/run/resource-agents"
 UNIT_FOLDERS = "/run/sirikata-units"
 SHORTEST_SECRET = 4  # a shorter one would be found in any text
-# As in fabfile/core/spec/placeholders.py.
-PLACEHOLDER = re.compile(r"(?<![A-Za-z0-9_$])(?<!\$\{)(PIDFILE|FQDN|NODE|ADDRESS|WORKDIR)(?![A-Za-z0-9_])")
 _REFERENCE = re.compile(r"\{(" + "|".join(map(re.escape, NODE_REFERENCES)) + r")\}")
 
 
@@ -96,7 +90,7 @@ class Service:
         self.pidfile = self._path("pidfile")
         self.pid_folder = ""  # only if the agent chooses the PID file
         if not (self.pidfile or self.is_container) and "PIDFILE" in PLACEHOLDER.findall(parameter("command")):
-            self.pid_folder = f"/run/sirikata/{escaped_name}"
+            self.pid_folder = pid_folder(escaped_name)
             self.pidfile = f"{self.pid_folder}/pid"
 
     @cached_property

@@ -7,6 +7,7 @@ import signal
 from ..commands import run
 from ..releases import layout
 from . import folders, logs
+from .declared import FORMS
 from .parameters import Invalid, Missing, Service, cpu_quota, megabytes, parameter
 from .probes import Probe
 
@@ -60,17 +61,12 @@ def _check_paths(service: Service) -> None:
 def _check_limits(service: Service) -> None:
     if not _is_signal(service.stop_signal):
         raise Invalid(f"stop_signal: no such signal: {parameter('stop_signal')}")
-    if parameter("kill_mode") not in ("", "control-group", "mixed"):
-        raise Invalid(f"kill_mode: neither control-group nor mixed: {parameter('kill_mode')}")
-    for name in ("start_timeout", "stop_timeout"):
-        seconds = parameter(name)
-        if not (seconds.isascii() and seconds.isdecimal() and int(seconds) > 0):
-            raise Invalid(f"{name}: not a number of seconds: {seconds}")
-    for name in ("open_files", "time_limit"):
-        if not (parameter(name) or "0").isdecimal():
-            raise Invalid(f"{name}: not a number: {parameter(name)}")
     if service.port and not (service.port.isdecimal() and int(service.port) < 65536):
         raise Invalid(f"port: not a port: {service.port}")
+    for name, (pattern, wanted) in FORMS.items():
+        value = parameter(name)
+        if value and not re.fullmatch(pattern, value):
+            raise Invalid(f"{name}: not {wanted}: {value}")
     if parameter("cpu"):
         cpu_quota(parameter("cpu"))
     if parameter("memory"):

@@ -1,14 +1,11 @@
 """What stands for something of a node, and what only looks like it."""
 
 import pytest
-from hypothesis import given, settings
-from hypothesis import strategies as st
 
 from fabfile.core.services.capacity import wish_problems
 from fabfile.core.spec.node import Node
-from fabfile.core.spec.placeholders import NAMES, fill, used, values
+from fabfile.core.spec.placeholders import fill, used, values
 from fabfile.core.spec.service import Service
-from fabfile.node.service.parameters import PLACEHOLDER
 
 NODE = Node(index=1, name="node1", address="10.0.0.2", ssh_host="", state="running", id="x")
 VALUES = values(Service(id="web", command="/bin/true"), NODE, "demo")
@@ -51,15 +48,6 @@ def test_a_node_may_have_another_folder() -> None:
 
 def test_placeholders_are_found() -> None:
     assert used("/bin/x --pid PIDFILE $NODE ADDRESS") == {"PIDFILE", "ADDRESS"}
-
-
-pieces = st.sampled_from([*NAMES, "$", "${", "}", "_", "a", "9", " ", "-", "'", '"', "é", "\\"])
-
-
-@settings(max_examples=60, deadline=None)
-@given(text=st.lists(pieces, min_size=1, max_size=20).map("".join))
-def test_the_resource_agent_fills_in_the_same(text: str) -> None:
-    assert PLACEHOLDER.sub(lambda found: VALUES[found[0]], text) == fill(text, VALUES)
 
 
 @pytest.mark.parametrize("log", ["/var/log/NODE-web.log", "/var/log/FQDN/ADDRESS.log", "WORKDIR/web.log"])
