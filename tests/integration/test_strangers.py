@@ -12,8 +12,9 @@ from subprocess import PIPE, Popen
 import pytest
 import yaml
 
-from tests.pages import DOCS
+from tests.pages import DOCS, Example, examples
 from tests.releases.record import is_in_history, unpack
+from tests.sirikata.pack import lay_out
 
 from .lab import FAB, Cluster, call, eventually, machine
 from .rig import Rig, rig
@@ -170,6 +171,70 @@ def test_the_metrics_are_open_only_to_their_clients(own: Own) -> None:
 
     del own.site.document["metrics"], own.site.document["metrics-clients"]
     own.site.up()
+
+
+def examples_of_pages() -> list[Example]:
+    return [example for page in sorted(DOCS.glob("*/*.md")) for example in examples(page.read_text())]
+
+
+def file_servers_of_pages() -> dict[int, dict]:
+    """The file servers in the pages' cluster files, each with a port and a domain of its own.
+
+    They lose their stores, whose ports the stranger tries in the story of production.
+    """
+    servers = []
+    for example in examples_of_pages():
+        if example.language == "yaml" and "http.server" in example.text:
+            services = yaml.safe_load(example.text.replace("${PORT:-8000}", "8000")).get("services", {})
+            servers += [entry for entry in services.values() if "http.server" in entry.get("command", "")]
+    renumbered = {}
+    for port, entry in enumerate(servers, 8200):
+        kept = {key: value for key, value in entry.items() if key not in ("database", "redis", "volumes")}
+        text = re.sub(r"\b80\d\d\b", str(port), yaml.safe_dump(kept))
+        renumbered[port] = yaml.safe_load(text.replace(".example.org", f"{port}.example.org"))
+    return renumbered
+
+
+def test_the_examples_of_the_pages_offer_only_their_domains_and_published_ports(own: Own) -> None:
+    site, before = own.site, dict(own.site.document["services"])
+    servers = file_servers_of_pages()
+    assert len(servers) > 10
+    (site.folder / "sorry.html").write_text("<p>Sorry</p>")
+    (site.folder / "login").write_text("alice:wonderland")
+    site.cluster.ok("secrets.set", "STAGING_LOGIN", f"--file={site.folder}/login")
+    site.document["services"] = {f"server{port}": entry for port, entry in servers.items()}
+    site.document["packages"] = ["redis-server"]
+    site.up("--yes")
+    for example in examples_of_pages():
+        if re.match(r"fab service.add demo \w+ .*(http.server|redis-server)", example.text):
+            words = shlex.split(example.text.replace("--address=auto", f"--address={own.address}"))
+            site.cluster.ok("service.add", *words[3:])
+
+    listening = set().union(*map(own.stranger.listening, HOSTS))
+    assert listening >= {f"tcp/{port}" for port in (*servers, 8081, 8082, 8100, 6379)}
+    offered = SSH | {"tcp/80", "tcp/443", "tcp/8101"}
+    reached = own.stranger.reached_by_address("db1") | own.stranger.reached_by_address("db2")
+    assert reached.pop(own.address) == offered | {"tcp/8081"}
+    assert reached == dict.fromkeys(reached, offered)
+
+    site.document["services"] = before
+    site.up("--yes", "--delete-data")
+
+
+def test_clients_reach_a_sirikata_world_and_nobody_reaches_its_commanders(own: Own) -> None:
+    site = own.site
+    archive = str(site.folder / "sirikata.tar.bz2")
+    packed = site.cluster.home.fab(
+        "sirikata.package", str(lay_out(site.folder / "build")), f"--output={archive}"
+    )
+    assert packed.exit == 0, packed
+    site.cluster.ok("sirikata.sync", archive)
+    site.cluster.ok("sirikata.world", "--spaces=2")
+
+    assert set().union(*map(own.stranger.listening, HOSTS)) >= {"tcp/6379", "tcp/6666", "tcp/9000"}
+    reached = set().union(*map(own.stranger.reached, HOSTS))
+    assert reached - SSH - GAME - MAIL == {"tcp/6667", "tcp/6669", "tcp/6700"}
+    site.up("--yes", "--delete-data")
 
 
 def test_after_a_boot_the_ports_are_closed_before_a_service_starts(own: Own) -> None:
