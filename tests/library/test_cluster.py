@@ -1,6 +1,7 @@
 """The facade: a method of Cluster opens the cluster once, locked where it changes it, and calls its flow."""
 
 import inspect
+import pkgutil
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
 from typing import Any
@@ -54,9 +55,15 @@ class Flows:
         yield self
 
 
-def called(monkeypatch: pytest.MonkeyPatch, act: Callable[[Cluster], object]) -> list[str]:
+def noted_flows(monkeypatch: pytest.MonkeyPatch) -> Flows:
     flows = Flows()
-    monkeypatch.setattr(cluster, "flows", flows)
+    for module in pkgutil.iter_modules(cluster.__path__):
+        monkeypatch.setattr(f"{cluster.__name__}.{module.name}.flows", flows)
+    return flows
+
+
+def called(monkeypatch: pytest.MonkeyPatch, act: Callable[[Cluster], object]) -> list[str]:
+    flows = noted_flows(monkeypatch)
     act(Cluster("demo"))
     return flows.calls
 
@@ -132,8 +139,7 @@ def test_a_method_says_what_it_does_and_takes_few_parameters(method: str) -> Non
 def test_only_force_boots_more_nodes_than_their_hardware_bears(
     monkeypatch: pytest.MonkeyPatch, force: bool
 ) -> None:
-    flows = Flows()
-    monkeypatch.setattr(cluster, "flows", flows)
+    flows = noted_flows(monkeypatch)
     demo = Cluster("demo")
     for boot in (demo.boot, demo.launch, lambda force: demo.bring_up(spec(), {}, force=force)):
         boot(force=force)
