@@ -8,6 +8,7 @@ ID.ready     present while the proxies of all nodes are to choose that copy
 ID.unready   present while they are to choose it only if no copy is ready
 ID.refused   present while the containers of this node may be unable to connect to it
 ID.stopped   present while the service is stopped on purpose, on all nodes
+node.outside present while this node has no quorum, so that the other proxies send it no requests
 
 proxy.copies load      after HAProxy has started: gives it what has changed meanwhile
 proxy.copies end ID    after a copy has ended by itself
@@ -42,6 +43,11 @@ def set_closed(service: str, *, is_closed: bool) -> None:
 def set_stopped(services: Iterable[str]) -> None:
     """Say which services are stopped on purpose."""
     _mark_only(services, "stopped")
+
+
+def set_outside(is_outside: bool) -> None:
+    """Say whether this node lacks the quorum."""
+    _update({"node.outside": "1" if is_outside else ""})
 
 
 def set_refused(ids: Iterable[str]) -> None:

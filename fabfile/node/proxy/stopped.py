@@ -55,5 +55,6 @@ class Follower:
         except (OSError, ElementTree.ParseError):  # this node has not joined yet
             return
         everything = {primitive.get("id", "") for primitive in cib.iter("primitive")}
+        copies.set_outside(is_outside)
         copies.set_stopped(everything if is_outside else stopped_ids(cib))
         self._version = version

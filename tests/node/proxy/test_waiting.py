@@ -191,6 +191,16 @@ def test_nobody_waits_for_a_service_that_was_stopped_on_purpose(shop: Shop) -> N
         assert later.result().status == 200
 
 
+def test_a_node_without_quorum_gets_no_visitors_from_the_others(shop: Shop) -> None:
+    end_copies(shop, 0)
+    with shop.proxies[1].here():
+        copies.set_outside(True)
+    until(lambda: shop.proxies[0].down("waiting:web") >= {"node1", "node1.fallback"})
+    with visitors(shop, ("GET", None), ("POST", b"entry")) as waiting:
+        start_copy(shop, 0)
+        assert [answer.result()[:2] for answer in waiting] == [(200, "node0")] * 2
+
+
 def test_a_stop_for_a_deployment_or_a_restart_is_not_one_on_purpose() -> None:
     resources = "".join(f'<primitive id="{name}"/>' for name in ("halted", "deployed", "running"))
     role = '<nvpair name="target-role" value="Stopped"/>'
