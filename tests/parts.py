@@ -81,8 +81,6 @@ PARTS: dict[str, tuple[str, ...]] = {
     "restore": ("test_restore_after_down.py",),
     "disaster": ("test_distant_bucket.py", "test_disaster.py"),
     "postgresql-release": ("test_postgresql_release.py",),
-    "upgrade": ("test_upgrade.py",),
-    "upgrade-state": ("test_upgrade_state.py",),
     "conversion": ("test_conversion.py",),
     "data": ("test_data.py",),
     "data-backups": ("test_data_backups.py",),
@@ -113,7 +111,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     ),
     "production": ("production/test_story.py",),
     "production-faults": ("production/test_faults.py",),
-    "production-upgrade": ("production/test_upgrade.py",),
+    "upgrade": ("production/test_upgrade.py",),
     "visitors": ("test_visitors.py",),
     "rented-hosts": ("test_rented.py",),
     "host-habits": ("test_host_habits.py",),
@@ -204,9 +202,7 @@ ON_ANY_RELEASE = (
     "power-cuts",
     "rotation",
     "disaster",
-    "upgrade-state",
     "production",
-    "production-upgrade",
 )
 IN_CI = (SLOW, "ec2-api", "production")
 WITHOUT_MACHINES = ("ec2-api", "compose", SLOW)

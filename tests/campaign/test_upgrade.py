@@ -26,7 +26,8 @@ NEIGHBOUR = """\
 
 
 @pytest.mark.parametrize(
-    "commit", ["7b5083f", "577fbf9", "92cf168", "53fac68b", "ab75f813", "0d76e6e5", "55fc269b", "af73e265"]
+    "commit",
+    ["7b5083f", "577fbf9", "92cf168", "53fac68b", "ab75f813", "0d76e6e5", "55fc269b", "af73e265", "f752bcfd"],
 )
 def test_an_upgrade_interrupts_no_service(home: Home, tmp_path: Path, commit: str) -> None:
     if not is_in_history(commit):

@@ -13,14 +13,13 @@ import pytest
 import yaml
 
 from tests.pages import DOCS, Example, examples
-from tests.releases.record import is_in_history, unpack
 from tests.sirikata.pack import lay_out
 
-from .lab import FAB, Cluster, call, eventually, machine
+from . import earlier
+from .lab import Cluster, eventually, machine
 from .rig import Rig, rig
 from .stores import Stores
 from .stranger import Stranger, listener, stranger
-from .test_upgrade import PREVIOUS_RELEASE
 
 pytestmark = [pytest.mark.usefixtures("real_machines"), pytest.mark.timeout(2400)]
 
@@ -77,10 +76,7 @@ WEB_PID = "systemctl show --value --property=MainPID sirikata-service-web"
 
 @pytest.fixture(scope="module")
 def own(tmp_path_factory: pytest.TempPathFactory, suite: str) -> Iterator[Own]:
-    if not is_in_history(PREVIOUS_RELEASE):
-        pytest.skip(f"the history of this clone does not have {PREVIOUS_RELEASE}")
-    sources = tmp_path_factory.mktemp("release")
-    unpack(PREVIOUS_RELEASE, sources)
+    release = earlier.unpacked(earlier.PREVIOUS_RELEASE, tmp_path_factory.mktemp("release"))
     folder = tmp_path_factory.mktemp("strangers")
     page = (DOCS / "operations/own-hosts.md").read_text()
     document = yaml.safe_load(re.findall(r"```yaml\n(.*?)```", page, re.DOTALL)[0])
@@ -93,10 +89,7 @@ def own(tmp_path_factory: pytest.TempPathFactory, suite: str) -> Iterator[Own]:
         document["services"]["game"] = {"command": listener(27015, 27016, 5678), "on": 1, "failover": False}
         document["services"]["mail"] = {"command": listener(2525), "on": 1, "address": address}
         site = Stores(Cluster(hosts.owner(folder / "home"), document["name"]), folder, document)
-        file = folder / "cluster.yaml"
-        file.write_text(yaml.safe_dump(document))
-        done = call([str(FAB), "up", f"--file={file}"], cwd=sources, env=site.cluster.home.env, timeout=1800)
-        assert done.exit == 0, done
+        release.up(site)
         before = outsider.reached("db2")
         pid = hosts["db2"].said(WEB_PID)
 

@@ -30,12 +30,16 @@ class Run:
 
 @dataclass(frozen=True)
 class Result:
-    """The duration of a run without its repetition, and the tests that did not pass at once."""
+    """The duration of a run without its repetition, and the tests that did not pass at once.
+
+    `seconds` has the duration of each test, with the fixtures that it was the first or the last to use.
+    """
 
     minutes: float
     failed: list[str] = field(default_factory=list)
     flaky: list[str] = field(default_factory=list)
     skipped: list[str] = field(default_factory=list)
+    seconds: dict[str, float] = field(default_factory=dict)
 
     @property
     def verdict(self) -> str:

@@ -90,7 +90,12 @@ class Runner:
 
         if code not in (pytest.ExitCode.OK, pytest.ExitCode.TESTS_FAILED) or not report.exists():
             return Result(minutes, failed=[f"pytest ended with exit code {code}"])
-        return Result(minutes, failed=_tests(report, "failure", "error"), skipped=_tests(report, "skipped"))
+        return Result(
+            minutes,
+            failed=_tests(report, "failure", "error"),
+            skipped=_tests(report, "skipped"),
+            seconds=_seconds(report),
+        )
 
 
 def _tests(report: Path, *outcomes: str) -> list[str]:
@@ -98,5 +103,14 @@ def _tests(report: Path, *outcomes: str) -> list[str]:
     names = set()
     for test in ElementTree.parse(report).iter("testcase"):
         if any(detail.tag in outcomes for detail in test):
-            names.add(f"{test.get('classname')}::{test.get('name')}")
+            names.add(_name(test))
     return sorted(names)
+
+
+def _seconds(report: Path) -> dict[str, float]:
+    """The duration of each test of a JUnit report."""
+    return {_name(test): float(test.attrib["time"]) for test in ElementTree.parse(report).iter("testcase")}
+
+
+def _name(test: ElementTree.Element) -> str:
+    return f"{test.get('classname')}::{test.get('name')}"

@@ -1,5 +1,6 @@
 """The command that runs all parts, with a real pytest on a small checkout."""
 
+import json
 import os
 import signal
 import subprocess
@@ -93,6 +94,13 @@ def test_a_part_that_has_passed_runs_again_only_after_a_change(checkout: Checkou
     (checkout.root / "uncommitted.py").touch()
     code, output = checkout.prove("jobs", "--show")
     assert (code, "jobs 13 not run" in output) == (1, True), output
+
+
+def test_the_result_keeps_the_time_of_each_test(checkout: Checkout) -> None:
+    checkout.write("time.sleep(0.2)")
+    assert checkout.prove("jobs")[0] == 0
+    [result] = checkout.root.with_name("cache").glob("*/jobs-*.json")
+    assert json.loads(result.read_text())["seconds"]["test_it::test_it"] >= 0.2
 
 
 @pytest.mark.parametrize(
