@@ -3,8 +3,7 @@
 import pytest
 
 from fabfile.core.backups import folders
-from fabfile.core.backups.folders import Record
-from fabfile.core.backups.places import Repository
+from fabfile.node.shared.backups import Record, Repository
 from tests.builders import service
 
 NOW = 1_800_000_000

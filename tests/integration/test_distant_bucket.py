@@ -15,11 +15,12 @@ from fabfile.core.postgresql import timelines
 from fabfile.core.postgresql.repository import configuration
 from fabfile.core.spec.database import Database
 from fabfile.node import actions
-from fabfile.node.backups import restic, settings
+from fabfile.node.backups import restic
 from fabfile.node.backups.s3 import Bucket
 from fabfile.node.postgresql import program, repository, restore, scratch
 from fabfile.node.postgresql.repository import Repository
 from fabfile.node.postgresql.server import Server, output, write_file
+from fabfile.node.shared.backups import Repository as ResticRepository
 
 from . import programs
 from .clock import zone_where_the_night_begins
@@ -153,7 +154,7 @@ def test_the_next_hour_makes_up_for_a_nightly_backup_that_was_throttled(
 
 
 @pytest.fixture
-def snapshots(way: Gateway, access: Access, tmp_path: Path) -> settings.Repository:
+def snapshots(way: Gateway, access: Access, tmp_path: Path) -> ResticRepository:
     """A repository of restic with one snapshot of `tmp_path`."""
     programs.require("restic", "restic")
     made = places.repository(way.place(tmp_path.name), "redis.queue", "ours", access)
@@ -166,7 +167,7 @@ def snapshots(way: Gateway, access: Access, tmp_path: Path) -> settings.Reposito
     return made
 
 
-def maintain(snapshots: settings.Repository, way: Gateway, *, only_if_due: bool = True) -> tuple[bool, str]:
+def maintain(snapshots: ResticRepository, way: Gateway, *, only_if_due: bool = True) -> tuple[bool, str]:
     """Whether it has downloaded data, and its error."""
     way.requests.clear()
     error = ""
@@ -178,7 +179,7 @@ def maintain(snapshots: settings.Repository, way: Gateway, *, only_if_due: bool 
 
 
 def test_a_timer_downloads_data_once_a_day_and_a_command_each_time(
-    snapshots: settings.Repository, way: Gateway, clock: pytest.MonkeyPatch
+    snapshots: ResticRepository, way: Gateway, clock: pytest.MonkeyPatch
 ) -> None:
     set_zone(clock, "TODAY+12")
     assert maintain(snapshots, way) == (True, "")
@@ -191,7 +192,7 @@ def test_a_timer_downloads_data_once_a_day_and_a_command_each_time(
 
 
 def test_a_damaged_repository_stays_an_error_without_a_download_each_hour(
-    snapshots: settings.Repository, way: Gateway, s3: Minio, tmp_path: Path
+    snapshots: ResticRepository, way: Gateway, s3: Minio, tmp_path: Path
 ) -> None:
     name = max(s3.names(f"{tmp_path.name}/redis.queue/data/"), key=lambda name: len(s3.read(name)))
     content = s3.read(name)
@@ -208,7 +209,7 @@ def test_a_damaged_repository_stays_an_error_without_a_download_each_hour(
 
 @pytest.mark.parametrize(("method", "word"), [("GET", "/writer"), ("PUT", "/data/")])
 def test_a_snapshot_outlasts_a_throttled_request(
-    snapshots: settings.Repository, way: Gateway, tmp_path: Path, method: str, word: str
+    snapshots: ResticRepository, way: Gateway, tmp_path: Path, method: str, word: str
 ) -> None:
     (tmp_path / "files/dump.rdb").write_bytes(b"changed")
     throttle_once(way, method, word)
@@ -217,7 +218,7 @@ def test_a_snapshot_outlasts_a_throttled_request(
     assert len(restic.snapshots(snapshots)) == 2
 
 
-def test_a_server_that_keeps_throttling_is_called_busy(snapshots: settings.Repository, way: Gateway) -> None:
+def test_a_server_that_keeps_throttling_is_called_busy(snapshots: ResticRepository, way: Gateway) -> None:
     way.throttles = lambda method, path: True
     with pytest.raises(actions.Failure, match=r"is too busy \(TooManyRequests"):
         Bucket(snapshots).is_empty()

@@ -28,7 +28,7 @@ SERVER = """
 import socket, sys
 from sirikata_node import corosync
 from sirikata_node.depot import server, store
-from sirikata_node.releases import layout
+from sirikata_node.shared.releases import layout
 top = sys.argv[1]
 corosync.CONFIGURATION = f"{top}/corosync.conf"
 store.FOLDER = layout.ROOT = f"{top}/peer"

@@ -6,7 +6,8 @@ from typing import Any
 
 import pytest
 
-from fabfile.node.releases import layout, sync
+from fabfile.node.releases import sync
+from fabfile.node.shared.releases import layout
 
 OLD, NEW = 1_000_000, 2_000_000  # seconds since 1970
 

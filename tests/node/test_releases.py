@@ -7,9 +7,10 @@ from pathlib import Path
 import pytest
 
 from fabfile.node import ocf
-from fabfile.node.releases import archives, layout, sirikata, sync, tree
+from fabfile.node.releases import archives, sirikata, sync, tree
 from fabfile.node.service import validation
 from fabfile.node.service.parameters import Service
+from fabfile.node.shared.releases import layout
 from fabfile.node.software import packages
 
 

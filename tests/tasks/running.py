@@ -40,7 +40,7 @@ _ANSWERS = {
     "patroni/look.sh": "installed=yes\nport=5432\ndata=yes\n",
     "postgresql/backups.sh": '[{"db": []}]',
     "puppet/master-differing.sh": "/etc/puppet/auth.conf\n",
-    "replicas/action.sh": '[{"id": "a1", "time": 1, "cluster": "demo-3f2a", "tags": []}]',
+    "nodes/action.sh": '[{"id": "a1", "time": 1, "cluster": "demo-3f2a", "tags": []}]',
     "volumes/look.sh": '{"works": true, "volumes": {"media": {}}}',
     "services/agents.sh": f"=== agent ocf:pacemaker:Dummy\n{_DUMMY}\n",
     "services/log.sh": '{"MESSAGE": "a line of the log"}\n',

@@ -33,7 +33,7 @@ READS = (
     "puppet/master-differing.sh",
     "services/agents.sh",
     "services/log.sh",
-    "sh/heartbeat.sh replicas/action.sh program=backups.admin action=snapshots",
+    "sh/heartbeat.sh nodes/action.sh program=backups.admin action=snapshots",
     "sirikata/version.sh",
     "systemctl is-active",
 )

@@ -1,9 +1,11 @@
-"""The receivers as the nodes get them, with the values of secrets: node/events/settings.py."""
+"""The receivers as the nodes get them, with the values of secrets."""
 
 import hashlib
 import json
 from collections.abc import Mapping
+from dataclasses import asdict
 
+from ...node.shared.alerts import Receiver
 from ..errors import Problem, named
 from ..spec.alerts import HEARTBEAT, is_secret_name
 from ..spec.cluster import ClusterSpec
@@ -69,17 +71,17 @@ def render(spec: ClusterSpec, secrets: Secrets, host: str = "") -> str:
 
     receivers = []
     for alert in spec.alerts:
-        receiver = {
-            "id": alert.id,
-            "kind": alert.kind,
-            "url": url(alert.webhook or alert.smtp),
-            "format": alert.format or "json",
-            "mail": alert.mail,
-            "sender": alert.sender,
-            "command": alert.command,
-            "variables": {name: secrets[name] for name in alert.secrets},
-        }
-        receivers.append(receiver)
+        receiver = Receiver(
+            id=alert.id,
+            kind=alert.kind,
+            url=url(alert.webhook or alert.smtp),
+            format=alert.format or "json",
+            mail=list(alert.mail),
+            sender=alert.sender,
+            command=alert.command,
+            variables={name: secrets[name] for name in alert.secrets},
+        )
+        receivers.append(asdict(receiver))
     heartbeat = "" if spec.holds_heartbeat else url(spec.heartbeat)
     return json.dumps({"receivers": receivers, "heartbeat": heartbeat}) + "\n"
 

@@ -1,12 +1,13 @@
-"""The events of a cluster, as the nodes keep them: node/events/sharing/timeline.py."""
+"""The events of a cluster, as the nodes keep them."""
 
 import json
 from collections.abc import Iterable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Final, Literal
 
 import msgspec
 
+from ...node.shared.alerts import Event
 from ..look import Question
 from ..result import Result
 from ..templates import script
@@ -38,28 +39,11 @@ _SENTENCES: Final = {
 
 
 @dataclass(frozen=True, kw_only=True)
-class TimelineEvent:
-    """Something that happened in a cluster.
+class TimelineEvent(Event):
+    """An event with its `text`: a sentence that is derived from the other fields."""
 
-    id       the same on every node that has the event
-    time     seconds since 1970, by the clock of a node
-    kind     for example node-lost, service-moved or command: docs/operations/alerts.md lists all
-    subject  a node, a service, a database, a task, or the cluster
-    node     where it happened, or where a service or a primary is now; `former`: where that was before
-    user     who ran a command: USER@HOST
-    detail   a reason, an outcome, or the message of an alert
-    text     its sentence, derived from the other fields
-    """
-
-    id: str
-    time: float
-    kind: str
-    subject: str
+    id: str = field()  # without the default: a stored event has one
     severity: Severity = "info"
-    node: str = ""
-    former: str = ""
-    user: str = ""
-    detail: str = ""
     text: str = ""
 
     def __post_init__(self) -> None:

@@ -1,15 +1,16 @@
-"""The files that a node needs for backups.  node/backups/settings.py has the same paths."""
+"""The files that a node needs for backups."""
 
 import json
 from collections.abc import Mapping
 
+from ...node.shared.backups import SETTINGS_FILE, TIMER, UNIT, Repository, Settings
 from ..files.contents import Files
 from ..spec.cluster import ClusterSpec
 from ..templates import text
 from . import folders, places
-from .places import Access, Repository
+from .places import Access
 
-_UNIT = "/etc/systemd/system/sirikata-backups"
+_UNITS = "/etc/systemd/system"
 
 
 def authority(access: Access) -> Files:
@@ -30,7 +31,7 @@ def files(spec: ClusterSpec, by_place: Mapping[str, Access]) -> Files:
     def repository(name: str) -> Repository:
         return places.scheduled(places.repository(place, name, spec.id, access), spec.backup)
 
-    settings: dict[str, object] = {
+    settings: Settings = {
         "secrets": places.repository(place, places.SECRETS, spec.id, access),
         "certificates": bool(access.passphrase),
         "redis": {redis.id: repository(redis.repository) for redis in spec.redis},
@@ -39,7 +40,7 @@ def files(spec: ClusterSpec, by_place: Mapping[str, Access]) -> Files:
         ],
     }
     return wanted | {
-        f"{places.ETC}/settings.json": (json.dumps(settings, sort_keys=True), 0o600),
-        f"{_UNIT}.service": (text("backups/hourly.service"), 0o644),
-        f"{_UNIT}.timer": (text("backups/hourly.timer"), 0o644),
+        SETTINGS_FILE: (json.dumps(settings, sort_keys=True), 0o600),
+        f"{_UNITS}/{UNIT}": (text("backups/hourly.service"), 0o644),
+        f"{_UNITS}/{TIMER}": (text("backups/hourly.timer"), 0o644),
     }

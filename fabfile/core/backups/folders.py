@@ -5,19 +5,19 @@ from dataclasses import dataclass
 from datetime import timedelta
 from typing import Final
 
+from ...node.shared import backups
+from ...node.shared.backups import USUAL_PAUSE, Record, Repository
 from ...node.shared.contract import BACKUP_OVERDUE
 from ..look import Question, json_reader
 from ..services.data import Folder, folder_of, folders
 from ..spec.cluster import ClusterSpec
 from ..spec.node import node_name
 from ..spec.service import Service
-from .places import Entry, Repository
+from .places import Entry
 from .times import age_text, iso_time
 
 # The start of the names of their repositories.
 PREFIX: Final = "data."
-# Seconds, as for a replicated disk.
-_DEFAULT_PAUSE: Final = 20
 
 
 @dataclass(frozen=True)
@@ -43,29 +43,10 @@ class DataFolder:
     def pause(self) -> int:
         """The most seconds for which a backup pauses the services: the shortest limit that one states."""
         stated = [service.backup_pause for service in self.services if service.backup_pause]
-        return min(stated, default=_DEFAULT_PAUSE)
+        return min(stated, default=USUAL_PAUSE)
 
     def entry(self, place: str) -> Entry:
         return Entry(subject=self.subject, repository=self.repository, place=place, created=True)
-
-
-@dataclass(frozen=True, kw_only=True)
-class Record:
-    """What a machine knows of the backups of a folder.  A machine without a record lacks the data.
-
-    folder      the folder and its node, as text
-    time        when the last backup began, in seconds since 1970; `error`: the reason why a later one failed
-    limit       the most seconds for which the last attempt was allowed to pause the services
-    paused      the seconds for which the last backup has paused them
-    consistent  whether no file has changed while it was read
-    """
-
-    folder: str
-    time: float = 0
-    error: str = ""
-    limit: int = 0
-    paused: float = 0
-    consistent: bool = False
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -87,7 +68,7 @@ class DataView:
 
 # The records of a machine, by the names of their repositories.
 RECORDS: Final = Question(
-    "cat /var/lib/sirikata-cluster/backups/folders.json 2>/dev/null || echo {}",
+    f"cat {backups.HOME}/{backups.RECORDS} 2>/dev/null || echo {{}}",
     json_reader(dict[str, Record], "the data folders"),
 )
 
@@ -106,8 +87,8 @@ def backed_up(spec: ClusterSpec) -> list[DataFolder]:
     return of(spec.services) if spec.writable(spec.backup.to) else []
 
 
-def settings(data: DataFolder, repository: Repository) -> dict[str, object]:
-    """A folder as node/backups/settings.py describes it."""
+def settings(data: DataFolder, repository: Repository) -> backups.Folder:
+    """The entry of a folder in the nodes' settings."""
     return {
         "name": data.repository,
         "folder": str(data.folder),

@@ -2,12 +2,12 @@
 
 import hashlib
 from dataclasses import dataclass, field
-from typing import Final, NotRequired, TypedDict
+from typing import Final
 
+from ...node.shared.backups import ETC, Repository
 from ..spec.backup import Backup
 from ..spec.cluster import ClusterSpec
 
-ETC: Final = "/etc/sirikata-cluster/backups"
 # The repository of secrets and certificates.  No database can have this id.
 SECRETS: Final = "cluster.secrets"
 # restic always encrypts.  With a known password, the repository alone is enough for a restore.
@@ -47,16 +47,6 @@ class Entry:
     place: str
     created: bool
     command: str = ""
-
-
-class Repository(TypedDict):
-    """node/backups/settings.py describes it."""
-
-    place: str
-    cluster: str
-    variables: dict[str, str]
-    hours: NotRequired[int]
-    days: NotRequired[int]
 
 
 def is_bucket(place: str) -> bool:

@@ -4,6 +4,7 @@ import posixpath
 import re
 from typing import Any
 
+from ...node.shared.contract import CONTAINERS_GATEWAY
 from ..clusterfile import dotenv
 from ..files import dockerignore
 from . import images, secrets
@@ -13,7 +14,6 @@ from .reading import read_variables
 
 _ABOUT_THE_SITE = re.compile("url|uri|endpoint|domain|origin|root|hosts|frontend", re.IGNORECASE)
 _TRUSTED_PROXIES = re.compile("trust(ed)?_?prox|forwarded_allow_ips|real_ip_from", re.IGNORECASE)
-_PROXY = "10.253.0.1"
 
 
 def variables(project: Project, name: str) -> dict[str, str]:
@@ -42,8 +42,8 @@ def convert(draft: Draft, name: str) -> dict[str, Any]:
         if _ABOUT_THE_SITE.search(variable) and "localhost" in value:
             text = f"{name}: {variable} names localhost. If it means the site, set your domain"
             project.note("to-do", text)
-        if _TRUSTED_PROXIES.search(variable) and "." in value and _PROXY not in value:
-            project.note("to-do", f"{name}: requests come from {_PROXY}. Add that to {variable}")
+        if _TRUSTED_PROXIES.search(variable) and "." in value and CONTAINERS_GATEWAY not in value:
+            project.note("to-do", f"{name}: requests come from {CONTAINERS_GATEWAY}. Add that to {variable}")
 
         # In an env-file, the URL of a Redis would give way to the cluster's own.
         stays_in_file = filed.get(variable) == value and not value.startswith("redis")

@@ -8,6 +8,7 @@ import xml.etree.ElementTree as ET
 from collections.abc import Mapping
 from dataclasses import dataclass, field
 
+from ...node.shared.contract import ADDRESS_PREFIX
 from ..spec import references
 from ..spec.placeholders import used
 from ..spec.routes import is_wildcard, routes_of
@@ -16,7 +17,6 @@ from ..spec.service_checks import AUTO
 from ..spec.service_options import OPTIONS
 from . import edit
 
-_PREFIX = "address."
 _TEXTS = [
     name for name, field in OPTIONS.items() if field.type is str and name != "address" and not field.meta
 ]
@@ -45,12 +45,12 @@ RESETTING = Agent("sirikata", "address", 20, "services/addresses.sh")
 
 
 def resource_id(address: str) -> str:
-    return _PREFIX + ip_of(address).replace(":", "-")
+    return ADDRESS_PREFIX + ip_of(address).replace(":", "-")
 
 
 def is_address(resource: str) -> bool:
     """Whether the resource of that id is an address of services."""
-    return resource.startswith(_PREFIX)
+    return resource.startswith(ADDRESS_PREFIX)
 
 
 def resource(address: str, agent: Agent) -> ET.Element:

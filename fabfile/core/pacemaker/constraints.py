@@ -8,7 +8,7 @@ import xml.etree.ElementTree as ET
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
 
-from ...node.shared.contract import READY_PREFIX
+from ...node.shared.contract import COPIES_SUFFIX, READY_PREFIX
 from ..errors import NotFound
 from ..spec.agents import agent_of
 from ..spec.node import Node
@@ -60,16 +60,13 @@ _KINDS = {
     DATABASE,
 }
 
-# The end of the id of a clone, which contains the copies of a service.
-_COPIES = ".copies"
-
 # A capability's attribute on a node has this prefix; its value is `true`.
 ATTRIBUTE = "sirikata-capability-"
 
 
 def copies_id(service_id: str) -> str:
     """The id of the clone that contains the copies of a service."""
-    return service_id + _COPIES
+    return service_id + COPIES_SUFFIX
 
 
 def ready_attribute(service_id: str) -> str:
@@ -79,7 +76,7 @@ def ready_attribute(service_id: str) -> str:
 
 def service_of(resource: str) -> str:
     """The id of the service that a constraint names, which may be that of its clone."""
-    return resource.removesuffix(_COPIES)
+    return resource.removesuffix(COPIES_SUFFIX)
 
 
 def service_constraints(service: Service, nodes: Sequence[Node]) -> list[ET.Element]:

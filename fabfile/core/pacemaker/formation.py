@@ -8,6 +8,7 @@ import xml.etree.ElementTree as ET
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import dataclass
 
+from ...node.shared.contract import START_FAILURE_PREFIX, STOPPED_PREFIX
 from ..errors import ClusterError
 from ..spec.cluster import ProviderName
 from ..templates import Script, script
@@ -203,8 +204,8 @@ def forget_script(resources: Collection[str]) -> Script:
 
 def forget_removed_script(service_ids: Collection[str]) -> Script:
     """Clear the failures of services, and the node attributes that failed starts leave."""
-    marks = ("start-failure", "stopped")
-    attributes = [f"sirikata-{mark}-{service_id}" for service_id in service_ids for mark in marks]
+    prefixes = (START_FAILURE_PREFIX, STOPPED_PREFIX)
+    attributes = [prefix + service_id for service_id in service_ids for prefix in prefixes]
     return script("pacemaker/forget.sh", ids=service_ids, attributes=attributes)
 
 

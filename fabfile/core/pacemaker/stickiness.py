@@ -5,6 +5,7 @@ The resource agent marks that node: node/service/place.py.  Pacemaker Explained,
 
 import xml.etree.ElementTree as ET
 
+from ...node.shared.contract import STOPPED_PREFIX
 from . import edit
 from .cib import AGENT
 from .constraints import PREFERENCE, STAYS
@@ -26,7 +27,7 @@ def keep_restarts_in_place(cib: ET.Element) -> set[str]:
             continue
         location = ET.SubElement(constraints, "rsc_location", id=own, rsc=service_id)
         rule = ET.SubElement(location, "rule", id=f"{own}.rule", score=str(_SCORE))
-        marked = {"attribute": f"sirikata-stopped-{service_id}", "operation": "defined"}
+        marked = {"attribute": f"{STOPPED_PREFIX}{service_id}", "operation": "defined"}
         ET.SubElement(rule, "expression", marked, id=f"{own}.marked")
         lacking.add(service_id)
     return lacking

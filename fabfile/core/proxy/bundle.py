@@ -11,7 +11,7 @@ from dataclasses import dataclass, field, replace
 from functools import partial
 from typing import Final, NamedTuple
 
-from ...node.shared.contract import HEALTH_PATH, PROXY_DOCUMENT
+from ...node.shared.contract import CONTAINERS_PREFIX, HEALTH_PATH, PROXY_DOCUMENT
 from ..errors import Problem, named
 from ..metrics import access
 from ..pacemaker.addresses import bracketed
@@ -199,6 +199,7 @@ def _configuration(
         guards=guards,
         passwords={name: _login(guard, keys) for name, guard in guards.items()},
         pages={name: _page_file(guard.page) for name, guard in guards.items() if guard.page in keys.pages},
+        containers_prefix=CONTAINERS_PREFIX,
         most_waiting=MOST_WAITING,
         sticky={route.service for route in routes if route.sticky},
         trusted=trusted(spec.trusted_proxies),

@@ -1,30 +1,13 @@
 """What a node has of the proxy, and the scripts that change it."""
 
 from collections.abc import Mapping, Sequence
-from dataclasses import dataclass
 from typing import Final
 
+from ...node.shared.proxy import State
 from ..look import Question, json_reader
 from ..releases.manifest import installing_script
 from ..result import Result
 from ..templates import Script, script
-
-
-@dataclass(frozen=True, kw_only=True)
-class State:
-    """The proxy of a node.
-
-    bundle    the checksum of the bundle that it has loaded; empty if a file has changed since
-    routes    as bundle.described() has them
-    expiries  a sentence for each certificate near its end
-    """
-
-    installed: bool = False
-    responds: bool = False
-    bundle: str = ""
-    routes: tuple[str, ...] = ()
-    expiries: tuple[str, ...] = ()
-
 
 STATE: Final = Question(script("proxy/look.sh"), json_reader(State, "the proxy"))
 

@@ -11,6 +11,7 @@ from typing import Any, Literal
 
 import yaml
 
+from ...node.shared.contract import PUPPET_FAILURE
 from ..adhoc.membership import HOME
 from ..look import Question
 from ..spec.cluster import ClusterSpec
@@ -94,7 +95,7 @@ def drift(catalog: str, files: Mapping[str, bytes]) -> Question[tuple[str, ...]]
 
 def periodic_failure() -> Question[str]:
     """The error of a node's last periodic run; empty if there was none.  The module's run-agent keeps it."""
-    return Question("cat /run/sirikata-cluster/agent-failure", lambda done: done.out.strip(), checked=False)
+    return Question(f"cat {PUPPET_FAILURE}", lambda done: done.out.strip(), checked=False)
 
 
 def parse_run(node: str, out: str, log: str) -> AgentRun:

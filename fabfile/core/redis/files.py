@@ -1,10 +1,12 @@
-"""The files of a Redis on a node.  node/redis/member.py has the same paths."""
+"""The files of a Redis on a node."""
 
 import hashlib
 import json
 from collections.abc import Mapping, Sequence
+from dataclasses import asdict
 
-from ...node.shared.contract import REDIS_FOLDER
+from ...node.shared.redis import layout
+from ...node.shared.redis.settings import Settings
 from ..files.contents import Files
 from ..spec import replicas
 from ..spec.cluster import ClusterSpec
@@ -12,7 +14,6 @@ from ..spec.node import Node
 from ..spec.redis import Redis
 from ..templates import render, text
 
-_UNITS = "/etc/systemd/system"
 # What a Redis has a password for.  That of the `cluster` is for its Sentinels, the others for its servers.
 LOGINS = ("services", "cluster", "administrator", "replication")
 
@@ -36,13 +37,13 @@ def files(
     passwords: Mapping[str, str],
 ) -> Files:
     """`tls`: the texts of ca.crt and node.pem.  `passwords`: one for each of LOGINS."""
-    etc = f"/etc/sirikata-cluster/redis/{redis.id}"
+    etc = f"{layout.ETC}/{redis.id}"
     hosts = list(replicas.hosts(spec))
     host = hosts[spec.holder_names.index(node)]
     values = {
         "redis": redis,
         "etc": etc,
-        "home": f"{REDIS_FOLDER}/{redis.id}",
+        "home": f"{layout.ROOT}/{redis.id}",
         "host": host,
         "hosts": hosts,
         "has_relay": has_relay(spec, redis),
@@ -54,28 +55,28 @@ def files(
             other: hashlib.sha256(f"{redis.id} {other}".encode()).hexdigest()[:40] for other in hosts
         },
     }
-    settings = {
-        "id": redis.id,
-        "host": host,
-        "hosts": hosts,
-        "port": redis.port,
-        "sentinel_port": redis.sentinel_port,
-        "password": passwords["cluster"],
-        "server_password": passwords["administrator"],
-        "has_relay": has_relay(spec, redis),
-    }
+    settings = Settings(
+        id=redis.id,
+        host=host,
+        hosts=hosts,
+        port=redis.port,
+        sentinel_port=redis.sentinel_port,
+        password=passwords["cluster"],
+        server_password=passwords["administrator"],
+        has_relay=has_relay(spec, redis),
+    )
     private = {
         **tls,
         "server.conf": render("redis/server.conf.j2", **values),
         "sentinel.conf": render("redis/sentinel.conf.j2", **values),
-        "settings.json": json.dumps(settings),
+        "settings.json": json.dumps(asdict(settings)),
     }
     public = {
         f"{etc}/holders": "\n".join(spec.holder_names),
-        f"{_UNITS}/sirikata-redis-server@.service": render("redis/program.service.j2", program="server"),
-        f"{_UNITS}/sirikata-redis-sentinel@.service": render("redis/program.service.j2", program="sentinel"),
-        f"{_UNITS}/sirikata-redis-monitor@.service": text("redis/monitor.service"),
-        f"{_UNITS}/sirikata-redis-relay@.service": text("redis/relay.service"),
+        layout.unit_file("server"): render("redis/program.service.j2", program="server"),
+        layout.unit_file("sentinel"): render("redis/program.service.j2", program="sentinel"),
+        layout.unit_file("monitor"): text("redis/monitor.service"),
+        layout.unit_file("relay"): text("redis/relay.service"),
     }
     # The settings come last: with them, the node counts as a member.
     return {
@@ -92,4 +93,4 @@ def settings_text(redis: Redis) -> str:
 
 def journal_units(redis: Redis) -> str:
     """A pattern for the units of a Redis."""
-    return f"sirikata-redis-*@{redis.id}.service"
+    return layout.unit("*", redis.id)

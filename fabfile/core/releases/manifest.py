@@ -2,9 +2,11 @@
 
 import json
 from collections.abc import Mapping, Sequence
-from dataclasses import asdict, dataclass
+from dataclasses import asdict
 
 from ...node.shared.contract import RELEASES_DOCUMENT, SIRIKATA_ENTRY
+from ...node.shared.releases.messages import Failure as Failure
+from ...node.shared.releases.messages import Release
 from ..spec.capabilities import may_run
 from ..spec.cluster import ClusterSpec
 from ..spec.node import node_name
@@ -16,14 +18,6 @@ from . import history
 FILE = RELEASES_DOCUMENT
 # The subject of a node's failure to install Sirikata.  Other subjects are releases.
 SIRIKATA = SIRIKATA_ENTRY
-
-
-@dataclass(frozen=True)
-class Failure:
-    """Why a node has not staged something; `no_space`: it has refused to try."""
-
-    reason: str
-    no_space: bool = False
 
 
 def is_needed(spec: ClusterSpec) -> bool:
@@ -46,7 +40,7 @@ def render(
             continue
         content = deployed.content
         builder = deployed.service if service.extends else service
-        release = {
+        release: Release = {
             "service": builder.id,
             "id": service.release,
             "index": content.index,

@@ -156,7 +156,7 @@ class Place:
         return replace(self, known=tuple(service for service in self.known if service.id not in ids))
 
     def name(self, service_id: str) -> str:
-        """The host name by which all nodes reach the service, as in node.sirikata.places."""
+        """The host name by which all nodes reach the service."""
         return f"{service_id}.service.{self.cluster}"
 
 

@@ -5,6 +5,7 @@ from collections.abc import Collection, Iterator, Sequence
 from dataclasses import dataclass, replace
 from typing import Final
 
+from ...node.shared.redis import layout
 from .. import limits
 from ..errors import Problem, named, shown
 from . import amounts
@@ -89,7 +90,7 @@ class Redis:
     @property
     def socket(self) -> str:
         """Where the proxy reaches the relay of its node, or a server that has none."""
-        return f"/run/sirikata-redis-{self.id}/redis.sock"
+        return f"{layout.runtime(self.id)}/{layout.PROXY_SOCKET}"
 
 
 REDIS_OPTIONS: Final = tuple(declared(Redis))

@@ -11,7 +11,9 @@ from functools import partial
 from typing import TYPE_CHECKING, Any, Final
 
 from ...node.shared import words
-from ...node.shared.contract import DRAIN_COPY, DRAIN_SINGLE, RELEASES_FOLDER
+from ...node.shared.backups import USUAL_PAUSE
+from ...node.shared.contract import DRAIN_COPY, DRAIN_SINGLE
+from ...node.shared.releases import layout
 from ..errors import Problem, named
 from . import amounts, direct_ports, guards, images, mounts, privileges, published, references
 from . import configs as config_files
@@ -274,7 +276,7 @@ class Service:
     backup_pause: int = option(
         0,
         "the most seconds for which a backup of its data may pause it, to be consistent",
-        unset="20",
+        unset=str(USUAL_PAUSE),
         **_SECONDS,
         **_META,
     )
@@ -584,8 +586,8 @@ def release_owner(service: Service) -> str:
 
 
 def release_folder(service: Service) -> str:
-    """The folder of a service's release on the nodes, as in node/releases/layout.py."""
-    return f"{RELEASES_FOLDER}/releases/{release_owner(service)}/{service.release}"
+    """The folder of a service's release on the nodes."""
+    return layout.release_folder(release_owner(service), service.release)
 
 
 def writable_paths(service: Service) -> list[tuple[str, str]]:

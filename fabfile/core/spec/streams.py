@@ -3,9 +3,10 @@
 import zlib
 from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from ipaddress import IPv4Address, IPv4Network
+from ipaddress import IPv4Network
 from typing import Final
 
+from ...node.shared.containers import source_address
 from ...node.shared.contract import SERVICES_NETWORK
 from ..errors import Problem, named, shown
 from . import published, routes
@@ -13,7 +14,7 @@ from .database import Database
 from .redis import Redis
 from .service import Service, own_name, redis_ids
 
-# Inside containers, each id has one of these addresses.  As in node/containers/network.py.
+# Inside containers, each id has one of these addresses.
 _NETWORK: Final = IPv4Network(SERVICES_NETWORK)
 _TAKEN: Final = {22: "SSH", routes.HTTP: "HTTP", routes.HTTPS: "HTTPS", 8140: "Puppet"}
 # The proxies, etcd, volumes and Redis.
@@ -52,7 +53,7 @@ class Streams:
 def of(services: Iterable[Service]) -> Streams:
     """The streams of those services, among which may be several versions of one."""
     services = list(services)
-    containers = {service.id: _source(service) for service in services if service.image}
+    containers = {service.id: source_address(service.id) for service in services if service.image}
     ports: dict[str, frozenset[int]] = {}
     open_ids = set()
     targets = {}
@@ -74,13 +75,8 @@ def _redis_users(services: Sequence[Service]) -> dict[str, frozenset[str]]:
     users: dict[str, frozenset[str]] = {}
     for service in services:
         for redis_id in redis_ids(service) if service.image else ():
-            users[redis_id] = users.get(redis_id, frozenset()) | {_source(service)}
+            users[redis_id] = users.get(redis_id, frozenset()) | {source_address(service.id)}
     return users
-
-
-def _source(service: Service) -> str:
-    """The address from which a container's connections seem to come.  Its relay sets it, out of its reach."""
-    return str(IPv4Address(zlib.crc32(service.id.encode())))
 
 
 def _own_ports(service: Service) -> frozenset[int]:

@@ -3,8 +3,9 @@
 from collections.abc import Sequence
 from dataclasses import dataclass
 from datetime import datetime
-from typing import Any, Final
+from typing import Final
 
+from ...node.shared.backups import Snapshot
 from ..backups.times import iso_time
 
 # The tag of the backup that a restore makes of the files that it replaces.
@@ -26,8 +27,8 @@ class VolumeBackup:
     before_restore: bool = False
 
 
-def parse(snapshots: Sequence[Any]) -> list[VolumeBackup]:
-    """The snapshots that a node lists: node/backups/restic.py.  Oldest first."""
+def parse(snapshots: Sequence[Snapshot]) -> list[VolumeBackup]:
+    """The snapshots that a node lists, oldest first."""
     return [
         VolumeBackup(
             id=snapshot["id"],

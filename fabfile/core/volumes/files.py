@@ -1,4 +1,4 @@
-"""The files of volumes on a node.  node/volumes/layout.py has the same paths.
+"""The files of volumes on a node.
 
 All volumes are folders of one GlusterFS file system.  Its volume files are those that glusterd would write,
 without the translators of features that are not used.
@@ -7,8 +7,8 @@ without the translators of features that are not used.
 import hashlib
 import json
 from collections.abc import Collection, Mapping
-from typing import Final
 
+from ...node.shared.backups import Repository
 from ...node.shared.contract import (
     BRICK_UNIT,
     COMPARE_TIMER,
@@ -16,10 +16,9 @@ from ...node.shared.contract import (
     HEAL_UNIT,
     MOUNT_UNIT,
     VOLUME_BACKUP_TIMER,
-    VOLUME_SETTINGS,
-    VOLUMES_FOLDER,
 )
-from ..backups.places import Repository
+from ...node.shared.volumes import layout
+from ...node.shared.volumes.settings import Settings
 from ..files.contents import Files
 from ..spec import replicas
 from ..spec.cluster import ClusterSpec
@@ -27,21 +26,15 @@ from ..spec.node import Node
 from ..spec.volume import Volume
 from ..templates import render, text
 
-ETC: Final = VOLUME_SETTINGS
-MOUNT: Final = f"{VOLUMES_FOLDER}/mount"
-DISKS: Final = f"{VOLUMES_FOLDER}/disks"
-_BRICK = f"{VOLUMES_FOLDER}/brick"
 _UNITS = "/etc/systemd/system"
 
-MOUNT_UNIT_FILE: Final = f"{_UNITS}/{MOUNT_UNIT}"
-DISK_UNIT_FILE: Final = f"{_UNITS}/sirikata-volumes-disk@.service"
 # The files that each unit reads when it starts.
 _INPUTS = {
-    MOUNT_UNIT: (f"{ETC}/mount.vol",),
-    BRICK_UNIT: (f"{ETC}/brick.vol",),
-    HEAL_UNIT: (f"{ETC}/heal.vol",),
+    MOUNT_UNIT: (layout.MOUNT_VOLFILE,),
+    BRICK_UNIT: (f"{layout.ETC}/brick.vol",),
+    HEAL_UNIT: (f"{layout.ETC}/heal.vol",),
 }
-_CERTIFICATES = (f"{ETC}/ca.crt", f"{ETC}/node.pem")
+_CERTIFICATES = (f"{layout.ETC}/ca.crt", f"{layout.ETC}/node.pem")
 
 # The percent of a replica's disk that volumes cannot fill.
 _RESERVE = 10
@@ -59,13 +52,13 @@ def files(
     """`tls`: the texts of ca.crt and node.pem.  `repositories`: of the volumes that have backups, by name."""
     values = {
         "id": volume_id(spec),
-        "folder": ETC,
-        "brick": _BRICK,
+        "folder": layout.ETC,
+        "brick": layout.BRICK,
         "port": GLUSTER_PORT,
         "family": "inet6" if ":" in node.address else "inet",
         "holders": {f"replica-{number}": host for number, host in enumerate(replicas.hosts(spec))},
     }
-    settings = {
+    settings: Settings = {
         "node": node.name,
         "holders": spec.holder_names,
         "reserve": _RESERVE,
@@ -74,27 +67,27 @@ def files(
         "volumes": {volume.name: repositories.get(volume.name) for volume in spec.volumes},
     }
     public = {
-        f"{ETC}/mount.vol": render("volumes/client.vol.j2", is_healer=False, **values),
-        f"{ETC}/bulk.vol": render("volumes/bulk.vol.j2", is_healer=False, **values),
-        MOUNT_UNIT_FILE: text("volumes/mount.service"),
-        DISK_UNIT_FILE: text("volumes/disk.service"),
+        layout.MOUNT_VOLFILE: render("volumes/client.vol.j2", is_healer=False, **values),
+        layout.BULK_VOLFILE: render("volumes/bulk.vol.j2", is_healer=False, **values),
+        layout.MOUNT_UNIT_FILE: text("volumes/mount.service"),
+        layout.DISK_UNIT_FILE: text("volumes/disk.service"),
         f"{_UNITS}/{VOLUME_BACKUP_TIMER}": text("volumes/backup.timer"),
-        f"{_UNITS}/sirikata-volumes-backup.service": text("volumes/backup.service"),
+        f"{_UNITS}/{layout.BACKUP_UNIT}": text("volumes/backup.service"),
     }
     if node.index in spec.holders:
         public |= {
-            f"{ETC}/brick.vol": render("volumes/brick.vol.j2", **values),
-            f"{ETC}/heal.vol": render("volumes/client.vol.j2", is_healer=True, **values),
+            f"{layout.ETC}/brick.vol": render("volumes/brick.vol.j2", **values),
+            f"{layout.ETC}/heal.vol": render("volumes/client.vol.j2", is_healer=True, **values),
             f"{_UNITS}/{BRICK_UNIT}": text("volumes/brick.service"),
             f"{_UNITS}/{HEAL_UNIT}": text("volumes/heal.service"),
         }
     if node.name == comparer(spec):
         public |= {
             f"{_UNITS}/{COMPARE_TIMER}": text("volumes/compare.timer"),
-            f"{_UNITS}/sirikata-volumes-compare.service": text("volumes/compare.service"),
+            f"{_UNITS}/{layout.COMPARE_UNIT}": text("volumes/compare.service"),
         }
-    private = {f"{ETC}/{name}": content for name, content in tls.items()}
-    private[f"{ETC}/settings.json"] = json.dumps(settings, sort_keys=True)
+    private = {f"{layout.ETC}/{name}": content for name, content in tls.items()}
+    private[layout.SETTINGS] = json.dumps(settings, sort_keys=True)
     return {
         **{path: (content, 0o644) for path, content in public.items()},
         **{path: (content, 0o600) for path, content in private.items()},
@@ -120,11 +113,6 @@ def readers(paths: Collection[str]) -> list[str]:
         for unit, inputs in _INPUTS.items()
         if any(path in paths for path in (f"{_UNITS}/{unit}", *inputs, *_CERTIFICATES))
     ]
-
-
-def home(volume: str) -> str:
-    """The folder in which a volume is the folder `files`."""
-    return f"{MOUNT}/volumes/{volume}"
 
 
 def arguments(volume: Volume) -> dict[str, object]:

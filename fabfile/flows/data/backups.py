@@ -3,11 +3,10 @@
 The machine that has the data keeps a record of their backups, and its timer makes the later ones.
 """
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 from functools import partial
-from typing import Any
 
 from ...core.backups import files, folders
 from ...core.backups.folders import DataFolder
@@ -19,13 +18,16 @@ from ...core.services.data import Folder
 from ...core.spec.cluster import ClusterSpec
 from ...core.templates import script
 from ...core.volumes import backups
+from ...node.shared.backups import Folder as FolderSettings
+from ...node.shared.backups import Snapshot
+from ..calls import Program, running_node
 from ..facts import pacemaker
 from ..facts import places as facts
 from ..facts.data import questions, records
 from ..pacemaker import configuration
 from ..phase import Operation, Phase
 from ..replicas import places, snapshots
-from ..replicas.actions import BACKUPS, Program, running_node
+from ..replicas.actions import BACKUPS
 from ..session import Session
 from . import removals
 
@@ -61,7 +63,7 @@ def forget_others(session: Session) -> None:
             facts.note_made(session, name, "")
 
 
-def _settings(session: Session, data: DataFolder, place: str) -> dict[str, object]:
+def _settings(session: Session, data: DataFolder, place: str) -> FolderSettings:
     return folders.settings(data, facts.repository(session, place, data.repository))
 
 
@@ -154,7 +156,7 @@ def _prepare_node(session: Session, node: str, place: str) -> None:
         BACKUPS.call(session, node, "configure", wanted=authority)
 
 
-def _put_back(session: Session, data: DataFolder, place: str, listed: Sequence[Mapping[str, Any]]) -> None:
+def _put_back(session: Session, data: DataFolder, place: str, listed: Sequence[Snapshot]) -> None:
     restore = session.spec.restore
     moment = restore.moment if restore and session.spec.source(data.repository) else None
     backup = snapshots.choose(backups.parse(listed), moment, data.subject, place)

@@ -14,9 +14,9 @@ from ...node.shared import dns_cib as cib
 from ...node.shared.dns_providers.domain import Domain
 from ...node.shared.dns_providers.provider import Account
 from ...node.shared.dns_providers.zones import AT_ONCE, Zones
+from ..calls import Program
 from ..facts import dns
 from ..releases import secrets
-from ..replicas.actions import Program
 from ..session import Session
 
 ADMIN = Program("dns.admin")

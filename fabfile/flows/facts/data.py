@@ -3,9 +3,10 @@
 from typing import Any
 
 from ...core.backups import folders
-from ...core.backups.folders import RECORDS, DataFolder, Record
+from ...core.backups.folders import RECORDS, DataFolder
 from ...core.look import Question
 from ...core.spec.node import Node
+from ...node.shared.backups import Record
 from ..session import Session
 
 

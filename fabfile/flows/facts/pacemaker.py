@@ -155,7 +155,7 @@ def _with_runs(session: Session, nodes: Sequence[Node], found: list[ServiceView]
         return found
     runs = jobs.runs(cib(session, [node for node in nodes if node.running]))
     return [
-        replace(view, runs=runs[view.id].sentence(), last_result=runs[view.id].result)
+        replace(view, runs=jobs.sentence(runs[view.id]), last_result=runs[view.id].result)
         if view.schedule and view.id in runs
         else view
         for view in found

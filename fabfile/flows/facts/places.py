@@ -4,8 +4,9 @@ import json
 from dataclasses import dataclass, field, replace
 
 from ...core.backups import places
-from ...core.backups.places import Access, Repository
+from ...core.backups.places import Access
 from ...effects.store import files, log
+from ...node.shared.backups import Repository
 from ..session import Session
 
 _FILE = "backups.json"

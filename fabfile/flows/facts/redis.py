@@ -4,10 +4,10 @@ import json
 
 from ...core.files.contents import Files
 from ...core.redis import files, state
-from ...core.redis.state import State
 from ...core.spec.redis import Redis
 from ...effects import keys
 from ...effects.store import log
+from ...node.shared.redis.state import State
 from ..session import Session
 from . import authorities, pacemaker
 

@@ -2,13 +2,13 @@
 
 from collections.abc import Sequence
 
-from ...core.backups.places import Repository
 from ...core.files.contents import Files
 from ...core.spec.node import Node
 from ...core.spec.service import Service
 from ...core.spec.volume import Volume, users
 from ...core.volumes import files, state
-from ...core.volumes.state import State
+from ...node.shared.backups import Repository
+from ...node.shared.volumes.state import State
 from ..session import Session
 from . import authorities, pacemaker, places
 

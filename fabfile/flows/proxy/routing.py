@@ -12,7 +12,6 @@ from ...core.preview import Step
 from ...core.proxy import acme as acme_scripts
 from ...core.proxy import address, bundle, state
 from ...core.proxy.acme import Client
-from ...core.proxy.state import State
 from ...core.puppet.master import published_checksum
 from ...core.spec import streams
 from ...core.spec.cluster import ClusterSpec
@@ -22,6 +21,7 @@ from ...core.spec.routes import Route, names_of, routes_of
 from ...core.spec.service import Service, ip_of
 from ...core.spec.service_checks import AUTO
 from ...effects.providers import is_ec2
+from ...node.shared.proxy import State
 from ..facts import pacemaker
 from ..pacemaker import addresses, configuration
 from ..phase import Operation, Phase

@@ -15,8 +15,8 @@ from ...effects.files import archive
 from ...effects.files.saved import damage
 from ...effects.files.text import writing
 from ...effects.store import files
+from ..calls import running_node
 from ..session import Session
-from .actions import running_node
 
 _PIECE = 1 << 20  # bytes
 

@@ -4,10 +4,11 @@ from collections.abc import Sequence
 from datetime import datetime
 from typing import Any
 
-from ...core.backups.places import Entry, Repository
+from ...core.backups.places import Entry
 from ...core.errors import Problem, UsageError
 from ...core.volumes import backups
 from ...core.volumes.backups import VolumeBackup
+from ...node.shared.backups import Repository
 from ..facts import pacemaker, places
 from ..session import Session
 from .actions import BACKUPS

@@ -12,6 +12,7 @@ from ...core.spec.service import Service, ip_of
 from ...core.templates import script
 from ...effects.host import free_port, reaches
 from ...effects.waiting import wait_until
+from ...node.shared.contract import CONTAINERS_PREFIX
 from ..facts import pacemaker
 from ..session import Session
 from . import views
@@ -61,7 +62,9 @@ def forward(session: Session, service_id: str, port: int) -> Iterator[int]:
         node = pacemaker.member(session, session.running())
         host, target = owner.endpoint
 
-    finding = script("services/host.sh", unit=unit(service_id), host=host, port=target)
+    finding = script(
+        "services/host.sh", unit=unit(service_id), host=host, port=target, containers_prefix=CONTAINERS_PREFIX
+    )
     host = session.remote.sudo(node, finding).out.strip()
     if not host:
         raise ClusterError(

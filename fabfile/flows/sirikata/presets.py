@@ -20,6 +20,7 @@ from ...core.spec.types import TYPES
 from ...core.templates import ROOT
 from ...effects import changes
 from ...node.shared import words
+from ...node.shared.contract import MAP_PREFIX, PUBLIC_PREFIX
 from ..pacemaker import member, quorum
 from ..services import apply, views
 from ..services.hosts import answered
@@ -158,13 +159,13 @@ def _publish_places(session: Session, nodes: Sequence[Node], wanted: Sequence[Pl
     places = {}
     for node in members.values():
         if node.ssh_host != node.address:
-            places[f"sirikata-public-{node.name}"] = node.ssh_host
+            places[f"{PUBLIC_PREFIX}{node.name}"] = node.ssh_host
     for item in wanted:
         if item.entry is not None and isinstance(item.service.on, int):
             node = members[item.service.on]
             entry = item.entry
             ends = f"{node.name}:{entry.internal} {node.ssh_host}:{entry.external} {item.service.id}"
-            places[f"sirikata-map-{entry.map}-{entry.number}"] = ends
+            places[f"{MAP_PREFIX}{entry.map}-{entry.number}"] = ends
     if not places:
         return
     pairs = [f"{key}={value}" for key, value in places.items()]

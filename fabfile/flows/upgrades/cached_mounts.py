@@ -20,10 +20,11 @@ from ...core.spec.cluster import ClusterSpec
 from ...core.spec.service import Service
 from ...core.spec.volume import Volume, users
 from ...core.templates import script, text
-from ...core.volumes import files, state
+from ...core.volumes import state
 from ...core.volumes.state import States
 from ...node.shared.contract import MOUNT_UNIT
 from ...node.shared.messages import VolumeState
+from ...node.shared.volumes import layout
 from .. import loop
 from ..facts import volumes as facts
 from ..phase import Operation, Phase
@@ -60,7 +61,7 @@ def parse(done: Result) -> Mount:
 
 def _gather(session: Session) -> Facts:
     states = facts.states(session)
-    unit = {files.MOUNT_UNIT_FILE: (text("volumes/mount.service"), 0o644)}
+    unit = {layout.MOUNT_UNIT_FILE: (text("volumes/mount.service"), 0o644)}
     if not any(found.files and answers.outdated(found.files, unit) for found in states.values()):
         return Facts()
     question = Question(script("upgrades/cached_mount.sh"), parse)
@@ -126,7 +127,7 @@ def _plan_disks(
     moves = [Step(name, "run it only on the node of its disk", effect="restart") for name in moved]
     # Version 1.1 had no disks.
     lacking = [
-        name for name, found in states.items() if found.files and files.DISK_UNIT_FILE not in found.files
+        name for name, found in states.items() if found.files and layout.DISK_UNIT_FILE not in found.files
     ]
     units = [Step(name, "prepare it for replicated disks") for name in lacking]
     return [
@@ -142,7 +143,7 @@ def _placed(saved: Service, wanted: Service, spec: ClusterSpec) -> Service:
 
 
 def _install_disk_unit(session: Session, nodes: Sequence[str]) -> None:
-    wanted = {files.DISK_UNIT_FILE: (text("volumes/disk.service"), 0o644)}
+    wanted = {layout.DISK_UNIT_FILE: (text("volumes/disk.service"), 0o644)}
     VOLUMES.call_on(session, nodes, "configure", wanted=wanted, stop=[], start=[MOUNT_UNIT])
 
 

@@ -2,13 +2,14 @@
 
 from dataclasses import replace
 
-from ...core.backups.places import Entry, Repository
+from ...core.backups.places import Entry
 from ...core.errors import ClusterError, NotFound, Problem, UsageError, named
 from ...core.preview import Step
 from ...core.report import listed
 from ...core.spec.volume import Volume
 from ...core.volumes.backups import VolumeBackup
 from ...effects import changes
+from ...node.shared.backups import Repository
 from ..facts import pacemaker
 from ..facts import volumes as facts
 from ..replicas import places, snapshots

@@ -3,7 +3,8 @@
 from ...core.errors import Problem, named
 from ...core.preview import Step
 from ...core.spec.volume import Volume
-from ...core.volumes import files, state
+from ...core.volumes import state
+from ...node.shared.volumes import layout
 from ..facts import volumes as facts
 from ..replicas.actions import VOLUMES
 from ..replicas.archives import Archive
@@ -49,7 +50,7 @@ def save(session: Session, volume: Volume) -> None:
         node = replicas.working_node(session, volume.name)
         VOLUMES.call(session, node, "compare_replicas", volume=volume.name)
         is_disk = facts.states(session)[node].volumes[volume.name].disk
-        folder = f"{files.DISKS}/{volume.name}" if is_disk else files.home(volume.name)
+        folder = f"{layout.DISKS}/{volume.name}" if is_disk else layout.home(volume.name)
         Archive("volume", volume.name).download(session, node, folder)
 
 

@@ -9,8 +9,10 @@ from ...core.files import answers
 from ...core.report import listed
 from ...core.spec.node import Node
 from ...core.volumes import files, state
-from ...core.volumes.state import State, States
+from ...core.volumes.state import States
 from ...node.shared.contract import BRICK_UNIT, GLUSTER_PORT, MOUNT_UNIT, SLOWEST_HEALING
+from ...node.shared.volumes import layout
+from ...node.shared.volumes.state import State
 from ..facts import volumes as facts
 from ..puppet import programs
 from ..replicas import places, ports
@@ -44,7 +46,7 @@ def configure(session: Session, differences: Mapping[str, Sequence[str]]) -> Non
     """Write the files on the nodes of those names, and restart the units that read those paths."""
     spec = session.spec
     _require_configurable(session)
-    newcomers = [name for name, paths in differences.items() if f"{files.ETC}/brick.vol" in paths]
+    newcomers = [name for name, paths in differences.items() if f"{layout.ETC}/brick.vol" in paths]
     idle = [name for name in newcomers if BRICK_UNIT not in facts.states(session)[name].active]
     if idle:
         ports.require_free(session, idle, [GLUSTER_PORT], "volumes")

@@ -4,7 +4,6 @@ import posixpath
 from dataclasses import replace
 from datetime import datetime
 
-from ...core.backups.places import Repository
 from ...core.errors import ClusterError, Problem, UsageError, named, shown
 from ...core.preview import Step
 from ...core.spec import volume as volumes
@@ -12,6 +11,7 @@ from ...core.spec.volume import Volume
 from ...core.volumes import files
 from ...core.volumes.backups import BEFORE_RESTORE, VolumeBackup
 from ...effects import changes
+from ...node.shared.backups import Repository
 from ..facts import volumes as facts
 from ..pacemaker import quorum, settling
 from ..pacemaker.suspension import suspended

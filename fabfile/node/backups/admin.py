@@ -7,9 +7,9 @@ from typing import Any
 from .. import actions, files
 from ..actions import must
 from ..commands import run
+from ..shared.backups import SETTINGS_FILE, TIMER, Repository
 from . import documents, places, restic, settings
 from .s3 import Bucket
-from .settings import Repository
 
 
 def install_restic() -> None:
@@ -19,10 +19,10 @@ def install_restic() -> None:
 
 def configure(wanted: Mapping[str, Sequence[Any]]) -> None:
     actions.install(wanted)
-    if settings.FILE in wanted:
+    if SETTINGS_FILE in wanted:
         files.remove(settings.PROBLEMS)
         must("systemctl", "daemon-reload")
-        must("systemctl", "enable", "--quiet", "--no-reload", "--now", settings.TIMER)
+        must("systemctl", "enable", "--quiet", "--no-reload", "--now", TIMER)
 
 
 def uninstall() -> None:
@@ -30,7 +30,7 @@ def uninstall() -> None:
     run("systemctl", "disable", "--quiet", "--now", *settings.UNITS)
     for unit in settings.UNITS:
         files.remove(f"/etc/systemd/system/{unit}")
-    files.remove(settings.FILE)
+    files.remove(SETTINGS_FILE)
     files.remove(settings.PROBLEMS)
     must("systemctl", "daemon-reload")
 

@@ -6,8 +6,8 @@ import tempfile
 from typing import Any
 
 from .. import files
+from ..shared.backups import Repository
 from . import restic
-from .settings import Repository
 
 # It is in memory, so no secret reaches a disk.
 _SCRATCH = "/run"

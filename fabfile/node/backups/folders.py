@@ -5,34 +5,19 @@ import os
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
-from dataclasses import asdict, dataclass
+from dataclasses import asdict
 from datetime import datetime
 
 from .. import actions, corosync, files, locks
 from ..actions import Failure, remove_folder
 from ..service import pause
+from ..shared.backups import HOME, RECORDS, Folder, Record
 from . import copies, nights, owners, restic
-from .settings import Folder
 
-HOME = "/var/lib/sirikata-cluster/backups"
 _RETENTION = ("--keep-within=7d", "--keep-weekly=5")
 # Two scratch folders, since the timer may back up one service while fetched files of another wait.
 _COPY = "copy"
 _FETCHED = "fetched"
-
-
-@dataclass
-class Record:
-    """As in fabfile/core/backups/folders.py.  `gave_up`: when a pause has last reached its limit."""
-
-    folder: str
-    place: str
-    time: float = 0
-    error: str = ""
-    limit: int = 0
-    paused: float = 0
-    consistent: bool = False
-    gave_up: float = 0
 
 
 def adopt(folder: Folder) -> None:
@@ -151,7 +136,7 @@ def _locked() -> Iterator[None]:
 
 
 def _records() -> dict[str, Record]:
-    by_name = json.loads(files.read_bytes(f"{HOME}/folders.json") or b"{}")
+    by_name = json.loads(files.read_bytes(f"{HOME}/{RECORDS}") or b"{}")
     return {name: Record(**values) for name, values in by_name.items()}
 
 
@@ -166,7 +151,7 @@ def _record(folder: Folder) -> Record | None:
 def _save(folder: Folder, record: Record) -> None:
     records = _records() | {folder["name"]: record}
     content = json.dumps({name: asdict(known) for name, known in records.items()})
-    files.replace(f"{HOME}/folders.json", content.encode())
+    files.replace(f"{HOME}/{RECORDS}", content.encode())
 
 
 def main(arguments: list[str]) -> int:

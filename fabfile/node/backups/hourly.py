@@ -15,8 +15,8 @@ from .. import files
 from ..actions import Failure
 from ..proxy import layout as proxy
 from ..redis import backups as redis
+from ..shared.backups import Repository
 from . import documents, folders, nights, places, restic, settings
-from .settings import Repository
 
 
 def back_up_certificates(repository: Repository) -> None:

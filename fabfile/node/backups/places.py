@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING
 
 from .. import files
 from ..actions import Failure
-from .settings import Repository
+from ..shared.backups import Repository
 
 if TYPE_CHECKING:
     from .s3 import Bucket

@@ -7,14 +7,15 @@ from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import asdict, dataclass
 from datetime import date, datetime
-from typing import Any, TypedDict
+from typing import Any
 
 from .. import files
 from ..actions import Failure
 from ..commands import Result, run
-from ..volumes import bulk, layout
+from ..shared.backups import Repository, Snapshot
+from ..shared.volumes import layout
+from ..volumes import bulk
 from . import places
-from .settings import Repository
 
 # The exit code of a backup that could not read everything.
 _INCOMPLETE = 3
@@ -24,15 +25,6 @@ PROGRAM = "/usr/bin/restic"
 # In the repository, since any node may make the next backup.  restic ignores the file.
 _CHECKS = "checks.json"
 _MOST_ATTEMPTS = 3
-
-
-class Snapshot(TypedDict):
-    """`time` is in whole seconds since 1970."""
-
-    id: str
-    time: int
-    cluster: str
-    tags: list[str]
 
 
 @dataclass

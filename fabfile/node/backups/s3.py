@@ -16,7 +16,7 @@ from ..actions import Failure
 from ..commands import one_line
 from ..ec2.metadata import Metadata
 from ..ec2.signature import Credentials, Request, sign
-from .settings import Repository
+from ..shared.backups import Repository
 
 _TIMEOUT = 5  # seconds for each attempt
 _THROTTLED = (429, 503)

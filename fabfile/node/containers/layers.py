@@ -9,7 +9,7 @@ from subprocess import PIPE, Popen
 from typing import Any, TypedDict
 
 from .. import files
-from ..releases.layout import release_folder
+from ..shared.releases.layout import release_folder
 from . import layout
 
 # In the folder of a release, under a name that no source has.  An image that version 1.1 has staged has no

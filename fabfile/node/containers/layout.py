@@ -1,5 +1,7 @@
 """The paths and the addresses of containers."""
 
+from ..shared.contract import CONTAINERS_GATEWAY, CONTAINERS_PREFIX
+
 # Inside the unit of a container, its runtime folder.  Podman refuses long paths.
 RUNTIME = "/run/sirikata-container"
 # Files in that folder.
@@ -19,7 +21,7 @@ WRITABLE_LAYERS = f"{STORAGE}/layers"
 BUILD_CACHES = f"{STORAGE}/builds"
 LOCAL_VOLUMES = f"{STORAGE}/volumes"
 
-# The slot of a container is the last byte of its address.  As in templates/proxy/haproxy.cfg.j2.
-PREFIX = "10.253.0."
-NODE_ADDRESS = f"{PREFIX}1"
+# The slot of a container is the last byte of its address.
+PREFIX = CONTAINERS_PREFIX
+NODE_ADDRESS = CONTAINERS_GATEWAY
 SLOTS = range(2, 255)

@@ -7,15 +7,15 @@ to any other host       slirp4netns(1), so the node needs neither forwarding nor
 
 import os
 import subprocess
-import time
 import zlib
 from collections.abc import Collection
-from ipaddress import IPv4Address
 
 from .. import files
 from ..actions import Failure, must
 from ..commands import run
+from ..polling import wait_until
 from ..proxy.layout import LINKS_SOCKET
+from ..shared.containers import source_address
 from ..shared.contract import SERVICES_NETWORK
 from . import layout
 
@@ -146,18 +146,15 @@ def start_outbound() -> "subprocess.Popen[bytes]":
 def start_relay(service: str) -> "subprocess.Popen[bytes]":
     """Returns when the relay listens, or has ended."""
     path = f"{layout.RUNTIME}/relay.cfg"
-    source = IPv4Address(zlib.crc32(service.encode()))  # as in fabfile/core/spec/streams.py
-    files.replace(path, _RELAY_SETTINGS.format(source=source).encode())
+    files.replace(path, _RELAY_SETTINGS.format(source=source_address(service)).encode())
     return start_server(["/usr/sbin/haproxy", "-db", "-f", path], _RELAY)
 
 
 def start_server(command: list[str], endpoint: str) -> "subprocess.Popen[bytes]":
     """Run a program in the namespace.  Returns when it listens at that address and port, or has ended."""
     process = _start([*_INSIDE, *command])
-    while process.poll() is None and endpoint not in must(
-        *_INSIDE, "ss", "--numeric", "--tcp", "--listening"
-    ):
-        time.sleep(_POLL_INTERVAL)
+    listing = [*_INSIDE, "ss", "--numeric", "--tcp", "--listening"]
+    wait_until(lambda: process.poll() is not None or endpoint in must(*listing), poll=_POLL_INTERVAL)
     return process
 
 

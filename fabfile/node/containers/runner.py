@@ -8,13 +8,13 @@ import signal
 import socket
 import subprocess
 import sys
-import time
 from contextlib import suppress
 from typing import NoReturn
 
 from .. import files
 from ..actions import Failure, must
 from ..commands import one_line
+from ..polling import wait_until
 from . import hosts, layout, network, podman, resolver, storage
 from .image import resolve
 from .peers import Peers
@@ -75,8 +75,7 @@ def _run(container: Container, systemd_socket: str) -> int:
 
     process = _start_podman(container, has_name_server=name_server is not None)
     ending = os.pidfd_open(process.pid)
-    while process.poll() is None and not _first_process():
-        time.sleep(_POLL_INTERVAL)
+    wait_until(lambda: process.poll() is not None or _first_process(), poll=_POLL_INTERVAL)
     if systemd_socket and (process.poll() is None or container["is_run_once"]):
         _notify_ready(systemd_socket)
 

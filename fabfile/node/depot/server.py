@@ -16,8 +16,8 @@ from typing import Any
 
 from .. import corosync, master
 from ..quorum import standing
-from ..releases import layout
 from ..shared.contract import QUORUM_FOLDER
+from ..shared.releases import layout
 from . import store
 
 _HANDSHAKE_TIMEOUT = 10  # seconds

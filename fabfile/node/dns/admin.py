@@ -5,11 +5,13 @@ import sys
 import time
 from collections.abc import Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
+from functools import partial
 from typing import Any
 
 from .. import actions, files
 from ..actions import Failure, must
 from ..commands import run
+from ..polling import wait_until
 from ..shared.contract import DNS_ADDRESS_TIMER
 from ..shared.dns_cib import WITHDRAWN
 from ..shared.dns_providers.provider import DnsError
@@ -69,13 +71,13 @@ def withdraw(name: str) -> None:
         domain = zones.domain(domain_name)
         return bool(addresses & domain.addresses) and not rules.obstacle(domain, zones.account.cluster, own)
 
+    def is_withdrawn(domain_name: str) -> bool:
+        return not has_address(domain_name)
+
     must("attrd_updater", f"--name={WITHDRAWN}", "--update=1", f"--node={name}")
     for domain_name in cluster.parameters.names:
-        deadline = time.monotonic() + _WITHDRAWAL_TIMEOUT
-        while has_address(domain_name):
-            if time.monotonic() > deadline:
-                raise Failure(f"{domain_name} still has an address of {name}")
-            time.sleep(_POLL)
+        if not wait_until(partial(is_withdrawn, domain_name), timeout=_WITHDRAWAL_TIMEOUT, poll=_POLL):
+            raise Failure(f"{domain_name} still has an address of {name}")
     time.sleep(zones.cached_for(zones.account.ttl))
 
 

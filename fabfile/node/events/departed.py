@@ -15,7 +15,7 @@ from .. import corosync
 from ..commands import run
 from ..files import read_text
 from ..shared.contract import DATABASE_PEERS_PORT, GLUSTER_PORT
-from ..volumes import layout
+from ..shared.volumes import layout
 
 _DATABASES = "/etc/sirikata-cluster/postgresql"
 # Seconds: as long as a mount waits for a silent replica, and longer than a restart of Corosync.

@@ -17,6 +17,7 @@ from .. import corosync
 from ..fencing.wake import wake_daemons
 from ..notify import notify
 from ..service import background, processes
+from ..shared.alerts import Event
 from ..shared.contract import QUORUM_ISOLATED
 from ..shared.messages import Danger
 from ..sirikata import objects
@@ -25,7 +26,7 @@ from .attributes import Attributes
 from .departed import Disconnector
 from .incidents import rules
 from .probing.probes import Probes
-from .review import Event, Report
+from .review import Report
 from .sending.courier import Courier
 from .sharing.disk import Disk
 from .sharing.group import Disconnected, Group, Membership

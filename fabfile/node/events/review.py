@@ -3,26 +3,12 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
+from ..shared.alerts import Event as Event
 from ..shared.messages import Danger
 from .state import QUORUM, Incident, Message, State
 from .status import Status
 
 _CLOSED = 20
-
-
-@dataclass(frozen=True)
-class Event:
-    """An entry of the timeline: fabfile/core/alerts/timeline.py describes the fields."""
-
-    time: float
-    kind: str
-    subject: str
-    severity: str = "info"
-    node: str = ""
-    former: str = ""
-    user: str = ""
-    detail: str = ""
-    id: str = ""
 
 
 @dataclass(frozen=True)

@@ -5,31 +5,12 @@ from dataclasses import dataclass, field
 from urllib.parse import urlsplit
 
 from .. import files
+from ..shared.alerts import Receiver
 from .state import instance
 
 PATH = "/etc/sirikata-cluster/alerts"
 CONNECT_TIMEOUT = 10  # seconds
 _PORTS = {"http": 80, "https": 443, "smtp": 25, "smtps": 465}
-
-
-@dataclass(frozen=True)
-class Receiver:
-    """A receiver, as in fabfile/core/spec/alerts.py; `kind` is webhook, mail, command or heartbeat."""
-
-    id: str
-    kind: str
-    url: str = field(default="", repr=False)
-    format: str = "json"
-    mail: list[str] = field(default_factory=list)
-    sender: str = ""
-    command: str = ""
-    variables: dict[str, str] = field(default_factory=dict, repr=False)
-
-    @property
-    def server(self) -> tuple[str, int]:
-        """The host and the port of its URL."""
-        url = urlsplit(self.url)
-        return url.hostname or "", url.port or _PORTS[url.scheme]
 
 
 @dataclass(frozen=True)
@@ -45,6 +26,12 @@ class Settings:
     def by_id(self) -> dict[str, Receiver]:
         """The receivers and the heartbeat."""
         return {receiver.id: receiver for receiver in (*self.receivers, self.heartbeat) if receiver}
+
+
+def server_of(receiver: Receiver) -> tuple[str, int]:
+    """The host and the port of a receiver's URL."""
+    url = urlsplit(receiver.url)
+    return url.hostname or "", url.port or _PORTS[url.scheme]
 
 
 def parse(text: str) -> Settings:

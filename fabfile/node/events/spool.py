@@ -16,7 +16,7 @@ from contextlib import suppress
 from dataclasses import asdict, dataclass, field
 
 from .. import files, inotify
-from .review import Event
+from ..shared.alerts import Event
 from .state import instance
 
 FOLDER = "/run/sirikata-events"

@@ -8,6 +8,7 @@ from xml.etree import ElementTree
 from ..commands import one_line, run
 from ..proxy import loaded
 from ..shared import crm_mon
+from ..shared.contract import ADDRESS_PREFIX, COPIES_SUFFIX
 
 _TIMEOUT = 5  # seconds
 # OCF_ERR_INSTALLED.  A node that lacks a release refuses a start with it, and then fetches the release.
@@ -171,8 +172,8 @@ def _without_instance(resource: str) -> str:
 
 
 def _without_clone(resource: str) -> str:
-    """Constraints name the clone of a service with copies: fabfile/core/pacemaker/constraints.py."""
-    return resource.removesuffix(".copies")
+    """Constraints name the clone of a service with copies."""
+    return resource.removesuffix(COPIES_SUFFIX)
 
 
 def _node(member: crm_mon.MemberState) -> Node:
@@ -188,7 +189,7 @@ def _node(member: crm_mon.MemberState) -> Node:
 def _kind(copy: crm_mon.ResourceState) -> str:
     if copy.fences:
         return "device"
-    if copy.id.startswith("address."):
+    if copy.id.startswith(ADDRESS_PREFIX):
         return "address"
     if copy.container == "promotable":
         is_database = copy.agent.endswith(("sirikata:patroni", "sirikata:postgresql"))

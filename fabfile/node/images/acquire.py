@@ -18,8 +18,9 @@ from typing import Any
 from .. import files, locks
 from ..actions import Failure, must
 from ..commands import run
-from ..releases import archives, layout
+from ..releases import archives
 from ..releases.archives import Rejected
+from ..shared.releases import layout
 from . import blobs, build, packages, reuse
 from .skopeo import Skopeo
 

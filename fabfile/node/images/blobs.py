@@ -12,8 +12,8 @@ from ..actions import must
 from ..guard import disk
 from ..releases import archives
 from ..releases.archives import NoSpace, Rejected
-from ..releases.layout import ROOT, blob_folder
 from ..shared.contract import SERVED_ARCHIVES
+from ..shared.releases.layout import ROOT, blob_folder
 
 HOME = f"{ROOT}/images"
 FOLDER = blob_folder()

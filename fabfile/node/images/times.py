@@ -10,8 +10,6 @@ import os
 
 from .. import files
 
-_CHUNK = 1 << 20  # bytes
-
 
 def keep(context: str, record: str) -> None:
     """Set the times in a folder from the file `record`, and bring that up to date."""
@@ -31,6 +29,5 @@ def _checksum(path: str) -> str:
     digest = hashlib.sha256(os.fsencode(path) + b"\0")
     if os.path.isfile(path) and not os.path.islink(path):
         with open(path, "rb") as file:
-            while chunk := file.read(_CHUNK):
-                digest.update(chunk)
+            hashlib.file_digest(file, lambda: digest)
     return digest.hexdigest()

@@ -1,8 +1,8 @@
 """The certificates of the proxy.  Each is one PEM file: the chain, then the key."""
 
-import calendar
 import subprocess
 import time
+from datetime import datetime
 
 # Seconds before its end at which a certificate is in danger; a short-lived one later.
 _WARNING = 14 * 24 * 3600
@@ -13,7 +13,7 @@ def lifetime(pem: bytes) -> list[float]:
     command = ["openssl", "x509", "-noout", "-dates", "-dateopt", "iso_8601"]
     result = subprocess.run(command, input=pem, capture_output=True, check=False)
     dates = [line.partition("=")[2] for line in result.stdout.decode().splitlines()]
-    return [calendar.timegm(time.strptime(date, "%Y-%m-%d %H:%M:%SZ")) for date in dates]
+    return [int(datetime.fromisoformat(date).timestamp()) for date in dates]
 
 
 def newer(present: bytes, offered: bytes) -> bytes:

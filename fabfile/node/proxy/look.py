@@ -1,16 +1,18 @@
 """The state of this node's proxy, for this host and for the monitor.
 
-proxy.look   prints it as JSON: State in fabfile/core/proxy/state.py
+proxy.look   prints it as JSON
 """
 
 import json
 import os
 import sys
 import time
+from dataclasses import asdict, replace
 
 from ..commands import run
 from ..depot import store
 from ..shared.contract import PROXY_DOWN
+from ..shared.proxy import State
 from . import certificates, control, layout, loaded
 
 
@@ -38,13 +40,17 @@ def is_down() -> bool:
 
 def main(_arguments: list[str]) -> int:
     record = loaded.read()
-    state: dict[str, object] = {"installed": os.path.isdir(layout.FOLDER)}
+    state = State(installed=os.path.isdir(layout.FOLDER))
     if record:
         with control.locked():
-            state["responds"] = control.responds()
+            responds = control.responds()
         is_latest = record["bundle"] == loaded.checksum(store.read(layout.BUNDLE))
-        state["bundle"] = record["bundle"] if is_latest and loaded.is_intact(record) else ""
-        state["routes"] = record["routes"]
-        state["expiries"] = list(expiries().values())
-    json.dump(state, sys.stdout)
+        state = replace(
+            state,
+            responds=responds,
+            bundle=record["bundle"] if is_latest and loaded.is_intact(record) else "",
+            routes=tuple(record["routes"]),
+            expiries=tuple(expiries().values()),
+        )
+    json.dump(asdict(state), sys.stdout)
     return 0

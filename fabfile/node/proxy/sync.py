@@ -13,13 +13,13 @@ import json
 import os
 import shutil
 import sys
-import time
 from typing import Any
 
 from .. import files, locks, master
 from ..commands import one_line, run
 from ..containers import hosts
 from ..depot import refresh, store
+from ..polling import wait_until
 from . import certificates, control, layout, loaded
 from .loaded import Loaded
 
@@ -231,11 +231,8 @@ def _load() -> None:
     with control.locked():
         former = set(control.workers())
         _must("systemctl", "reload", layout.UNIT)
-        deadline = time.monotonic() + _TIMEOUT
-        while former.issuperset(control.workers()):
-            if time.monotonic() >= deadline:
-                raise Refused(f"the proxy keeps its former configuration: {_last_alert()}")
-            time.sleep(_POLL_INTERVAL)
+        if not wait_until(lambda: set(control.workers()) - former, timeout=_TIMEOUT, poll=_POLL_INTERVAL):
+            raise Refused(f"the proxy keeps its former configuration: {_last_alert()}")
 
 
 def _start_watching(*, restart: bool) -> None:

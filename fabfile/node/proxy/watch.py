@@ -12,7 +12,7 @@ from collections.abc import Collection, Iterable, Sequence
 
 from .. import files
 from ..commands import run
-from ..releases import layout as releases
+from ..shared.releases import layout as releases
 from . import control, copies, layout, stopped
 from .control import Server
 

@@ -9,8 +9,9 @@ from typing import Any
 from .. import actions, files
 from ..actions import Failure, must, remove_folder
 from ..backups import restic
-from ..backups.settings import Repository
 from ..commands import run
+from ..shared.backups import Repository
+from ..shared.redis.layout import unit, unit_file
 from . import aof, backups, client, logins, member, record
 from .member import ETC, ROOT, USER, Member
 from .record import Record
@@ -107,12 +108,12 @@ def stop(redis_id: str) -> None:
 
 def restart(redis_id: str, program: str) -> None:
     """A primary first lets its replicas get every write, and returns as a replica."""
-    must("systemctl", "restart", "--", member.unit(program, redis_id))
+    must("systemctl", "restart", "--", unit(program, redis_id))
 
 
 def reload_monitor(redis_id: str) -> None:
     """A monitor that does not know this signal ends, and systemd starts it again."""
-    must("systemctl", "kill", "--signal=HUP", "--", member.unit("monitor", redis_id))
+    must("systemctl", "kill", "--signal=HUP", "--", unit("monitor", redis_id))
 
 
 def expect_switch(redis_id: str, former: str) -> None:
@@ -126,7 +127,7 @@ def delete(redis_id: str) -> None:
     for folder in (f"{ROOT}/{redis_id}", *glob.glob(f"{ROOT}/{redis_id}.*"), f"{ETC}/{redis_id}"):
         remove_folder(folder)
     if not member.ids():
-        for path in glob.glob("/etc/systemd/system/sirikata-redis-*@.service"):
+        for path in glob.glob(unit_file("*")):
             files.remove(path)
         remove_folder(ETC)
         must("systemctl", "daemon-reload")

@@ -1,13 +1,13 @@
 """The backups of a Redis: its snapshot as files/dump.rdb, in a repository of restic."""
 
 import os
-import time
 from contextlib import AbstractContextManager
 
 from .. import files, locks
 from ..actions import Failure, remove_folder
 from ..backups import restic
-from ..backups.settings import Repository
+from ..polling import wait_until
+from ..shared.backups import Repository
 from . import client, look, member
 from .member import Member
 
@@ -62,5 +62,4 @@ def _save_in_background(own: Member) -> str:
 
 def _await_children(server: client.Client) -> None:
     busy = {"rdb_bgsave_in_progress:1", "aof_rewrite_in_progress:1"}
-    while busy.intersection(server.call("INFO", "persistence").split()):
-        time.sleep(_POLL_INTERVAL)
+    wait_until(lambda: busy.isdisjoint(server.call("INFO", "persistence").split()), poll=_POLL_INTERVAL)

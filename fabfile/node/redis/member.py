@@ -1,4 +1,4 @@
-"""This node's part of a Redis: its files, and the other members.  fabfile/core/redis/files.py writes them."""
+"""This node's part of a Redis: its files, and the other members."""
 
 import hashlib
 import json
@@ -6,10 +6,11 @@ import os
 from dataclasses import dataclass
 
 from .. import files
-from ..shared.contract import REDIS_FOLDER
+from ..shared.redis import layout
+from ..shared.redis.settings import Settings
 
-ETC = "/etc/sirikata-cluster/redis"
-ROOT = REDIS_FOLDER
+ETC = layout.ETC
+ROOT = layout.ROOT
 RUN = "/run"
 USER = "sirikata-redis"
 # Identifies the code that runs, since each release of this package has a folder of its own.
@@ -22,16 +23,11 @@ _READ_AT_START = {
 }
 
 
-def unit(program: str, redis_id: str) -> str:
-    """That of the `server`, the `sentinel`, the `relay` or the `monitor`."""
-    return f"sirikata-redis-{program}@{redis_id}.service"
-
-
 def units(redis_id: str) -> list[str]:
     """Those that are to run on this node."""
     has_relay = redis_id in ids() and Member.load(redis_id).has_relay
     programs = ["sentinel", "server", "monitor", *(["relay"] if has_relay else [])]
-    return [unit(program, redis_id) for program in programs]
+    return [layout.unit(program, redis_id) for program in programs]
 
 
 def ids() -> list[str]:
@@ -41,22 +37,8 @@ def ids() -> list[str]:
 
 
 @dataclass(frozen=True, kw_only=True)
-class Member:
-    """The settings.
-
-    hosts      the host name of each replica, which stays when another node takes it; `host` is this node's
-    password   that of the Sentinels, and of the servers' administrator unless there is a `server_password`
-    has_relay  whether it is a queue with replicas, whose replies wait until one of these has their writes
-    """
-
-    id: str
-    host: str
-    hosts: list[str]
-    port: int
-    sentinel_port: int
-    password: str
-    server_password: str = ""
-    has_relay: bool = False
+class Member(Settings):
+    """The settings, and the files that follow from them."""
 
     @classmethod
     def load(cls, redis_id: str) -> "Member":
@@ -77,13 +59,11 @@ class Member:
 
     @property
     def runtime(self) -> str:
-        """Exists while the unit of the server runs."""
-        return f"{RUN}/sirikata-redis-{self.id}"
+        return layout.runtime(self.id, RUN)
 
     @property
     def proxy_socket(self) -> str:
-        """Where the proxy reaches the relay, or a server that has none."""
-        return f"{self.runtime}/redis.sock"
+        return f"{self.runtime}/{layout.PROXY_SOCKET}"
 
     @property
     def server_socket(self) -> str:

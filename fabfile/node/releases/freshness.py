@@ -9,8 +9,9 @@ import os
 import stat
 from collections.abc import Sequence
 
-from . import archives, layout
-from .tree import Release
+from ..shared.releases import layout
+from ..shared.releases.messages import Release
+from . import archives
 
 
 def refresh(release: Release) -> None:

@@ -1,24 +1,21 @@
-"""Runs the migration of a deployment once, as the service would run.
-
-Standard input is JSON: the `service`, the `parameters` of its agent, the `script`, the `deployment`, and
-`defaults` for its variables.
-"""
+"""Runs the migration of a deployment once, as the service would run.  Standard input is a Migration."""
 
 import json
 import os
 import select
 import sys
-from typing import Any
 
 from .. import files, locks, ocf
 from ..service import once, runtime
 from ..service.parameters import Service, parameter
 from ..service.program import STRICT
-from . import jobs, layout
+from ..shared.releases import layout
+from ..shared.releases.messages import Migration
+from . import jobs
 
 
 def main(_arguments: list[str]) -> int:
-    request = json.load(sys.stdin)
+    request: Migration = json.load(sys.stdin)
     once.configure(request["parameters"])
     service = Service(request["service"])
     # A command that loses its connection leaves its migration running, and the repeated one waits here.
@@ -26,7 +23,7 @@ def main(_arguments: list[str]) -> int:
         return _migrate(service, request)
 
 
-def _migrate(service: Service, request: dict[str, Any]) -> int:
+def _migrate(service: Service, request: Migration) -> int:
     deployment = request["deployment"].encode()
     # Has the name of the last deployment that was migrated.
     if parameter("release"):

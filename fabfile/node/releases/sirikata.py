@@ -3,7 +3,8 @@
 import os
 
 from .. import files
-from . import archives, layout
+from ..shared.releases import layout
+from . import archives
 
 
 def install(url: str, sha256: str, previous: str) -> None:

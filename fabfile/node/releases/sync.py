@@ -9,6 +9,7 @@ import os
 import sys
 from collections.abc import Collection
 from contextlib import ExitStack
+from dataclasses import asdict
 from typing import Any
 
 from .. import files, master
@@ -18,7 +19,9 @@ from ..containers.layout import BUILD_CACHES as IMAGE_CACHES
 from ..depot import refresh, store
 from ..images import blobs, unpack
 from ..shared.contract import RELEASES_DOCUMENT, SIRIKATA_ENTRY
-from . import archives, freshness, layout, sirikata, tree
+from ..shared.releases import layout
+from ..shared.releases.messages import Failure, Release
+from . import archives, freshness, sirikata, tree
 from .archives import Rejected
 
 MANIFEST = RELEASES_DOCUMENT
@@ -50,13 +53,13 @@ def main(arguments: list[str]) -> int:
         # Without a new manifest, an archive that it lacks may belong to a deployment that has just begun.
         may_prune = is_delivered or text != former
         failures = synchronize(json.loads(text), settings["certname"].partition(".")[0], may_prune=may_prune)
-    print(json.dumps(failures))
+    print(json.dumps({subject: asdict(failure) for subject, failure in failures.items()}))
     return 1 if failures else 0
 
 
-def synchronize(manifest: dict[str, Any], node: str, *, may_prune: bool) -> dict[str, dict[str, object]]:
+def synchronize(manifest: dict[str, Any], node: str, *, may_prune: bool) -> dict[str, Failure]:
     """Stage everything that can be staged.  Returns the failures."""
-    failures: dict[str, dict[str, object]] = {}
+    failures: dict[str, Failure] = {}
     arrived = _write_secrets(manifest["secrets"])
     staged = set()
     for release in manifest["releases"]:
@@ -67,7 +70,7 @@ def synchronize(manifest: dict[str, Any], node: str, *, may_prune: bool) -> dict
             if tree.stage(release):
                 staged.add(subject)
         except (Rejected, OSError) as error:
-            failures[subject] = {"reason": str(error), "no_space": isinstance(error, archives.NoSpace)}
+            failures[subject] = Failure(str(error), no_space=isinstance(error, archives.NoSpace))
         if subject in staged:
             arrived.add(release.get("follower", release["service"]))
 
@@ -79,7 +82,7 @@ def synchronize(manifest: dict[str, Any], node: str, *, may_prune: bool) -> dict
         try:
             sirikata.install(**manifest["sirikata"])
         except (Rejected, OSError) as error:
-            failures[SIRIKATA] = {"reason": str(error)}
+            failures[SIRIKATA] = Failure(str(error))
 
     # Without Pacemaker, it is unknown what is in use.
     cib = run("cibadmin", "--query", timeout=20)
@@ -93,7 +96,7 @@ def synchronize(manifest: dict[str, Any], node: str, *, may_prune: bool) -> dict
     return failures
 
 
-def _refresh_current(releases: list[tree.Release]) -> None:
+def _refresh_current(releases: list[Release]) -> None:
     """A service with two releases is being switched, and either of them may stay."""
     for release in releases:
         ids = {other["id"] for other in releases if other["service"] == release["service"]}

@@ -3,37 +3,19 @@
 import json
 import os
 import shutil
-from typing import TypedDict
 
 from .. import accounts, files
 from ..commands import run
 from ..containers import layers
 from ..guard import disk
 from ..images import blobs, unpack
-from . import archives, jobs, layout
+from ..shared.releases import layout
+from ..shared.releases.messages import Release
+from . import archives, jobs
 from .archives import NoSpace, Rejected
 
 # Bytes that stay free: a full disk stops the database and Pacemaker.
 RESERVE = 100 << 20
-
-
-class _Extras(TypedDict, total=False):
-    build_env: dict[str, str]
-    is_image: bool
-    follower: str  # the service that needs it, if that only extends its own
-
-
-class Release(_Extras):
-    """A release in the manifest: fabfile/core/releases/manifest.py."""
-
-    service: str
-    id: str
-    index: str
-    archives: dict[str, int]
-    bytes: int
-    build: str
-    user: str
-    nodes: list[str]
 
 
 def stage(release: Release) -> bool:

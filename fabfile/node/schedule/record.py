@@ -1,38 +1,20 @@
-"""What the cluster knows of a job's runs.  It is an option in the CIB, so it outlives any node.
-
-fabfile/core/services/jobs.py reads it, too.
-"""
+"""Reads and writes the record of a job's runs in the CIB."""
 
 import json
-from dataclasses import asdict, dataclass
+from dataclasses import asdict
 
 from .. import ocf
 from ..commands import run
 from ..shared.contract import JOBS_SET
+from ..shared.jobs import RECORD_PREFIX
+from ..shared.jobs import Record as Record
 
 _TIMEOUT = 20  # seconds
 _NO_SUCH_VALUE = 105  # crm_error(8)
 
 
-@dataclass(frozen=True)
-class Record:
-    """Times are in seconds since 1970.
-
-    calendar  identifies the schedule that `next` belongs to
-    next      the first time for which no run has begun
-    result    of the last run: running, succeeded or failed
-    """
-
-    calendar: str = ""
-    next: int = 0
-    started: int = 0
-    node: str = ""
-    result: str = ""
-    reason: str = ""
-
-
 def _attribute(job: str) -> list[str]:
-    return ["crm_attribute", "--type=crm_config", f"--set-name={JOBS_SET}", f"--name=sirikata-job-{job}"]
+    return ["crm_attribute", "--type=crm_config", f"--set-name={JOBS_SET}", f"--name={RECORD_PREFIX}{job}"]
 
 
 def read(job: str) -> Record:

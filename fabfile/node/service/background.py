@@ -21,6 +21,8 @@ from contextlib import suppress
 
 from .. import files, ocf
 from ..commands import run
+from ..polling import wait_until
+from ..shared.contract import STARTING_PREFIX, STOPPING_PREFIX
 from . import failures
 from .parameters import STATE_FOLDER, Service, parameter
 
@@ -40,7 +42,7 @@ class Operation:
     def __init__(self, service: Service, name: str) -> None:
         self._service = service
         self._name = name
-        self._attribute = f"sirikata-{name}-{service.name}"
+        self._attribute = (STARTING_PREFIX if name == "starting" else STOPPING_PREFIX) + service.name
         # It names the node and the service, from before the attribute is set until after it is deleted.
         self._mark_file = f"{service.file_prefix}.{name}"
         # The worker holds its exclusive lock, and has written its process id.
@@ -133,12 +135,9 @@ class Operation:
         files.replace(self._mark_file, f"{node} {self._service.name}".encode())
         run("attrd_updater", f"--name={self._attribute}", "--update=1", timeout=_TIMEOUT)
         query = ["crm_attribute", f"--node={node}", "--lifetime=reboot", f"--name={self._attribute}"]
-        give_up_at = time.monotonic() + _TIMEOUT
-        while not run(*query, "--query", timeout=_TIMEOUT).ok:
-            if time.monotonic() >= give_up_at:
-                return False
-            time.sleep(_POLL_INTERVAL)
-        return True
+        return wait_until(
+            lambda: run(*query, "--query", timeout=_TIMEOUT).ok, timeout=_TIMEOUT, poll=_POLL_INTERVAL
+        )
 
     def _wake_monitor(self) -> None:
         """Pacemaker's alert agent has run too early for the timeline."""

@@ -9,6 +9,7 @@ from contextlib import suppress
 
 from .. import files, ocf
 from ..commands import run
+from ..shared.contract import DOUBT_PREFIX
 from .parameters import Service
 from .probes import start_probe
 from .state import State
@@ -34,4 +35,4 @@ def clear(service: Service) -> None:
 
 
 def _set_attribute(service: Service, change: str) -> bool:
-    return run("attrd_updater", f"--name=sirikata-doubt-{service.name}", change, timeout=_TIMEOUT).ok
+    return run("attrd_updater", f"--name={DOUBT_PREFIX}{service.name}", change, timeout=_TIMEOUT).ok

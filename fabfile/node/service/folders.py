@@ -11,7 +11,7 @@ from typing import NamedTuple
 from .. import ocf
 from ..commands import run
 from ..containers.layout import PID
-from ..volumes import layout
+from ..shared.volumes import layout
 from . import processes
 from .parameters import Invalid, Missing, Service, megabytes, parameter
 from .state import State

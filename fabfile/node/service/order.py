@@ -5,13 +5,11 @@ No side effects.  Pacemaker Explained, "Resource Constraints".
 
 from xml.etree.ElementTree import Element
 
+from ..shared.contract import ADDRESS_PREFIX, COPIES_SUFFIX
 from ..shared.crm_mon import ClusterStatus
 from .cluster import runs
 
 _PROVIDER = "sirikata"
-# Constraints name the clone of a service with copies: fabfile/core/pacemaker/constraints.py.
-_COPIES = ".copies"
-_ADDRESS = "address."
 
 
 class Relations:
@@ -38,7 +36,7 @@ class Relations:
             agent = (primitive.get("provider"), primitive.get("type"))
             if agent == (_PROVIDER, "service"):
                 self._services.add(name)
-            elif agent == (_PROVIDER, "patroni") or name.startswith(_ADDRESS):
+            elif agent == (_PROVIDER, "patroni") or name.startswith(ADDRESS_PREFIX):
                 self._independent.add(name)
 
     def may_detach(self, service: str) -> bool:
@@ -100,7 +98,7 @@ class Relations:
         for order in self._other_orders:
             names |= {_first(order), _then(order)}
         for parent in (*self._cib.iter("group"), *self._cib.iter("clone"), *self._cib.iter("bundle")):
-            if not parent.get("id", "").endswith(_COPIES):
+            if not parent.get("id", "").endswith(COPIES_SUFFIX):
                 names |= {primitive.get("id", "") for primitive in parent.iter("primitive")}
         return names
 
@@ -113,7 +111,7 @@ def is_fenced(status: ClusterStatus, members: set[str]) -> bool:
 
 
 def _service(element: Element, name: str) -> str:
-    return element.get(name, "").removesuffix(_COPIES)
+    return element.get(name, "").removesuffix(COPIES_SUFFIX)
 
 
 def _first(order: Element) -> str:

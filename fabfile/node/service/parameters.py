@@ -8,10 +8,10 @@ from functools import cached_property
 from .. import accounts, corosync, ocf
 from ..commands import run
 from ..files import read_text
-from ..releases import layout
 from ..shared import words
 from ..shared.contract import NODE_REFERENCES, SERVICE_UNIT_PREFIX
 from ..shared.placeholders import PLACEHOLDER, pid_folder
+from ..shared.releases import layout
 from .declared import DEFAULTS
 
 STATE_FOLDER = "/run/resource-agents"

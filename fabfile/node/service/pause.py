@@ -12,6 +12,7 @@ from contextlib import contextmanager, suppress
 
 from .. import files
 from ..commands import run
+from ..polling import wait_until
 from ..shared.contract import LAUNCH
 from .parameters import Service
 
@@ -50,10 +51,9 @@ def paused(names: Sequence[str], limit: int) -> Iterator[float]:
         for name, group in groups.items():
             _note_end(Service(name), deadline)
             _switch(group, "1")
-        while not all(map(_has_settled, groups.values())):
-            if time.monotonic() > deadline:
-                raise TooLong
-            time.sleep(_POLL_INTERVAL)
+        rest = deadline - time.monotonic()
+        if not wait_until(lambda: all(map(_has_settled, groups.values())), timeout=rest, poll=_POLL_INTERVAL):
+            raise TooLong
         yield deadline
     finally:
         for name, group in groups.items():

@@ -7,6 +7,7 @@ its stickiness, so a rule prefers the node with this attribute: fabfile/core/pac
 import re
 
 from ..commands import run
+from ..shared.contract import STOPPED_PREFIX
 from .parameters import Service, parameter
 
 _TIMEOUT = 3  # seconds
@@ -31,4 +32,4 @@ def forget(service: Service) -> None:
 
 
 def _name(service: Service) -> str:
-    return f"--name=sirikata-stopped-{service.name}"
+    return f"--name={STOPPED_PREFIX}{service.name}"

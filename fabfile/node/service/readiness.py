@@ -13,7 +13,7 @@ from contextlib import suppress
 
 from .. import files, ocf
 from ..commands import run
-from ..shared.contract import READY_PREFIX
+from ..shared.contract import READY_PREFIX, UNREADY_PREFIX
 from . import pause, routing
 from .parameters import Service, parameter
 from .probes import Probe, has_ready_probe
@@ -89,13 +89,11 @@ def _publish_failure(service: Service, failure: str) -> None:
         # Pacemaker 2.1 damages other characters.
         reason = re.sub(r"[^ -~]", "?", failure)[:_LONGEST_REASON]
         files.replace(service.unready_file, reason.encode())
-    _set_attribute(f"sirikata-unready-{service.name}", f"--update={reason}")
+    _set_attribute(f"{UNREADY_PREFIX}{service.name}", f"--update={reason}")
 
 
 def _clear_failure(service: Service) -> None:
-    if os.path.exists(service.unready_file) and _set_attribute(
-        f"sirikata-unready-{service.name}", "--delete"
-    ):
+    if os.path.exists(service.unready_file) and _set_attribute(f"{UNREADY_PREFIX}{service.name}", "--delete"):
         files.remove(service.unready_file)
 
 

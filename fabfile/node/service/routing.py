@@ -3,11 +3,10 @@
 The modules of the proxy are loaded only for those: each operation of each service would pay for them.
 """
 
-import time
-
 from .. import files
 from ..commands import run
 from ..containers.layout import SLOT
+from ..polling import wait_until
 from ..proxy import layout
 from ..shared.contract import DRAIN_COPY, DRAIN_SINGLE
 from .parameters import Service, parameter
@@ -44,11 +43,11 @@ def admit(service: Service) -> None:
 
     copies.set_tls(service.name, is_expected=parameter("tls") == "true")
     serve(service)
-    deadline = time.monotonic() + 2 * copies.NOTICE_TIME
-    while service.name in files.read_text(layout.CLOSED).split() and time.monotonic() < deadline:
-        if copies.is_closed(service.name):
-            return
-        time.sleep(_POLL_INTERVAL)
+
+    def is_settled() -> bool:
+        return service.name not in files.read_text(layout.CLOSED).split() or copies.is_closed(service.name)
+
+    wait_until(is_settled, timeout=2 * copies.NOTICE_TIME, poll=_POLL_INTERVAL)
 
 
 def hold_back(service: Service) -> None:

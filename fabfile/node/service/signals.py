@@ -7,10 +7,10 @@ systemd's KillMode=mixed does not suit all programs: it kills the children of a 
 import os
 import re
 import signal
-import time
 from contextlib import suppress
 
 from ..files import read_text
+from ..polling import wait_until
 from . import processes
 from .state import State
 
@@ -45,12 +45,7 @@ def end_main_programs(state: State, stop_signal: int, seconds: float) -> bool:
     for pid in programs:
         _send(pid, stop_signal, signal.SIGCONT)
 
-    deadline = time.monotonic() + seconds
-    while programs & processes.pids(state):
-        if time.monotonic() > deadline:
-            return False
-        time.sleep(_POLL_INTERVAL)
-    return True
+    return wait_until(lambda: not programs & processes.pids(state), timeout=seconds, poll=_POLL_INTERVAL)
 
 
 def _main_programs(parents: dict[str, str]) -> tuple[set[str], set[str]]:

@@ -5,7 +5,7 @@ import re
 import signal
 
 from ..commands import run
-from ..releases import layout
+from ..shared.releases import layout
 from . import folders, logs
 from .declared import FORMS
 from .parameters import Invalid, Missing, Service, cpu_quota, megabytes, parameter

@@ -3,6 +3,7 @@
 import time
 
 from ..commands import run
+from ..shared.contract import STARTING_PREFIX, STOPPING_PREFIX
 from .parameters import Service, parameter
 
 # Seconds between two looks at the cluster.
@@ -11,7 +12,7 @@ _LONGEST_PAUSE = 1.0
 _NO_MATCH = 105  # cibadmin(8)
 _MARKS = (
     "//transient_attributes//nvpair"
-    "[starts-with(@name,'sirikata-starting-') or starts-with(@name,'sirikata-stopping-')]"
+    f"[starts-with(@name,'{STARTING_PREFIX}') or starts-with(@name,'{STOPPING_PREFIX}')]"
 )
 
 

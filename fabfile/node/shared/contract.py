@@ -28,6 +28,9 @@ DEPOT_PORT = 12445  # sirikata-depot.socket has it, too
 GLUSTER_PORT = 24007  # that of glusterd: after a lost connection, a client tries no other one
 # Each service has an address in it, at which the proxy of a node listens for containers.
 SERVICES_NETWORK = "127.128.0.0/9"
+# The address of a container ends with the number of its slot.  It reaches its node at the first one.
+CONTAINERS_PREFIX = "10.253.0."
+CONTAINERS_GATEWAY = f"{CONTAINERS_PREFIX}1"
 
 # The capabilities of a container: Docker's, without raw sockets and new devices.
 CAPABILITIES = (
@@ -45,6 +48,7 @@ DNS_UNREACHED = "/run/sirikata-dns/unreached"  # the addresses that do not answe
 ETCD_FOLDER = "/etc/sirikata-cluster/etcd"
 FENCING_KEY = "/etc/sirikata-cluster/fencing.key"
 PROXY_FOLDER = "/etc/sirikata-cluster/proxy"
+PUPPET_FAILURE = "/run/sirikata-cluster/agent-failure"  # the error of the last periodic run, from run-agent
 QUORUM_FOLDER = "/run/sirikata-quorum"
 QUORUM_ISOLATED = f"{QUORUM_FOLDER}/isolated"  # the nodes that this one did not reach, while it keeps away
 REDIS_FOLDER = "/var/lib/sirikata-redis"
@@ -83,10 +87,17 @@ NODE_REFERENCES = {
     "node.pidfile": "PIDFILE",
 }
 
+# Ids in the CIB: of the clone with the copies of a service, and of the resource of an address.
+COPIES_SUFFIX = ".copies"
+ADDRESS_PREFIX = "address."
+
 # Sets of attributes in the CIB.  The id of a service cannot have a dot.
 JOBS_SET = "sirikata.jobs"
 COMPLETED_PREFIX = "sirikata-completed-"  # in that set, with the id of a container that has run once
 PLACES_SET = "sirikata.places"
+PLACE_PREFIX = "sirikata-place-"  # in that set, with the id of a service: the address that it has published
+PUBLIC_PREFIX = "sirikata-public-"  # with the name of a node: its name outside of the cluster
+MAP_PREFIX = "sirikata-map-"  # with MAP-NUMBER: a server of Sirikata
 
 # The attribute of a service that is stopped only for a switch, and that the next command starts.
 PAUSED = "sirikata-paused"
@@ -94,8 +105,15 @@ PAUSED = "sirikata-paused"
 SUSPENDED = "sirikata-suspended"
 # That of a node whose proxy does not respond, which keeps the address away.  The unit sets it, too.
 PROXY_DOWN = "sirikata-proxy-down"
-READY_PREFIX = "sirikata-ready-"  # with the id of a service: 1 on each node whose copy is ready
-PLACE_PREFIX = "sirikata-place-"  # with the id of a service: the address that it has published
+
+# Attributes of a node, each with the id of a service.
+READY_PREFIX = "sirikata-ready-"  # 1 on each node whose copy is ready
+UNREADY_PREFIX = "sirikata-unready-"  # why its probe `ready` fails
+DOUBT_PREFIX = "sirikata-doubt-"  # why the success of its probe proves nothing
+STARTING_PREFIX = "sirikata-starting-"  # its start goes on in the background
+STOPPING_PREFIX = "sirikata-stopping-"  # its stop does
+START_FAILURE_PREFIX = "sirikata-start-failure-"  # the exit code, the seconds and the reason of such a start
+STOPPED_PREFIX = "sirikata-stopped-"  # from a stop until the next start, which is to be on this node
 
 # Tags of instances on EC2.
 TAG_ID = "sirikata-cluster:id"

@@ -9,20 +9,13 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 
+from .contract import DOUBT_PREFIX, START_FAILURE_PREFIX, STARTING_PREFIX, STOPPING_PREFIX, UNREADY_PREFIX
+
 # Pacemaker's scores for never and always.
 _INFINITY = 1000000
 
 # The attribute of a node that names the rolling work that it is in standby for: rolling.py.
 ROLL = "sirikata-roll"
-# Followed by the id of a service: why its probe `ready` fails.  node/service/readiness.py
-_UNREADY = "sirikata-unready-"
-# Likewise: why the success of its probe proves nothing.  node/service/doubts.py
-_DOUBT = "sirikata-doubt-"
-# Likewise: its start or its stop goes on in the background.  node/service/background.py
-_STARTING = "sirikata-starting-"
-_STOPPING = "sirikata-stopping-"
-# Likewise: the exit code, the seconds and the reason of such a start.  node/service/failures.py
-_START_FAILURE = "sirikata-start-failure-"
 # The operation that fails if a service reports its own end (crm_resource(8), --fail).
 ENDED = "asyncmon"
 _SERVICE_AGENT = "ocf:sirikata:service"
@@ -350,9 +343,9 @@ def parse(xml: str) -> ClusterStatus:
         for top in root.iterfind("resources/*")
         for resource in top.iter("resource")
     ]
-    resources = _with_starts(resources, _unready(root, _STARTING))
-    resources = _with_stops(resources, _unready(root, _STOPPING))
-    start_failures = _unready(root, _START_FAILURE)
+    resources = _with_starts(resources, _unready(root, STARTING_PREFIX))
+    resources = _with_stops(resources, _unready(root, STOPPING_PREFIX))
+    start_failures = _unready(root, START_FAILURE_PREFIX)
     failures = []
     for each in root.iterfind("failures/failure"):
         # svc_monitor_10000: the resource's id may itself contain underscores.
@@ -397,8 +390,8 @@ def parse(xml: str) -> ClusterStatus:
             for resource in node.iterfind("resource_history[@fail-count]")
         ),
         fence_events=events(root),
-        unready=_unready(root, _UNREADY),
-        doubts=_unready(root, _DOUBT),
+        unready=_unready(root, UNREADY_PREFIX),
+        doubts=_unready(root, DOUBT_PREFIX),
         guests=_guests(root),
     )
 

@@ -39,11 +39,8 @@ def checksum(path: str) -> str:
 
 @lru_cache(maxsize=100_000)
 def _digest(path: str, version: tuple[int, ...]) -> str:
-    digest = hashlib.sha256()
     with open(ROOT + path, "rb") as file:
-        while block := file.read(1 << 20):
-            digest.update(block)
-    return digest.hexdigest()
+        return hashlib.file_digest(file, "sha256").hexdigest()
 
 
 def find(digest: str) -> str:

@@ -23,14 +23,14 @@ from xml.etree import ElementTree
 
 from .. import files, locks
 from ..commands import run
-from ..shared.contract import PLACE_PREFIX, PLACES_SET
+from ..shared.contract import MAP_PREFIX, PLACE_PREFIX, PLACES_SET, PUBLIC_PREFIX
 
 FOLDER = "/run/sirikata-cluster/maps"
 HOSTS = "/etc/hosts"
 BEGIN = "# sirikata-cluster's services begin"
 END = "# sirikata-cluster's services end"
 HOST = re.compile(r"[A-Za-z0-9]([A-Za-z0-9.-]{0,252}[A-Za-z0-9])?|[0-9A-Fa-f:]+")
-_MAP_KEY = re.compile(r"sirikata-map-([a-z]+)-([1-9][0-9]*)")
+_MAP_KEY = re.compile(rf"{MAP_PREFIX}([a-z]+)-([1-9][0-9]*)")
 
 
 class Unavailable(Exception):
@@ -82,7 +82,7 @@ class Places:
 
     def public_name(self, node: str) -> str:
         """The name or address of a node outside of the cluster; empty if it has none."""
-        return self.options.get(f"sirikata-public-{node}", "")
+        return self.options.get(f"{PUBLIC_PREFIX}{node}", "")
 
 
 def read() -> Places:

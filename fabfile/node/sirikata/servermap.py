@@ -26,6 +26,7 @@ from ipaddress import IPv6Address, ip_address
 from urllib.parse import parse_qs, urlsplit
 
 from .. import corosync
+from ..shared.contract import MAP_PREFIX
 from . import places
 from .places import Server
 
@@ -80,7 +81,7 @@ class ServerMap:
                 posted.service or previous.service,
             )
             try:
-                places.publish(f"sirikata-map-{self._name}-{number}", " ".join(server).strip())
+                places.publish(f"{MAP_PREFIX}{self._name}-{number}", " ".join(server).strip())
             except places.Unavailable as error:
                 raise Refused(503, f"it cannot be stored: {error}") from error
             self._servers[number] = server

@@ -8,10 +8,11 @@ from typing import Any
 from .. import actions, files
 from ..actions import Failure, must, remove_folder
 from ..backups import restic
-from ..backups.settings import Repository
 from ..commands import run
+from ..shared.backups import Repository
 from ..shared.contract import BRICK_UNIT
-from . import backups, brick, changes, compare, layout, mount, settings, users, verdict
+from ..shared.volumes import layout
+from . import backups, brick, changes, compare, mount, settings, users, verdict
 
 # GF_CLIENT_PID_ADD_REPLICA_MOUNT: by it glusterd announces an empty replica.  It needs no quorum.
 _ANNOUNCER = -12

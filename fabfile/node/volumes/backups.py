@@ -10,9 +10,10 @@ from .. import files
 from ..actions import Failure
 from ..backups import restic
 from ..backups.nights import NIGHTLY, is_due
-from ..backups.settings import Repository
 from ..service.pause import TooLong
-from . import brick, bulk, compare, layout, mount, settings, sizes
+from ..shared.backups import Repository
+from ..shared.volumes import layout
+from . import brick, bulk, compare, mount, settings, sizes
 from .disks import backups as disk_backups
 from .disks import lock, use
 

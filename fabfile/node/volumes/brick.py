@@ -12,7 +12,7 @@ from collections.abc import Sequence
 from contextlib import suppress
 
 from .. import files
-from .layout import BRICK, GENERATION, INCOMING, INCOMPLETE, image
+from ..shared.volumes.layout import BRICK, GENERATION, INCOMING, INCOMPLETE, image
 
 _VOLUME_ID = "trusted.glusterfs.volume-id"
 _INDEX = f"{BRICK}/.glusterfs/indices/xattrop"

@@ -12,7 +12,7 @@ from contextlib import contextmanager
 from typing import NoReturn
 
 from ..actions import Failure
-from .layout import BULK_VOLFILE, MOUNT, MOUNT_VOLFILE
+from ..shared.volumes.layout import BULK_VOLFILE, MOUNT, MOUNT_VOLFILE
 
 UNSHARE = ("unshare", "--mount", "--pid", "--kill-child", "--")
 

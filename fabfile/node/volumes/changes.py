@@ -11,8 +11,9 @@ import pwd
 from .. import accounts, files, locks
 from ..actions import Failure, must, remove_folder, require_caller
 from ..backups import restic
-from ..backups.settings import Repository
-from . import bulk, contents, layout, mount, sqlite, untouched
+from ..shared.backups import Repository
+from ..shared.volumes import layout
+from . import bulk, contents, mount, sqlite, untouched
 from .disks import images, use
 
 

@@ -13,11 +13,13 @@ from .. import locks
 from ..actions import Failure
 from ..commands import run
 from ..events import spool
-from ..events.review import Event, listed
+from ..events.review import listed
+from ..shared.alerts import Event
 from ..shared.contract import LAUNCH
-from . import bulk, layout, mount, settings, sizes, verdict, views
+from ..shared.volumes import layout
+from ..shared.volumes.settings import Settings
+from . import bulk, mount, settings, sizes, verdict, views
 from .repairs import Repairs
-from .settings import Settings
 from .walk import Walk
 
 COMMAND = (LAUNCH, "volumes.compare")

@@ -6,7 +6,8 @@ from typing import NamedTuple
 
 from .. import files, locks
 from ..actions import Failure, must
-from . import bulk, layout
+from ..shared.volumes import layout
+from . import bulk
 from .disks import use
 
 _STARTED = b"started"

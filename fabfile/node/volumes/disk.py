@@ -12,7 +12,8 @@ from contextlib import suppress
 from .. import files
 from ..commands import run
 from ..shared.messages import NEVER_BEHIND, storage_weakness
-from . import generation, layout, settings
+from ..shared.volumes import layout
+from . import generation, settings
 from .brick import forget_abandoned_changes
 from .recovery import recover
 

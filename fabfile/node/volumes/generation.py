@@ -20,8 +20,9 @@ from .. import files
 from ..actions import Failure
 from ..commands import run
 from ..shared.contract import BRICK_UNIT, LAUNCH
-from . import brick, bulk, layout, mount, settings, views
-from .settings import Settings
+from ..shared.volumes import layout
+from ..shared.volumes.settings import Settings
+from . import brick, bulk, mount, settings, views
 
 _COMMAND = (*bulk.UNSHARE, LAUNCH, "volumes.generation")
 # All in seconds.  A snapshot that is younger than a generation can go unnoticed.

@@ -14,7 +14,8 @@ from threading import Thread
 from typing import NoReturn
 
 from .. import files
-from . import brick, compare, disk, generation, layout, mount, settings, settle, verdict
+from ..shared.volumes import layout
+from . import brick, compare, disk, generation, mount, settings, settle, verdict
 
 # -6 is GF_CLIENT_PID_SELF_HEALD, by which the replicas know this daemon.
 # On its port, a client uses TLS only with --secure-mgmt.

@@ -1,46 +1,18 @@
-"""The state of a node's volumes, and the dangers that follow from it.  No side effects."""
+"""The dangers that follow from the state of a node's volumes.  No side effects."""
 
 from collections.abc import Iterator
-from dataclasses import dataclass, field
 
 from ..events.review import listed
 from ..shared.contract import BACKUP_OVERDUE
 from ..shared.messages import Danger, VolumeState
-from . import layout
-from .settings import Settings
+from ..shared.volumes import layout
+from ..shared.volumes.settings import Settings
+from ..shared.volumes.state import State
 
 # Seconds in which the healer must finish some file.
 STALLED = 600
 # The part of the disk that should be left for volumes.
 _ROOM = 0.1
-
-
-@dataclass(frozen=True, kw_only=True)
-class State:
-    """fabfile/core/volumes/state.py describes the fields.
-
-    stalled  the seconds for which healing has made no progress
-    split    paths of files in a split brain, below the top of the file system
-    """
-
-    is_formatted: bool = False
-    is_outdated: bool = False
-    has_data: bool = False
-    works: bool = False
-    connected: list[int] = field(default_factory=list)
-    pending: int = 0
-    blamed: list[int] = field(default_factory=list)
-    disk: int = 0
-    free: int = 0
-    stalled: float = 0
-    split: list[str] = field(default_factory=list)
-    weakness: str = ""
-    has_weak_locks: bool = False
-    comparison: str = ""
-    comparison_error: str = ""
-    disputed: list[str] = field(default_factory=list)
-    volumes: dict[str, VolumeState] = field(default_factory=dict)
-    still_usable: dict[str, VolumeState] = field(default_factory=dict)
 
 
 def dangers(known: Settings, state: State, now: float) -> Iterator[Danger]:

@@ -10,7 +10,7 @@ from collections.abc import Callable, Sequence
 from typing import NamedTuple
 
 from .. import files
-from .layout import MOUNT
+from ..shared.volumes.layout import MOUNT
 
 GRAPH = f"{MOUNT}/.meta/graphs/active"
 # The replicas are read one after another, so a lock that comes or goes meanwhile seems to lack some.

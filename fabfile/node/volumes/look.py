@@ -1,4 +1,4 @@
-"""volumes.look [MAX_AGE]: prints the state of this node's volumes as JSON: fabfile/core/volumes/state.py.
+"""volumes.look [MAX_AGE]: prints the state of this node's volumes as JSON.
 
 MAX_AGE: seconds for which a size that was counted earlier is good enough.
 """
@@ -13,28 +13,15 @@ import time
 from dataclasses import asdict, replace
 
 from .. import actions, files
-from ..backups.settings import Repository
 from ..commands import run
+from ..shared.backups import Repository
 from ..shared.contract import SLOWEST_HEALING
 from ..shared.messages import VolumeState
-from . import (
-    backups,
-    brick,
-    contents,
-    disk,
-    health,
-    layout,
-    locks,
-    mount,
-    settings,
-    settle,
-    sizes,
-    sqlite,
-    verdict,
-)
+from ..shared.volumes import layout
+from ..shared.volumes.settings import Settings
+from ..shared.volumes.state import State
+from . import backups, brick, contents, disk, health, locks, mount, settings, settle, sizes, sqlite, verdict
 from .disks import use
-from .health import State
-from .settings import Settings
 
 # The most files that are tested for a split brain.  Those stay in the index when all others are healed.
 _SAMPLE = 20
@@ -54,9 +41,9 @@ def state(known: Settings, max_age: float, *, sample: int | None = None) -> Stat
         is_outdated=brick.is_outdated(),
         has_data=brick.has_data(),
         works=works,
-        connected=mount.connected(count, roots) if works else [],
+        connected=tuple(mount.connected(count, roots)) if works else (),
         pending=len(pending),
-        blamed=brick.blamed(pending[:sample], count),
+        blamed=tuple(brick.blamed(pending[:sample], count)),
     )
     if found.is_formatted:
         found = replace(
@@ -67,7 +54,9 @@ def state(known: Settings, max_age: float, *, sample: int | None = None) -> Stat
         )
     if progress := verdict.progress(known):
         last = verdict.read()
-        found = replace(found, comparison=progress, disputed=last.disputed, comparison_error=last.error)
+        found = replace(
+            found, comparison=progress, disputed=tuple(last.disputed), comparison_error=last.error
+        )
     if not works:
         return found
 
@@ -87,7 +76,7 @@ def state(known: Settings, max_age: float, *, sample: int | None = None) -> Stat
         found,
         stalled=max(_stalled(pending if can_heal else []) - _time_for_images(pending), 0),
         has_weak_locks=locks.are_weak(count),
-        split=_split(pending) if can_heal else [],
+        split=tuple(_split(pending)) if can_heal else (),
         volumes=volumes,
     )
 
@@ -163,17 +152,17 @@ def _volume(name: str, repository: Repository | None, max_age: float | None) -> 
 def main(arguments: list[str]) -> int:
     known = settings.read()
     paths = [*glob.glob(f"{layout.ETC}/*"), *(f"/etc/systemd/system/{unit}" for unit in layout.UNITS)]
-    answer: dict[str, object] = {
-        "files": actions.checksums([*paths, layout.DISK_UNIT_FILE]),
-        "active": actions.active_units(layout.UNITS),
-        "is_cached": mount.is_cached(),
-        "is_settling": settle.is_running(),
-    }
+    checksums = actions.checksums([*paths, layout.DISK_UNIT_FILE])
+    active = tuple(actions.active_units(layout.UNITS))
+    is_cached = mount.is_cached()
+    is_settling = settle.is_running()
+
     if known:
         found = state(known, float(arguments[0]))
-        answer |= asdict(found)
-        answer["problems"] = [danger.text for danger in health.dangers(known, found, time.time())]
+        dangers = health.dangers(known, found, time.time())
+        found = replace(found, problems=tuple(danger.text for danger in dangers))
     else:
-        answer |= {"is_formatted": brick.is_formatted(), "has_data": brick.has_data()}
-    json.dump(answer, sys.stdout)
+        found = State(is_formatted=brick.is_formatted(), has_data=brick.has_data())
+    answer = replace(found, files=checksums, active=active, is_cached=is_cached, is_settling=is_settling)
+    json.dump(asdict(answer), sys.stdout)
     return 0

@@ -2,13 +2,13 @@
 
 import errno
 import os
-import time
 from collections.abc import Sequence
 
 from .. import files
 from ..actions import Failure
 from ..commands import run
-from .layout import MOUNT, MOUNT_UNIT_FILE, MOUNTS
+from ..polling import wait_until
+from ..shared.volumes.layout import MOUNT, MOUNT_UNIT_FILE, MOUNTS
 
 # Seconds: longer than a client waits for a silent replica.
 _TIMEOUT = 10
@@ -51,12 +51,7 @@ def works(root: str = MOUNT) -> bool:
 
 def await_working(seconds: float, root: str = MOUNT) -> bool:
     """Wait at most that long until it works.  Returns whether it works."""
-    deadline = time.monotonic() + seconds
-    while not works(root):
-        if time.monotonic() >= deadline:
-            return False
-        time.sleep(_POLL_INTERVAL)
-    return True
+    return wait_until(lambda: works(root), timeout=seconds, poll=_POLL_INTERVAL)
 
 
 def require_working() -> None:

@@ -9,8 +9,8 @@ import os
 import sys
 import uuid
 
+from ..shared.volumes.layout import BRICK
 from .brick import ROOT_GFID, handle_of
-from .layout import BRICK
 
 
 def recover() -> None:

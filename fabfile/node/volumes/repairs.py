@@ -11,7 +11,8 @@ from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 
 from ..actions import must
-from . import layout, views
+from ..shared.volumes import layout
+from . import views
 from .differences import Difference, unfinished_renames
 
 

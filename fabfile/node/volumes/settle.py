@@ -19,8 +19,10 @@ from contextlib import contextmanager, suppress
 from .. import files, locks
 from ..actions import Failure, must
 from ..commands import run
+from ..polling import wait_until
 from ..shared.contract import LAUNCH
-from . import brick, bulk, layout, mount, settings, views
+from ..shared.volumes import layout
+from . import brick, bulk, mount, settings, views
 
 COMMAND = (*bulk.UNSHARE, LAUNCH, "volumes.settle")
 # All in seconds.
@@ -86,8 +88,7 @@ def _have_settled_elsewhere() -> None:
             raise
         # Full volumes take no writes either, so the number of those under way falls to zero.
         request = layout.MOUNT
-    while _is_any_write_under_way() and _exists(request):
-        time.sleep(_POLL_INTERVAL)
+    wait_until(lambda: not (_is_any_write_under_way() and _exists(request)), poll=_POLL_INTERVAL)
 
 
 def _exists(path: str) -> bool:

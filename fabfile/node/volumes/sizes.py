@@ -5,7 +5,7 @@ import time
 
 from .. import files
 from ..commands import run
-from . import layout
+from ..shared.volumes import layout
 
 _PATIENCE = 2  # seconds
 # A count that has taken longer is not repeated before it is a hundred times as old.

@@ -15,7 +15,7 @@ from contextlib import suppress
 from itertools import islice
 
 from .. import files
-from . import layout
+from ..shared.volumes import layout
 
 # https://sqlite.org/fileformat.html
 _HEADER = b"SQLite format 3\0"

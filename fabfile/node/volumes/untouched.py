@@ -9,7 +9,7 @@ from collections.abc import Iterator
 from contextlib import contextmanager
 
 from .. import files, locks
-from . import layout
+from ..shared.volumes import layout
 
 
 def mark(volume: str) -> None:

@@ -3,10 +3,10 @@
 import fcntl
 import glob
 import os
-import time
 
 from .. import files, locks
-from . import layout
+from ..polling import wait_until
+from ..shared.volumes import layout
 
 # In seconds.
 _LONGEST_JOB = 60
@@ -22,12 +22,9 @@ def join(volume: str) -> None:
 
 def await_unused(volume: str) -> bool:
     """Wait until a volume has no user on this node.  Returns whether that came true."""
-    deadline = time.monotonic() + _LONGEST_JOB
-    while _is_joined(volume) or _is_bound(volume):
-        if time.monotonic() >= deadline:
-            return False
-        time.sleep(_POLL_INTERVAL)
-    return True
+    return wait_until(
+        lambda: not (_is_joined(volume) or _is_bound(volume)), timeout=_LONGEST_JOB, poll=_POLL_INTERVAL
+    )
 
 
 def _is_joined(volume: str) -> bool:

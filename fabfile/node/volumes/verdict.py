@@ -5,8 +5,8 @@ import os
 from dataclasses import asdict, dataclass, field
 
 from .. import files
-from . import layout
-from .settings import Settings
+from ..shared.volumes import layout
+from ..shared.volumes.settings import Settings
 
 # It exists if the replicas were compared since one of them was last missing.  A boot removes it.
 CURRENT = f"{layout.RUNTIME}/compared"

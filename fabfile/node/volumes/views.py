@@ -15,7 +15,7 @@ from typing import NamedTuple
 
 from .. import files
 from ..actions import must
-from . import layout
+from ..shared.volumes import layout
 
 # Seconds for which the kernel answers from a listing, instead of asking about each file.
 CACHED = 1

@@ -5,8 +5,8 @@ from dataclasses import replace
 from fabfile.core.alerts import commands, timeline
 from fabfile.core.result import Result
 from fabfile.core.spec.release import Content, Release
-from fabfile.node.events.review import Event
 from fabfile.node.events.sharing.timeline import as_line
+from fabfile.node.shared.alerts import Event
 from tests.builders import service, spec
 
 

@@ -5,15 +5,15 @@ from typing import Any
 import pytest
 
 from fabfile.core.backups import folders
-from fabfile.core.backups.folders import Record
 from fabfile.core.errors import ClusterError
 from fabfile.core.spec.backup import Backup
 from fabfile.flows import loop
+from fabfile.flows.calls import Program
 from fabfile.flows.data import backups
 from fabfile.flows.facts import pacemaker
 from fabfile.flows.replicas import places
-from fabfile.flows.replicas.actions import Program
 from fabfile.flows.session import Session
+from fabfile.node.shared.backups import Record
 from tests.builders import nodes, service, spec
 from tests.flows.fakes import opened
 

@@ -11,10 +11,10 @@ from fabfile.core.pacemaker import foreign
 from fabfile.core.pacemaker.addresses import RESETTING
 from fabfile.core.proxy import address
 from fabfile.core.proxy.acme import Client
-from fabfile.core.proxy.state import State
 from fabfile.core.services import change
 from fabfile.flows.phase import steps_of
 from fabfile.flows.proxy.routing import Facts, plan
+from fabfile.node.shared.proxy import State
 from tests.builders import nodes, service, spec
 
 SERVED = spec(services=(service(domains=["a.org"], port=8000),), proxy_ip="198.18.0.100")

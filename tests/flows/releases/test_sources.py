@@ -14,7 +14,8 @@ from fabfile.core.spec.release import Content
 from fabfile.effects.files.unpack import zstd
 from fabfile.flows.releases import sources
 from fabfile.flows.session import Session
-from fabfile.node.releases import archives, layout, tree
+from fabfile.node.releases import archives, tree
+from fabfile.node.shared.releases import layout
 from tests.builders import nodes, spec
 from tests.flows.scripted import scripted
 

@@ -7,11 +7,11 @@ import pytest
 from fabfile.core.preview import Step
 from fabfile.core.redis import state
 from fabfile.core.redis.files import LOGINS, files
-from fabfile.core.redis.state import State
 from fabfile.core.spec import replicas
 from fabfile.core.spec.redis import Redis
 from fabfile.flows.phase import steps_of
 from fabfile.flows.redis import phase
+from fabfile.node.shared.redis.state import State
 from tests import builders
 
 QUEUE = Redis(id="queue", created=True)

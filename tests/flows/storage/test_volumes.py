@@ -10,12 +10,13 @@ from fabfile.core.adhoc.survey import Survey
 from fabfile.core.errors import UsageError
 from fabfile.core.preview import Step
 from fabfile.core.spec.volume import Volume
-from fabfile.core.volumes import backups, files, state
-from fabfile.core.volumes.state import State
+from fabfile.core.volumes import backups, state
 from fabfile.flows.phase import steps_of
 from fabfile.flows.volumes import phase, storage
 from fabfile.node.shared.contract import MOUNT_UNIT
 from fabfile.node.shared.messages import VolumeState
+from fabfile.node.shared.volumes import layout
+from fabfile.node.shared.volumes.state import State
 from tests import builders
 
 MEDIA = Volume(name="media", created=True)
@@ -75,7 +76,7 @@ def test_current_replicas_need_no_step() -> None:
 def test_replicas_that_were_never_compared_are_compared_before_any_of_them_restarts() -> None:
     earlier = replace(CURRENT, comparison="", active=(MOUNT_UNIT,))
     facts = phase.Facts(
-        states=by_node(earlier, earlier, earlier), outdated={"node1": [f"{files.ETC}/mount.vol"]}
+        states=by_node(earlier, earlier, earlier), outdated={"node1": [f"{layout.ETC}/mount.vol"]}
     )
     assert [step.action.split()[0] for step in steps_of(phase.plan(SPEC, facts))] == [
         "compare",

@@ -4,9 +4,10 @@ from dataclasses import replace
 from typing import Any
 
 from fabfile.node.events.incidents import rules
-from fabfile.node.events.review import Event, Report
+from fabfile.node.events.review import Report
 from fabfile.node.events.state import State
 from fabfile.node.events.status import Failure, Fencing, Node, Resource, Status
+from fabfile.node.shared.alerts import Event
 
 NODES = ("node0", "node1", "node2")
 

@@ -4,11 +4,12 @@ import time
 from dataclasses import asdict
 
 from fabfile.node.events.incidents import rules
-from fabfile.node.events.review import Event, Review
+from fabfile.node.events.review import Review
 from fabfile.node.events.sending.courier import Courier
-from fabfile.node.events.settings import Receiver, Settings
+from fabfile.node.events.settings import Settings
 from fabfile.node.events.state import State, from_json
 from fabfile.node.events.status import Status
+from fabfile.node.shared.alerts import Event, Receiver
 
 
 class Sender:

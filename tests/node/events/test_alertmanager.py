@@ -14,7 +14,7 @@ from typing import Any
 import pytest
 
 from fabfile.effects.waiting import wait_until
-from fabfile.node.events.settings import Receiver
+from fabfile.node.shared.alerts import Receiver
 from tests.receivers import free_port
 
 from .sender import Sender

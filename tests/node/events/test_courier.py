@@ -8,8 +8,9 @@ import pytest
 from fabfile.node.events.sending import courier
 from fabfile.node.events.sending.refusals import Cause, Refusal
 from fabfile.node.events.sending.retries import Schedule
-from fabfile.node.events.settings import Receiver, Settings
+from fabfile.node.events.settings import Settings
 from fabfile.node.events.state import Message, State
+from fabfile.node.shared.alerts import Receiver
 from tests.node.launch import command
 from tests.receivers import Mailbox, Webhook, mail_server, webhook
 

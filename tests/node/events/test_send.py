@@ -15,8 +15,8 @@ from aiosmtpd.smtp import AuthResult
 
 from fabfile.node.events.sending import send
 from fabfile.node.events.sending.retries import Attempt
-from fabfile.node.events.settings import Receiver
 from fabfile.node.events.state import Message
+from fabfile.node.shared.alerts import Receiver
 from tests.node.launch import command
 from tests.receivers import free_port, mail_server, webhook
 

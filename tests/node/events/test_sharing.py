@@ -2,11 +2,12 @@
 
 from pathlib import Path
 
-from fabfile.node.events.review import Event, Report
+from fabfile.node.events.review import Report
 from fabfile.node.events.sharing import timeline
 from fabfile.node.events.sharing.disk import Disk
 from fabfile.node.events.sharing.peers import Peers
 from fabfile.node.events.sharing.timeline import Timeline
+from fabfile.node.shared.alerts import Event
 
 from .scene import Scene
 

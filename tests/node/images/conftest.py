@@ -35,7 +35,7 @@ import json, sys
 _, package, folder = sys.argv
 sys.path.append(package)
 from sirikata_node.containers import layout as containers
-from sirikata_node.releases import layout as releases
+from sirikata_node.shared.releases import layout as releases
 releases.ROOT = folder
 releases.LOCK = f"{folder}/lock"
 for name in ("IMAGE_LAYERS", "WRITABLE_LAYERS", "STORAGE"):

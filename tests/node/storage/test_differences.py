@@ -2,7 +2,8 @@
 
 import pytest
 
-from fabfile.node.volumes import compare, layout
+from fabfile.node.shared.volumes import layout
+from fabfile.node.volumes import compare
 from fabfile.node.volumes.differences import Difference, unfinished_renames
 from fabfile.node.volumes.views import Entry
 

@@ -4,7 +4,8 @@ from pathlib import Path
 
 import pytest
 
-from fabfile.node.volumes import disk, layout
+from fabfile.node.shared.volumes import layout
+from fabfile.node.volumes import disk
 from fabfile.node.volumes.disks.renewal import Schedule
 
 TWO = [0, 1]

@@ -13,8 +13,8 @@ import pytest
 from fabfile.node import corosync
 from fabfile.node.actions import Failure
 from fabfile.node.backups import copies, folders, nights, owners, restic
-from fabfile.node.backups.settings import Folder, Repository
 from fabfile.node.service import pause
+from fabfile.node.shared.backups import Folder, Repository
 
 
 @pytest.mark.parametrize(

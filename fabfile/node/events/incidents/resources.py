@@ -1,6 +1,8 @@
 """The rules about services, databases, addresses and fence devices: their moves, failures and outages."""
 
-from ..review import Event, Review, listed
+from ...shared.alerts import Event
+from ...shared.contract import ADDRESS_PREFIX
+from ..review import Review, listed
 from ..state import Place
 from ..status import Failure, Resource
 from . import absence
@@ -34,7 +36,7 @@ _NOUNS = {"device": "the fence device ", "address": "the address "}
 def title(name: str, kind: str) -> str:
     """A resource in a sentence."""
     if kind in _NOUNS:
-        return _NOUNS[kind] + name.removeprefix("address.").removeprefix("_")
+        return _NOUNS[kind] + name.removeprefix(ADDRESS_PREFIX).removeprefix("_")
     return name
 
 

@@ -4,7 +4,8 @@ from collections.abc import Collection, Mapping, Sequence
 from copy import deepcopy
 from dataclasses import replace
 
-from ..review import Event, Report, Review, firing, listed
+from ...shared.alerts import Event
+from ..review import Report, Review, firing, listed
 from ..state import QUORUM, TO, State
 from ..status import Status
 from . import dangers, nodes, readiness, resources, world

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from ...commands import run
 from ...files import read_text
-from ...volumes import layout
+from ...shared.volumes import layout
 
 _TIMEOUT = 3  # seconds for each; a file server may hang
 # These belong to the kernel, a login or a container.  Corosync and Pacemaker need /dev/shm and /run.

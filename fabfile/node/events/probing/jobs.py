@@ -6,6 +6,7 @@ import time
 from ... import ocf
 from ...commands import run
 from ...schedule import record, timer
+from ...shared.jobs import Record
 from ...shared.messages import Danger
 
 
@@ -34,7 +35,7 @@ class Jobs:
         return f"the run of {name} at {started} on {last.node} has failed: {last.reason}"
 
 
-def _needs_waking(last: record.Record, node: str) -> bool:
+def _needs_waking(last: Record, node: str) -> bool:
     if last.result == "running":
         # The job has moved here during that run.  Its program notices if the other node is lost.
         return last.node != node

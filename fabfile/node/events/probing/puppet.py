@@ -3,11 +3,11 @@
 import socket
 
 from ... import files, master
+from ...shared.contract import PUPPET_FAILURE
 from ...shared.messages import Danger
 
 TIMEOUT = 5  # seconds
-# The error of the last periodic run: run-agent in the Puppet module.
-FAILURE = "/run/sirikata-cluster/agent-failure"
+FAILURE = PUPPET_FAILURE
 
 
 def dangers(node: str) -> list[Danger]:

@@ -9,9 +9,9 @@ from ... import files
 from ...redis import member
 from ...redis.health import State as RedisState
 from ...shared.messages import Danger
+from ...shared.volumes.state import State as VolumesState
 from ...volumes import health, settings
 from ...volumes import look as volumes
-from ...volumes.health import State as VolumesState
 
 # The folder of the collector `textfile`, which Debian's package of the exporter makes.
 _COLLECTED = "/var/lib/prometheus/node-exporter"

@@ -9,8 +9,8 @@ from contextlib import suppress
 from dataclasses import asdict, dataclass
 
 from ... import corosync
+from ...shared.alerts import Event
 from ...shared.contract import LAUNCH
-from ..review import Event
 from ..settings import Settings
 from ..state import State, instance
 from .refusals import Refusal

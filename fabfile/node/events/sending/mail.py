@@ -10,7 +10,8 @@ from email.policy import SMTP
 from email.utils import formatdate
 from urllib.parse import unquote, unquote_to_bytes, urlsplit
 
-from ..settings import CONNECT_TIMEOUT, Receiver
+from ...shared.alerts import Receiver
+from ..settings import CONNECT_TIMEOUT, server_of
 from ..state import Message
 from . import payloads
 from .refusals import Cause, Refusal, Refused
@@ -41,8 +42,8 @@ def send(cluster: str, receiver: Receiver, message: Message, recipients: Sequenc
 def _connect(receiver: Receiver) -> smtplib.SMTP:
     if urlsplit(receiver.url).scheme == "smtps":
         context = ssl.create_default_context()
-        return smtplib.SMTP_SSL(*receiver.server, timeout=CONNECT_TIMEOUT, context=context)
-    return smtplib.SMTP(*receiver.server, timeout=CONNECT_TIMEOUT)
+        return smtplib.SMTP_SSL(*server_of(receiver), timeout=CONNECT_TIMEOUT, context=context)
+    return smtplib.SMTP(*server_of(receiver), timeout=CONNECT_TIMEOUT)
 
 
 def _secure(server: smtplib.SMTP, receiver: Receiver) -> None:

@@ -7,8 +7,8 @@ from collections.abc import Sequence
 from dataclasses import dataclass, field
 from typing import Any
 
+from ...shared.alerts import Receiver
 from .. import review
-from ..settings import Receiver
 from ..state import Message, State, instance
 from .refusals import Cause, Refusal
 

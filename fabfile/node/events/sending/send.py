@@ -21,8 +21,9 @@ from urllib.parse import unquote, urlsplit
 
 from ... import corosync
 from ...commands import one_line
+from ...shared.alerts import Receiver
 from .. import settings, spool
-from ..settings import CONNECT_TIMEOUT, Receiver
+from ..settings import CONNECT_TIMEOUT, server_of
 from ..state import Message, instance
 from . import mail, payloads, webhook
 from .refusals import Refusal, Refused
@@ -53,7 +54,7 @@ def _send(cluster: str, receiver: Receiver, attempt: Attempt) -> list[Refusal]:
         webhook.request(receiver, payloads.alertmanager(cluster, attempt.reminders, time.time()))
     elif message is None:
         if receiver.url:
-            socket.create_connection(receiver.server, CONNECT_TIMEOUT).close()
+            socket.create_connection(server_of(receiver), CONNECT_TIMEOUT).close()
     elif receiver.kind == "webhook":
         webhook.request(receiver, payloads.for_webhook(receiver.format, cluster, message, time.time()))
     elif receiver.kind == "mail":
@@ -95,7 +96,7 @@ def _run(cluster: str, receiver: Receiver, message: Message) -> None:
 
 def _public(reason: str, receiver: Receiver) -> str:
     """A reason as one line for everybody, with the server that it concerns."""
-    place = "{}:{}: ".format(*receiver.server) if receiver.url else ""
+    place = "{}:{}: ".format(*server_of(receiver)) if receiver.url else ""
     return place + one_line(" ".join(_masked(reason, receiver).split())[:_LONGEST_REASON])
 
 

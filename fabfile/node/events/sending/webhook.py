@@ -8,7 +8,8 @@ from contextlib import closing, suppress
 from email.utils import parsedate_to_datetime
 from urllib.parse import unquote_to_bytes, urlsplit
 
-from ..settings import CONNECT_TIMEOUT, Receiver
+from ...shared.alerts import Receiver
+from ..settings import CONNECT_TIMEOUT, server_of
 from .refusals import Cause, Refused
 
 # These concern one message.  Other errors of a client concern the URL or the login, so all messages.
@@ -30,7 +31,7 @@ def request(receiver: Receiver, payload: object = None) -> None:
     path = (url.path or "/") + (f"?{url.query}" if url.query else "")
 
     kind = http.client.HTTPSConnection if url.scheme == "https" else http.client.HTTPConnection
-    with closing(kind(*receiver.server, timeout=CONNECT_TIMEOUT)) as connection:
+    with closing(kind(*server_of(receiver), timeout=CONNECT_TIMEOUT)) as connection:
         if payload is None:
             connection.request("GET", path, headers=headers)
         else:

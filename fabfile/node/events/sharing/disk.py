@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from dataclasses import asdict
 
 from ... import files
-from ..review import Event
+from ...shared.alerts import Event
 from ..state import State, from_json
 from .timeline import Timeline
 

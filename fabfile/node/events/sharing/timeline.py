@@ -8,7 +8,7 @@ from contextlib import suppress
 from dataclasses import asdict, replace
 
 from ... import files
-from ..review import Event
+from ...shared.alerts import Event
 from ..state import instance
 
 # Above the first number of events, the oldest ones are dropped down to the second.

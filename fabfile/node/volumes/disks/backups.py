@@ -4,7 +4,7 @@ import os
 
 from ...actions import Failure, remove_folder
 from ...backups import copies, restic
-from ...backups.settings import Repository
+from ...shared.backups import Repository
 from . import use
 
 _SCRATCH = "/var/lib/sirikata-cluster/backups"

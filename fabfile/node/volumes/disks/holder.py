@@ -12,8 +12,9 @@ from ... import files
 from ...actions import Failure, must
 from ...commands import run
 from ...notify import notify
-from .. import layout, mount, settings
-from ..settings import Settings
+from ...shared.volumes import layout
+from ...shared.volumes.settings import Settings
+from .. import mount, settings
 from . import lock, loop, renewal, settle
 
 _INTERVAL = 2  # seconds

@@ -5,7 +5,8 @@ import shutil
 from contextlib import AbstractContextManager, nullcontext
 
 from ...actions import Failure, must
-from .. import bulk, layout
+from ...shared.volumes import layout
+from .. import bulk
 from . import lock, use
 
 # Source trees have many small files.  The image consists of zeros, and must keep its blocks.

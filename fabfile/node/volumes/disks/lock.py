@@ -15,7 +15,8 @@ from dataclasses import dataclass
 
 from ... import files
 from ...actions import Failure
-from .. import layout, mount, views
+from ...shared.volumes import layout
+from .. import mount, views
 
 _NO_MAJORITY = "this node reaches no majority of its replicas"
 # In seconds.  The replicas drop the lock of a lost node within ten.

@@ -12,7 +12,8 @@ from concurrent.futures import ThreadPoolExecutor, wait
 from ... import files
 from ...actions import Failure
 from ...shared.contract import LAUNCH
-from .. import bulk, layout, settle, views
+from ...shared.volumes import layout
+from .. import bulk, settle, views
 
 COMMAND = (*bulk.UNSHARE, LAUNCH, "volumes.disks.settle")
 _PROGRESS_INTERVAL = 1  # seconds

@@ -16,7 +16,7 @@ from ... import files
 from ...actions import Failure
 from ...commands import Result, run
 from ...shared.contract import SERVICE_UNIT_PREFIX
-from .. import layout
+from ...shared.volumes import layout
 
 _IS_STOPPING = re.compile(r"disk@\S+ has 'stop' job queued")
 _POLL_INTERVAL = 0.2  # seconds

@@ -13,7 +13,9 @@ MOUNT/.generation-NUMBER        its size is the generation that the replica of t
 MOUNT/.waiting-ID               exists until a node with a replica has settled the unfinished writes
 """
 
-from ..shared.contract import (
+from collections.abc import Iterable
+
+from ..contract import (
     BRICK_UNIT,
     COMPARE_TIMER,
     HEAL_UNIT,
@@ -104,7 +106,7 @@ def error_file(disk: str) -> str:
     return f"{DISK_RUNTIME}/{disk}.error"
 
 
-def names(paths: list[str]) -> list[str]:
+def names(paths: Iterable[str]) -> list[str]:
     """Paths below the top of the file system as messages have them: VOLUME:/PATH, printable."""
     short = [path.removeprefix("volumes/").replace("/files", ":", 1) for path in paths]
     return [name if name.isprintable() else ascii(name)[1:-1] for name in short]

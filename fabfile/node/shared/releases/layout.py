@@ -1,6 +1,6 @@
-"""Where releases and secrets are on a node.  templates/services/lacks.sh has the same paths."""
+"""Where releases and secrets are on a node.  Scripts in templates/depot/ and lacks.sh name some, too."""
 
-from ..shared.contract import RELEASES_FOLDER, SIRIKATA_FOLDER
+from ..contract import RELEASES_FOLDER, SIRIKATA_FOLDER
 
 ROOT = RELEASES_FOLDER
 SECRETS = "/etc/sirikata-cluster/secrets"
@@ -12,7 +12,7 @@ UNIT = "sirikata-releases.service"
 
 
 def blob_folder() -> str:
-    """Has the layers of images and the packed archives of sources.  As in templates/depot/."""
+    """Has the layers of images and the packed archives of sources."""
     return f"{ROOT}/images/blobs"
 
 

@@ -1,0 +1,1 @@
+"""The paths, the settings and the state of a Redis on a node."""

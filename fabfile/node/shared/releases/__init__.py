@@ -1,0 +1,1 @@
+"""The paths of releases on a node, and the documents that describe them."""

@@ -1,0 +1,1 @@
+"""The paths, the settings and the state of the volumes on a node."""
