@@ -4,11 +4,18 @@
 # Sourced by `machine`.
 
 layer_modules=$HERE/../puppet/modules
+# The nodes' programs, in an installed package or in a clone, and their place among the modules.
+layer_package=$HERE/../../node
+[[ -d $layer_package ]] || layer_package=$HERE/../../fabfile/node
+layer_served=sirikata_cluster/files/python/sirikata_node
 
 # layer_digest: prints what identifies the content of the modules, as `digest` in fabfile/core/puppet/files.py does.
 layer_digest() {
   local digest
-  digest=$(cd "$layer_modules" && find -L . -type f -not -path '*/__pycache__/*' -printf '%P\0' | sort -z | xargs -0 sha256sum | sha256sum)
+  digest=$({
+    (cd "$layer_modules" && find . -type f -printf '%P\0' | xargs -0 sha256sum)
+    (cd "$layer_package" && find . -name '*.py' -printf '%P\0' | xargs -0 sha256sum | sed "s|  |  $layer_served/|")
+  } | sort -k2 | sha256sum)
   printf '%s' "${digest%% *}"
 }
 
@@ -28,7 +35,7 @@ layer_build() {
   work=$(mktemp -d "$CACHE/.build-$1.XXXXXX")
   # The namespaces end with this process, and what is mounted with them.
   setpriv --pdeathsig KILL unshare --mount --pid --net --fork --kill-child -- \
-    "$HERE/layer" "$2" "$work" "$layer_modules" "$(layer_digest)" </dev/null >&2 ||
+    "$HERE/layer" "$2" "$work" "$layer_modules" "$(layer_digest)" "$layer_package" "$layer_served" </dev/null >&2 ||
     { rm -rf --one-file-system "$work"; die "what Puppet makes on every node could not be added to $2"; }
   sync -f "$work/upper"
   mv -T "$work/upper" "$3"
