@@ -4,6 +4,7 @@ from collections.abc import Mapping
 from typing import Final
 
 from ..node.shared.contract import DEPOT_FOLDER
+from ..node.shared.releases import layout
 from .files.contents import packed
 from .look import Question
 from .puppet import archives
@@ -12,7 +13,10 @@ from .spec.cluster import ClusterSpec
 from .templates import Script, script
 
 # The sizes of a node's archives in bytes, by checksum.
-ARCHIVES: Final = Question(script("depot/archive-list.sh"), lambda result: archives.parse_list(result.out))
+ARCHIVES: Final = Question(
+    script("depot/archive-list.sh", folder=layout.blob_folder()),
+    lambda result: archives.parse_list(result.out),
+)
 
 
 def put_script(document: str, serial: int) -> Script:
@@ -37,4 +41,4 @@ def receive_script(sizes: Mapping[str, int]) -> str:
 
 def send_script(sha256: str) -> Script:
     """Print an archive."""
-    return script("depot/archive-send.sh", checksum=sha256)
+    return script("depot/archive-send.sh", path=layout.blob(sha256))

@@ -1,4 +1,3 @@
 # shellcheck shell=sh
-# Prints `SIZE CHECKSUM` of each archive in this node's depot.
-folder=/opt/sirikata-cluster/images/blobs
+# Prints `SIZE CHECKSUM` of each archive in the $folder of this node's depot.
 [ ! -d "$folder" ] || find "$folder" -maxdepth 1 -type f ! -name '.*' -printf '%s %f\n'

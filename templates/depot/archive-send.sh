@@ -1,3 +1,3 @@
 # shellcheck shell=sh
-# Prints the archive in this node's depot that has the $checksum.
-cat "/opt/sirikata-cluster/images/blobs/$checksum"
+# Prints the archive at that $path in this node's depot.
+cat "$path"
