@@ -50,6 +50,7 @@ if TYPE_CHECKING:
     from . import switches as switches
     from . import team as team
     from . import up as up
+    from . import upgrades as upgrades
     from . import volumes as volumes
     from . import watch as watch
 

@@ -26,10 +26,12 @@ from .proxy import routing
 from .puppet import provision
 from .redis import phase as redis_phase
 from .session import Session
+from .upgrades.postgresql_agent import phase as postgresql_agent
 from .volumes import phase as volumes_phase
 from .volumes import remount
 
 _SERVERS: Sequence[Phase[Any]] = (
+    postgresql_agent.PHASE,
     databases_phase.PHASE,
     volumes_phase.PHASE,
     remount.PHASE,

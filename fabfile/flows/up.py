@@ -44,7 +44,8 @@ from .session import Session
 from .software import phase as software
 from .storage import KINDS
 from .team import operators
-from .upgrades import cached_mounts
+from .upgrades import cached_mounts, database_addresses
+from .upgrades.postgresql_agent import phase as postgresql_agent
 
 SAVED = Wanted()
 
@@ -85,7 +86,9 @@ def prepare(
         service_addresses.PHASE,
         data_restore.PHASE,
         debian_release.RESTORE_CONFIGURATION,
+        postgresql_agent.PHASE,
         *(phase for kind in KINDS for phase in kind.before_software()),
+        database_addresses.PHASE,
         software.additions(wanted.software),
         cached_mounts.phase(wanted),
         *(phase for kind in KINDS for phase in kind.before_services(wanted, added)),

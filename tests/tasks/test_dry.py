@@ -98,6 +98,25 @@ def test_a_task_shows_its_result_and_changes_no_file_and_no_machine(
     assert [script for script in nodes.scripts if not script.startswith(READS)] == []
 
 
+@pytest.mark.usefixtures("home", "verbs")
+@pytest.mark.parametrize("verb", ["backup", "restart", "rotate-password", "switch"])
+def test_a_change_of_a_database_first_converts_it_to_patroni(
+    tmp_path: Path, said: dict[str, str], monkeypatch: pytest.MonkeyPatch, verb: str
+) -> None:
+    task = f"postgresql.{verb}"
+    spec, nodes = running.cluster_for(task)
+    nodes.unconverted = True
+    running.save(spec)
+    running.connect(nodes, monkeypatch)
+    said.update(running.listing(spec, nodes))
+
+    done = dry.fab("--dry", *dry.typed(task, tmp_path, spec.name, spec.uid))
+
+    assert done.returncode == 0, done.stderr
+    assert PRINTED["postgresql.convert"] in done.stdout
+    assert PRINTED[task] in done.stdout
+
+
 @pytest.mark.parametrize("task", [task for task in dry.ROWS if "{name}" in dry.ROWS[task]])
 def test_what_is_refused_is_refused_in_the_same_words(home: Path, tmp_path: Path, task: str) -> None:
     dry.prepare(tmp_path)

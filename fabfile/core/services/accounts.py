@@ -1,6 +1,6 @@
 """The account of a service that names no user.  A node creates it on first use: node/accounts.py.
 
-A saved program without a user runs as root.  Only services from before version 2.0 are saved like that.
+A saved program without a user runs as root: core/upgrades/root_services.py.
 """
 
 from collections.abc import Collection, Sequence
@@ -53,18 +53,6 @@ def assigned(spec: ClusterSpec, services: Sequence[Service], *, keep_others: boo
     ]
 
 
-def with_restored_root(spec: ClusterSpec, services: Sequence[Service], ids: Collection[str]) -> list[Service]:
-    """The services as the cluster of a restore ran them.  `ids`: those whose file names no user."""
-    as_root = spec.restore.root_services if spec.restore else ()
-    restored = []
-    for service in services:
-        base = release_owner(service)
-        saved = spec.service(base)
-        keeps_root = service.id in ids and base in as_root and (saved is None or lacks_user(saved))
-        restored.append(replace(service, user="") if keeps_root else service)
-    return restored
-
-
 def problems(
     spec: ClusterSpec, services: Sequence[Service], ids: Collection[str], *, keep_others: bool
 ) -> list[Problem]:
@@ -82,17 +70,6 @@ def problems(
             )
             refusals.append(Problem(service.id, "volumes", text))
     return refusals
-
-
-def warnings(services: Sequence[Service]) -> list[str]:
-    """A sentence for each service that runs as root although its file does not say so."""
-    return [
-        f"{service.id} runs as root, as it did before version 2.0, so a flaw in it exposes every key and"
-        f" secret of the cluster. Give it 'user: {own_account(service.id)}', which needs no entry in 'users',"
-        " or state 'user: root'"
-        for service in services
-        if lacks_user(service) and not service.extends
-    ]
 
 
 def _together(spec: ClusterSpec, services: Sequence[Service], *, keep_others: bool) -> list[Service]:

@@ -1,1 +1,1 @@
-"""Migrations of the documents that earlier versions have written."""
+"""Migrations of what earlier versions have written: documents, backups and Pacemaker's configuration."""

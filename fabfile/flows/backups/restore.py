@@ -10,11 +10,11 @@ from ...core.clusterfile.wanted import Wanted
 from ...core.errors import Problem, UsageError, named
 from ...core.preview import Step
 from ...core.report import listed
-from ...core.services import accounts
 from ...core.services.plan import Goal
 from ...core.spec.backup import Restore, RestoreRequest
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.relations import in_start_order
+from ...core.upgrades import root_services
 from ..facts import places
 from ..phase import Operation, Phase
 from ..replicas import snapshots
@@ -141,13 +141,8 @@ def begin(session: Session, wanted: Wanted) -> None:
 
 def _root_services(session: Session, goal: Goal, content: secrets.Content) -> tuple[str, ...]:
     """The ids of the services that keep root, which their files and their programs may need."""
-    as_root = [
-        replace(service, user="")
-        for service in goal.services
-        if service.id in goal.without_user
-        and (content.root_services is None or service.id in content.root_services)
-    ]
-    for sentence in accounts.warnings(as_root):
+    as_root = root_services.of_backup(goal, content.root_services)
+    for sentence in root_services.warnings(as_root):
         session.report.warn(sentence)
     return tuple(service.id for service in as_root)
 

@@ -13,12 +13,11 @@ from ...core.backups.places import SECRETS, Entry
 from ...core.errors import ClusterError
 from ...core.postgresql.files import REPLICATOR
 from ...core.preview import Step
-from ...core.services import accounts
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.service import needed_secrets as secrets_of
+from ...core.upgrades import root_services, secret_backups
 from ...effects import changes, keys
 from ...effects.store import log
-from ...node.shared.contract import ACCOUNT_PREFIX
 from ..facts import authorities, places, postgresql
 from ..phase import Operation, Phase
 from ..proxy import acme, certificates
@@ -54,9 +53,9 @@ def entry(place: str) -> Entry:
 
 
 def _content(session: Session) -> Content:
-    root_services = [service.id for service in session.spec.services if accounts.lacks_user(service)]
+    as_root = root_services.saved_ids(session.spec)
     if not session.spec.backup.key:
-        return Content(root_services=root_services)
+        return Content(root_services=as_root)
     passwords = {database.id: postgresql.passwords(session, database) for database in session.spec.databases}
     for by_role in passwords.values():
         by_role.pop(REPLICATOR, None)
@@ -66,18 +65,13 @@ def _content(session: Session) -> Content:
         passwords=passwords,
         certificates={name: (session.store.secret(name) or b"").decode() for name in files},
         applications=[application.name for application in session.spec.applications],
-        root_services=root_services,
+        root_services=as_root,
     )
 
 
 def mark(session: Session) -> str:
     """A checksum of what a backup would have now, and of its place."""
-    document = asdict(_content(session))
-    # The last backup of an earlier version lacks these keys, and counts while that changes no restore.
-    if not document["applications"]:
-        del document["applications"]
-    if not any(service.user.startswith(ACCOUNT_PREFIX) for service in session.spec.services):
-        del document["root_services"]
+    document = secret_backups.without_idle_keys(asdict(_content(session)), session.spec)
     text = json.dumps([session.spec.backup.to, document], sort_keys=True)
     return hashlib.sha256(text.encode()).hexdigest()
 

@@ -22,6 +22,7 @@ from ..postgresql import phase as repairs
 from ..replicas.kind import Added
 from ..services import apply
 from ..session import Session
+from ..upgrades.postgresql_agent import phase as postgresql_agent
 from . import private
 
 
@@ -49,7 +50,7 @@ def apply_file(
     if databases:
         _require_valid(session, described, keep_others=keep_others)
         wanted = Wanted(databases=[_with_lasting_options(session, entry) for entry in databases])
-        loop.phases = [repairs.PHASE, edits.additions(wanted, added, restarts=False)]
+        loop.phases = [postgresql_agent.PHASE, repairs.PHASE, edits.additions(wanted, added, restarts=False)]
 
     if changes.active():
         with changes.journal() as steps:

@@ -7,10 +7,11 @@ from typing import Any, TypeVar
 from ...core.errors import ClusterError
 from ...core.files.contents import Files
 from ...core.look import Question
-from ...core.postgresql import conversion, etcd, patroni, resources
+from ...core.postgresql import etcd, patroni, resources
 from ...core.postgresql.files import REPLICATOR
 from ...core.spec.database import Database
 from ...core.spec.node import Node
+from ...core.upgrades import postgresql_agent
 from ...node.shared.contract import LAUNCH
 from ..session import Session
 from . import authorities, pacemaker, postgresql
@@ -57,7 +58,13 @@ def running(session: Session) -> list[Database]:
         return []
     cib = pacemaker.cib(session, session.running())
     present = [database for database in session.spec.databases if resources.present(cib, database.id)]
-    return [database for database in present if not conversion.has_former_agent(cib, database.id)]
+    return [database for database in present if not postgresql_agent.has_former_agent(cib, database.id)]
+
+
+def manages(session: Session, database: Database) -> bool:
+    """Whether a database is Patroni's, running or not.  flows/upgrades/postgresql_agent/ has the others."""
+    cib = pacemaker.cib(session, session.running())
+    return not postgresql_agent.is_unconverted(cib, database.id, servers(session, database).values())
 
 
 def request(session: Session, node: str, action: str, **arguments: object) -> Any:

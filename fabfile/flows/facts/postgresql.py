@@ -51,14 +51,14 @@ def run(
 ) -> str:
     """Run scripts about a server on a node, one after the other, with those variables.
 
-    They may take as long as a large database needs.
+    A name without a folder is in templates/postgresql/.  They may take as long as a large database needs.
     """
     files = (
         "sh/erase.sh",
         "sh/folder.sh",
         "sh/replace.sh",
         "postgresql/server.sh",
-        *(f"postgresql/{name}" for name in names),
+        *(name if "/" in name else f"postgresql/{name}" for name in names),
     )
     script = status.script_about(database, *files, **(values or {}))
     return session.remote.sudo(node, script, stdin=stdin, timeout=A_DAY).out

@@ -7,7 +7,6 @@ from ...core.lazy import loader
 if TYPE_CHECKING:
     from . import backups as backups
     from . import commands as commands
-    from . import conversion as conversion
     from . import copies as copies
     from . import password as password
     from . import phase as phase

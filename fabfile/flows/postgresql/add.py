@@ -29,7 +29,7 @@ from ..proxy import routing
 from ..releases import secrets
 from ..replicas import places
 from ..session import Session
-from . import conversion, copies, declared_extensions, dropped, recovery, servers, trial
+from . import copies, declared_extensions, dropped, guard, recovery, servers, trial
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -144,7 +144,7 @@ def _placed(session: Session, database: Database, nodes: list[Node]) -> Database
 
 def _prepare(session: Session, known: Database | None, database: Database, nodes: list[Node]) -> None:
     """Do what fails most often while the specification is still unchanged."""
-    conversion.convert_first(session, database)
+    guard.ensure_patroni(session, database)
     servers.require_room(session, database)
     if not changes.active():
         servers.install(session, database, nodes)

@@ -17,10 +17,9 @@ from ...effects import changes
 from .. import account
 from ..facts import backups, patroni
 from ..facts import postgresql as facts
-from ..pacemaker import quorum, settling
 from ..replicas import places
 from ..session import Session
-from . import conversion, copies, servers, views
+from . import copies, guard, servers, views
 from .keeping import back_up
 
 
@@ -30,8 +29,7 @@ def declare(session: Session, database_id: str, to: str) -> Database:
     database = replace(known, backup=to.rstrip("/") or known.backup)
     _require_valid(session, known, database)
     access = places.for_entry(session, database.backup, database.id, "to")
-    settling.require_free(session, quorum.require(session), [database_id])
-    conversion.convert_first(session, known)
+    guard.prepare_change(session, known)
     primary = views.primary(session, known)
 
     account.allow_backups(session, database.backup)

@@ -13,7 +13,7 @@ from ..facts import backups, pacemaker, patroni
 from ..facts import postgresql as facts
 from ..pacemaker import addresses, configuration, primaries
 from ..session import Session
-from . import conversion, declared_extensions, dropped, dumps, etcd, recovery, servers, views
+from . import declared_extensions, dropped, dumps, etcd, recovery, servers, views
 
 # Seconds for an election and for the standbys.  Those of a large database take longer, unattended.
 _TIMEOUT = 120
@@ -33,10 +33,9 @@ def ensure(session: Session, database: Database) -> list[str]:
 
 def start(session: Session, database: Database) -> list[str]:
     """Like ensure(), without waiting."""
-    changed = conversion.convert(session, database)
     nodes = session.running()
     servers.require_room(session, database)
-    changed += servers.install(session, database, nodes)
+    changed = servers.install(session, database, nodes)
     servers.require_open_ports(session, database)
     changed += etcd.reconcile_etcd(session)
     changed += servers.configure(session, database)

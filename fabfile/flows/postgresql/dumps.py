@@ -14,7 +14,7 @@ from ..facts import postgresql as facts
 from ..pacemaker import configuration
 from ..replicas.archives import Archive
 from ..session import Session
-from . import conversion, views
+from . import views
 from .keeping import back_up
 
 # PostgreSQL 17 does not start with these settings of version 15: its release notes, "Migration".
@@ -80,7 +80,7 @@ def problems(session: Session, database: Database, release: str) -> list[str]:
     running = [node for node in session.members() if node.running]
     if len(running) < session.spec.size or facts.view(session, database).state != "running":
         texts.append(f"{database.id} and all nodes must run for its dump. To repair them: fab up {name}")
-    elif conversion.is_unconverted(session, database):
+    elif not patroni.manages(session, database):
         texts.append(f"{database.id} must be converted first: fab postgresql.convert {name} {database.id}")
     return texts
 

@@ -7,9 +7,8 @@ from ...core.preview import Step
 from ...effects import changes, keys
 from ...effects.store import log
 from ..facts import postgresql as facts
-from ..pacemaker import quorum, settling
 from ..session import Session
-from . import conversion, copies, views
+from . import copies, guard, views
 
 
 def rotate(session: Session, database_id: str) -> None:
@@ -18,8 +17,7 @@ def rotate(session: Session, database_id: str) -> None:
     Standbys stay connected.  May be interrupted and repeated.
     """
     database = views.find(session, database_id)
-    settling.require_free(session, quorum.require(session), [database_id])
-    conversion.convert_first(session, database)
+    guard.prepare_change(session, database)
     primary = views.primary(session, database)
     changes.begin(Step(database_id, "replace its replication password on all nodes"))
 

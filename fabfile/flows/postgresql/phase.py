@@ -15,9 +15,9 @@ from ...core.spec.cluster import ClusterSpec
 from ...core.spec.database import Database
 from ...core.spec.node import Node
 from ..facts import pacemaker, patroni, postgresql
-from ..phase import Operation, Phase, steps_of
+from ..phase import Operation, Phase
 from ..session import Session
-from . import conversion, copies, declared_extensions, dropped, dumps, placement, recovery, restart, servers
+from . import copies, declared_extensions, dropped, dumps, recovery, restart, servers
 
 _Action = Callable[[Session], object]
 
@@ -30,11 +30,8 @@ class DatabaseFacts:
     configured   whether etcd has the dynamic configuration that it should have
     led          whether it has a primary, or is paused
     read_only    whether its commits wait for a standby
-    converted    whether its conversion to Patroni is complete on all nodes, if it needed one
     uninstalled  the nodes that lack packages
     outdated     the files that differ, by node
-    scored       the nodes with a permanent promotion score
-    sticky       whether its address cannot leave a node that was never promoted
     extensions   the extensions that it uses and that are not installed, by node
     absent       the roles that it declares and lacks, and its new databases
     dropped      the databases that it declares and has lost; only the user creates them again
@@ -49,11 +46,8 @@ class DatabaseFacts:
     configured: bool = True
     led: bool = True
     read_only: bool = False
-    converted: bool = True
     uninstalled: Sequence[str] = ()
     outdated: Mapping[str, Sequence[str]] = field(default_factory=dict)
-    scored: Sequence[str] = ()
-    sticky: bool = False
     extensions: Mapping[str, Sequence[str]] = field(default_factory=dict)
     absent: Sequence[str] = ()
     dropped: Sequence[str] = ()
@@ -74,14 +68,12 @@ class Facts:
     """The state of all databases.
 
     databases      those that Patroni is to run, by id
-    unconverted    the ids of those that an earlier version has set up; they are left alone
     lost           the ids of those with neither data nor backups; only the user creates them again
     members        the state of etcd, by node
     etcd_outdated  the nodes on which files of etcd differ
     """
 
     databases: Mapping[str, DatabaseFacts] = field(default_factory=dict)
-    unconverted: Sequence[str] = ()
     lost: Sequence[str] = ()
     members: Mapping[str, etcd.State] = field(default_factory=dict)
     etcd_outdated: Sequence[str] = ()
@@ -100,14 +92,11 @@ def questions(session: Session, node: Node) -> list[Question[Any]]:
 
 def gather(session: Session) -> Facts:
     databases = {}
-    unconverted = []
     lost = []
     for database in session.spec.databases:
-        if conversion.is_left_alone(session, database):
-            unconverted.append(database.id)
-        elif is_lost(session, database):
+        if is_lost(session, database):
             lost.append(database.id)
-        else:
+        elif patroni.manages(session, database):
             databases[database.id] = _gather_database(session, database)
 
     members = patroni.etcd_states(session) if databases else {}
@@ -116,9 +105,7 @@ def gather(session: Session) -> Facts:
         for name, state in members.items()
         if answers.outdated(state.files, patroni.etcd_files(session, name))
     ]
-    return Facts(
-        databases=databases, unconverted=unconverted, lost=lost, members=members, etcd_outdated=outdated
-    )
+    return Facts(databases=databases, lost=lost, members=members, etcd_outdated=outdated)
 
 
 def is_lost(session: Session, database: Database) -> bool:
@@ -131,7 +118,6 @@ def _gather_database(session: Session, database: Database) -> DatabaseFacts:
     election = patroni.election(session, database)
     config = patroni.config(session, database)
     return DatabaseFacts(
-        converted=conversion.is_complete(session, database),
         started=resources.present(cib, database.id),
         configured=election.config == config,
         led=bool(election.leader or config["pause"]),
@@ -140,8 +126,6 @@ def _gather_database(session: Session, database: Database) -> DatabaseFacts:
             name for name, server in patroni.servers(session, database).items() if not server.installed
         ],
         outdated=servers.outdated(session, database),
-        scored=[node.name for node in placement.permanently_scored(session, database)],
-        sticky=resources.address_can_stick(cib, database),
         extensions=session.answers(session.running(), extensions.question(database)),
         absent=copies.absent(session, database),
         dropped=dropped.names(session, database),
@@ -189,13 +173,11 @@ def _plan_repairs(databases: Sequence[Database], facts: Facts, of_etcd: Sequence
     for database in databases:
         state = facts.databases[database.id]
         of_servers = _server_steps(database.id, state)
-        corrections = placement.plan(database, state.scored, is_sticky=state.sticky)
-        own_steps = [*of_servers, *steps_of(corrections), *_election_steps(database.id, state)]
+        own_steps = [*of_servers, *_election_steps(database.id, state)]
         steps += own_steps
 
         if of_etcd or of_servers or not (state.started and state.configured):
             actions.append(partial(copies.start, database=database))
-        actions += [correction.run for correction in corrections]
         if of_etcd or own_steps:
             waits.append(partial(_await_writes, database=database))
     return Operation(steps, partial(_run_all, actions=[*actions, *waits]))
@@ -204,8 +186,6 @@ def _plan_repairs(databases: Sequence[Database], facts: Facts, of_etcd: Sequence
 def _server_steps(database_id: str, database: DatabaseFacts) -> list[Step]:
     """The steps until every node has the packages and the files of a server."""
     steps = []
-    if not database.converted:
-        steps.append(Step(database_id, "convert it to Patroni", effect="restart"))
     for node in database.uninstalled:
         steps.append(Step(node, f"install the packages of {database_id}"))
     for node, paths in database.outdated.items():
@@ -244,11 +224,6 @@ def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
     for database_id, database in facts.databases.items():
         lines += extensions.warnings(spec.name, database_id, database.extensions)
         lines += version_warnings(database.servers)
-    for database_id in facts.unconverted:
-        lines.append(
-            f"{database_id} is not converted to Patroni, and can lose acknowledged writes if two faults"
-            f" overlap. To convert it: fab postgresql.convert {spec.name} {database_id}"
-        )
     return lines
 
 

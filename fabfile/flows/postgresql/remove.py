@@ -13,7 +13,7 @@ from ..metrics.phase import follow_databases
 from ..pacemaker import addresses, configuration, quorum, settling
 from ..proxy import routing
 from ..session import Session
-from . import conversion, dropped, dumps, etcd, recovery
+from . import dropped, dumps, etcd, recovery
 
 
 def require_removable(session: Session, database: Database, *, delete_data: bool) -> None:
@@ -50,7 +50,7 @@ def delete(session: Session, database: Database) -> None:
         )
 
     rest = tuple(each for each in session.spec.databases if each != database)
-    if nodes and all(conversion.is_unconverted(session, other) for other in rest):
+    if nodes and not any(patroni.manages(session, other) for other in rest):
         etcd.remove_etcd(session)
     elif nodes and patroni.election(session, database).config:
         patroni.request(session, patroni.etcd_member(session), "forget", database=database.id)

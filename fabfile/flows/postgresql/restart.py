@@ -11,9 +11,9 @@ from ...core.templates import script
 from ...effects import changes
 from ..facts import pacemaker, patroni
 from ..facts import postgresql as facts
-from ..pacemaker import primaries, quorum, settling
+from ..pacemaker import primaries
 from ..session import Session
-from . import conversion, copies, views
+from . import copies, guard, views
 
 # A standby's value must never be below the primary's: "Hot Standby" in PostgreSQL's manual.
 _LIMITS = {
@@ -36,8 +36,7 @@ def restart(session: Session, database_id: str) -> DatabaseView:
 
 def order(session: Session, database: Database) -> list[str]:
     """The nodes in the order of their restarts.  Raises the UsageError of restart()."""
-    settling.require_free(session, quorum.require(session), [database.id])
-    conversion.convert_first(session, database)
+    guard.prepare_change(session, database)
     view = facts.view(session, database)
     sights = facts.answered(facts.look(session, database, session.members()))
     if not view.complete or any(sight.login or sight.server["invalid"] for sight in sights.values()):

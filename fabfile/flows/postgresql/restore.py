@@ -15,10 +15,9 @@ from ..facts import backups, pacemaker, patroni
 from ..facts import postgresql as facts
 from ..facts.backups import PendingRestore
 from ..metrics.phase import follow_databases
-from ..pacemaker import quorum, settling
 from ..replicas import places
 from ..session import Session
-from . import commands, conversion, copies, servers, views
+from . import commands, copies, guard, servers, views
 from .keeping import back_up, require_clean, restore_beside, stop
 
 
@@ -38,14 +37,14 @@ def restore(
     source = replace(database, backup=pending.source) if pending else database
     _require_same(source, wanted)
     views.require_backups(session, source)
-    settling.require_free(session, quorum.require(session), [database.id])
+    guard.require_free(session, database)
     silent = patroni.silent(session)
     # Without a primary, such a node may have begun a timeline whose number the restore would use again.
     if silent and not (pending or facts.view(session, database).primary):
         raise ClusterError(
             f"{listed(silent)} must answer for a restore. To repair: fab up {session.spec.name}"
         )
-    conversion.convert_first(session, database)
+    guard.ensure_patroni(session, database)
 
     when = moment.isoformat(sep=" ") if moment else "the last moment in its backups"
     if copies.exists(session, database) and database.backup and not (pending and pending.replaces):

@@ -9,9 +9,9 @@ from ...core.spec.node import node_name
 from ...effects import changes
 from ..facts import patroni
 from ..facts import postgresql as facts
-from ..pacemaker import primaries, quorum, settling
+from ..pacemaker import primaries
 from ..session import Session
-from . import conversion, copies, views
+from . import copies, guard, views
 
 
 def switch(session: Session, database_id: str, index: int | None = None) -> DatabaseView:
@@ -34,7 +34,7 @@ def switch(session: Session, database_id: str, index: int | None = None) -> Data
             f" {session.spec.name} {database_id}"
         )
     primaries.require_switchable(session, database)
-    conversion.convert_first(session, database)
+    guard.ensure_patroni(session, database)
     changes.begin(Step(database_id, f"make {wanted} its primary instead of {found.primary}"))
     primaries.switch_over(session, database, found.primary, wanted)
     return copies.wait(session, database)
@@ -70,17 +70,16 @@ def force(session: Session, database_id: str, index: int) -> DatabaseView:
     changes.begin(
         Step(database_id, f"make {node} its primary, and give up the writes that only the lost replicas have")
     )
-    if conversion.is_unconverted(session, database):
-        conversion.convert(session, database, primary=node)
+    if patroni.manages(session, database):
         copies.start(session, database)
-        return copies.wait(session, database)
-    copies.start(session, database)
-    patroni.request(session, node, "appoint", database=database_id, leader=node)
+        patroni.request(session, node, "appoint", database=database_id, leader=node)
+    else:
+        guard.ensure_patroni(session, database, primary=node)
+        copies.start(session, database)
     return copies.wait(session, database)
 
 
 def _look(session: Session, database_id: str) -> tuple[Database, DatabaseView]:
     database = views.find(session, database_id)
-    if not conversion.is_handing_over(session, database):
-        settling.require_free(session, quorum.require(session), [database_id])
+    guard.require_free(session, database)
     return database, facts.view(session, database)

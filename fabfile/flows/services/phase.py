@@ -14,7 +14,7 @@ from ...core.pacemaker.constraints import follow_promotions
 from ...core.postgresql.resources import configured
 from ...core.preview import Step, of_kind
 from ...core.report import listed
-from ...core.services import accounts, advice, change, suspension
+from ...core.services import advice, change, suspension
 from ...core.services import plan as planner
 from ...core.services.attempts import failed_first
 from ...core.services.plan import Goal
@@ -24,6 +24,7 @@ from ...core.spec.node import Node
 from ...core.spec.relations import in_start_order, needed, needed_by
 from ...core.spec.service import Service, database_of
 from ...core.spec.service_checks import AUTO
+from ...core.upgrades import root_services
 from ..facts import pacemaker, requirements
 from ..pacemaker import addresses, configuration, settling
 from ..phase import UNSTATED, Operation, Phase, needs_no_puppet, steps_of
@@ -92,7 +93,7 @@ def gather_saved(session: Session) -> Facts:
 
 def gather_wanted(goal: Goal, session: Session) -> Facts:
     """Gather the facts for the services of a file, and choose their addresses."""
-    services = accounts.with_restored_root(session.spec, goal.services, goal.without_user)
+    services = root_services.with_restored_root(session.spec, goal.services, goal.without_user)
     goal = replace(goal, services=addresses.chosen(session, services))
     return _gather_facts(session, goal, pacemaker.cib(session, session.running()))
 
@@ -108,7 +109,7 @@ def forecast(goal: Goal, session: Session) -> list[Operation]:
     facts = _gather_facts(session, replace(goal, services=services), cib)
     operations = plan(session.spec, facts, execute=_deploy_wanted_services)
     steps = steps_of(operations)
-    for sentence in accounts.warnings(services) + advice.of_settings(session.spec, services):
+    for sentence in root_services.warnings(services) + advice.of_settings(session.spec, services):
         session.report.warn(sentence)
     if cib:
         _warn_of_probes(session, steps)

@@ -15,7 +15,7 @@ from ...core.pacemaker.status import RUNNING, ClusterStatus
 from ...core.preview import Step, of_kind
 from ...core.releases import history, manifest
 from ...core.report import listed
-from ...core.services import accounts, advice, data, interim
+from ...core.services import advice, data, interim
 from ...core.services.attempts import Attempts, failed_first, failed_to_start
 from ...core.services.plan import Goal
 from ...core.services.steps import (
@@ -36,6 +36,7 @@ from ...core.services.steps import (
 from ...core.spec import streams
 from ...core.spec.routes import routes_of
 from ...core.spec.service import Service
+from ...core.upgrades import root_services
 from ...effects import changes, keys
 from ..backups import phase as backups
 from ..data import backups as data_backups
@@ -77,7 +78,7 @@ def _check_and_announce(session: Session, steps: Sequence[Step]) -> None:
     """Raise the obstacles to the steps, and announce them.  A dry run ends here."""
     planning.require_possible(session, steps)
     saved = [step.service for step in of_kind(steps, Save)]
-    for sentence in accounts.warnings(saved) + advice.of_settings(session.spec, saved):
+    for sentence in root_services.warnings(saved) + advice.of_settings(session.spec, saved):
         session.report.warn(sentence)
     if changes.active():
         _simulate_steps(session, steps)

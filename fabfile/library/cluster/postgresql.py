@@ -37,7 +37,8 @@ class PostgresqlMethods(Access):
 
     def convert_database(self, database_id: str) -> "DatabaseView":
         """Let Patroni run a database of an earlier version, with its data, address, passwords and backups."""
-        return self._do("postgresql.convert", flows.postgresql.conversion.convert_database, database_id)
+        convert = flows.upgrades.postgresql_agent.steps.convert_database
+        return self._do("postgresql.convert", convert, database_id)
 
     def promote_copy(self, database_id: str, index: int) -> "DatabaseView":
         """Make the copy of that node the primary, although others, which may have more writes, are lost."""

@@ -8,9 +8,10 @@ from fabfile.core.pacemaker import edit
 from fabfile.core.pacemaker.addresses import IPADDR2
 from fabfile.core.pacemaker.constraints import follow_promotions
 from fabfile.core.pacemaker.foreign import foreign
-from fabfile.core.postgresql import conversion, resources
+from fabfile.core.postgresql import resources
 from fabfile.core.services import change
 from fabfile.core.spec.database import Database
+from fabfile.core.upgrades import database_addresses, postgresql_agent
 from tests.builders import nodes, service
 
 DB = Database(id="db", address="198.18.0.100", version=17, databases=("db",))
@@ -45,8 +46,8 @@ def test_configured_twice_it_is_the_same() -> None:
 
 def test_the_agent_of_an_earlier_version_marks_it_as_unconverted() -> None:
     cib = text(configured())
-    assert not conversion.has_former_agent(cib, "db")
-    assert conversion.has_former_agent(cib.replace('type="patroni"', 'type="postgresql"'), "db")
+    assert not postgresql_agent.has_former_agent(cib, "db")
+    assert postgresql_agent.has_former_agent(cib.replace('type="patroni"', 'type="postgresql"'), "db")
 
 
 @pytest.mark.parametrize(
@@ -86,11 +87,11 @@ def test_the_address_can_leave_a_node_that_was_never_promoted_also_on_an_older_c
     cib = configured()
     [order] = cib.iter("rsc_order")
     assert order.get("kind") == "Optional"
-    assert not resources.address_can_stick(text(cib), DB)
+    assert not database_addresses.address_can_stick(text(cib), DB)
 
     order.set("kind", "Mandatory")
-    assert resources.address_can_stick(text(cib), DB)
-    resources.unstick_address(cib, DB)
+    assert database_addresses.address_can_stick(text(cib), DB)
+    database_addresses.unstick_address(cib, DB)
     assert text(cib) == text(configured())
 
 
@@ -111,4 +112,4 @@ def test_only_a_score_in_the_configuration_is_permanent() -> None:
         edit.set_attribute(ET.SubElement(edit.section(cib, "nodes"), "node", uname=name), attribute, "10000")
     state = ET.SubElement(ET.SubElement(cib, "status"), "node_state", uname="node1")
     ET.SubElement(state, "nvpair", name="master-db", value="10000")
-    assert resources.permanently_scored(text(cib), "db") == ["node0"]
+    assert database_addresses.permanently_scored(text(cib), "db") == ["node0"]

@@ -27,8 +27,6 @@ MEMBERS = dict.fromkeys(SPEC.node_names, State(data=True, members=tuple(SPEC.nod
         (DatabaseFacts(absent=["role a"]), [Step("db", "create its roles and databases", ("role a",))]),
         (DatabaseFacts(uncreated=["postgis"]), [Step("db", "create its extensions", ("postgis",))]),
         (DatabaseFacts(is_blank=True), [Step("db", "record that it has data")]),
-        (DatabaseFacts(sticky=True), [Step("db", "let its address leave a standby")]),
-        (DatabaseFacts(scored=["node1"]), [Step("node1", "drop its permanent promotion score of db")]),
     ],
 )
 def test_each_difference_is_a_step(database: DatabaseFacts, steps: list[Step]) -> None:
@@ -49,13 +47,6 @@ def test_a_lost_database_is_left_alone_and_makes_up_fail() -> None:
     assert steps_of(plan(SPEC, facts)) == []
     [shortfall] = PHASE.shortfalls(SPEC, facts)
     assert "fab postgresql.add demo shop --delete-data" in shortfall
-
-
-def test_an_unconverted_database_is_left_alone_with_a_warning() -> None:
-    facts = Facts(unconverted=["shop"])
-    assert steps_of(plan(SPEC, facts)) == []
-    [warning] = warnings(SPEC, facts)
-    assert "shop" in warning
 
 
 def test_an_etcd_that_refuses_writes_is_compacted() -> None:

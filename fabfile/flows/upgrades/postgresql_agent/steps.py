@@ -1,7 +1,6 @@
 """The steps of a conversion, in their order."""
 
 from dataclasses import replace
-from functools import partial
 
 from ....core.postgresql.status import DatabaseView
 from ....core.preview import Step
@@ -9,12 +8,16 @@ from ....core.spec.database import Database
 from ....effects import changes
 from ...facts import patroni
 from ...facts import postgresql as facts
+from ...postgresql import etcd, servers, trial, views
 from ...session import Session
-from .. import etcd, servers, trial, views
 from .handover import fix_roles, hand_over
-from .nodes import run_on
+from .nodes import SCRIPTS, run_on
 from .standbys import recreate
-from .state import is_complete, is_unconverted, unconverted_nodes
+from .state import is_complete, unconverted_nodes
+
+
+def step(database: Database) -> Step:
+    return Step(database.id, "convert it to Patroni", effect="restart")
 
 
 def convert_database(session: Session, database_id: str) -> DatabaseView:
@@ -24,42 +27,33 @@ def convert_database(session: Session, database_id: str) -> DatabaseView:
         session.report.note(f"Patroni runs {database_id} already")
         changes.begin()
         return facts.view(session, database)
-    changes.begin(Step(database_id, "convert it to Patroni"))
+    changes.begin(step(database))
     convert(session, database)
     return facts.view(session, database)
 
 
-def convert_first(session: Session, database: Database) -> None:
-    """Convert an unconverted database that a command is about to change.  A dry run only lists that."""
-    if is_unconverted(session, database):
-        changes.do(partial(convert, session, database), Step(database.id, "convert it to Patroni"))
-
-
-def convert(session: Session, database: Database, primary: str = "") -> list[str]:
-    """Convert a database, or the servers that have missed its conversion.  Returns the changes.
+def convert(session: Session, database: Database, primary: str = "") -> None:
+    """Convert a database, or the servers that have missed its conversion.
 
     `primary`: the user's choice for a database that has none.  May be interrupted and repeated.  Raises
     UsageError for settings that would keep a server from starting, and ClusterError.
     """
-    changed = []
-    if is_unconverted(session, database):
+    database = _with_present_port(session, database)
+    needs_handover = not patroni.manages(session, database)
+    if needs_handover:
         session.report.note(f"converting {database.id} to Patroni, which interrupts its clients once")
-        database = _with_present_port(session, database)
         _prepare(session, database)
         roles = fix_roles(session, database, primary)
         with session.report.step(f"hand {database.id} over to Patroni"):
             hand_over(session, database, roles)
-        changed.append(f"converted {database.id} to Patroni")
 
     # Without a primary, an unconverted server may have the only data.
-    if (changed or unconverted_nodes(session, database)) and facts.view(session, database).primary:
-        if not changed:
+    if (needs_handover or unconverted_nodes(session, database)) and facts.view(session, database).primary:
+        if not needs_handover:
             _prepare(session, database)
         for node in unconverted_nodes(session, database):
             recreate(session, database, node)
-            changed.append(f"re-created the standby of {database.id} on {node.name}")
-        run_on(session, database, patroni.servers(session, database), "conversion/clean.sh")
-    return changed
+        run_on(session, database, patroni.servers(session, database), f"{SCRIPTS}/clean.sh")
 
 
 def _with_present_port(session: Session, database: Database) -> Database:

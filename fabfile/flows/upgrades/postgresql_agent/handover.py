@@ -3,17 +3,17 @@
 from functools import partial
 
 from ....core.errors import ClusterError
-from ....core.postgresql import conversion
-from ....core.postgresql.conversion import Handover
 from ....core.postgresql.patroni import config
 from ....core.spec.database import Database
 from ....core.spec.node import Node
+from ....core.upgrades import postgresql_agent as conversion
+from ....core.upgrades.postgresql_agent import Handover
 from ...facts import pacemaker, patroni
 from ...facts import postgresql as facts
 from ...pacemaker import addresses, configuration, quorum, settling
+from ...postgresql import servers
 from ...session import Session
-from .. import servers
-from .nodes import await_primary, await_streaming, no_primary, nodes_named, run_on
+from .nodes import SCRIPTS, await_primary, await_streaming, no_primary, nodes_named, run_on
 from .standbys import clone_standby
 from .state import unconverted_nodes
 
@@ -65,7 +65,7 @@ def hand_over(session: Session, database: Database, roles: Handover) -> None:
     if roles.primary not in answering and not patroni.election(session, database).leader:
         raise no_primary(session, database)
 
-    run_on(session, database, unconverted, "conversion/retire.sh")
+    run_on(session, database, unconverted, f"{SCRIPTS}/retire.sh")
     servers.write_files(session, database, nodes_named(session, set(unconverted) & set(trusted)))
     if roles.primary in unconverted and facts.view(session, database).primary:
         # The shutdown then has little to write.
@@ -75,16 +75,16 @@ def hand_over(session: Session, database: Database, roles: Handover) -> None:
     def restart(node: Node) -> None:
         scripts = []
         if node.name in unconverted:
-            scripts.append("conversion/halt.sh")
+            scripts.append(f"{SCRIPTS}/halt.sh")
         if node.name in unconverted and node.name in trusted:
-            scripts.append("conversion/unmark.sh")
+            scripts.append(f"{SCRIPTS}/unmark.sh")
         if node.name in trusted:
-            scripts.append("conversion/start.sh")
+            scripts.append(f"{SCRIPTS}/start.sh")
         swap = "yes" if node.name == roles.standby else ""
         facts.run(session, database, node, *scripts, values={"swap": swap})
 
     session.remote.fan_out(nodes_named(session, answering), "start Patroni", restart)
-    run_on(session, database, [await_primary(session, database).primary], "conversion/probe.sh")
+    run_on(session, database, [await_primary(session, database).primary], f"{SCRIPTS}/probe.sh")
     configuration.wait_for_services(session)
     configuration.change(session, partial(conversion.end, database=database))
     if roles.standby in answering:

@@ -2,17 +2,16 @@
 
 Only the primary's data is trusted: that agent lets a standby diverge unnoticed.  So one standby is cloned
 first, both servers restart under Patroni, and then the other standbys are re-created one at a time.
+
+`up` takes phase.py.  The commands that change a database come here through flows/postgresql/guard.py.
 """
 
-from .state import is_complete, is_handing_over, is_left_alone, is_unconverted
-from .steps import convert, convert_database, convert_first
+from typing import TYPE_CHECKING
 
-__all__ = [
-    "convert",
-    "convert_database",
-    "convert_first",
-    "is_complete",
-    "is_handing_over",
-    "is_left_alone",
-    "is_unconverted",
-]
+from ....core.lazy import loader
+
+if TYPE_CHECKING:
+    from . import steps as steps
+
+
+__getattr__ = loader(__name__)

@@ -9,6 +9,7 @@ from ....core.spec.node import Node
 from ...facts import postgresql as facts
 from ...session import Session
 
+SCRIPTS = "upgrades/postgresql_agent"  # in templates/
 _TIMEOUT = 120  # seconds for an election, or for a standby that is not being cloned
 
 

@@ -5,9 +5,9 @@ from ....core.spec.database import Database
 from ....core.spec.node import Node
 from ...facts import postgresql as facts
 from ...pacemaker import quorum
+from ...postgresql import servers
 from ...session import Session
-from .. import servers
-from .nodes import await_streaming, nodes_named, run_on
+from .nodes import SCRIPTS, await_streaming, nodes_named, run_on
 
 
 def clone_standby(session: Session, database: Database, view: DatabaseView) -> str:
@@ -15,13 +15,13 @@ def clone_standby(session: Session, database: Database, view: DatabaseView) -> s
     standbys = nodes_named(session, [copy.node for copy in view.copies if copy.state == "streaming"])
     if not standbys:
         return ""
-    answers = run_on(session, database, [node.name for node in standbys], "conversion/room.sh")
+    answers = run_on(session, database, [node.name for node in standbys], f"{SCRIPTS}/room.sh")
     with_room = [node for node in standbys if answers[node.name].strip()]
     node = (with_room or standbys)[0]
 
     with session.report.step(f"clone {database.id} from {view.primary} to {node.name}"):
         if with_room:
-            facts.run(session, database, node, "conversion/clone.sh", values={"primary": view.primary})
+            facts.run(session, database, node, f"{SCRIPTS}/clone.sh", values={"primary": view.primary})
         else:
             if len(standbys) == 1:
                 session.report.warn(
@@ -40,7 +40,7 @@ def _reclone(session: Session, database: Database, node: Node, primary: str) -> 
     [server] = nodes_named(session, [primary])
     unit = f"sirikata-postgresql@{database.id}.service"
     session.remote.sudo(server, f"systemctl stop {unit}")
-    facts.run(session, database, node, "conversion/reclone.sh")
+    facts.run(session, database, node, f"{SCRIPTS}/reclone.sh")
     await_streaming(session, database, node.name)
     session.remote.sudo(server, f"systemctl start {unit}")
 
@@ -49,7 +49,7 @@ def recreate(session: Session, database: Database, node: Node) -> None:
     """Delete the data of an unconverted standby, and wait until Patroni has cloned the primary."""
     with session.report.step(f"re-create the standby of {database.id} on {node.name}"):
         facts.run(
-            session, database, node, "conversion/retire.sh", "stop.sh", "discard.sh", "conversion/unmark.sh"
+            session, database, node, f"{SCRIPTS}/retire.sh", "stop.sh", "discard.sh", f"{SCRIPTS}/unmark.sh"
         )
         servers.write_files(session, database, [node])
         member = quorum.require(session).member(node.name)

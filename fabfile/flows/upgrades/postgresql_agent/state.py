@@ -1,22 +1,12 @@
 """How far the conversion of a database has come."""
 
-from ....core.postgresql import conversion, resources
+from ....core.postgresql import resources
 from ....core.spec.database import Database
 from ....core.spec.node import Node
+from ....core.upgrades import postgresql_agent as conversion
 from ...facts import pacemaker, patroni
 from ...session import Session
 from .nodes import nodes_named
-
-
-def is_unconverted(session: Session, database: Database) -> bool:
-    """Whether a database is set up for the resource agent of an earlier version, running or not."""
-    if is_handing_over(session, database):
-        return True
-    flagged = any(server.unconverted for server in patroni.servers(session, database).values())
-    cib = pacemaker.cib(session, session.running())
-    return (
-        conversion.has_former_agent(cib, database.id) if resources.configured(cib, database.id) else flagged
-    )
 
 
 def is_handing_over(session: Session, database: Database) -> bool:
@@ -26,12 +16,12 @@ def is_handing_over(session: Session, database: Database) -> bool:
 
 def is_complete(session: Session, database: Database) -> bool:
     """Whether no node that answers has an unconverted server."""
-    return not (is_unconverted(session, database) or unconverted_nodes(session, database))
+    return patroni.manages(session, database) and not unconverted_nodes(session, database)
 
 
 def is_left_alone(session: Session, database: Database) -> bool:
     """Whether a database is unconverted, and needs no repair for which it would have to be converted."""
-    if not is_unconverted(session, database) or is_handing_over(session, database):
+    if patroni.manages(session, database) or is_handing_over(session, database):
         return False
     cib = pacemaker.cib(session, session.running())
     on_all_nodes = all(server.unconverted for server in patroni.servers(session, database).values())

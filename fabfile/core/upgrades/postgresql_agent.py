@@ -4,14 +4,16 @@ During the handover, it is in maintenance, so that Pacemaker neither elects a pr
 """
 
 import xml.etree.ElementTree as ET
+from collections.abc import Iterable
 from dataclasses import dataclass
 
 from ..pacemaker import edit
 from ..pacemaker.addresses import Agent, resource_id
 from ..pacemaker.constraints import copies_id
+from ..postgresql import resources
+from ..postgresql.patroni import Server
 from ..services.change import ROLE
 from ..spec.database import Database
-from . import resources
 
 _RECORD = "sirikata-handover"
 
@@ -22,6 +24,15 @@ class Handover:
 
     primary: str
     standby: str = ""
+
+
+def is_unconverted(cib: str, database_id: str, servers: Iterable[Server]) -> bool:
+    """Whether a database is set up for the former agent, running or not, or its handover is unfinished."""
+    if recorded(cib, database_id):
+        return True
+    if resources.configured(cib, database_id):
+        return has_former_agent(cib, database_id)
+    return any(server.unconverted for server in servers)
 
 
 def has_former_agent(cib: str, database_id: str) -> bool:
