@@ -5,8 +5,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict
 
 from ...node.shared.contract import RELEASES_DOCUMENT, SIRIKATA_ENTRY
-from ...node.shared.releases.messages import Failure as Failure
-from ...node.shared.releases.messages import Release
+from ...node.shared.releases.messages import Failure, Release
 from ..spec.capabilities import may_run
 from ..spec.cluster import ClusterSpec
 from ..spec.node import node_name

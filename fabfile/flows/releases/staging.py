@@ -7,12 +7,12 @@ from contextlib import contextmanager
 from ...core.errors import ClusterError, NodeError, NodeFailures, UsageError
 from ...core.pacemaker.cib import agent_parameters
 from ...core.releases import manifest
-from ...core.releases.manifest import Failure
 from ...core.result import Result
 from ...core.spec.capabilities import may_run
 from ...core.spec.node import Node
 from ...core.spec.release import Release
 from ...core.spec.service import Service
+from ...node.shared.releases.messages import Failure, Migration
 from ..facts import volumes
 from ..session import Session
 from . import archives, depot, secrets
@@ -151,7 +151,7 @@ def run_migration(
     if node is None:
         name = session.spec.name
         raise ClusterError(f"no node that may run {service.id} is online. To repair: fab up {name}")
-    request = {
+    request: Migration = {
         "service": service.id,
         "parameters": {**agent_parameters(service), "CRM_meta_on_node": node.name},
         "script": service.migrate,

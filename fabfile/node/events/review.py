@@ -3,7 +3,7 @@
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 
-from ..shared.alerts import Event as Event
+from ..shared.alerts import Event
 from ..shared.messages import Danger
 from .state import QUORUM, Incident, Message, State
 from .status import Status

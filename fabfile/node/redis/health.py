@@ -1,46 +1,13 @@
-"""The state of a node's part of a Redis, and the dangers that follow from it.  No side effects."""
+"""The dangers that follow from the state of a node's part of a Redis.  No side effects."""
 
 from collections.abc import Iterator, Mapping
-from dataclasses import dataclass, field
 
 from ..shared.contract import FULL
 from ..shared.messages import Danger
+from ..shared.redis.state import State
 
 # Seconds for which a failover is an incident.
 RECENT = 300
-
-
-@dataclass(frozen=True, kw_only=True)
-class State:
-    """fabfile/core/redis/state.py describes the fields.
-
-    sentinels  the hosts whose Sentinels answer
-    evicts     whether keys go when the memory is full
-    has_relay  whether its replies wait until a replica has their writes
-    unsaved    whether the last write to the append-only file, or its last rewrite, has failed
-    promoted   seconds since the failover that has made it the primary; None if there was none
-    """
-
-    has_data: bool = False
-    damaged: bool = False
-    synced: float = 0
-    recorded: str = ""
-    epoch: int = 0
-    current_epoch: int = 0
-    elected: str = ""
-    role: str = "stopped"
-    eligible: bool = False
-    offset: int = 0
-    behind: dict[str, int] = field(default_factory=dict)
-    memory: int = 0
-    limit: int = 0
-    outdated: list[str] = field(default_factory=list)
-    sentinels: list[str] = field(default_factory=list)
-    is_down: bool = False
-    evicts: bool = False
-    has_relay: bool = False
-    unsaved: bool = False
-    promoted: float | None = None
 
 
 def dangers(redis_id: str, node: str, holders: Mapping[str, str], state: State) -> Iterator[Danger]:

@@ -1,4 +1,4 @@
-"""redis.look ID: prints the state of this node's part of a Redis as JSON: fabfile/core/redis/state.py."""
+"""redis.look ID: prints the state of this node's part of a Redis as JSON."""
 
 import glob
 import json
@@ -10,12 +10,11 @@ from dataclasses import asdict, replace
 
 from .. import actions, files
 from ..shared.messages import Danger
+from ..shared.redis.layout import unit_file
+from ..shared.redis.state import State
 from . import client, health, member, record, rules
-from .health import State
 from .member import Member
 from .rules import Info, Opinion
-
-_UNIT_FILES = "/etc/systemd/system/sirikata-redis-*@.service"
 
 
 def state(own: Member) -> State:
@@ -35,8 +34,8 @@ def state(own: Member) -> State:
         synced=os.path.getmtime(own.synced_file) if own.has_data() else 0,
         elected=elected.primary if elected else "",
         is_down=bool(elected and elected.is_down),
-        sentinels=[host for host, opinion in opinions.items() if opinion],
-        outdated=outdated,
+        sentinels=tuple(host for host, opinion in opinions.items() if opinion),
+        outdated=tuple(outdated),
         has_relay=own.has_relay,
     )
     if known := record.parse(files.read_text(own.sentinel_file)):
@@ -74,16 +73,15 @@ def dangers(own: Member, found: State) -> Iterator[Danger]:
 
 def main(arguments: list[str]) -> int:
     [redis_id] = arguments
-    paths = [*glob.glob(f"{member.ETC}/{redis_id}/*"), *glob.glob(_UNIT_FILES)]
-    answer: dict[str, object] = {
-        "files": actions.checksums(paths),
-        "active": actions.active_units(member.units(redis_id)),
-    }
+    paths = [*glob.glob(f"{member.ETC}/{redis_id}/*"), *glob.glob(unit_file("*"))]
+    checksums = actions.checksums(paths)
+    active = tuple(actions.active_units(member.units(redis_id)))
+
+    found = State()
     if redis_id in member.ids():
         own = Member.load(redis_id)
         found = state(own)
-        answer |= asdict(found)
         problems = [danger.text for danger in dangers(own, found) if danger.kind != "redis-failover"]
-        answer["problems"] = problems
-    json.dump(answer, sys.stdout)
+        found = replace(found, problems=tuple(problems))
+    json.dump(asdict(replace(found, files=checksums, active=active)), sys.stdout)
     return 0

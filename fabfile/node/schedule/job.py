@@ -20,8 +20,8 @@ from ..events import status
 from ..quorum import standing, view
 from ..service import once
 from ..service.parameters import Service, parameter
+from ..shared.jobs import Record
 from . import record, timer
-from .record import Record
 
 _ATTEMPTS = 10
 # All in seconds.

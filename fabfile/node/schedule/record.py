@@ -6,8 +6,7 @@ from dataclasses import asdict
 from .. import ocf
 from ..commands import run
 from ..shared.contract import JOBS_SET
-from ..shared.jobs import RECORD_PREFIX
-from ..shared.jobs import Record as Record
+from ..shared.jobs import RECORD_PREFIX, Record
 
 _TIMEOUT = 20  # seconds
 _NO_SUCH_VALUE = 105  # crm_error(8)

@@ -4,7 +4,6 @@ import json
 
 from .. import files
 from ..shared.backups import USUAL_PAUSE
-from ..shared.backups import Repository as Repository
 from ..shared.volumes import layout
 from ..shared.volumes.settings import Settings
 

@@ -8,9 +8,10 @@ import pytest
 
 from fabfile.node.backups import nights
 from fabfile.node.redis import health as redis
+from fabfile.node.shared.backups import Repository
 from fabfile.node.shared.messages import VolumeState
+from fabfile.node.shared.volumes.settings import Settings
 from fabfile.node.volumes import health as volumes
-from fabfile.node.volumes.settings import Repository, Settings
 
 NOW = 1_800_000_000
 HOLDERS = {"a": "node0", "b": "node1", "c": "node2"}

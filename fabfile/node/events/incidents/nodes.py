@@ -1,6 +1,7 @@
 """The rules about nodes: which are lost and which have only left, and when a loss is reported."""
 
-from ..review import Event, Review, listed
+from ...shared.alerts import Event
+from ..review import Review, listed
 from ..state import Member
 from ..status import Fencing, Node
 

@@ -7,8 +7,8 @@ from contextlib import suppress
 
 from ... import files
 from ...redis import member
-from ...redis.health import State as RedisState
 from ...shared.messages import Danger
+from ...shared.redis.state import State as RedisState
 from ...shared.volumes.state import State as VolumesState
 from ...volumes import health, settings
 from ...volumes import look as volumes
