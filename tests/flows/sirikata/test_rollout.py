@@ -18,8 +18,8 @@ def staging_fails(monkeypatch: pytest.MonkeyPatch) -> None:
     def fail(session: Session, title: str, subjects: object) -> None:
         raise NodeFailures("stage Sirikata", {"node0": NodeError("node0", "no space left")})
 
-    monkeypatch.setattr(rollout.staging, "publish", lambda session: None)
-    monkeypatch.setattr(rollout.staging, "stage", fail)
+    monkeypatch.setattr(rollout.staging, "publish_manifest", lambda session: None)
+    monkeypatch.setattr(rollout.staging, "stage_releases", fail)
 
 
 def cluster(version: str) -> tuple[Session, Scripted]:
