@@ -18,7 +18,7 @@ from fabfile.core.spec.dns import Dns
 from fabfile.core.spec.ec2 import Ec2Options
 from fabfile.core.spec.host import AdhocOptions, Host
 from fabfile.core.spec.redis import Redis
-from fabfile.core.spec.service import Ids, Variables
+from fabfile.core.spec.service import Ids
 from fabfile.core.spec.service_options import OPTIONS
 from fabfile.core.spec.volume import Volume
 from fabfile.effects.store.home import HOME_VARIABLE, names
@@ -37,6 +37,7 @@ likely = st.sampled_from([*LIKELY.split(), "/bin/true é", "/a\nb", "https://h/\
 text = st.one_of(st.just(""), likely, typed, st.text(max_size=8), likely.map(lambda each: each * 20_000))
 number = st.one_of(st.integers(-2, 40), st.integers())
 texts = st.lists(text, max_size=3).map(tuple)
+pairs = st.lists(st.tuples(text, text), max_size=2).map(tuple)
 
 
 def values(field_type: Any) -> st.SearchStrategy[Any]:
@@ -47,6 +48,10 @@ def values(field_type: Any) -> st.SearchStrategy[Any]:
         return st.booleans()
     if field_type == bool | None:
         return st.none() | st.booleans()
+    if field_type == tuple[tuple[str, str], ...]:
+        return pairs
+    if field_type == tuple[tuple[int, str], ...]:
+        return st.lists(st.tuples(number, text), max_size=2).map(tuple)
     if "tuple[int" in str(field_type):
         return st.lists(number, max_size=3).map(tuple)
     if field_type in (Ids, "tuple[str, ...]") or "tuple" in str(field_type):
@@ -65,12 +70,7 @@ def mostly(
 
 
 service_values = {
-    name: st.lists(st.tuples(text, text), max_size=2).map(tuple)
-    if each.type == Variables
-    else st.none() | number | text
-    if name == "on"
-    else values(each.type)
-    for name, each in OPTIONS.items()
+    name: st.none() | number | text if name == "on" else values(each.type) for name, each in OPTIONS.items()
 }
 services = mostly(st.just(service()), service_values)
 hosts = mostly(
@@ -83,13 +83,12 @@ own = {
     for each in fields(ClusterSpec)
     if each.name not in ("services", "databases", "volumes", "redis", "ec2", "adhoc", "software")
     and each.name not in ("releases", "operators", "alerts", "backup", "restore", "dns")
-    and each.name not in ("applications", "allowed", "shared_needs")
+    and each.name not in ("applications", "allowed", "shared_needs", "env_files")
 }
-pairs = st.lists(st.tuples(text, text), max_size=2).map(tuple)
 databases = mostly(
     st.just(Database(id="db", address="198.18.0.50", version=17)),
     {
-        each.name: pairs if each.name in ("settings", "files", "container_logins") else values(each.type)
+        each.name: values(each.type)
         for each in fields(Database)
         if each.name not in ("address", "version")  # which the tool chooses
     },
@@ -100,7 +99,7 @@ alerts = mostly(
 volumes = mostly(st.just(Volume(name="media")), {each.name: values(each.type) for each in fields(Volume)})
 redis = mostly(
     st.just(Redis(id="queue")),
-    {each.name: pairs if each.name == "settings" else values(each.type) for each in fields(Redis)},
+    {each.name: values(each.type) for each in fields(Redis)},
 )
 dns = mostly(
     st.just(Dns(provider="cloudflare", token="TOKEN")), {each.name: values(each.type) for each in fields(Dns)}
