@@ -12,6 +12,7 @@ from invoke.exceptions import Exit
 from ..console import streams
 from ..core.errors import Problem, UsageError, named
 from ..core.preview import summary
+from ..core.spec.service_checks import AUTO
 from ..core.spec.service_options import OPTIONS
 from . import accepts, cluster_named, node_named, options, show, task
 from .options.help import REPEATABLE, SERVICE_HELP, parameter, untyped
@@ -97,6 +98,8 @@ def deploy(c: Any, name: str, id: str, source: str, **given: Any) -> None:
     service = options.parse.service({**given, "id": id, "command": given["command"] or "/bin/true"}, typed)
     typed.refuse(cluster.spec)
     settings = {field: getattr(service, field) for field in stated}
+    if service.auto_port:
+        settings["port"] = AUTO
     show.services.deployed(cluster.deploy_service(id, source, **settings))
 
 

@@ -95,6 +95,29 @@ def test_an_empty_file_removes_only_what_it_had(shared: Project, app: str, left:
     assert packages(shared) == {"curl", "only-cluster", "only-blog", "only-shop"} - {f"only-{app}"}
 
 
+def test_one_file_with_an_automatic_port_is_two_applications_that_keep_their_ports(project: Project) -> None:
+    def deploy_as(app: str, **options: Any) -> list[Step]:
+        web = {"command": "/bin/true PORT", "domain": f"{app}.test", "port": "auto", "ready": "/health"}
+        return up(project, app, {"services": {"web": web | options}})
+
+    def ports() -> dict[str, int]:
+        project.state()
+        return {service.id: service.port for service in project.cluster.saved.services}
+
+    deploy_as("production")
+    deploy_as("staging")
+    chosen = ports()
+    assert len(set(chosen.values())) == 2
+    assert all(30000 <= port < 32768 for port in chosen.values())
+
+    assert deploy_as("staging") == []
+    deploy_as("staging", command="/bin/true --port PORT", health="tcp:PORT")
+    assert ports() == chosen
+    assert "port: auto" in text.export(project.cluster.session, "staging")
+    taken = {"services": {"api": {"command": "/bin/true", "ready": f"tcp:{chosen['staging-web']}"}}}
+    assert "belongs to staging-web" in refusal(project, "wiki", taken)
+
+
 def test_a_package_stays_until_the_last_file_drops_it(shared: Project) -> None:
     for app in ("blog", "cluster", "shop"):
         assert "curl" in packages(shared)
@@ -123,6 +146,12 @@ def test_removing_an_application_deletes_its_secrets_and_asks_about_its_data(sha
             {"domain": "wiki.test", "port": 8001},
             "port 8001 belongs to blog-web of the application blog",
         ),
+        ("wiki", {"ready": "tcp:8001"}, "ready: port 8001 belongs to blog-web of the application blog"),
+        ("wiki", {"health": "http://localhost:8000/up"}, "health: port 8000 belongs to web of the cluster's"),
+        ("wiki", {"expose": 8002, "ready": "tcp:8002"}, "expose: port 8002 belongs to shop-web"),
+        ("wiki", {"publish": "9000:8002"}, "publish: port 8002 belongs to shop-web"),
+        ("wiki", {"domain": "wiki.test", "port": 5500}, "port 5500 belongs to blog-db of the application"),
+        ("wiki", {"domain": "w.test", "port": "auto", "env": {"PORT": 1}}, "port auto sets PORT"),
         ("wiki", {"publish": "8002:9000"}, "port 8002 of the nodes belongs to shop-web"),
         ("wiki", {"database": "db"}, "its file needs 'allow: {db/db: [wiki]}'"),
         ("wiki", {"after": "shop-web"}, "its file needs 'allow: {web: [wiki]}'"),

@@ -112,7 +112,7 @@ OPERATIONS_PAGES = (
             "Deploy from a pipeline": "tests/integration/test_applications.py has such jobs, on rented hosts",
             "Backups": "tests/integration/test_applications.py restores several files",
         },
-        undo="fab service.remove demo --app=blog service.remove demo --app=wiki",
+        undo="for app in blog wiki production staging; do fab service.remove demo --app=$app; done",
     ),
     Plan("file-format", undo=_REMOVE_SERVICES),
     Plan(

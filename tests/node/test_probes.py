@@ -6,6 +6,7 @@ import threading
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack, contextmanager
 from http.server import BaseHTTPRequestHandler, HTTPServer
+from pathlib import Path
 
 import pytest
 
@@ -125,6 +126,31 @@ def test_an_http_probe_sends_its_host_and_names_it_if_that_is_refused(
             f"400 Bad Request (for Host: {header.format(server.port)}; the option probe-host sets another)"
         )
         assert probe.attempt(5).endswith(refusal)
+
+
+@pytest.mark.parametrize("probe", ["/health/?full=1", "http://localhost:PORT/health/?full=1"])
+def test_a_probe_may_leave_the_port_to_the_cluster(monkeypatch: pytest.MonkeyPatch, probe: str) -> None:
+    with webhook("127.0.0.1") as server:
+        for name, value in {"ready": probe, "port": server.port, "auto_port": "true", "release": "a"}.items():
+            monkeypatch.setenv(f"OCF_RESKEY_{name}", str(value))
+        ready = Probe(Service("web"), "ready")
+        assert ready.attempt(5) == ""
+        assert server.requests[0].path == "/health/?full=1"
+        assert ready.local_port == Service("web").variables()["PORT"] == str(server.port)
+
+        server.status = 500
+        assert ready.attempt(5).endswith("500 Internal Server Error")
+
+
+def test_a_path_with_a_file_or_in_a_system_folder_is_a_program(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    monkeypatch.setenv("OCF_RESKEY_port", "8000")
+    (tmp_path / "check").touch()
+    for path in (str(tmp_path / "check"), "/usr/bin/no-such-check"):
+        monkeypatch.setenv("OCF_RESKEY_ready", path)
+        assert Probe(Service("web"), "ready").program == path
+    assert "PORT" not in Service("web").variables()
 
 
 @contextmanager

@@ -10,7 +10,7 @@ from ..ec2 import account
 from ..errors import Problem, named, shown
 from ..postgresql import options as database_options
 from ..releases.secrets import database_problems
-from ..services import reach
+from ..services import node_ports, reach
 from ..services.capacity import wish_problems
 from ..services.resize import grown, removal_problems, without
 from ..spec import service as services
@@ -80,7 +80,8 @@ def edits(existing: ClusterSpec, file: ClusterFile, *, is_new: bool = False) -> 
     for index in leaving:
         problems += [replace(problem, field="size") for problem in removal_problems(final, index)]
         final = without(final, index)
-    final = replace(final, services=wanted.services, software=wanted.software, backup=wanted.backup)
+    with_ports = tuple(node_ports.chosen(replace(final, services=existing.services), wanted.services))
+    final = replace(final, services=with_ports, software=wanted.software, backup=wanted.backup)
     final = replace(final, applications=wanted.applications, shared_needs=wanted.shared_needs)
     problems += _final_problems(existing, final)
     if problems:
@@ -221,7 +222,7 @@ def _final_problems(existing: ClusterSpec, final: ClusterSpec) -> list[Problem]:
         problems += database_problems(service, final.databases)
     problems += wish_problems(final.services, final.indexes, capable, final.database_ids, final.redis_ids)
     problems += storage_problems(final)
-    problems += reach.problems(final)
+    problems += reach.problems(final, existing)
     problems += firewall.problems(final)
 
     for database in final.databases:

@@ -6,6 +6,7 @@ from dataclasses import field as dataclass_field
 from typing import Any
 
 from ...node.shared import words
+from ...node.shared.placeholders import PORT
 from ..errors import Problem, UsageError, shown
 from ..files.yaml import Path
 from ..postgresql.file import DATABASE
@@ -273,6 +274,8 @@ def _with_defaults(service: Service, variables: dict[str, str]) -> Service:
     own = {*dict(service.env), *dict(service.env_from), *service.secrets}
     if service.database:
         own.add(DATABASE_URL)
+    if service.auto_port:
+        own.add(PORT)
     own.update(redis_variables(service).values())
     defaults = [(name, value) for name, value in variables.items() if name not in own]
     return replace(service, env=(*defaults, *service.env))

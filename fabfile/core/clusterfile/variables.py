@@ -7,6 +7,7 @@ import re
 from collections.abc import Callable, Iterator
 from typing import Any
 
+from ...node.shared.placeholders import PORT
 from .. import limits
 from ..files.yaml import Document, Path
 
@@ -133,6 +134,8 @@ def _value(expression: str, lookup: Lookup, errors: list[str], depth: int) -> st
         errors.append(f"the variable {name} is not set: {argument}")
     else:
         remedy = f"Export it, or write ${{{name}:-default}}; for a variable on the nodes, write $${{{name}}}"
+        if name == PORT:
+            remedy += f". For the port of 'port: auto', write {PORT} without $"
         error = f"the variable {name} is not set. {remedy}"
         errors.append(error if operator else Unset(error))
     return ""

@@ -72,12 +72,14 @@ class Changed:
             elif field == "error_page_version":
                 if old and new:
                     found.append("error-page: another text")
+            elif field in ("port", "auto_port"):
+                found.append(f"port: {_port(self.before)} -> {_port(self.after)}")
             elif field == "stop_timeout":
                 found.append(f"stop-timeout: {stop_seconds(self.before)} -> {stop_seconds(self.after)}")
             else:
                 word = WORDS.get(field, field)
                 found.append(f"{word}: {_shown(word, old)} -> {_shown(word, new)}")
-        return found + _placeholder_lines(self.after, differing(self.before, self.after))
+        return list(dict.fromkeys(found)) + _placeholder_lines(self.after, differing(self.before, self.after))
 
     @property
     def merged(self) -> Service:
@@ -137,8 +139,15 @@ class Plan:
 
 def described(service: Service) -> list[str]:
     """The options of a service as text: a line for each option that is set."""
-    lines = [f"{word}: {_shown(word, value)}" for word, value in plain(service).items()]
+    options = plain(service)
+    if service.auto_port:
+        options["port"] = _port(service)
+    lines = [f"{word}: {_shown(word, value)}" for word, value in options.items()]
     return lines + _placeholder_lines(service, _COMMANDS)
+
+
+def _port(service: Service) -> str:
+    return f"auto (PORT is {service.port})" if service.auto_port else str(service.port)
 
 
 def _placeholder_lines(service: Service, changed: Collection[str]) -> list[str]:

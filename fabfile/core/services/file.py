@@ -10,6 +10,7 @@ from ..files.yaml import dump
 from ..spec.env_files import EnvFiles
 from ..spec.family import all_as_written
 from ..spec.service import Service, Variables
+from ..spec.service_checks import AUTO
 from ..spec.service_options import OPTIONS, WORDS
 
 
@@ -58,4 +59,6 @@ def plain(service: Service) -> dict[str, Any]:
         if value not in (OPTIONS[field].default, ""):
             listed = list(value) if isinstance(value, tuple) else value
             given[word] = dict(value) if OPTIONS[field].type == Variables else listed
+    if service.auto_port:
+        given["port"] = AUTO
     return given

@@ -45,7 +45,7 @@ def leaving(removed: Sequence[Service], services: Sequence[Service]) -> list[Ser
             service = replace(service, extends="")
         if routes.problems([*others, service]):
             unrouted = {name: getattr(Service, name) for name in _ROUTING}
-            service = replace(service, **unrouted, port=0, drain_timeout=0, probe_host="")
+            service = replace(service, **unrouted, port=0, auto_port=False, drain_timeout=0, probe_host="")
         untied.append(service)
     return untied
 

@@ -1,16 +1,21 @@
 """What the services of an application may use of others: only what their files allow."""
 
 from collections.abc import Iterator, Sequence
-from itertools import combinations
+from dataclasses import replace
+from itertools import combinations, product
 
 from ..errors import Problem, named
 from ..releases.secrets import database_name
 from ..spec import mounts, published, references
 from ..spec.application import described
 from ..spec.cluster import ClusterSpec
+from ..spec.database import Database
+from ..spec.redis import Redis
 from ..spec.routes import routes_of
-from ..spec.service import Service, database_of, node_port, redis_ids
+from ..spec.service import Service, database_of, redis_ids
 from ..spec.service_options import RELATIONS
+from . import node_ports
+from .node_ports import Claim
 
 
 def owners(spec: ClusterSpec, entry_id: str) -> list[str]:
@@ -19,15 +24,24 @@ def owners(spec: ClusterSpec, entry_id: str) -> list[str]:
     return sorted({spec.owner(entry_id), *guests})
 
 
-def problems(spec: ClusterSpec) -> list[Problem]:
-    """The problems between owners.  Of two services that conflict, the later one has the problem."""
+def problems(spec: ClusterSpec, saved: ClusterSpec) -> list[Problem]:
+    """The problems between owners.  Of two services that conflict, the later one has the problem.
+
+    Ports that collide in the `saved` specification do not count: they would block every other application.
+    """
     if not spec.applications:
         return []
     conflicts: list[Problem] = []
     for service in spec.services:
         conflicts += _reference_problems(spec, service)
         conflicts += _volume_problems(spec, service)
-    return [*conflicts, *_domain_problems(spec), *_port_problems(spec)]
+    collisions = list(_port_problems(spec))
+    if collisions:
+        by_id = {service.id: service for service in saved.services}
+        before = [by_id[service.id] for service in spec.services if service.id in by_id]
+        known = set(_port_problems(replace(saved, services=tuple(before))))
+        collisions = [problem for problem in collisions if problem not in known]
+    return [*conflicts, *_domain_problems(spec), *collisions]
 
 
 def _references(spec: ClusterSpec, service: Service) -> Iterator[tuple[str, str]]:
@@ -99,9 +113,38 @@ def _domain_problems(spec: ClusterSpec) -> Iterator[Problem]:
 
 
 def _port_problems(spec: ClusterSpec) -> Iterator[Problem]:
-    """Any two services may come to share a node."""
-    for first, later in _strangers(spec, list(filter(node_port, spec.services))):
-        is_reported = first.copies and later.copies  # by routes.problems()
-        if first.port == later.port and not is_reported:
-            text = f"{later.port} belongs to {first.id} of {described(spec.owner(first.id))}"
-            yield Problem(later.id, "port", f"{named('port')} {text}: choose another one")
+    """The ports that entries of two owners need.  Any two services may come to share a node."""
+    servers: list[Database | Redis] = [*spec.databases, *spec.redis]
+    holders = [
+        (server.id, node_ports.tcp("port", port))
+        for server in servers
+        for port in (server.port, server.endpoint[1])
+    ]
+    for service in spec.services:
+        owner = spec.owner(service.id)
+        claims = node_ports.claims(service)
+        reported = set()
+        for claim, (holder, held) in product(claims, holders):
+            if not claim.overlaps(held) or spec.owner(holder) == owner:
+                continue
+            port = max(claim.ports.first, held.ports.first)
+            if port not in reported and _is_conflict(spec, service, claim, holder, held):
+                text = f"{port} belongs to {holder} of {described(spec.owner(holder))}: choose another one"
+                if service.domains:
+                    text += f", or set {named('port')} to auto"
+                separator = " " if claim.field == "port" else ": port "
+                yield Problem(service.id, claim.field, named(claim.field) + separator + text)
+            reported.add(port)
+        holders += [(service.id, claim) for claim in claims]
+
+
+def _is_conflict(spec: ClusterSpec, service: Service, claim: Claim, holder: str, held: Claim) -> bool:
+    """Whether two claims of one port are a problem that no check of the whole cluster reports."""
+    other = spec.service(holder)
+    if other is None:
+        # A probe may wait for a server, and streams.server_problems() has the published ports.
+        return not (claim.field in ("ready", "health") or claim.is_public)
+    fields = {claim.field, held.field}
+    if claim.is_public or held.is_public:  # streams.problems()
+        return not fields <= {"port", "expose", "publish"}
+    return not (fields == {"port"} and service.copies and other.copies)  # routes.problems()

@@ -9,7 +9,14 @@ from ..look import Question
 from ..spec import mounts
 from ..spec.agents import agent_of
 from ..spec.placeholders import fill
-from ..spec.service import Service, release_folder, release_owner, with_absolute_paths, writable_paths
+from ..spec.service import (
+    Service,
+    may_ask_port,
+    release_folder,
+    release_owner,
+    with_absolute_paths,
+    writable_paths,
+)
 from ..templates import script
 
 _MISSING = {
@@ -42,7 +49,7 @@ def needs(service: Service, filled: Mapping[str, str]) -> dict[str, str]:
     programs = {
         f"program {fill(words.split(command)[0], filled)}": field
         for field, command in commands.items()
-        if field == "command" or command.startswith("/")
+        if field == "command" or (command.startswith("/") and not may_ask_port(service, command))
     }
     program = fill(words.split(service.command)[0], filled)
     programs[f"crlf {program}"] = "command"

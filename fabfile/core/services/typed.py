@@ -14,6 +14,7 @@ from ..errors import Problem, named, shown
 from ..files.yaml import inside
 from ..spec.options import Option
 from ..spec.service import Ids, Service, Variables
+from ..spec.service_checks import AUTO
 from ..spec.service_options import OPTIONS, WORDS, flag
 from ..spec.types import CAPABILITY, place
 
@@ -122,6 +123,8 @@ def _value(field: Option, given: Any, problems: list[Problem]) -> Any:
     """The typed value, converted; if it is invalid, the default, with an entry in `problems`."""
     if field.type == Variables and given not in (None, ""):
         return _variables(field.name, given, problems)
+    if field.name == "port" and given == AUTO:
+        return AUTO
     try:
         if given is not None and given != "" and not str(given).isspace():
             return _single(field, given)
@@ -129,7 +132,7 @@ def _value(field: Option, given: Any, problems: list[Problem]) -> Any:
     except (AttributeError, KeyError, TypeError, ValueError):
         is_path_list = field.type == Ids and field.metavar.endswith(("PATH", "PORT"))
         wanted = f"a list of {field.metavar}" if is_path_list else _MUST_BE.get(field.type, _PLACE)
-        text = f"must be {wanted}"
+        text = f"must be {wanted}" + (f" or {AUTO}" if field.name == "port" else "")
         text += f", got {shown(given)}" if isinstance(given, str) else ""
     problems.append(Problem("", field.name, f"{named(field.name)} {text}"))
     return COMMAND if field.required else field.default

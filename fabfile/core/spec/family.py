@@ -4,6 +4,7 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 from typing import Any
 
+from ...node.shared.placeholders import PORT
 from ..errors import Problem, named, shown
 from . import mounts
 from .names import own_account
@@ -39,6 +40,8 @@ def _inherit(service: Service, base: Service) -> Service:
         if getattr(service, name):
             own.add(variable)
     own.update(redis_variables(service).values())
+    if service.auto_port:
+        own.add(PORT)
     own_paths = {path for _, path in writable_paths(service)}
     volumes = [text for text in base.volumes if mounts.parse(text).path not in own_paths]
     scratch = [text for text in base.scratch if mounts.scratch_path(text) not in own_paths]

@@ -8,11 +8,13 @@ from collections import Counter
 from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from dataclasses import KW_ONLY, dataclass, field, fields, replace
 from functools import partial
-from typing import TYPE_CHECKING, Any, Final
+from typing import TYPE_CHECKING, Any, Final, Literal
 
 from ...node.shared import words
 from ...node.shared.backups import USUAL_PAUSE
 from ...node.shared.contract import DRAIN_COPY, DRAIN_SINGLE
+from ...node.shared.placeholders import PORT, with_port
+from ...node.shared.probes import may_be_url_path
 from ...node.shared.releases import layout
 from ..errors import Problem, named
 from . import amounts, direct_ports, guards, images, mounts, privileges, published, references
@@ -35,13 +37,21 @@ if TYPE_CHECKING:
             self, service: object, variables: Mapping[str, str] | Sequence[tuple[str, str]] | None
         ) -> None: ...
 
+    class Port:
+        def __get__(self, service: object, owner: type) -> int: ...
+        def __set__(self, service: object, port: int | Literal["auto"]) -> None: ...
+
 else:
+    Port = int
     Ids = tuple[str, ...]
     Variables = tuple[tuple[str, str], ...]
 
 # The variables in which a service gets its database and its Redis.
 DATABASE_URL: Final = "DATABASE_URL"
 REDIS_URL: Final = "REDIS_URL"
+
+# The `port` of a service that says `auto`, until core/services/node_ports.py has chosen one.
+UNCHOSEN: Final = -1
 
 STOP_TIMEOUT: Final = 20  # seconds
 # Sidekiq puts its jobs back after 25 s, and Celery's pool can wait for 30 s after its last job.
@@ -205,9 +215,9 @@ class Service:
         check=guards.page_problems,
         **_META,
     )
-    port: int = option(
+    port: Port = option(
         0,
-        "the HTTP port on 127.0.0.1 to which the proxy sends requests",
+        "the HTTP port on 127.0.0.1 to which the proxy sends requests, or 'auto' for a free one in PORT",
         metavar="PORT",
         unset="none",
         check=checks.port,
@@ -313,7 +323,7 @@ class Service:
     pidfile: str = option("", "the PID file of a command that runs in the background", **_PATH)
     ready: str = option(
         "",
-        "the probe that succeeds once the service is ready: a command, tcp:PORT or http://HOST:PORT/PATH",
+        "the probe that succeeds once the service is ready: /PATH at its port, a URL, tcp:PORT or a command",
         **_PROBE,
     )
     health: str = option(
@@ -475,12 +485,16 @@ class Service:
     release: str = option("", "the id of the release that it runs from", derived=True)
     secrets_version: str = option("", "the version of the file with its secrets", derived=True)
     prefix: str = option("", "the start of the ids of its application", derived=True)
+    auto_port: bool = option(False, "whether its port was chosen for it, and is in PORT", derived=True)
     peers: Variables = option((), "the addresses that env_from names, by service", derived=True, **_META)
     config_versions: Variables = option((), "the version of each config, by its path", derived=True, **_META)
     error_page_version: str = option("", "the version of its error page", derived=True, **_META)
 
     def __post_init__(self) -> None:
-        """Convert lists, single ids and None to tuples, and mappings of variables, too."""
+        """Convert lists, single ids, None and mappings to tuples, and the port `auto` to a number."""
+        if str(self.port) == checks.AUTO:
+            object.__setattr__(self, "port", UNCHOSEN)
+            object.__setattr__(self, "auto_port", True)
         for member in fields(self):
             if member.default == ():
                 value = getattr(self, member.name)
@@ -501,7 +515,20 @@ def ip_of(address: str) -> str:
 
 def node_port(service: Service) -> int:
     """The `port` that a service takes from its node; 0 for a container, which has a network of its own."""
-    return 0 if service.image else service.port
+    return 0 if service.image or service.port == UNCHOSEN else service.port
+
+
+def with_port_filled_in(service: Service) -> Service:
+    """The service with the number of its automatic port in its probes.  Any number stands in until then."""
+    if service.literal or not service.auto_port:
+        return service
+    number = str(node_port(service) or 1)
+    return replace(service, ready=with_port(service.ready, number), health=with_port(service.health, number))
+
+
+def may_ask_port(service: Service, probe: str) -> bool:
+    """Whether a probe asks the service's `port` for that path, unless the node finds a program there."""
+    return bool(service.port) and may_be_url_path(probe)
 
 
 def own_name(service: Service, entry_id: str) -> str:
@@ -668,9 +695,11 @@ def validate(service: Service, nodes: Collection[int], holders: Holders | None =
     ]
 
     texts = []
-    resolved = with_absolute_paths(service)
+    resolved = with_absolute_paths(with_port_filled_in(service))
     for declaration in changed:
         name = declaration.name
+        if name == "port" and service.auto_port:
+            continue
         check = _IN_CONTAINER.get(name, declaration.check) if service.image else declaration.check
         for predicate in check(getattr(resolved, name)):
             texts.append((name, f"{named(name)} {predicate}"))
@@ -775,6 +804,8 @@ def _variable_problems(service: Service) -> Iterator[tuple[str, str]]:
             yield "env_from", f"{name} is in both {named('env_from')} and {other}: keep one of them"
     if service.database and (DATABASE_URL in variables or DATABASE_URL in secrets):
         yield "database", f"{named('database')} sets {DATABASE_URL}, which it has already: keep one of them"
+    if service.auto_port and PORT in (*variables, *secrets, *dict(service.env_from)):
+        yield "port", f"{named('port')} auto sets {PORT}, which it has already: keep one of them"
     for predicate in references.problems(service.env_from, redis_ids(service), secrets):
         yield "env_from", f"{named('env_from')} {predicate}"
     if references.needs("database", service.env_from) and not service.database:

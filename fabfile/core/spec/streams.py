@@ -82,7 +82,7 @@ def _redis_users(services: Sequence[Service]) -> dict[str, frozenset[str]]:
 def _own_ports(service: Service) -> frozenset[int]:
     ports = [service.port, *published.exposed(service.expose)]
     ports += [port for _, port in published.pairs(service.publish)]
-    return frozenset(filter(None, ports))
+    return frozenset(port for port in ports if port > 0)
 
 
 def addresses(ids: Iterable[str]) -> dict[str, str]:

@@ -133,12 +133,13 @@ def read_wanted(session: Session, file: ClusterFile, restore: RestoreRequest | N
     with _collecting(problems):
         software = read_software(session, edited.final.software, has_sources=file.has_cluster)
     goal = Goal(services=())
+    stated_ids = set(file.spec.ids)
     with _collecting(problems):
         suppliers = replace(existing, databases=tuple(edited.databases), redis=edited.final.redis)
         planned = replace(session, spec=private.remembered(suppliers, file))
         goal = goals.read_goal(
             planned,
-            file.spec.services,
+            [service for service in edited.final.services if service.id in stated_ids],
             renew_secrets=True,
             keep_others=False,
             awaited=awaited,
@@ -149,7 +150,7 @@ def read_wanted(session: Session, file: ClusterFile, restore: RestoreRequest | N
 
     goal = with_known_source(existing, goal)
     services = tuple(with_known_address(existing, service) for service in goal.services)
-    others = [service for service in edited.final.services if service.id not in file.spec.ids]
+    others = [service for service in edited.final.services if service.id not in stated_ids]
     final = replace(edited.final, services=(*others, *services), software=software)
     untouched = {service.id for service in others}
     return Wanted(

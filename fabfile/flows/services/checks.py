@@ -5,7 +5,7 @@ from dataclasses import replace
 
 from ...core import firewall
 from ...core.errors import UsageError
-from ...core.services import reach
+from ...core.services import node_ports, reach
 from ...core.services.capacity import wish_problems
 from ...core.spec import family, redis
 from ...core.spec.application import CLUSTER
@@ -19,14 +19,15 @@ from ..session import Session
 
 
 def with_bases(session: Session, wanted: Sequence[Service]) -> list[Service]:
-    """The services with what they take from those that they extend.  Raises UsageError for own sources."""
+    """The services with what they take from their bases, and with ports for `auto`.  Raises UsageError."""
     if problems := family.source_problems(wanted, session.spec.services):
         raise UsageError(problems)
     return _resolved(session, wanted)
 
 
 def _resolved(session: Session, wanted: Sequence[Service]) -> list[Service]:
-    return redis.without_orders(family.resolved(wanted, session.spec.services), session.spec.redis)
+    services = family.resolved(node_ports.chosen(session.spec, wanted), session.spec.services)
+    return redis.without_orders(services, session.spec.redis)
 
 
 def check(session: Session, *wanted: Service, keep_others: bool = True) -> list[Service]:
@@ -51,7 +52,7 @@ def check(session: Session, *wanted: Service, keep_others: bool = True) -> list[
     problems += storage_problems(replace(session.spec, services=wanted))
     problems += owner_problems([*others, *wanted])
     problems += disk_problems([*others, *wanted], session.spec.volumes)
-    problems += reach.problems(replace(session.spec, services=(*others, *wanted)))
+    problems += reach.problems(replace(session.spec, services=(*others, *wanted)), session.spec)
     problems += firewall.problems(replace(session.spec, services=(*others, *wanted)))
     problems += data_restore.change_problems(session, wanted)
     if problems:

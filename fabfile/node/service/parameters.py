@@ -10,7 +10,7 @@ from ..commands import run
 from ..files import read_text
 from ..shared import words
 from ..shared.contract import NODE_REFERENCES, SERVICE_UNIT_PREFIX
-from ..shared.placeholders import PLACEHOLDER, pid_folder
+from ..shared.placeholders import PLACEHOLDER, PORT, pid_folder, with_port
 from ..shared.releases import layout
 from .declared import DEFAULTS
 
@@ -132,7 +132,9 @@ class Service:
     def command_line(self, name: str) -> list[str]:
         """The words of a parameter, which is split as sh(1) does."""
         command = [self._fill(name, word) for word in _split(name)]
-        if command and "/" in command[0] and not command[0].startswith(("tcp:", "http:")):
+        if parameter("auto_port") == "true" and parameter("literal") != "true":
+            command = [with_port(word, self.port) for word in command]
+        if command and "/" in command[0] and not command[0].startswith(("/", "tcp:", "http:")):
             command[0] = self._in_release(command[0])
         return command
 
@@ -141,6 +143,8 @@ class Service:
         variables = self.default_variables | self._secrets()
         if self.release_folder:
             variables["SIRIKATA_RELEASE"] = parameter("release")
+        if parameter("auto_port") == "true":
+            variables[PORT] = self.port
         for name, value in self._assignments("env").items():
             variables[name] = self._fill("env", value)
         for name, value in self._assignments("node_env").items():

@@ -1,4 +1,4 @@
-"""Readiness and health probes: a command, tcp:HOST:PORT or http://HOST:PORT/PATH."""
+"""Readiness and health probes: a command, tcp:HOST:PORT, http://HOST:PORT/PATH or only /PATH."""
 
 import os
 import pwd
@@ -6,7 +6,8 @@ import re
 import time
 
 from ..commands import NOT_FOUND, TIMED_OUT, Result, one_line, run
-from ..containers.layout import PREFIX, SLOT
+from ..containers.layout import PID, PREFIX, SLOT
+from ..shared.probes import may_be_url_path
 from . import interpreters, sockets
 from .parameters import Invalid, Service, parameter
 from .state import State
@@ -21,9 +22,7 @@ _QUICK = 1.5
 _TCP = r"tcp:(?:(?P<host>.+):)?(?P<port>[0-9]{1,5})"
 _HTTP = r"http://(?P<host>\[.+\]|[^/:]+)(?::(?P<port>[0-9]{1,5}))?(?P<path>/.*)?"
 # A probe, before its placeholders are replaced, whose host is the node of the service wherever that runs.
-_ON_THIS_NODE = (
-    r"tcp:[0-9]+|(tcp:|http://)(localhost|127\.[0-9.]+|0\.0\.0\.0|\[::1?\]|\[?ADDRESS\]?|NODE|FQDN)([:/].*)?"
-)
+_ON_THIS_NODE = r"tcp:([0-9]+|PORT)|(tcp:|http://)(localhost|127\.[0-9.]+|0\.0\.0\.0|\[::1?\]|\[?ADDRESS\]?|NODE|FQDN)([:/].*)?"
 # Statuses by which applications refuse a name that they do not serve.
 _UNKNOWN_HOST = r" HTTP/[0-9.]+ (400|421)\b"
 _REFUSED = r" HTTP/[0-9.]+ 4[0-9][0-9]\b"
@@ -75,15 +74,27 @@ class Probe:
         if name == "ready" and not self.words:
             self.words = _health_check_of_image(service)
         self._statuses = "[23]"
-        self._is_on_this_node = bool(re.fullmatch(_ON_THIS_NODE, parameter(name)))
+        self._may_be_url_path = bool(service.port) and may_be_url_path(parameter(name))
+        self._names_this_node = bool(re.fullmatch(_ON_THIS_NODE, parameter(name)))
         if name == "port" and service.port:
             only_connects = has_ready_probe(service) or parameter("health") or parameter("tls") == "true"
             self.words = [f"tcp:{service.port}" if only_connects else f"http://127.0.0.1:{service.port}/"]
             self._statuses = "[1-5]"
-            self._is_on_this_node = True
-        self._endpoint = endpoint(name, self.words)
+            self._names_this_node = True
+        self._named_endpoint = endpoint(name, self.words)
         self._service = service
         self.repetition: list[str] = []
+
+    @property
+    def _endpoint(self) -> tuple[str, str, str] | None:
+        """Like endpoint().  What a path means is found out each time, since a container may not run yet."""
+        if self._may_be_url_path and not _has_file(self._service, self.words[0]):
+            return "127.0.0.1", self._service.port, self.words[0]
+        return self._named_endpoint
+
+    @property
+    def _is_on_this_node(self) -> bool:
+        return self._names_this_node or self._may_be_url_path
 
     @property
     def program(self) -> str:
@@ -96,9 +107,9 @@ class Probe:
         """
         # However little time is left, it has a second, or its own reason would be lost.
         timeout = max(timeout, 1)
-        if self._endpoint:
-            is_http = bool(self._endpoint[2])
-            return self._connect(self._endpoint, min(timeout, patience if is_http else CONNECT_TIMEOUT))
+        if target := self._endpoint:
+            is_http = bool(target[2])
+            return self._connect(target, min(timeout, patience if is_http else CONNECT_TIMEOUT))
         if self._service.is_container:
             return self._run_in_container(timeout)
         return self._run_command(timeout)
@@ -133,7 +144,8 @@ class Probe:
         """The port of this node to which it connects; empty if it is a command, or asks another host."""
         if self._service.is_container:
             return ""
-        return self._endpoint[1] if self._endpoint and self._is_on_this_node else ""
+        target = self._endpoint
+        return target[1] if target and self._is_on_this_node else ""
 
     def _connect(self, target: tuple[str, str, str], timeout: float) -> str:
         host, port, path = target
@@ -201,6 +213,19 @@ class Probe:
         if result.code == NOT_FOUND and (problem := interpreters.problem(self.words[0])):
             return problem
         return f"exit status {result.code} {result.err}".rstrip(": ")
+
+
+def _has_file(service: Service, path: str) -> bool:
+    """Whether the node has a file at that path; for a container, whether the running container has one."""
+    if not service.is_container:
+        return os.path.isfile(path)
+    from ..containers.image import resolve
+
+    pid = service.container_value(PID)
+    try:
+        return bool(pid) and os.path.isfile(resolve(f"/proc/{pid}/root", path))
+    except OSError:
+        return False
 
 
 def _health_check_of_image(service: Service) -> list[str]:
