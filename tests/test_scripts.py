@@ -77,7 +77,7 @@ SCRIPTS = {
     "forget certificates": master.forget_script(["node0.demo", "node1.demo"]),
     "publish corosync.conf": master.publish_script(SPEC, "corosync.conf", 700),
     "unpack the user's code": master.code_script(SPEC),
-    "stage releases": manifest.sync_script(),
+    "stage releases": manifest.sync_script(prunes=True),
     "remove a cluster from a master": master.remove_script(SPEC),
     "take a name": cloud_init.name_script(["node0", "node1"]),
     "set a machine up": cloud_init.setup_script(),

@@ -101,6 +101,14 @@ class StoreError(ClusterError):
     """A specification or state file that cannot be used, or that another process holds."""
 
 
+class Busy(StoreError):
+    """Another command, the `holder`, has the lock of the cluster."""
+
+    def __init__(self, text: str, holder: str) -> None:
+        super().__init__(text)
+        self.holder = holder
+
+
 class Unfinished(ClusterError):
     """A command has done all that it could, but not all that was wanted.
 

@@ -24,6 +24,7 @@ from ..effects.store.home import names as names
 from ..effects.store.lock import lock
 from ..effects.store.store import Store
 from ..effects.waiting import POLL, wait_until
+from .turn import Turn
 
 T = TypeVar("T")
 
@@ -67,7 +68,7 @@ class Session:
     Answers of nodes are cached until a command may have changed something.  They and the machines are also
     forgotten by changing_machines() and list_machines(), and between rounds().
     `batch` names more questions for each running machine, which are sent along whenever an answer is missing.
-    `shortfalls` is shared by all sessions of one command: see fall_short().
+    `shortfalls` and `turn` are shared by all sessions of one command: see fall_short().
     """
 
     spec: ClusterSpec
@@ -78,6 +79,7 @@ class Session:
     known: Known = field(default_factory=Known, compare=False, repr=False)
     batch: Sequence[Callable[["Session", Node], Sequence[Question[Any]]]] = ()
     shortfalls: list[str] = field(default_factory=list, compare=False, repr=False)
+    turn: Turn = field(default_factory=Turn, compare=False, repr=False)
 
     def fall_short(self, text: str) -> None:
         """Warn that a wanted part is left out.  The command goes on with the rest, and fails at its end."""
@@ -131,6 +133,7 @@ class Session:
 
         The `others` are questions that are asked by the same command, for callers that need them next.
         """
+        self.turn.check()
         if self.known.changed != self.remote.changed:
             self.known.answers = {}
             self.known.changed = self.remote.changed
@@ -353,6 +356,7 @@ class Session:
         session = _open(spec, self.store, self.report, self.remote.access.options)
         session.remote.guard = self.remote.guard
         session.shortfalls = self.shortfalls
+        session.turn = self.turn
         return session
 
 
@@ -427,10 +431,10 @@ def destroyed(name: str, report: Report) -> bool:
 
 
 @contextmanager
-def locked(name: str, command: str, wait: float = 0) -> Iterator[Store]:
+def locked(name: str, command: str) -> Iterator[Store]:
     """The files of a cluster, created or not, locked against changes by other processes."""
     store = Store(name)
-    with lock(name, command, wait):
+    with lock(name, command):
         yield store
 
 
@@ -442,16 +446,15 @@ def changing(
     options: SshOptions | None = None,
     *,
     ending: bool = False,
-    wait: float = 0,
 ) -> Iterator[Session]:
     """Open a cluster to change it, locked against other processes.  Raises NotFound or StoreError.
 
     `ending`: the cluster is being removed, so a missing setting of the environment, such as a region, does
-    not matter.  `wait`: seconds to wait for the lock.
+    not matter.
     """
     if not Store(name).exists:
         Store(name).spec()  # reports it, and leaves no lock behind
-    with locked(name, command, wait) as store:
+    with locked(name, command) as store:
         session = _open(store.spec(), store, report, options)
         if not ending:
             pinned = session.provider.pinned()

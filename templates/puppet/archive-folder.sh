@@ -4,3 +4,5 @@ find_home || fail 'this Puppet master does not serve the cluster yet (fab puppet
 folder=$home/files/sirikata
 install -d -m 750 -o root -g puppet "$folder"
 group=puppet
+# An upload may take long, and needs no lock.
+exec 9>&-

@@ -7,8 +7,12 @@
 #   holder     who asks, for other callers
 #   revision   that of the caller's record
 #   seconds    of silence after which the lock expires
-# Prints `stranger`, `busy HOLDER`, or `locked REVISION` with the record if that is newer than the caller's.
-# Then each line of input is empty, or `REVISION BYTES` before a record, which is answered by `saved` or `failed`.
+#   application  that the caller deploys; `takes_over`: it has asked another deployment of it to stop
+# Prints `stranger`, `busy HOLDER`, `aside HOLDER`, or `locked REVISION[,APPLICATION]...` with the record if that is newer than the caller's.
+# Then each line of input is empty, or one of these:
+#   REVISION BYTES   before a record, which is answered by `saved` or `failed`
+#   aside            exchanges the lock for that of the application, and is answered by `aside`
+#   stop?            is answered by the rollback that has just asked to take over, or by an empty line
 is_member() {
   [ -z "$marker" ] || { [ "$(head -n 1 "$marker" 2>/dev/null)" = "$cluster" ] && [ ! -e "${marker%/*}/leaving" ]; }
 }
@@ -40,6 +44,8 @@ if ! flock -n 9; then
     exit 0
   fi
 fi
+find_deployments
+[ -z "$takes_over" ] || rm -f "$folder/stop.$application"
 # $$ is the shell that has started this one.  A full disk must not prevent a repair.
 read -r process _ </proc/self/stat
 echo "$home $process $holder" >"$folder/holder" || :
@@ -47,15 +53,24 @@ echo "$home $process $holder" >"$folder/holder" || :
 present=$(head -n 1 "$folder/record" 2>/dev/null || :)
 case $present in '' | *[!0-9]*) present=0 ;; esac
 if [ "$present" -gt "$revision" ]; then
-  echo "locked $present $(tail -n +2 "$folder/record")"
+  echo "locked $present$others $(tail -n +2 "$folder/record")"
 else
-  echo "locked $present"
+  echo "locked $present$others"
 fi
 
 # shellcheck disable=SC2016  # for the inner shell
-while line=$(exec timeout "$seconds" sh -c 'read -r line && echo "$line"' 9<&-); do
+while line=$(exec timeout "$seconds" sh -c 'read -r line && echo "$line"' 8<&- 9<&-); do
   if [ -z "$line" ]; then continue; fi
-  if is_member && save "${line% *}" "${line#* }"; then
+  if [ "$line" = aside ]; then
+    exec 8>"$folder/deploying.$application"
+    flock 8
+    echo "$holder" >&8
+    exec 9<&-
+    echo aside
+  elif [ "$line" = 'stop?' ]; then
+    rollback=$(find "$folder" -name "stop.$application" -newermt '5 seconds ago' -exec cat {} + 2>/dev/null || :)
+    echo "$rollback"
+  elif is_member && save "${line% *}" "${line#* }"; then
     echo saved
   else
     echo failed

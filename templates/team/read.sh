@@ -8,10 +8,12 @@ if [ -d "$folder" ] && ! flock -s -n "$folder" true; then
     exit 0
   fi
 fi
+others=
+[ -z "$home" ] || find_deployments
 present=$(head -n 1 "$folder/record" 2>/dev/null || :)
 case $present in '' | *[!0-9]*) present=0 ;; esac
 if [ "$present" -gt "$revision" ]; then
-  echo "free $present $(tail -n +2 "$folder/record")"
+  echo "free $present$others $(tail -n +2 "$folder/record")"
 else
-  echo "free $present"
+  echo "free $present$others"
 fi

@@ -86,6 +86,7 @@ class Deployments(Cluster):
     stops       the id of the service of each process that ran and was stopped
     changes     the number of changes of the cluster and the home
     patience    the number of changes after which the command is killed; negative: it is not
+    meanwhile   what happens during each build and each migration
     """
 
     machines: list[Node] = field(default_factory=lambda: [*nodes(), master()])
@@ -105,6 +106,7 @@ class Deployments(Cluster):
     commands: int = 0
     changes: int = 0
     access: Access = field(default_factory=Access)
+    meanwhile: Callable[[], object] = lambda: None
 
     @property
     def session(self) -> Session:
@@ -179,6 +181,9 @@ class Deployments(Cluster):
         self.patience -= 1
         self.changes += 1
 
+    def watch(self, node: Node, script: str, on_output: object, **options: Any) -> Result:
+        return self.sudo(node, script, **options)
+
     def forget(self, node: Node) -> None: ...
 
     def sudo(self, node: Node, script: str, *, stdin: Any = b"", check: bool = True, **_: Any) -> Result:
@@ -205,7 +210,13 @@ class Deployments(Cluster):
             return Result(0, "1", "")
         if "releases/run.sh" in summary or "releases/install.sh" in summary:
             self.count_change()
-            return self._migrate(json.loads(stdin)) if stdin else self._synchronize()
+            if not stdin:
+                return self._synchronize(prunes="--keep" not in summary)
+            request = json.loads(stdin)
+            if "--prepare" not in summary:
+                return self._migrate(request)
+            self.meanwhile()
+            return self._stage(request)
         return super().sudo(node, script, stdin=stdin, check=check)
 
     def _lacking(self, summary: str) -> str:
@@ -213,12 +224,15 @@ class Deployments(Cluster):
         delivered = [need for need in needs.splitlines() if need.startswith(("release ", "secrets "))]
         return "".join(f"{need}\n" for need in delivered if need.partition(" ")[2] not in self.staged)
 
-    def _synchronize(self) -> Result:
+    def _synchronize(self, *, prunes: bool) -> Result:
         manifest = json.loads(self.delivered)
         for name in list(self.staged):
             version = name.replace("/", ".").rpartition(".")[2]
-            if name not in manifest["kept_releases"] and f'value="{version}"' not in self.cib:
+            if prunes and name not in manifest["kept_releases"] and f'value="{version}"' not in self.cib:
                 del self.staged[name]
+        return self._stage(manifest)
+
+    def _stage(self, manifest: dict[str, Any]) -> Result:
         for release in manifest["releases"]:
             assert self.received.issuperset(release["archives"]), "the Puppet master responds with status 404"
         self.staged |= manifest["secrets"]
@@ -226,6 +240,12 @@ class Deployments(Cluster):
         return Result(0, "{}", "")
 
     def _migrate(self, request: dict[str, Any]) -> Result:
+        parameters, service_id = request["parameters"], request["service"]
+        if version := parameters.get("secrets_version"):
+            assert f"{service_id}.{version}" in self.staged, "the migration lacks its secrets"
+        if release := parameters.get("release"):
+            assert f"{parameters.get('extends', service_id)}/{release}" in self.staged, "it lacks its release"
+        self.meanwhile()
         if request["script"] == "false":
             return Result(1, "no such column", "")
         if (request["service"], request["deployment"]) not in self.migrated:
@@ -370,7 +390,8 @@ def deployments(home: Path) -> Iterator[Deployments]:
     replace_file = files.replace
 
     def replace_unless_killed(path: Path, content: Any) -> Path:
-        cluster.count_change()
+        if path.name != "replica.json":  # the lease's thread writes it, and no kill ends that thread alone
+            cluster.count_change()
         return replace_file(path, content)
 
     with pytest.MonkeyPatch.context() as patch:

@@ -4,6 +4,7 @@ import inspect
 import pkgutil
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager, nullcontext
+from types import SimpleNamespace
 from typing import Any
 
 import pytest
@@ -31,8 +32,9 @@ class Flows:
     def __call__(self, *arguments: Any, **options: Any) -> Any:
         if self._name in ("session.changing", "session.locked"):
             return self._locked(arguments[2 if self._name == "session.changing" else 1])
-        if self._name == "team.lock.held":
-            return nullcontext(arguments[0])
+        if self._name == "team.turns.LockedTurn":
+            self.calls.remove("look")  # by which it finds the machines while it waits
+            return self._turn(arguments[1])
         if self._name == "session.destroyed":
             return False
         if self._name in ("nodes.charges.report_costs_on_error", "alerts.history.recording"):
@@ -48,6 +50,11 @@ class Flows:
 
     def __getitem__(self, index: int) -> "Flows":
         return self
+
+    @contextmanager
+    def _turn(self, open_home: Callable[[], Any]) -> Iterator[SimpleNamespace]:
+        with open_home() as session:
+            yield SimpleNamespace(session=session, repeat=lambda attempt: attempt(session))
 
     @contextmanager
     def _locked(self, deed: str) -> Iterator["Flows"]:

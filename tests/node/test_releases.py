@@ -16,7 +16,7 @@ from fabfile.node.software import packages
 
 @pytest.fixture(autouse=True)
 def root(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
-    for name in ("ROOT", "SECRETS", "SIRIKATA"):
+    for name in ("ROOT", "SECRETS", "SIRIKATA", "LOCK"):
         monkeypatch.setattr(layout, name, str(tmp_path / name))
     monkeypatch.setattr(archives, "flush", lambda path: None)  # it would wait for all files of this host
     return tmp_path

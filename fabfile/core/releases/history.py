@@ -80,6 +80,16 @@ def stored(spec: ClusterSpec) -> list[Release]:
     return [release for release in spec.releases if release.status in ("pending", "current", *GOOD)]
 
 
+def without_deployments(spec: ClusterSpec, applications: Collection[str]) -> ClusterSpec:
+    """The specification without the pending releases of those applications."""
+    releases = [
+        release
+        for release in spec.releases
+        if release.status != "pending" or spec.owner(release.service.id) not in applications
+    ]
+    return replace(spec, releases=tuple(releases))
+
+
 def begin(
     spec: ClusterSpec, service: Service, content: Content, time: str, followers: tuple[Service, ...] = ()
 ) -> ClusterSpec:

@@ -92,9 +92,20 @@ def secrets_file(service: Service) -> str:
     return f"{service.id}.{service.secrets_version}"
 
 
-def sync_script() -> Script:
+def sync_script(*, prunes: bool) -> Script:
     """Stage what the published manifest lists, and prune the rest.  parse_failures() reads the output."""
-    return installing_script("releases.sync", "--delivered")
+    return installing_script("releases.sync", "--delivered", *(() if prunes else ("--keep",)))
+
+
+def prepare_script() -> Script:
+    """Like sync_script(), but only stage the releases of the manifest on standard input."""
+    return installing_script("releases.sync", "--prepare")
+
+
+def stop_jobs_command(services: Sequence[Service]) -> str:
+    """End the builds and the migrations of those services, as far as they run on this node."""
+    units = [f"sirikata-{job}-{service.id}.service" for service in services for job in ("build", "migrate")]
+    return f"systemctl stop {' '.join(units)} || true"
 
 
 def installing_script(*command: str) -> Script:

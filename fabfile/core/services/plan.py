@@ -90,6 +90,7 @@ class Facts:
     running     the ids of those that run
     lost        the ids of those whose current release lacks an archive in the home
     stale       the ids of those whose saved version of secrets is not that of the stored values
+    deploying   the applications whose deployments other commands are running
     secrets     the stored values of the goal's secrets, by name
     """
 
@@ -100,6 +101,7 @@ class Facts:
     running: Collection[str] = ()
     lost: Collection[str] = ()
     stale: Collection[str] = ()
+    deploying: Collection[str] = ()
     secrets: Mapping[str, str] = field(default_factory=dict, repr=False)
 
 
@@ -129,7 +131,7 @@ def plan(spec: ClusterSpec, goal: Goal, facts: Facts) -> list[Step]:
     if problems := ports.problems(transition, changes):
         raise UsageError(problems)
 
-    steps = [*_secret_steps(goal, facts), *_cancellation_steps(spec, goal, deliveries), *deliveries]
+    steps = [*_secret_steps(goal, facts), *_cancellation_steps(spec, goal, facts, deliveries), *deliveries]
     steps += _route_steps(transition, goal, facts)
     steps += changes
     steps += _dependent_restarts(transition, changes)
@@ -241,14 +243,16 @@ def secret_step(name: str, value: str, *, replaces: bool) -> SaveSecret:
     return SaveSecret(name, "save its value", value=value, replaces=False)
 
 
-def _cancellation_steps(spec: ClusterSpec, goal: Goal, deliveries: Sequence[Step]) -> list[Step]:
+def _cancellation_steps(
+    spec: ClusterSpec, goal: Goal, facts: Facts, deliveries: Sequence[Step]
+) -> list[Step]:
     """The unfinished deployments that no new one resumes or replaces, except those of other services."""
     deployed = {step.subject for step in deliveries if isinstance(step, Stage) and step.content}
     others = {service.id for service in spec.services} - {service.id for service in goal.services}
     return [
         GiveUp(service_id, "cancel its unfinished deployment")
         for service_id in history.unsettled(spec)
-        if service_id not in deployed | others
+        if service_id not in deployed | others and spec.owner(service_id) not in facts.deploying
     ]
 
 

@@ -2,12 +2,14 @@
 
 import threading
 import time
+from collections.abc import Callable
 from contextlib import suppress
 
 from ...core.errors import ClusterError, StoreError
+from ...core.printable import printable_line
 from ...core.spec.node import Node
 from ...core.team import lock, record
-from ...core.team.lock import Reply
+from ...core.team.lock import Reply, Scope
 from ...core.team.record import Record
 from ..store.replica import Replica
 from ..waiting import wait_until
@@ -24,12 +26,14 @@ class _Lease:
 
     revision  that of the machine's record
     refused   whether the machine could not save a record
+    is_aside  whether it holds only the lock of the application
     """
 
     def __init__(self, conversation: Conversation, revision: int) -> None:
         self.conversation = conversation
         self.revision = revision
         self.refused = False
+        self.is_aside = False
         self.wake = threading.Event()
         self._fed = time.time()
 
@@ -52,17 +56,29 @@ class _Lease:
         self.revision = latest.revision
         return True
 
+    def ask(self, request: str) -> str:
+        """Send a line of templates/team/lock.sh, and return its answer."""
+        self.conversation.send(f"{request}\n".encode())
+        return self.conversation.read_line()
+
 
 class Leases:
     """The leases of one command.  Every method may be called from any thread.
 
-    newest   the newest record of another home that any machine has shown, also after a late answer
-    failure  why the command must stop: a machine has revealed another home's work after start()
+    newest      the newest record of another home that any machine has shown, also after a late answer
+    failure     why the command must stop: a machine has revealed another home's work after start()
+    stopped_by  the rollback that has asked to take over, while listen() was on
+    is_aside    whether they hold only the lock of the application, and leave the home alone
     """
 
-    def __init__(self, replica: Replica, cluster_id: str, holder: str) -> None:
+    def __init__(self, replica: Replica, cluster_id: str, holder: str, scope: Scope) -> None:
         self.newest: Record | None = None
         self.failure = ""
+        self.stopped_by = ""
+        self.is_aside = False
+        self._scope = scope
+        self._is_listening = False
+        self._stop_work: Callable[[], object] = lambda: None
         self._replica = replica
         self._cluster_id = cluster_id
         self._holder = holder
@@ -84,7 +100,12 @@ class Leases:
 
         known = self._base
         script = lock.lock_script(
-            self._cluster_id, node, home=self._replica.home, holder=self._holder, revision=known
+            self._cluster_id,
+            node,
+            home=self._replica.home,
+            holder=self._holder,
+            revision=known,
+            scope=self._scope,
         )
         conversation, line = remote.converse(node, script, timeout=_TIMEOUT)
         reply = lock.parse(line)
@@ -145,7 +166,7 @@ class Leases:
 
     def _snapshot(self) -> Record | None:
         """The record of the home as it is now, which all leases then send; None if it must not be shared."""
-        if not self._sharing or self.failure or self._closed or not self._leases:
+        if not self._sharing or self.is_aside or self.failure or self._closed or not self._leases:
             return None
         files = self._replica.read()
         if record.SPEC not in files or record.KEY not in files:
@@ -175,7 +196,14 @@ class Leases:
                     latest = self._snapshot()
                 if lease.feed(latest) and latest:
                     self._confirm(latest)
-                lease.wake.wait(lock.HEARTBEAT)
+                if self.is_aside and not lease.is_aside:
+                    lease.is_aside = lease.ask("aside") == "aside"
+                    with self._changed:
+                        self._changed.notify_all()
+                is_listening = self._is_listening or self.is_aside
+                if is_listening and (rollback := lease.ask("stop?")):
+                    self._give_way(printable_line(rollback))
+                lease.wake.wait(lock.LISTENING if is_listening else lock.HEARTBEAT)
         except ConnectionError:
             pass  # guard() takes the lock again before the next change of this machine
         finally:
@@ -186,8 +214,49 @@ class Leases:
     def _confirm(self, saved: Record) -> None:
         with self._changed, suppress(ClusterError):
             self._changed.notify_all()
-            if not self._closed:
+            if not (self._closed or self.is_aside):
                 self._replica.confirm(saved)
+
+    @property
+    def is_held(self) -> bool:
+        with self._changed:
+            return any(lease.is_held for lease in self._leases.values())
+
+    def listen(self, is_on: bool) -> None:
+        """Say whether a rollback may ask this command to stop."""
+        with self._changed:
+            self._is_listening = is_on
+            for lease in self._leases.values():
+                lease.wake.set()
+
+    def step_aside(self, stop_work: Callable[[], object]) -> bool:
+        """Share the home, and exchange the lock for that of the application.  Returns False if they cannot.
+
+        If a rollback asks for it, they call `stop_work`, and give up that lock, too.
+        """
+        if self.failure or self.stopped_by or not self.is_held or not self.flush():
+            return False
+        with self._changed:
+            self.is_aside = True
+            self._stop_work = stop_work
+            leases = list(self._leases.values())
+            for lease in leases:
+                lease.wake.set()
+            self._changed.wait_for(lambda: any(lease.is_aside for lease in leases), _TIMEOUT)
+            self._changed.wait_for(
+                lambda: all(lease.is_aside or not lease.is_held for lease in leases), PATIENCE
+            )
+        return True
+
+    def _give_way(self, rollback: str) -> None:
+        with self._changed:
+            is_first = not self.stopped_by
+            self.stopped_by = rollback
+        # With the whole lock, the command first has to end: it may be changing the CIB.
+        if is_first and self.is_aside:
+            with suppress(ClusterError):
+                self._stop_work()
+            self.release()
 
     def flush(self) -> bool:
         """Wait until the machines have the files of the home.  Returns False if they could not save them."""

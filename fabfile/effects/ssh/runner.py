@@ -60,6 +60,10 @@ class Remote:
         self.changed = 0
         self.guard: Callable[[Node], None] = lambda node: None
 
+    def unguarded(self) -> "Remote":
+        """The same connections, for the few changes that must work without the cluster's lock."""
+        return Remote(self.access)
+
     def look(self, node: Node, scripts: Sequence[str], *, timeout: float) -> list[Result]:
         """The results of scripts that change nothing, run as root by one command.  Raises NodeError."""
         mark = keys.mark()

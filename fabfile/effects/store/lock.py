@@ -6,39 +6,34 @@ from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from pathlib import Path
 
-from ...core.errors import StoreError
+from ...core.errors import Busy, StoreError
 from .. import changes
 from ..files.text import writing
-from ..waiting import wait_until
 from .files import private_folder
 from .home import own
 
 
 @contextmanager
-def lock(name: str, doing: str, wait: float = 0) -> Iterator[None]:
+def lock(name: str, doing: str) -> Iterator[None]:
     """Hold a cluster's lock; in a dry run, only see whether it is held.
 
-    Raises StoreError if another process holds it for `wait` seconds, and names it with what it is doing.
+    Raises Busy if another process holds it, and names it with what it is doing.
     """
     # Beside the clusters, not inside one: `destroy` removes the folder while it holds the lock.
     folder = own() / "locks"
     file = folder / f"{name}.lock"
-    dry = changes.active()
     held = None
-
-    def is_free() -> bool:
-        nonlocal held
-        if dry:
-            return not _alive(file)
+    if changes.active():
+        is_free = not _alive(file)
+    else:
         with writing(file, StoreError):
             held = _lock(file)
-        return held is not None
+        is_free = held is not None
 
-    if not wait_until(is_free, timeout=wait):
+    if not is_free:
         who = _holder(file) or "another process"
-        raise StoreError(
-            f"the cluster {name!r} is being changed by {who}. Wait until it has finished, then run this again"
-        )
+        remedy = "Wait until it has finished, then run this again"
+        raise Busy(f"the cluster {name!r} is being changed by {who}. {remedy}", who)
     if held is None:
         yield
         return

@@ -23,6 +23,7 @@ from typing import IO, TypedDict, Unpack
 from ...core.errors import NotFound, Problem, StoreError, UsageError, shown
 from ...core.spec.cluster import ClusterSpec, name_problems, validate
 from ...core.spec.service import validate as validate_service
+from .. import keys
 from ..files.text import reading, writing
 from . import files, traces
 from .home import home, names
@@ -242,9 +243,8 @@ class Store:
 
     @contextmanager
     def scratch(self) -> Iterator[Path]:
-        """An empty folder beside the archives, for the holder of the cluster's lock."""
-        folder = self._archives / "scratch"
-        shutil.rmtree(folder, ignore_errors=True)
+        """An empty folder beside the archives, which prune_archives() removes if a process leaves it."""
+        folder = self._archives / f"scratch-{keys.mark()}"
         with writing(folder, StoreError):
             files.private_folder(folder)
         try:

@@ -15,6 +15,7 @@ from ...core.templates import script
 from ...effects import changes, host, keys
 from ...effects.ssh.fan_out import until_one_succeeds
 from ..session import Session
+from ..turn import Overtaken
 
 _TIMEOUT = 3.0  # seconds that a command waits at most, if its nodes do not respond
 
@@ -28,8 +29,12 @@ def recording(session: Session, task: str) -> Iterator[None]:
     """
     record = partial(_record, session, task, time.monotonic(), session.spec)
     with changes.journal() as steps:
+        steps += session.turn.earlier_steps
         try:
             yield
+        except Overtaken:
+            session.turn.earlier_steps = steps
+            raise
         except UsageError:
             if steps and task == "up":  # only the nodes found the problem, after other steps
                 record(steps, failed=True)
@@ -53,7 +58,9 @@ def _record(
 ) -> None:
     def records() -> list[commands.Record]:
         user = host.operator()
-        command = commands.command(task, user, time.monotonic() - started, steps, failed=failed)
+        command = commands.command(
+            task, user, time.monotonic() - started, list(dict.fromkeys(steps)), failed=failed
+        )
         return [command, *commands.deployments(before, session.spec, user)]
 
     _send(session, records)

@@ -99,7 +99,7 @@ def apply(
         if waiting.steps and isinstance(error, ClusterError):
             session.report.warn(waiting.text())
         # What the file has saved so far is no change by a command.
-        if loop.steps:
+        if loop.steps and session.turn.is_current:
             _remember_and_prune(session, file, stated)
         raise
     _remember_and_prune(session, file, stated)
@@ -139,7 +139,8 @@ def _prepare_loop(
 
 def _remember_and_prune(session: Session, file: ClusterFile, stated: Wanted) -> None:
     wanted.remember_applied(session, stated, file.owners)
-    session.store.prune_archives(archives.subjects(session.spec))
+    if not session.turn.others:
+        session.store.prune_archives(archives.subjects(session.spec))
 
 
 def unmanaged(session: Session) -> list[str]:

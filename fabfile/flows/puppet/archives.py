@@ -8,6 +8,7 @@ from pathlib import Path
 from ...core.errors import ClusterError
 from ...core.look import Question
 from ...core.puppet import archives
+from ...core.releases import history
 from ...core.report import listed
 from ...core.spec.cluster import ClusterSpec
 from ...effects.files import archive
@@ -28,6 +29,11 @@ def sizes(spec: ClusterSpec) -> Question[dict[str, int]]:
     return Question(archives.list_script(spec), lambda result: archives.parse_list(result.out))
 
 
+def awaited(session: Session) -> dict[str, str]:
+    """The subjects of the archives by checksum, without those that other deployments are still uploading."""
+    return archives.subjects(history.without_deployments(session.spec, session.turn.others))
+
+
 def missing(session: Session) -> list[str]:
     """The subjects of the archives that the master lacks.  Raises ClusterError if it does not respond."""
     subjects = archives.subjects(session.spec)
@@ -41,7 +47,7 @@ def _missing(session: Session, held: Mapping[str, int]) -> list[str]:
     """The checksums of the archives to send, and of those that are needed but are nowhere."""
     needed = archives.remedies(session.spec)
     lacking = []
-    for sha256 in archives.subjects(session.spec):
+    for sha256 in awaited(session):
         source = session.store.archive(sha256)
         if source is None:
             if sha256 in needed and sha256 not in held:
@@ -113,6 +119,8 @@ def download(session: Session, sha256: str, size: int, path: Path) -> None:
 
 def prune(session: Session, master: MasterHost) -> None:
     """Delete the archives that the specification does not name, here and on the master."""
+    if session.turn.others:
+        return
     kept = list(archives.subjects(session.spec))
     master.sudo(archives.prune_script(session.spec, kept))
     session.store.prune_archives(kept)

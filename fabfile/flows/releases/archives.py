@@ -32,7 +32,7 @@ def upload_missing(session: Session) -> None:
 
     holdings = session.answers(session.running(), depot.ARCHIVES)
     sources = {}
-    for release in history.stored(session.spec):
+    for release in history.stored(history.without_deployments(session.spec, session.turn.others)):
         for sha256, _ in release.content.archives:
             source = session.store.archive(sha256)
             if source and not any(sha256 in held for held in holdings.values()):
@@ -45,6 +45,8 @@ def upload_missing(session: Session) -> None:
 
 def prune(session: Session) -> None:
     """Delete the archives that the specification does not name.  Nodes delete theirs by the manifest."""
+    if session.turn.others:
+        return
     if host.is_down(session):
         session.store.prune_archives(list(subjects(session.spec)))
     else:
@@ -75,7 +77,7 @@ def download_missing(session: Session) -> None:
     Most commands work without them, so a failure is a warning.  Archives that only a lost machine has are
     left for a later command.
     """
-    titles = subjects(session.spec)
+    titles = on_master.awaited(session)
     lacking = [sha256 for sha256 in titles if session.store.archive(sha256) is None]
     if not lacking or not session.store.state().certified:
         return

@@ -107,6 +107,8 @@ def reference_problems(session: Session, service: Service, others: Sequence[Serv
 
 def prune(session: Session) -> None:
     """Forget the texts that neither a service nor a kept release has."""
+    if session.turn.others:
+        return
     services = list(session.spec.services)
     for release in history.stored(session.spec):
         services += [release.service, *release.followers]

@@ -67,6 +67,7 @@ def gather(session: Session) -> Facts:
     checksum = hashlib.sha256(staging.render_manifest(session)).hexdigest()
     return Facts(
         published=host.is_down(session)
+        or bool(session.turn.others)  # their manifest also lists their pending releases
         or host.ask(session, published_checksum(spec, manifest.FILE)) == checksum,
         lacking={
             name: sorted(needs) for name, needs in answers.items() if not isinstance(needs, ClusterError)

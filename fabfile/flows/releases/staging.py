@@ -1,12 +1,14 @@
 """Staging: the cluster gets archives and the manifest, and every node fetches what that lists."""
 
 import json
-from collections.abc import Collection, Iterator, Sequence
+from collections.abc import Callable, Collection, Hashable, Iterator, Sequence
 from contextlib import contextmanager
+from typing import TypeVar
 
 from ...core.errors import ClusterError, NodeError, NodeFailures, UsageError
 from ...core.pacemaker.cib import agent_parameters
-from ...core.releases import manifest
+from ...core.releases import history, manifest
+from ...core.report import listed
 from ...core.result import Result
 from ...core.spec.capabilities import may_run
 from ...core.spec.node import Node
@@ -17,6 +19,12 @@ from ..facts import volumes
 from ..session import Session
 from . import archives, depot, secrets
 
+T = TypeVar("T")
+# For each node its failures by subject, or why it does not respond.
+_Answers = dict[str, dict[str, Failure] | NodeError]
+
+# A smaller source without a build is staged sooner than the lock is lent and taken back.
+_QUICK_BYTES = 500_000
 # Seconds without a heartbeat after which a node counts as lost.
 _SILENCE = 30
 # Without this, PostgreSQL lets a statement wait for its lock, and block others, after its client has ended.
@@ -45,13 +53,49 @@ def publish_manifest(
     return depot.publish(session, manifest.FILE, render_manifest(session, candidates, unsaved))
 
 
-def synchronize_nodes(
-    session: Session, nodes: Sequence[Node], shown: Node | None = None
-) -> dict[str, dict[str, Failure] | NodeError]:
-    """Let nodes stage what the manifest lists.  Returns each node's failures, or why it does not respond.
+def aside(session: Session, key: Hashable, work: Callable[[], T], services: Sequence[Service]) -> T:
+    """Do slow work for those services without the cluster's lock: see Turn.aside()."""
+    nodes = session.running()
 
-    `shown`: the node whose builds show their output.
+    def stop() -> None:
+        remote = session.remote.unguarded()
+        remote.ask(nodes, lambda node: remote.sudo(node, manifest.stop_jobs_command(services)))
+
+    return session.turn.aside(key, work, stop)
+
+
+def deliver_releases(session: Session, services: Sequence[Service]) -> None:
+    """Upload and build those pending releases that take long, while other applications may deploy.
+
+    Raises like stage_releases(), which still has to follow.
     """
+    slow = []
+    for service in services:
+        content = history.content_of(session.spec, service)
+        if content and (service.build or content.image or content.bytes > _QUICK_BYTES):
+            slow.append(service)
+    if not slow:
+        return
+    subjects = tuple(manifest.subject(service) for service in slow)
+    document = manifest.render(session.spec, slow, {}, "")
+
+    def deliver() -> None:
+        archives.upload_missing(session)
+        title = f"prepare {listed([service.id for service in slow])}"
+        nodes = session.running()
+        with session.report.step(title):
+            answers = _run_on_nodes(session, nodes, manifest.prepare_script(), document, built=slow)
+        _require_staged(session, title, nodes, subjects, answers)
+
+    aside(session, ("deliver", subjects), deliver, slow)
+
+
+def _run_on_nodes(
+    session: Session, nodes: Sequence[Node], script: str, stdin: bytes = b"", built: Sequence[Service] = ()
+) -> _Answers:
+    """Let nodes stage releases.  One that builds any of the services in `built` shows its output."""
+    building = [service for service in built if service.build]
+    builders = [node for node in nodes for service in building if may_run(session.spec, service, node.index)]
 
     def run(node: Node) -> Result:
         def show(lines: str, is_error: bool) -> None:
@@ -59,9 +103,9 @@ def synchronize_nodes(
                 if is_error and line.strip():
                     session.report.note(f"  {node.name}: {line}")
 
-        if node == shown:
-            return session.remote.watch(node, manifest.sync_script(), show, timeout=_SILENCE)
-        return session.remote.sudo(node, manifest.sync_script(), check=False, timeout=_SILENCE)
+        if node in builders[:1]:
+            return session.remote.watch(node, script, show, timeout=_SILENCE, stdin=stdin)
+        return session.remote.sudo(node, script, stdin=stdin, check=False, timeout=_SILENCE)
 
     def fetch(node: Node) -> dict[str, Failure] | NodeError:
         try:
@@ -91,10 +135,15 @@ def stage_releases(
     """
     nodes = publish_manifest(session, candidates, unsaved)
     with session.report.step(f"stage {title}"):
-        built = [service for service in candidates or session.spec.services if service.build]
-        builders = [node for node in nodes for service in built if may_run(session.spec, service, node.index)]
-        answers = synchronize_nodes(session, nodes, builders[0] if builders else None)
+        script = manifest.sync_script(prunes=not session.turn.others)
+        answers = _run_on_nodes(session, nodes, script, built=candidates or session.spec.services)
+    return _require_staged(session, f"stage {title}", nodes, subjects, answers)
 
+
+def _require_staged(
+    session: Session, title: str, nodes: Sequence[Node], subjects: Collection[str], answers: _Answers
+) -> list[Node]:
+    """Return the nodes that have staged those subjects.  Raises like stage_releases()."""
     staged = []
     errors: dict[str, ClusterError] = {}
     failures: list[Failure] = []
@@ -113,7 +162,7 @@ def stage_releases(
             [f"{error}. Free some space there, then run this again" for error in errors.values()]
         )
     if errors:
-        raise NodeFailures(f"stage {title}", errors, [node.name for node in staged])
+        raise NodeFailures(title, errors, [node.name for node in staged])
     if not staged:
         raise ClusterError(
             f"no node of {session.spec.name!r} responds. To repair it: fab up {session.spec.name}"
@@ -129,7 +178,7 @@ def prune_releases(session: Session) -> None:
     try:
         nodes = publish_manifest(session)
         archives.prune(session)
-        synchronize_nodes(session, nodes)
+        _run_on_nodes(session, nodes, manifest.sync_script(prunes=not session.turn.others))
     except ClusterError as error:
         session.report.warn(f"old releases and secrets stay on the machines for now: {error}")
 

@@ -2,6 +2,7 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
+from functools import partial
 from typing import Any
 
 from ...core.errors import ClusterError, NotFound, Problem, UsageError, named
@@ -127,17 +128,25 @@ def rollback(session: Session, service_id: str, number: int | None = None) -> De
     current = history.with_status(session.spec, service_id, "current")
     if current and number in (None, current.number) and _is_unfinished(session, service_id):
         _require_switchable(session, service_id)
-        return _deploy_goal(session, Goal(services=[saved, *_followers(session, service_id)]))
+        goal = Goal(services=[saved, *_followers(session, service_id)])
+        return _deploy_goal(session, _with_unfinished(session, goal, session.spec.owner(service_id)))
     release = _rollback_target(session, service_id, number)
     if release == current:
         changes.begin()
         return _deployed(session, quorum.require(session), service_id, changed=False)
-    return _deploy_goal(session, _goal_of_rollback(session, [release]))
+    goal = _goal_of_rollback(session, [release])
+    return _deploy_goal(session, _with_unfinished(session, goal, session.spec.owner(service_id)))
 
 
 def rollback_application(session: Session, name: str) -> list[Deployed]:
     """Like rollback(), for all services that the last deployment of an application has changed."""
     ids = applications.find(session.spec, name).ids
+    unfinished = _with_unfinished(session, Goal(services=()), name)
+    if unfinished.services:
+        result = reconcile.reach_goal(session, unfinished)
+        bases = [service.id for service in unfinished.services if not service.extends]
+        return [_deployed(session, result.status, service_id, changed=True) for service_id in bases]
+
     earlier = history.before_last_deployment(session.spec, ids)
     if not earlier:
         raise UsageError(
@@ -145,6 +154,15 @@ def rollback_application(session: Session, name: str) -> list[Deployed]:
         )
     result = reconcile.reach_goal(session, _goal_of_rollback(session, earlier))
     return [_deployed(session, result.status, release.service.id, changed=True) for release in earlier]
+
+
+def _with_unfinished(session: Session, goal: Goal, application: str) -> Goal:
+    """Add the saved state of the application's other services whose deployment was interrupted."""
+    services = {service.id: service for service in goal.services}
+    for service in session.spec.services:
+        if session.spec.owner(service.id) == application and _is_unfinished(session, release_owner(service)):
+            services.setdefault(service.id, service)
+    return replace(goal, services=list(services.values()))
 
 
 def _goal_of_rollback(session: Session, earlier: Sequence[Release]) -> Goal:
@@ -215,7 +233,8 @@ def migrate(session: Session, service_id: str) -> None:
     planning.require_suppliers(session, [service])
     changes.begin(Step(service_id, f"migrate: {service.migrate}"))
     nodes = staging.stage_releases(session, service_id, [manifest.subject(service)])
-    staging.run_migration(session, nodes, service, keys.mark())
+    run = partial(staging.run_migration, session, nodes, service, keys.mark())
+    staging.aside(session, "migrate", run, [service])
 
 
 def _saved_service(session: Session, service_id: str) -> Service:

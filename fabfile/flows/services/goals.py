@@ -1,9 +1,11 @@
 """Turn the services that a command names into its goal: read their sources and their secrets."""
 
-from collections.abc import Collection, Iterator, Mapping, Sequence
+from collections.abc import Callable, Collection, Iterator, Mapping, Sequence
 from contextlib import contextmanager
 from dataclasses import replace
+from functools import partial
 from pathlib import Path
+from typing import TypeVar
 
 from ...core import limits
 from ...core.errors import Problem, UsageError, named
@@ -17,9 +19,11 @@ from ...core.spec.service import Service, ip_of, needed_secrets, relocated
 from ...core.spec.service_checks import is_url, variable_of
 from ...effects import keys, time_zones
 from ...effects.files.text import whole
-from ..releases import configs, images, secrets, sources
+from ..releases import configs, images, secrets, sources, staging
 from ..releases.acquire import acquire
 from ..session import Session
+
+T = TypeVar("T")
 
 
 def read_goal(
@@ -51,6 +55,10 @@ def read_goal(
             problems += unknown
         problems += _password_problems(session, service, unsaved)
 
+    def once(part: str, service: Service, read: Callable[[Session, Service], T]) -> T:
+        """An overtaken command deploys the files as they were at its start."""
+        return session.turn.once((part, service), lambda: read(session, service))
+
     answers = images.ask_registries(session, services, unsaved)
     contents = {}
     complete = []
@@ -58,12 +66,14 @@ def read_goal(
         service = replace(relocated(service, whole), release="", config_versions=(), error_page_version="")
         with _collecting(problems, service):
             if service.image and not service.extends:
-                contents[service.id] = images.read(session, service, answers, unsaved)
+                contents[service.id] = once(
+                    "image", service, partial(images.read, answers=answers, unsaved=unsaved)
+                )
             elif service.source and not service.extends:
-                contents[service.id] = _read_source(session, service)
+                contents[service.id] = once("source", service, _read_source)
         with _collecting(problems, service):
             if service.configs:
-                service = configs.read(session, service, secrets.key(session))
+                service = once("configs", service, partial(configs.read, key=secrets.key(session)))
                 problems += configs.reference_problems(session, service, [*session.spec.services, *services])
         with _collecting(problems, service):
             if service.error_page:
@@ -120,7 +130,8 @@ def acquire_images(session: Session, goal: Goal) -> Goal:
         if content and content.image and content.is_awaited:
             origin = content.image.origin or service.image
             if origin not in by_origin:
-                by_origin[origin] = acquire(session, service, content.image.origin, goal.secrets)
+                get = partial(acquire, session, service, content.image.origin, goal.secrets)
+                by_origin[origin] = staging.aside(session, ("acquire", origin), get, [service])
             contents[service.id] = by_origin[origin]
     services = _with_releases(session, goal.services, contents)
     return replace(goal, services=services, contents={**goal.contents, **contents})

@@ -57,6 +57,7 @@ def gather_facts(session: Session, goal: Goal, cib: str) -> Facts:
         running={view.id for view in views.overview(session) if view.running},
         lost=lost,
         stale=stale,
+        deploying=session.turn.others,
         secrets=stored,
     )
 

@@ -8,6 +8,7 @@ from contextlib import contextmanager, suppress
 from copy import copy
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
+from functools import partial
 
 from ...core.errors import ClusterError, NodeError, NodeFailures
 from ...core.pacemaker import readiness
@@ -109,7 +110,7 @@ def take_steps(session: Session, steps: Sequence[Step]) -> Result:
     for line in advice.of_files(first):
         session.report.note(line)
 
-    with _giving_up_on_error(session, steps):
+    with _giving_up_on_error(session, steps), session.turn.deploying():
         # A migration in a container reaches its database through the proxy.
         if planning.adds_streams(session, steps):
             routing.route(session, routes_of(session.spec.services), planning.saved_services(steps))
@@ -221,6 +222,7 @@ def _stage_and_migrate(session: Session, steps: Sequence[Step]) -> None:
     title = listed([service.id for service in services])
     subjects = [manifest.subject(service) for service in services]
     try:
+        staging.deliver_releases(session, [step.service for step in of_kind(steps, Stage) if step.content])
         nodes = staging.stage_releases(session, title, subjects, services, unsaved)
     except NodeFailures as error:
         raise ClusterError(f"{error}\nNo service was changed") from error
@@ -230,7 +232,12 @@ def _stage_and_migrate(session: Session, steps: Sequence[Step]) -> None:
     for step in of_kind(steps, Migrate):
         pending = history.with_status(session.spec, step.subject, "pending")
         deployment = staging.deployment_name(pending) if pending else keys.mark()
-        staging.run_migration(session, nodes, step.service, deployment, unsaved)
+        migrate = partial(staging.run_migration, session, nodes, step.service, deployment, unsaved)
+        # Another command would take from the proxy the streams that no saved service has yet.
+        if planning.adds_streams(session, steps):
+            session.turn.once(("migrate", step.subject), migrate)
+        else:
+            staging.aside(session, ("migrate", step.subject), migrate, [step.service])
 
 
 def _drop_former_routes(session: Session, steps: Sequence[Step], before: Session) -> None:

@@ -8,6 +8,7 @@ if TYPE_CHECKING:
     from . import discovery as discovery
     from . import lock as lock
     from . import operators as operators
+    from . import turns as turns
 
 
 __getattr__ = loader(__name__)

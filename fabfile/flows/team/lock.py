@@ -3,7 +3,7 @@
 The lock needs every machine that responds, but no majority: a cluster without quorum can be repaired.
 """
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import replace
 from datetime import UTC, datetime
@@ -11,16 +11,16 @@ from functools import partial
 
 from ...core.errors import ClusterError, StoreError
 from ...core.look import Question
+from ...core.spec.application import CLUSTER
 from ...core.spec.node import Node
 from ...core.team import lock
-from ...core.team.lock import Reply
+from ...core.team.lock import Reply, Scope
 from ...core.team.record import Record
 from ...effects import changes, host
 from ...effects.providers.base import Hypervisor
 from ...effects.ssh.known_hosts import KnownHost, set_key
 from ...effects.ssh.lease import Leases
 from ...effects.ssh.runner import Remote
-from ...effects.store.home import lock_wait as lock_wait
 from ...effects.store.replica import Replica
 from ...effects.waiting import wait_until
 from ..releases import archives
@@ -32,33 +32,49 @@ _TIE_TIMEOUT = 3.0
 _TIMEOUT = 20.0  # seconds for a machine to print its record
 
 
+def holder(task: str, scope: Scope) -> str:
+    """Describe this command for those that have to wait for it."""
+    doing = task if scope.application in ("", CLUSTER) else f"{task} of {scope.application}"
+    return f"{host.process_description()} ({doing}, {datetime.now(UTC):%Y-%m-%d %H:%M:%S} UTC)"
+
+
 @contextmanager
-def held(session: Session, task: str, wait: float = 0) -> Iterator[Session]:
+def held(session: Session, holder: str, scope: Scope) -> Iterator[tuple[Session, Leases | None]]:
     """Hold the lock; the session has the changes of all colleagues.  A dry run only reads the record.
 
-    Raises StoreError, which names the holder, if the lock is not free within `wait` seconds.
+    Leases that have stepped aside outlast the block.  Raises Busy.
     """
     replica = Replica(session.store, session.spec.provider)
     if changes.active():
-        replies = _when_free(session, partial(_look, session, replica, home=replica.home), wait)
-        yield _update(session, replica, lock.newest(replies or _rediscover(session, replica)))
+        replies = _require_free(session, _look(session, replica, home=replica.home, scope=scope))
+        yield _update(session, replica, lock.newest(replies or _rediscover(session, replica))), None
         return
 
-    holder = f"{host.process_description()} ({task}, {datetime.now(UTC):%Y-%m-%d %H:%M:%S} UTC)"
-    leases = Leases(replica, session.spec.id, holder)
+    leases = Leases(replica, session.spec.id, holder, scope)
     try:
-        session = _acquire(session, replica, leases, wait)
-        remote = session.remote
-        remote.guard = lambda node: leases.guard(remote, node)
+        session = _acquire(session, replica, leases)
         try:
             archives.download_missing(session)
-            yield session
+            yield session, leases
         except Exception:
             _finish(session, replica, leases)
             raise
         _finish(session, replica, leases)
     finally:
-        leases.release()
+        if not leases.is_aside:
+            leases.release()
+
+
+def ask_to_stop(session: Session, application: str, holder: str) -> None:
+    """Ask the deployment of an application to stop, on each machine that responds.  It needs no lock."""
+    script = lock.ask_to_stop_script(application, holder)
+    remote = session.remote.unguarded()
+    remote.ask(_targets(session), lambda node: remote.sudo(node, script, timeout=_TIMEOUT))
+
+
+def shared_files(session: Session) -> dict[str, bytes]:
+    """Read the files of the home that belong to the record."""
+    return Replica(session.store, session.spec.provider).read()
 
 
 def latest(session: Session) -> Session:
@@ -68,16 +84,16 @@ def latest(session: Session) -> Session:
     return _update(session, replica, lock.newest(replies))
 
 
-def _acquire(session: Session, replica: Replica, leases: Leases, wait: float) -> Session:
+def _acquire(session: Session, replica: Replica, leases: Leases) -> Session:
     """Take the lock, and update the home.  Returns a session with its specification."""
-    replies = _when_free(session, partial(_take, session, leases), wait)
+    replies = _require_free(session, _take(session, leases))
     if not replies and (record := lock.newest(_rediscover(session, replica))):
         session = _update(session, replica, record)
-        _when_free(session, partial(_take, session, leases), wait)
+        _require_free(session, _take(session, leases))
     while not leases.start():
         session = _update(session, replica, leases.newest)
         # The colleague may have added or replaced machines.
-        _when_free(session, partial(_take, session, leases), wait)
+        _require_free(session, _take(session, leases))
     return session
 
 
@@ -97,24 +113,27 @@ def _take(session: Session, leases: Leases) -> list[Reply]:
     nodes = _targets(session)
     replies: list[Reply] = []
 
-    def is_taken() -> bool:
+    def is_decided() -> bool:
         answers = session.remote.ask(nodes, partial(leases.take, session.remote))
         replies[:] = lock.replies_among(answers.values())
         if not any(reply.holder for reply in replies):
+            return True
+        if any(reply.is_aside for reply in replies):
+            leases.release(for_good=False)
             return True
         # Of two commands that start together, the one with the first machine wins.
         if not replies[0].locked:
             leases.release(for_good=False)
         return False
 
-    if nodes and not wait_until(is_taken, timeout=_TIE_TIMEOUT, longest=1.0):
+    if nodes and not wait_until(is_decided, timeout=_TIE_TIMEOUT, longest=1.0):
         leases.release(for_good=False)
     return replies
 
 
-def _look(session: Session, replica: Replica, home: str = "") -> list[Reply]:
+def _look(session: Session, replica: Replica, home: str = "", scope: Scope = lock.WHOLE) -> list[Reply]:
     """The machines' records; with `home`, the holder instead, if another home has the lock."""
-    script = lock.read_script(home=home, revision=replica.position.revision)
+    script = lock.read_script(home=home, revision=replica.position.revision, scope=scope)
     question = Question(script, lambda result: lock.parse(result.out))
     nodes = _targets(session)
     if not nodes:
@@ -150,22 +169,10 @@ def _rediscover(session: Session, replica: Replica) -> list[Reply]:
     return []
 
 
-def _when_free(session: Session, attempt: Callable[[], list[Reply]], wait: float) -> list[Reply]:
-    """The replies of the first attempt that meets no holder.  Raises StoreError after `wait` seconds."""
-    replies: list[Reply] = []
-    holders: list[str] = []
-
-    def is_free() -> bool:
-        replies[:] = attempt()
-        holder = next((reply.holder for reply in replies if reply.holder), None)
-        if holder and holder not in holders:
-            holders.append(holder)
-            if wait:
-                session.report.note(f"waiting up to {wait:g} s for the lock, which {holder} holds")
-        return holder is None
-
-    if not session.wait_until(is_free, timeout=wait, poll=1.0):
-        raise StoreError(lock.busy_message(session.spec.name, holders[-1]))
+def _require_free(session: Session, replies: list[Reply]) -> list[Reply]:
+    """Raise Busy if a reply names a holder.  Else note the deployments that stand aside."""
+    lock.require_free(session.spec.name, replies)
+    session.turn.others = {application for reply in replies for application in reply.others}
     return replies
 
 

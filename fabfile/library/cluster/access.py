@@ -1,21 +1,26 @@
 """How the methods of `Cluster` open a cluster: to read it, or locked for a change."""
 
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, nullcontext
+from contextlib import AbstractContextManager, contextmanager, nullcontext
+from functools import partial
 from typing import TYPE_CHECKING, Concatenate, ParamSpec, TypeVar
 
 from ... import flows
 from ...core.errors import Unfinished
 from ...core.report import Report, Silent
+from ...core.team import scopes
+from ...core.team.lock import WHOLE, Scope
 from ...effects import changes
 from ...effects.ssh.options import ssh_options
 
 if TYPE_CHECKING:
     from invoke.config import Config
 
+    from ...core.spec.cluster import ClusterSpec
     from ...flows.loop import Loop
     from ...flows.session import Session
     from ...flows.status import Status
+    from ...flows.team.turns import LockedTurn
 
 P = ParamSpec("P")
 T = TypeVar("T")
@@ -73,50 +78,87 @@ class Access:
             raise
         return result
 
-    @contextmanager
-    def _change(
-        self, task: str, *, ending: bool = False, runs_up: bool = False, usual_wait: int = 0
-    ) -> "Iterator[Session]":
-        """Open the cluster to change it, locked against other processes, with this version on its nodes.
+    def _do_in(
+        self,
+        scope_of: "Callable[[ClusterSpec], Scope]",
+        task: str,
+        flow: "Callable[[Session], T]",
+        *,
+        runs_up: bool = False,
+    ) -> T:
+        """Like _do(), for a command on one application, which may be repeated: see flows/team/turns.py."""
 
-        `ending`: see flows/session.py.  `runs_up`: the phases of `up` follow, which update the nodes.
-        `usual_wait`: the seconds to wait for the lock, unless the user says.
-        Raises Unfinished at the end if the block has left out a part of its work.
-        """
-        wait = flows.team.lock.lock_wait(usual_wait) if self.lock_wait is None else self.lock_wait
-        opened = flows.session.changing(self.name, self.report, task, self.options, ending=ending, wait=wait)
-        with (
-            opened as unshared,
-            flows.team.lock.held(unshared, task, wait) as session,
-            nullcontext() if ending else flows.alerts.history.recording(session, task),
-        ):
-            flows.puppet.programs.refuse_newer_cluster(session)
-            if not (ending or runs_up or task in _WITH_ANY_PROGRAMS):
-                flows.puppet.programs.require_current(session)
-            before = session.spec
-            secrets_before = "" if ending else flows.backups.secrets.mark(session)
-            yield session
-            if not ending:
-                flows.machines.firewall.follow(session, before)
-                flows.backups.secrets.follow(session, secrets_before)
-            if not changes.active():
-                session.require_finished()  # here, so that the timeline records a failure
+        def attempt(session: "Session") -> T:
+            with _command(session, task, runs_up=runs_up):
+                return flow(session)
+
+        with self._turn(task, scope_of) as turn:
+            return turn.repeat(attempt)
+
+    def _do_for(
+        self,
+        task: str,
+        flow: "Callable[Concatenate[Session, str, P], T]",
+        service_id: str,
+        *args: P.args,
+        **kwargs: P.kwargs,
+    ) -> T:
+        """Like _do_in(), for the application of a service."""
+        scope_of = partial(scopes.of_service, service_id=service_id)
+        return self._do_in(scope_of, task, lambda session: flow(session, service_id, *args, **kwargs))
+
+    @contextmanager
+    def _turn(
+        self, task: str, scope_of: "Callable[[ClusterSpec], Scope]", *, ending: bool = False
+    ) -> "Iterator[LockedTurn]":
+        """Lock the cluster against other processes.  Raises Unfinished at the end if work was left out."""
+
+        def open_home() -> "AbstractContextManager[Session]":
+            return flows.session.changing(self.name, self.report, task, self.options, ending=ending)
+
+        reading = flows.session.reading(self.name, self.report, options=self.options)
+        with flows.team.turns.LockedTurn(reading, open_home, task, scope_of, self.lock_wait) as turn:
+            yield turn
         changes.begin()  # a dry run ends here if the flow had nothing to do
-        session.require_finished()  # the release of the lock may have fallen short, too
+        turn.session.require_finished()  # the release of the lock may have fallen short, too
 
     @contextmanager
-    def _launch(self, task: str, *, force: bool = False, usual_wait: int = 0) -> "Iterator[Session]":
-        """The same for calls that may launch machines: an error names the machines that cost money.
-
-        `force`: allow more nodes than the host has resources for.
-        """
+    def _change(self, task: str, *, ending: bool = False, runs_up: bool = False) -> "Iterator[Session]":
+        """Open the cluster to change any part of it.  `ending`: see flows/session.py."""
         with (
-            self._change(task, runs_up=True, usual_wait=usual_wait) as session,
-            flows.nodes.charges.report_costs_on_error(session),
+            self._turn(task, lambda spec: WHOLE, ending=ending) as turn,
+            _command(turn.session, task, ending=ending, runs_up=runs_up),
         ):
+            yield turn.session
+
+    @contextmanager
+    def _launch(self, task: str, *, force: bool = False) -> "Iterator[Session]":
+        """The same for calls that may launch machines.  `force`: allow more than the host has room for."""
+        with self._change(task, runs_up=True) as session:
             if not force:
                 flows.machines.boot.require_room(session.spec, session)
             yield session
+
+
+@contextmanager
+def _command(session: "Session", task: str, *, ending: bool = False, runs_up: bool = False) -> Iterator[None]:
+    """Give the nodes this version before a change, and record the change afterwards.
+
+    `runs_up`: the phases of `up` follow.  They update the nodes, and may launch machines that cost money.
+    """
+    with nullcontext() if ending else flows.alerts.history.recording(session, task):
+        flows.puppet.programs.refuse_newer_cluster(session)
+        if not (ending or runs_up or task in _WITH_ANY_PROGRAMS):
+            flows.puppet.programs.require_current(session)
+        before = session.spec
+        secrets_before = "" if ending else flows.backups.secrets.mark(session)
+        with flows.nodes.charges.report_costs_on_error(session) if runs_up else nullcontext():
+            yield
+        if not ending:
+            flows.machines.firewall.follow(session, before)
+            flows.backups.secrets.follow(session, secrets_before)
+        if not changes.active():
+            session.require_finished()  # here, so that the timeline records a failure
 
 
 def status_after(loop: "Loop") -> "Status":

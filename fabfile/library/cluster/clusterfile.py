@@ -9,6 +9,8 @@ from ...core.errors import NotFound, UsageError
 from ...core.preview import FilePlan
 from ...core.report import Silent
 from ...core.spec.backup import RestoreRequest
+from ...core.team import scopes
+from ...core.team.lock import WHOLE
 from ..previews import preview
 from .lifecycle import LifecycleMethods
 
@@ -18,15 +20,8 @@ if TYPE_CHECKING:
     from ...core.clusterfile.read import ClusterFile
     from ...core.postgresql.status import DatabaseView
     from ...core.preview import Step
+    from ...flows.session import Session
     from ...flows.status import Status
-
-
-# Seconds.  The pipelines of applications know nothing of each other, so they take turns.
-_APPLICATION_LOCK_WAIT = 3600
-
-
-def _usual_wait(file: "ClusterFile") -> int:
-    return 0 if file.has_cluster else _APPLICATION_LOCK_WAIT
 
 
 class FileMethods(LifecycleMethods):
@@ -69,27 +64,33 @@ class FileMethods(LifecycleMethods):
             consent, restore=restore, time=time, drill=file.is_drill
         )
         self._open_for(file, request, delete_data=consent.delete_data)
-        with self._launch("up", force=True, usual_wait=_usual_wait(file)) as session:
+
+        def apply(session: "Session") -> "Status":
             flows.clusterfile.apply.apply(session, file, consent, added, force=force, restore=request)
             return flows.status.status(session)
+
+        scope = WHOLE if request else scopes.of_file(file.owners)
+        return self._do_in(lambda spec: scope, "up", apply, runs_up=True)
 
     def plan(self, file: "ClusterFile") -> "FilePlan":
         """The steps of apply(), from the file and the live cluster; changes nothing."""
         plans = [FilePlan(name=self.name)]
 
+        def review(session: "Session") -> None:
+            plans.append(flows.clusterfile.review.plan(session, file))
+
         def compare() -> None:
             self._open_for(file)
-            with self._change("plan", usual_wait=_usual_wait(file)) as session:
-                plans.append(flows.clusterfile.review.plan(session, file))
+            self._do_in(lambda spec: scopes.of_file(file.owners), "plan", review)
 
         steps = preview(compare).steps
-        review = plans[-1]
+        reviewed = plans[-1]
         return FilePlan(
             name=self.name,
             steps=steps,
-            unmanaged=review.unmanaged,
-            unchecked=review.unchecked,
-            survival=review.survival,
+            unmanaged=reviewed.unmanaged,
+            unchecked=reviewed.unchecked,
+            survival=reviewed.survival,
         )
 
     def _open_for(

@@ -108,23 +108,23 @@ class ServiceMethods(Access):
 
     def move_service(self, service_id: str, *, to: int) -> "ServiceView":
         """Move a service to the node of that index."""
-        return self._do("service.move", flows.services.move.move, service_id, to)
+        return self._do_for("service.move", flows.services.move.move, service_id, to)
 
     def stop_service(self, service_id: str) -> "ServiceView":
         """Stop a service until it is started again, or a file is applied.  It raises no alert."""
-        return self._do("service.stop", flows.services.stop.stop, service_id)
+        return self._do_for("service.stop", flows.services.stop.stop, service_id)
 
     def start_service(self, service_id: str) -> "ServiceView":
         """Start a service that does not run."""
-        return self._do("service.start", flows.services.stop.start, service_id)
+        return self._do_for("service.start", flows.services.stop.start, service_id)
 
     def restart_service(self, service_id: str) -> "ServiceView":
         """Stop a service and start it again."""
-        return self._do("service.restart", flows.services.move.restart, service_id, runs_again=True)
+        return self._do_for("service.restart", flows.services.move.restart, service_id, runs_again=True)
 
     def cleanup_service(self, service_id: str) -> "ServiceView":
         """Clear a service's failures, so that Pacemaker starts it again."""
-        return self._do("service.cleanup", flows.services.move.cleanup, service_id)
+        return self._do_for("service.cleanup", flows.services.move.cleanup, service_id)
 
     def remove_service(self, service_id: str) -> None:
         """Stop a service and remove it.  Raises UsageError while other services refer to it."""

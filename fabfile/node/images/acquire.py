@@ -18,7 +18,6 @@ from typing import Any
 from .. import files, locks
 from ..actions import Failure, must
 from ..commands import run
-from ..releases import archives
 from ..releases.archives import Rejected
 from ..shared.releases import layout
 from . import blobs, build, packages, reuse
@@ -31,14 +30,14 @@ _CHUNK = 16 << 20  # bytes
 def main(_arguments: list[str]) -> int:
     os.umask(0o022)
     request = json.loads(sys.stdin.buffer.readline())
-    with locks.held(layout.LOCK):
+    with locks.held(layout.LOCK, shared=True):
         blobs.begin_work()
         try:
             answer = _acquire(request)
         except (Rejected, Failure, OSError) as error:
             answer = {"error": str(error), "is_build": isinstance(error, build.Failed)}
         finally:
-            archives.remove(blobs.WORK)
+            blobs.end_work()
     print(json.dumps(answer))
     return 0
 

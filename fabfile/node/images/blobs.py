@@ -17,8 +17,8 @@ from ..shared.releases.layout import ROOT, blob_folder
 
 HOME = f"{ROOT}/images"
 FOLDER = blob_folder()
-# Belongs to the holder of the lock of releases.
-WORK = f"{HOME}/work"
+_WORKS = f"{HOME}/work"
+WORK = f"{_WORKS}/{os.getpid()}"
 LAYOUT = f"{WORK}/layout"
 LAYOUT_BLOBS = f"{LAYOUT}/blobs/sha256"
 TAG = "image"
@@ -54,10 +54,18 @@ def unpacked_size(layer: dict[str, Any]) -> int:
         return max(int.from_bytes(file.read(), "little"), packed)
 
 
+def end_work() -> None:
+    """Delete the folder of this process, and those that killed ones have left."""
+    for name in archives.names_in(_WORKS):
+        if name == str(os.getpid()) or not os.path.exists(f"/proc/{name}"):
+            archives.remove(f"{_WORKS}/{name}")
+
+
 def begin_work() -> None:
-    archives.remove(WORK)
+    """Give this process an empty folder."""
+    end_work()
     os.makedirs(ROOT, exist_ok=True)
-    for folder in (HOME, FOLDER, WORK):
+    for folder in (HOME, FOLDER, _WORKS, WORK):
         os.makedirs(folder, mode=0o700, exist_ok=True)
 
 
@@ -65,7 +73,8 @@ def make_layout() -> None:
     """Make an OCI layout with all blobs.  They are links, so an interrupted program damages none of them."""
     os.makedirs(LAYOUT_BLOBS)
     for sha256 in os.listdir(FOLDER):
-        os.link(path(sha256), f"{LAYOUT_BLOBS}/{sha256}")
+        if not sha256.startswith("."):  # an upload under way
+            os.link(path(sha256), f"{LAYOUT_BLOBS}/{sha256}")
     files.replace(f"{LAYOUT}/oci-layout", b'{"imageLayoutVersion": "1.0.0"}')
     _write_index([])
 

@@ -36,7 +36,9 @@ def unpack(description_sha256: str, sizes: Mapping[str, int], folder: str) -> No
     blobs.make_layout()
     for name in layers.names(packed):
         own = [layer for layer in stack if layer["name"] == name]
-        _unpack_folder(name, own, below=stack[: stack.index(own[0])])
+        with archives.staging(name):
+            if layers.missing(own):
+                _unpack_folder(name, own, below=stack[: stack.index(own[0])])
 
     os.makedirs(folder, mode=0o700)
     files.replace(f"{folder}/{layers.LIST}", json.dumps(stack).encode())

@@ -13,11 +13,12 @@ from http.client import HTTPException
 from typing import IO
 from urllib.parse import urlsplit
 
-from .. import master
+from .. import locks, master
 from ..commands import run
 from ..depot import suppliers
 from ..depot.suppliers import Supplier
 from ..shared.contract import SERVED_ARCHIVES
+from ..shared.releases import layout
 
 TIMEOUT = 120  # seconds without a byte; the master first finishes the catalog that it is compiling
 CHUNK = 1 << 20  # bytes
@@ -44,6 +45,15 @@ def install(url: str, sha256: str, folder: str, required: str = "") -> None:
         os.unlink(f"{content}.archive")
         if required and not os.path.isdir(f"{content}/{required}"):
             raise Rejected(f"the archive has no {required}/ at its top")
+
+
+@contextmanager
+def staging(name: str) -> Iterator[None]:
+    """Keep other deployments from staging the same service, archive or layer, and from pruning."""
+    with locks.held(layout.LOCK, shared=True):
+        os.makedirs(layout.locks_folder(), mode=0o700, exist_ok=True)
+        with locks.held(f"{layout.locks_folder()}/{name}"):
+            yield
 
 
 @contextmanager

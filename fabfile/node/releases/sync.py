@@ -1,6 +1,9 @@
 """Stages what the newest manifest lists for this node, and prunes the rest.
 
 Prints the failures as JSON, by their subjects, and exits with 1 if there are any.
+
+--keep      prunes nothing, since the deployments of other applications are under way
+--prepare   only stages the releases of the manifest on standard input, beside any other deployment
 """
 
 import fcntl
@@ -8,11 +11,11 @@ import json
 import os
 import sys
 from collections.abc import Collection
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from dataclasses import asdict
 from typing import Any
 
-from .. import files, master
+from .. import files, locks, master
 from ..commands import run
 from ..containers import storage
 from ..containers.layout import BUILD_CACHES as IMAGE_CACHES
@@ -35,6 +38,10 @@ def main(arguments: list[str]) -> int:
         print("this node has no certificate of the Puppet master yet", file=sys.stderr)
         return 0
 
+    node = settings["certname"].partition(".")[0]
+    if "--prepare" in arguments:
+        return _report(_stage_releases(json.load(sys.stdin)["releases"], node)[1])
+
     is_delivered = refresh.DELIVERED in arguments
     former = store.read(MANIFEST)
     try:
@@ -45,24 +52,27 @@ def main(arguments: list[str]) -> int:
         return 1
 
     # Read under the lock, so that an older manifest never prunes what a newer one has staged.
-    fcntl.flock(os.open(layout.LOCK, os.O_CREAT | os.O_RDONLY, 0o600), fcntl.LOCK_EX)
-    text = store.read(MANIFEST)
-    failures = {}
-    if text:
+    with locks.held(layout.MANIFEST_LOCK):
+        text = store.read(MANIFEST)
+        if not text:
+            return _report({})
         refresh.start_serving()
         # Without a new manifest, an archive that it lacks may belong to a deployment that has just begun.
-        may_prune = is_delivered or text != former
-        failures = synchronize(json.loads(text), settings["certname"].partition(".")[0], may_prune=may_prune)
+        may_prune = (is_delivered or text != former) and "--keep" not in arguments
+        return _report(synchronize(json.loads(text), node, may_prune=may_prune))
+
+
+def _report(failures: dict[str, Failure]) -> int:
     print(json.dumps({subject: asdict(failure) for subject, failure in failures.items()}))
     return 1 if failures else 0
 
 
-def synchronize(manifest: dict[str, Any], node: str, *, may_prune: bool) -> dict[str, Failure]:
-    """Stage everything that can be staged.  Returns the failures."""
+def _stage_releases(releases: list[Release], node: str) -> tuple[set[str], dict[str, Failure]]:
+    """Stage the releases of this node.  Returns the services that have got a new one, and the failures."""
     failures: dict[str, Failure] = {}
-    arrived = _write_secrets(manifest["secrets"])
     staged = set()
-    for release in manifest["releases"]:
+    arrived = set()
+    for release in releases:
         subject = f"{release['service']}/{release['id']}"
         if node not in release["nodes"] or subject in failures:
             continue
@@ -73,8 +83,14 @@ def synchronize(manifest: dict[str, Any], node: str, *, may_prune: bool) -> dict
             failures[subject] = Failure(str(error), no_space=isinstance(error, archives.NoSpace))
         if subject in staged:
             arrived.add(release.get("follower", release["service"]))
+    blobs.end_work()
+    return arrived, failures
 
-    archives.remove(blobs.WORK)
+
+def synchronize(manifest: dict[str, Any], node: str, *, may_prune: bool) -> dict[str, Failure]:
+    """Stage everything that can be staged.  Returns the failures."""
+    with_new_secrets = _write_secrets(manifest["secrets"])
+    arrived, failures = _stage_releases(manifest["releases"], node)
     storage.sweep()
     _refresh_current(manifest["releases"])
 
@@ -88,8 +104,10 @@ def synchronize(manifest: dict[str, Any], node: str, *, may_prune: bool) -> dict
     cib = run("cibadmin", "--query", timeout=20)
     if cib.ok:
         if may_prune:
-            prune(manifest, cib.out)
-        for service in arrived:
+            # A program that is staging needs files which the manifest lacks.  The next deployment prunes.
+            with suppress(BlockingIOError), locks.held(layout.LOCK, waits=False):
+                prune(manifest, cib.out)
+        for service in arrived | with_new_secrets:
             # Pacemaker would not try this node again for a minute.
             if f'name="fail-count-{service}#start_0"' in cib.out:
                 run("crm_resource", "--cleanup", "--resource", service, "--node", node, timeout=20)
@@ -132,6 +150,7 @@ def prune(manifest: dict[str, Any], cib: str) -> None:
         if not archives.names_in(folder):
             os.rmdir(folder)
     unpack.prune()
+    archives.remove(layout.locks_folder())
 
     for caches in (layout.BUILD_CACHES, IMAGE_CACHES):
         for service in set(archives.names_in(caches)).difference(_built(manifest)):

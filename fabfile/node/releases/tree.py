@@ -20,13 +20,24 @@ RESERVE = 100 << 20
 
 def stage(release: Release) -> bool:
     """Make a release ready, unless it is.  Returns whether it was missing.  Raises Rejected, OSError."""
+    if _is_ready(release):  # without the lock, which a build of the service's next release may hold
+        return False
+    with archives.staging(f"service.{release['service']}"):
+        if not _is_ready(release):
+            _make(release)
+    return True
+
+
+def _is_ready(release: Release) -> bool:
     ready = layout.ready_file(release["service"], release["id"])
     folder = layout.release_folder(release["service"], release["id"])
     # The layers of an image may have been in memory: containers/storage.py.
-    lost_layers = layers.missing(layers.of_release(folder))
-    if os.path.exists(ready) and os.path.isdir(folder) and not lost_layers:
-        return False
+    return os.path.exists(ready) and os.path.isdir(folder) and not layers.missing(layers.of_release(folder))
 
+
+def _make(release: Release) -> None:
+    ready = layout.ready_file(release["service"], release["id"])
+    folder = layout.release_folder(release["service"], release["id"])
     files.remove(ready)
     archives.remove(folder)
     try:
@@ -39,7 +50,6 @@ def stage(release: Release) -> bool:
         raise
     archives.flush(folder)
     files.replace(ready, b"")
-    return True
 
 
 def _make_from_source(release: Release, folder: str) -> None:
@@ -51,8 +61,10 @@ def _make_from_source(release: Release, folder: str) -> None:
     blobs.begin_work()
     blobs.fetch(blobs.missing(packed))
     for sha256 in packed:
-        with archives.creating(layout.archive_folder(sha256)) as content:
-            archives.unpack(blobs.path(sha256), content)
+        with archives.staging(sha256):
+            if not os.path.isdir(layout.archive_folder(sha256)):
+                with archives.creating(layout.archive_folder(sha256)) as content:
+                    archives.unpack(blobs.path(sha256), content)
 
     assemble(release, folder)
     if release["build"]:

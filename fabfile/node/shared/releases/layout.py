@@ -6,9 +6,16 @@ ROOT = RELEASES_FOLDER
 SECRETS = "/etc/sirikata-cluster/secrets"
 BUILD_CACHES = "/var/cache/sirikata-builds"
 SIRIKATA = SIRIKATA_FOLDER
+# Programs that add releases or archives share it.  Pruning takes it alone.
 LOCK = "/run/sirikata-cluster-releases.lock"
+MANIFEST_LOCK = "/run/sirikata-cluster-manifest.lock"
 # Fetches what is missing, and repeats that until it succeeds.
 UNIT = "sirikata-releases.service"
+
+
+def locks_folder() -> str:
+    """Has a lock for each service, archive and layer that is being staged."""
+    return f"{ROOT}/locks"
 
 
 def blob_folder() -> str:

@@ -1,0 +1,186 @@
+"""Commands take turns: each waits for the locks, and a deployment lends them out during its slow work.
+
+1. To upload, build or migrate, a deployment steps aside.  It then holds only the lock of its application.
+2. Meanwhile the commands of other applications run.  They delete no files, and leave its release pending.
+3. It takes the locks again.  If the shared state has changed, its plan is outdated, so the command starts
+   again as after an interruption, but without the work that it has done.
+"""
+
+from collections.abc import Callable, Hashable, Iterator
+from contextlib import AbstractContextManager, ExitStack, contextmanager, suppress
+from dataclasses import replace
+from types import TracebackType
+from typing import Any, Self, TypeVar, cast
+
+from ...core.errors import Busy, ClusterError
+from ...core.spec.cluster import ClusterSpec
+from ...core.spec.node import Node
+from ...core.team.lock import Scope
+from ...effects import changes
+from ...effects.ssh.lease import Leases
+from ...effects.store.home import lock_wait
+from ...effects.waiting import wait_until
+from ..session import Session
+from ..turn import Overtaken, TakenOver, Turn
+from . import lock
+
+T = TypeVar("T")
+
+# Seconds.  The pipelines of applications know nothing of each other, so they wait without being told to.
+_PATIENCE = 3600
+
+
+class LockedTurn(Turn):
+    """The turn of a command at the cluster of a session that only reads.
+
+    `open_home` locks this computer's files of the cluster, or raises Busy.  `scope_of` returns the part of a
+    cluster that the command changes.  `wait`: the most seconds for the locks; None: the default.
+    """
+
+    def __init__(
+        self,
+        reading: Session,
+        open_home: Callable[[], AbstractContextManager[Session]],
+        task: str,
+        scope_of: Callable[[ClusterSpec], Scope],
+        wait: float | None,
+    ) -> None:
+        super().__init__()
+        self.session = reading
+        self._open_home = open_home
+        self._task = task
+        self._scope_of = scope_of
+        self._scope = scope_of(reading.spec)
+        self._wait = wait
+        self._locks = ExitStack()
+        self._leases: Leases | None = None
+        self._outcomes: dict[Hashable, Any] = {}
+        self._is_deploying = False
+
+    def __enter__(self) -> Self:
+        """Wait for the locks.  Raises Busy, which names their holder."""
+        while True:
+            usual = 0 if self._scope.is_exclusive else _PATIENCE
+            self._take(self._scope, lock_wait(usual) if self._wait is None else self._wait)
+            # A colleague may have given the service to another application.
+            scope = self._scope_of(self.session.spec)
+            if scope == self._scope:
+                return self
+            self._scope = scope
+            self._locks.close()
+
+    def __exit__(
+        self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
+    ) -> None:
+        self._locks.__exit__(kind, error, trace)
+        if isinstance(error, TakenOver):
+            raise ClusterError(f"{error} has taken over, so this deployment has stopped") from None
+
+    def _take(self, scope: Scope, wait: float) -> None:
+        """Take both locks or none, so that a waiting command never keeps a deployment from its return."""
+        refusals: list[Busy] = []
+        holder = lock.holder(self._task, scope)
+
+        def is_taken() -> bool:
+            try:
+                self._lock(scope, holder)
+            except Busy as busy:
+                if wait and (not refusals or refusals[-1].holder != busy.holder):
+                    self.session.report.note(
+                        f"waiting up to {wait:g} s for the lock, which {busy.holder} holds"
+                    )
+                if wait and scope.takes_over and not changes.active():
+                    lock.ask_to_stop(self.session, scope.application, holder)
+                refusals.append(busy)
+                return False
+            return True
+
+        if not wait_until(is_taken, timeout=wait, poll=0.3, longest=1.0):
+            raise refusals[-1]
+
+    def _lock(self, scope: Scope, holder: str) -> None:
+        with ExitStack() as locks:
+            unshared = locks.enter_context(self._open_home())
+            unshared.turn = self
+            unshared.shortfalls = self.session.shortfalls
+            self.session, self._leases = locks.enter_context(lock.held(unshared, holder, scope))
+            self._locks = locks.pop_all()
+        self.session.remote.guard = self._guard
+        self.is_current = True
+
+    def _guard(self, node: Node) -> None:
+        self.check()
+        if self._leases and not self._leases.is_aside:
+            self._leases.guard(self.session.remote, node)
+
+    def once(self, key: Hashable, work: Callable[[], T]) -> T:
+        if key not in self._outcomes:
+            try:
+                self._outcomes[key] = work()
+            except ClusterError as error:
+                self._outcomes[key] = error
+        if isinstance(self._outcomes[key], ClusterError):
+            raise self._outcomes[key]
+        return cast(T, self._outcomes[key])
+
+    def aside(self, key: Hashable, work: Callable[[], T], stop: Callable[[], object]) -> T:
+        leases = self._leases
+        if key in self._outcomes or leases is None or not self._may_yield or not leases.step_aside(stop):
+            return self.once(key, work)
+
+        shared = lock.shared_files(self.session)
+        self.is_current = False
+        try:
+            with self.deploying():
+                self._locks.close()
+                # An error is raised again below, since recording it needs the locks.
+                with suppress(ClusterError):
+                    self.once(key, work)
+                self.check()
+            self._take(replace(self._scope, resumes=True), _PATIENCE)
+            self.is_current = False
+            if leases.stopped_by:
+                raise TakenOver(leases.stopped_by)
+            has_kept_its_place = leases.is_held
+        finally:
+            leases.release()
+
+        if lock.shared_files(self.session) != shared:
+            if not has_kept_its_place:
+                raise TakenOver("another command")
+            raise Overtaken
+        self.is_current = True
+        self._watch()
+        return self.once(key, work)
+
+    @property
+    def _may_yield(self) -> bool:
+        return bool(self._scope.application) and not self._scope.takes_over
+
+    @contextmanager
+    def deploying(self) -> Iterator[None]:
+        was_deploying = self._is_deploying
+        self._is_deploying = self._may_yield
+        self._watch()
+        try:
+            yield
+        finally:
+            self._is_deploying = was_deploying
+            self._watch()
+
+    def _watch(self) -> None:
+        if self._leases:
+            self._leases.listen(self._is_deploying)
+
+    def check(self) -> None:
+        if self._is_deploying and self._leases and self._leases.stopped_by:
+            raise TakenOver(self._leases.stopped_by)
+
+    def repeat(self, attempt: Callable[[Session], T]) -> T:
+        """Run a command, and start it again whenever it was overtaken."""
+        while True:
+            try:
+                return attempt(self.session)
+            except Overtaken:
+                self.is_current = True
+                self.session.report.note("another command has changed the cluster meanwhile: planning again")
