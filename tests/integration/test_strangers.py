@@ -194,6 +194,7 @@ def test_the_examples_of_the_pages_offer_only_their_domains_and_published_ports(
     assert len(servers) > 10
     (site.folder / "sorry.html").write_text("<p>Sorry</p>")
     (site.folder / "login").write_text("alice:wonderland")
+    (site.folder / "login").chmod(0o600)
     site.cluster.ok("secrets.set", "STAGING_LOGIN", f"--file={site.folder}/login")
     site.document["services"] = {f"server{port}": entry for port, entry in servers.items()}
     site.document["packages"] = ["redis-server"]
