@@ -170,5 +170,6 @@ def texts(path: Path) -> Iterator[str]:
 
 
 def test_a_script_is_a_file_and_not_a_string_of_python() -> None:
-    for path in (ROOT / "fabfile").rglob("*.py"):
+    """The nodes' programs have no templates beside them."""
+    for path in set((ROOT / "fabfile").rglob("*.py")) - set((ROOT / "fabfile/node").rglob("*.py")):
         assert not [text for text in texts(path) if text.count("\n") > 1 and SHELL.search(text)], path
