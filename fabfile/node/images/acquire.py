@@ -3,17 +3,15 @@
 Standard input is a line of JSON, from fabfile/flows/releases/acquire.py, and then `bytes` of an archive.
 """
 
-import bz2
-import gzip
 import hashlib
 import json
 import lzma
 import os
 import shutil
 import sys
+import tarfile
 import zlib
-from io import BufferedIOBase
-from typing import Any
+from typing import IO, Any, cast
 
 from .. import files, locks
 from ..actions import Failure, must
@@ -25,6 +23,7 @@ from .skopeo import Skopeo
 
 _UPLOAD = f"{blobs.WORK}/upload"
 _CHUNK = 16 << 20  # bytes
+_REMEDY = "Make one with 'docker save' or 'podman save'"
 
 
 def main(_arguments: list[str]) -> int:
@@ -92,36 +91,20 @@ def _build(request: dict[str, Any], skopeo: Skopeo) -> dict[str, Any]:
     return build.build(request["service"], context, options)
 
 
-def _open_compressed() -> BufferedIOBase | None:
-    """The content of the upload, or None if it is not compressed."""
-    with open(_UPLOAD, "rb") as upload:
-        magic = upload.read(6)
-    if magic.startswith(b"\x1f\x8b"):
-        return gzip.GzipFile(_UPLOAD)
-    if magic.startswith(b"\xfd7zXZ\x00"):
-        return lzma.LZMAFile(_UPLOAD)
-    if magic.startswith(b"BZh"):
-        return bz2.BZ2File(_UPLOAD)
-    return None
-
-
-def _read_chunk(packed: BufferedIOBase) -> bytes:
-    try:
-        return packed.read(_CHUNK)
-    except (EOFError, OSError, zlib.error, lzma.LZMAError) as error:
-        raise Rejected(f"the archive is damaged ({error}). Save and compress the image again") from error
-
-
 def _decompress() -> None:
     """Debian 12's skopeo misreads a compressed archive of Docker, and tar needs programs that nodes lack."""
-    packed = _open_compressed()
-    if packed is None:
-        return
     plain = f"{_UPLOAD}.tar"
-    with packed, open(plain, "wb") as file:
-        while chunk := _read_chunk(packed):
-            blobs.require_space(len(chunk))
-            file.write(chunk)
+    try:
+        with tarfile.open(_UPLOAD) as archive, open(plain, "wb") as file:
+            content = cast(IO[bytes], archive.fileobj)
+            content.seek(0)
+            while chunk := content.read(_CHUNK):
+                blobs.require_space(len(chunk))
+                file.write(chunk)
+    except tarfile.ReadError as error:
+        raise Rejected(f"the archive is damaged, or it is not an image archive. {_REMEDY}") from error
+    except (EOFError, OSError, zlib.error, lzma.LZMAError) as error:
+        raise Rejected(f"the archive is damaged ({error}). Save and compress the image again") from error
     os.replace(plain, _UPLOAD)
     blobs.require_space(2 * os.path.getsize(_UPLOAD))  # its content, and the blobs
 
@@ -134,7 +117,7 @@ def _import(request: dict[str, Any]) -> str:
         return f"docker-archive:{_UPLOAD}"
     if "oci-layout" in names:
         return f"oci-archive:{_UPLOAD}"
-    raise Rejected("this is not an image archive. Make one with 'docker save' or 'podman save'")
+    raise Rejected(f"this is not an image archive. {_REMEDY}")
 
 
 def _keep(configuration: dict[str, Any], digest: str) -> dict[str, Any]:
