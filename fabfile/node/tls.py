@@ -1,9 +1,17 @@
-"""TLS for clients of the cluster's servers, which require this node's certificate."""
+"""TLS for clients: of the cluster's servers, which require this node's certificate, and of outside ones."""
 
 import ssl
 from functools import lru_cache
 
 from . import files
+
+
+def outside_context(cafile: str | None = None) -> ssl.SSLContext:
+    """The context that verifies an outside server by that authority, or by those of this node."""
+    context = ssl.create_default_context(cafile=cafile)
+    # Python 3.13 refuses an authority from a plain `openssl req -x509`, which all other clients accept.
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+    return context
 
 
 def client_context(folder: str, *, check_hostname: bool = True) -> ssl.SSLContext:

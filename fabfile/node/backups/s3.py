@@ -3,6 +3,7 @@
 restic and pgBackRest retry in silence for minutes, also if a key or a name is wrong.
 """
 
+import base64
 import hashlib
 import re
 import socket
@@ -12,6 +13,7 @@ from contextlib import closing
 from http.client import HTTPException, HTTPSConnection
 from urllib.parse import quote
 
+from .. import tls
 from ..actions import Failure
 from ..commands import one_line
 from ..ec2.metadata import Metadata
@@ -104,12 +106,14 @@ class Bucket:
         raise _Outage(text) if status >= 500 else Failure(text)
 
     def _send(self, method: str, target: str, body: bytes) -> tuple[int, bytes]:
-        checksum = {"x-amz-content-sha256": hashlib.sha256(body).hexdigest()}
-        request = Request(method, f"https://{self._endpoint}{target}", checksum, body)
+        checksums = {"x-amz-content-sha256": hashlib.sha256(body).hexdigest()}
+        if method == "PUT":  # a bucket with Object Lock demands it
+            checksums["content-md5"] = base64.b64encode(hashlib.md5(body).digest()).decode()
+        request = Request(method, f"https://{self._endpoint}{target}", checksums, body)
         now = time.strftime("%Y%m%dT%H%M%SZ", time.gmtime())
         headers = sign(request, "s3", self._variables["AWS_DEFAULT_REGION"], self._credentials(), now)
 
-        context = ssl.create_default_context(cafile=self._variables.get("SSL_CERT_FILE"))
+        context = tls.outside_context(self._variables.get("SSL_CERT_FILE"))
         with closing(HTTPSConnection(self._endpoint, context=context)) as connection:
             # Each address of the host gets the whole timeout, and Amazon's names have eight.
             addresses = socket.getaddrinfo(connection.host, connection.port, type=socket.SOCK_STREAM)

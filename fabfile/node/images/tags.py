@@ -17,6 +17,7 @@ from http.client import HTTPException, HTTPMessage, HTTPSConnection
 from typing import NamedTuple
 from urllib.parse import urlencode, urlsplit
 
+from .. import tls
 from ..files import read_text
 
 _TIMEOUT = 4  # seconds for each of up to three requests
@@ -72,9 +73,7 @@ def _has_registry_rules() -> bool:
 
 
 def _trust(host: str) -> ssl.SSLContext:
-    context = ssl.create_default_context()
-    # Python 3.13 refuses private certificates that skopeo accepts.
-    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+    context = tls.outside_context()
     for path in _settings_files(f"certs.d/{host}/*.crt"):
         context.load_verify_locations(path)
     return context

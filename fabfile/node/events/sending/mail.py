@@ -10,6 +10,7 @@ from email.policy import SMTP
 from email.utils import formatdate
 from urllib.parse import unquote, unquote_to_bytes, urlsplit
 
+from ... import tls
 from ...shared.alerts import Receiver
 from ..settings import CONNECT_TIMEOUT, server_of
 from ..state import Message
@@ -41,7 +42,7 @@ def send(cluster: str, receiver: Receiver, message: Message, recipients: Sequenc
 
 def _connect(receiver: Receiver) -> smtplib.SMTP:
     if urlsplit(receiver.url).scheme == "smtps":
-        context = ssl.create_default_context()
+        context = tls.outside_context()
         return smtplib.SMTP_SSL(*server_of(receiver), timeout=CONNECT_TIMEOUT, context=context)
     return smtplib.SMTP(*server_of(receiver), timeout=CONNECT_TIMEOUT)
 
@@ -54,7 +55,7 @@ def _secure(server: smtplib.SMTP, receiver: Receiver) -> None:
     server.ehlo_or_helo_if_needed()
 
     if url.scheme == "smtp" and server.has_extn("starttls"):
-        context = ssl.create_default_context()
+        context = tls.outside_context()
         if url.username is None:
             # As between mail servers, which mostly sign their own certificates: RFC 7435.
             context.check_hostname = False

@@ -8,6 +8,7 @@ from contextlib import closing, suppress
 from email.utils import parsedate_to_datetime
 from urllib.parse import unquote_to_bytes, urlsplit
 
+from ... import tls
 from ...shared.alerts import Receiver
 from ..settings import CONNECT_TIMEOUT, server_of
 from .refusals import Cause, Refused
@@ -30,8 +31,7 @@ def request(receiver: Receiver, payload: object = None) -> None:
         headers["Authorization"] = f"Basic {base64.b64encode(login).decode()}"
     path = (url.path or "/") + (f"?{url.query}" if url.query else "")
 
-    kind = http.client.HTTPSConnection if url.scheme == "https" else http.client.HTTPConnection
-    with closing(kind(*server_of(receiver), timeout=CONNECT_TIMEOUT)) as connection:
+    with closing(_connection(receiver)) as connection:
         if payload is None:
             connection.request("GET", path, headers=headers)
         else:
@@ -73,3 +73,10 @@ def _retry_after(response: http.client.HTTPResponse) -> float:
         return max(parsedate_to_datetime(value).timestamp() - time.time(), 0)
     except (ValueError, OverflowError):
         return 0
+
+
+def _connection(receiver: Receiver) -> http.client.HTTPConnection:
+    if urlsplit(receiver.url).scheme == "https":
+        context = tls.outside_context()
+        return http.client.HTTPSConnection(*server_of(receiver), timeout=CONNECT_TIMEOUT, context=context)
+    return http.client.HTTPConnection(*server_of(receiver), timeout=CONNECT_TIMEOUT)
