@@ -210,6 +210,15 @@ def test_the_active_zone_of_cloudflare_wins(status: str, clock: Clock) -> None:
 
 
 @pytest.mark.parametrize(
+    ("listed", "zone"), [("bücher.example", "xn--bcher-kva.example"), ("faß.example", "xn--fa-hia.example")]
+)
+def test_cloudflare_lists_an_international_zone_in_unicode(listed: str, zone: str, clock: Clock) -> None:
+    with stand_in("cloudflare", clock) as api:
+        api.zones = [{"id": "other", "name": listed, "status": "active"}]
+        assert Zones(account("cloudflare", api.url)).zone_of(f"www.{zone}") == zone
+
+
+@pytest.mark.parametrize(
     ("statuses", "words"), [(["moved"], "has no zone"), (["pending", "pending"], "several pending zones")]
 )
 def test_cloudflare_has_no_zone_to_choose(statuses: list[str], words: str, clock: Clock) -> None:

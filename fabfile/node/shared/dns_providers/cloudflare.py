@@ -20,6 +20,14 @@ def _ttl(item: dict[str, Any]) -> int | None:
     return _AUTOMATIC_SECONDS if item["ttl"] == _AUTOMATIC else int(item["ttl"])
 
 
+def _in_ascii(name: str) -> str:
+    """The API lists international names in Unicode.  Python's codec `idna` would turn ß into ss: RFC 5891."""
+    labels = name.split(".")
+    return ".".join(
+        label if label.isascii() else f"xn--{label.encode('punycode').decode()}" for label in labels
+    )
+
+
 class Cloudflare(RestProvider):
     title = "Cloudflare"
     origin = "https://api.cloudflare.com"
@@ -28,7 +36,8 @@ class Cloudflare(RestProvider):
 
     @cached_property
     def _zones(self) -> list[dict[str, Any]]:
-        return [zone for zone in self.listing("/zones", "result") if zone["status"] in _STATES]
+        zones = [zone for zone in self.listing("/zones", "result") if zone["status"] in _STATES]
+        return [zone | {"name": _in_ascii(zone["name"])} for zone in zones]
 
     def _zone(self, name: str) -> dict[str, Any]:
         """A token may reach several accounts, each with a zone of that name."""
@@ -51,7 +60,7 @@ class Cloudflare(RestProvider):
     def read(self, zone: str, name: str, types: Collection[str]) -> list[Record]:
         records = []
         for item in self.listing(f"/zones/{self._zone(zone)['id']}/dns_records", "result", name=name):
-            if item["name"] == name and item["type"] in types:
+            if _in_ascii(item["name"]) == name and item["type"] in types:
                 records.append(Record(item["type"], plain(item["content"]), _ttl(item), item))
         return records
 
