@@ -118,7 +118,7 @@ def ports(database: Database) -> dict[int, str]:
 
 def locales(database: Database) -> list[str]:
     """The locales that its nodes need.  Most dumps of other servers name en_US.UTF-8."""
-    return sorted({database.locale or LOCALE, "en_US.UTF-8"})
+    return sorted({database.locale or LOCALE, "en_US.UTF-8"} - {"C"})  # which is built in
 
 
 def files(

@@ -117,8 +117,8 @@ class Database:
         "",
         "the locale by which a new database sorts text, such as en_US.UTF-8",
         unset=LOCALE,
-        pattern=r"(C|[a-z]{2,3}_[A-Z]{2})\.UTF-8",
-        expected="a locale with UTF-8, such as en_US.UTF-8",
+        pattern=r"C|(C|[a-z]{2,3}_[A-Z]{2})\.UTF-8",
+        expected="C, or a locale with UTF-8, such as en_US.UTF-8",
     )
     extensions: tuple[str, ...] = option(
         (),

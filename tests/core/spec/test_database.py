@@ -2,6 +2,7 @@
 
 import pytest
 
+from fabfile.core.postgresql import patroni
 from fabfile.core.spec.cluster import validate
 from fabfile.core.spec.database import Database, problems
 from tests.builders import service, spec
@@ -37,3 +38,9 @@ def test_ids_and_ports_are_unique() -> None:
     assert ["is the id of a service" in problem for problem in found] == [True]
     other = Database(id="other", address="198.18.0.101")
     assert any("belongs to other" in problem for problem in problems([DB, other], ()))
+
+
+def test_the_locale_c_needs_no_installation() -> None:
+    database = Database(id="db", address="198.18.0.100", databases=("db",), locale="C")
+    assert list(problems([database], ())) == []
+    assert patroni.locales(database) == ["en_US.UTF-8"]
