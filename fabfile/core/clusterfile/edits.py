@@ -9,6 +9,7 @@ from .. import firewall
 from ..ec2 import account
 from ..errors import Problem, named, shown
 from ..postgresql import options as database_options
+from ..postgresql.repository import bucket_problems
 from ..releases.secrets import database_problems
 from ..services import node_ports, reach
 from ..services.capacity import wish_problems
@@ -230,6 +231,7 @@ def _final_problems(existing: ClusterSpec, final: ClusterSpec) -> list[Problem]:
             text = f"a database needs {LEAST_NODES} nodes, but the file has {final.size}"
             problems.append(Problem(database.id, "", text))
         problems += _fencing_problems(existing, final, database)
+        problems += bucket_problems(database)
     problems += account.file_problems(existing, final)
 
     for service in final.services:

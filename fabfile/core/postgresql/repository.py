@@ -9,7 +9,7 @@ from datetime import UTC, datetime
 from typing import Any
 
 from ..backups.places import Access
-from ..errors import ClusterError
+from ..errors import ClusterError, Problem
 from ..look import Question
 from ..result import Result
 from ..spec.database import Database
@@ -75,6 +75,15 @@ class BackupCheck:
     time: str
     databases: tuple[str, ...]
     size: int
+
+
+def bucket_problems(database: Database) -> list[Problem]:
+    """Debian's pgBackRest refuses a bucket with a dot in its name, with any style of URI: error 032."""
+    bucket = database.backup.removeprefix("s3://").partition("?")[0].partition("/")[0]
+    if "." not in bucket:
+        return []
+    text = f"PostgreSQL's backups cannot use the bucket {bucket}. Create one without a dot in its name"
+    return [Problem(database.id, "to", text)]
 
 
 def files(

@@ -8,7 +8,7 @@ from ...core.backups.places import Access
 from ...core.ec2.account import backup_problems
 from ...core.errors import ClusterError, Problem, UsageError, named
 from ...core.postgresql import settings
-from ...core.postgresql.repository import BackupCheck, Repository
+from ...core.postgresql.repository import BackupCheck, Repository, bucket_problems
 from ...core.preview import Step
 from ...core.report import listed
 from ...core.spec.database import Database, problems
@@ -71,7 +71,8 @@ def _require_valid(session: Session, known: Database, database: Database) -> Non
         raise UsageError(Problem(database.id, "to", text))
     earlier = set(settings.problems(known))
     conflicts = [problem for problem in settings.problems(database) if problem not in earlier]
-    if refusals := [*problems([database], ()), *conflicts, *backup_problems(session.spec, database)]:
+    of_place = [*bucket_problems(database), *backup_problems(session.spec, database)]
+    if refusals := [*problems([database], ()), *conflicts, *of_place]:
         raise UsageError(refusals)
 
 

@@ -307,6 +307,12 @@ def test_an_option_of_a_service(key: str) -> None:
     assert_edit(before, after, "applied")
 
 
+def test_only_a_database_refuses_a_bucket_with_a_dot() -> None:
+    dotted = LOCAL | {"outbound": True, "backup": {"to": "s3://backups.example.org/shop", "key": "none"}}
+    assert outcome(LOCAL, dotted) == "applied"
+    assert outcome(LOCAL, dotted | {"services": {"db": {"postgresql": {}}}}) == "refused"
+
+
 def test_the_backups_of_a_volume() -> None:
     before, after = (LOCAL | {"volumes": {"media": entry}} for entry in ({}, {"backup": "/srv/backups"}))
     assert_edit(before, after, "applied")
