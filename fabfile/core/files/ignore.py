@@ -9,6 +9,8 @@ from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
+# The start of the expression of a pattern that applies at any depth.
+ANY_FOLDERS = "(?:.*/)?"
 _TOKEN = re.compile(
     r"""(?P<folders>(?<![^/])\*{2,}/)
       | (?P<rest>(?<![^/])\*{2,}\Z)
@@ -93,7 +95,7 @@ def _rule(line: str, folder: str) -> Rule:
     pattern = _as_bytes(line.removeprefix("!").removesuffix("/"))
     expression = re.escape(_as_bytes(folder))
     if "/" not in pattern:
-        expression += "(?:.*/)?"
+        expression += ANY_FOLDERS
     expression += "".join(map(_expression, _TOKEN.finditer(pattern.removeprefix("/"))))
     paths = re.compile(expression, re.DOTALL)
     return Rule(paths=paths, keeps=line.startswith("!"), only_folders=line.endswith("/"))
@@ -103,7 +105,7 @@ def _expression(token: re.Match[str]) -> str:
     if token["invalid"]:
         raise ValueError(token[0])
     if token["folders"]:
-        return "(?:.*/)?"
+        return ANY_FOLDERS
     if token["rest"]:
         return ".*"
     if token["star"]:

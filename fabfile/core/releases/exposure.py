@@ -58,6 +58,9 @@ backup*.sql
 !Thumbs.db
 """
 )
+# All patterns at once, since a source may have 100,000 files.  None names more than a file and its folder.
+_NAMES = [rule.paths.pattern.removeprefix(ignore.ANY_FOLDERS) for rule in (*_SECRETS, *_DATABASES)]
+_CANDIDATE = re.compile(f"(?:[^/]*/)?(?:{'|'.join(_NAMES)})", re.DOTALL)
 # Packages bring keys and databases for their own tests.
 _PACKAGES = {"node_modules", "site-packages", "vendor"}
 # The copies that editors and people leave beside a file, with its name as a group.
@@ -85,7 +88,17 @@ def private_of(spec: ClusterSpec, service_id: str) -> Private:
 
 def suspects(files: Iterable[str], private: Private) -> list[str]:
     """The paths that look like secrets or databases."""
-    return [path for path in files if _PACKAGES.isdisjoint(path.split("/")) and _kind(path, private)]
+    paths = []
+    for path in files:
+        parts = path.split("/")
+        is_candidate = _CANDIDATE.fullmatch("/".join(parts[-2:])) or _COPY.fullmatch(parts[-1])
+        if (
+            (is_candidate or parts[-1] in private.names)
+            and _PACKAGES.isdisjoint(parts)
+            and _kind(path, private)
+        ):
+            paths.append(path)
+    return paths
 
 
 def _kind(path: str, private: Private) -> str:

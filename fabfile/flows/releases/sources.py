@@ -8,6 +8,7 @@ from rich.filesize import decimal
 
 from ...core.releases import exposure, index
 from ...core.spec.release import Content
+from ...effects import changes
 from ...effects.files import archive, objects, source
 from ...effects.files.text import writing
 from ..session import Session
@@ -48,8 +49,13 @@ def pack_source(session: Session, location: str, subject: str) -> Content:
             packed = {name: sizes[name] for name in sorted(missing)}
             size = sum(packed.values())
             output = scratch / "archive"
-            files = {name: Path(paths[name]) for name in packed}
-            objects.write_objects(output, files, _progress(session, subject, size))
+            if changes.active():
+                # Packing takes most of the time, and a dry run needs only a file that stands for the archive.
+                with writing(output):
+                    output.write_bytes("\n".join(packed).encode())
+            else:
+                files = {name: Path(paths[name]) for name in packed}
+                objects.write_objects(output, files, _progress(session, subject, size))
             sha256 = archive.checksum(str(output))
             session.store.adopt_archive(output, sha256, packed)
             archives[sha256] = size

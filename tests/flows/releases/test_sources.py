@@ -14,6 +14,7 @@ from fabfile.core.spec.release import Content
 from fabfile.effects.files.unpack import zstd
 from fabfile.flows.releases import sources
 from fabfile.flows.session import Session
+from fabfile.library.previews import preview
 from fabfile.node.releases import archives, tree
 from fabfile.node.shared.releases import layout
 from tests.builders import nodes, spec
@@ -44,6 +45,14 @@ def app(tmp_path: Path) -> Path:
     (tmp_path / "app/bin/serve").chmod(0o700)
     (tmp_path / "app/serve").symlink_to("bin/serve")
     return tmp_path / "app"
+
+
+def test_a_dry_run_finds_the_same_release_without_packing_it(session: Session, app: Path) -> None:
+    foreseen: list[Content] = []
+    preview(lambda: foreseen.append(sources.pack_source(scripted(spec(), nodes())[0], str(app), "web")))
+    assert session.store.listings() == {}
+    packed = sources.pack_source(session, str(app), "web")
+    assert (foreseen[0].index, foreseen[0].bytes) == (packed.index, packed.bytes)
 
 
 def assembled(session: Session, content: Content, root: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
