@@ -6,7 +6,6 @@ from dataclasses import dataclass
 from ..core.alerts import monitor
 from ..core.alerts.monitor import Monitor
 from ..core.errors import ClusterError
-from ..core.fencing.configuration import turned_off
 from ..core.spec.cluster import ClusterSpec
 from ..node.shared.messages import Danger
 from .backups import secrets
@@ -51,9 +50,8 @@ def check(session: Session, status: Status) -> Checked:
 
 
 def status_problems(spec: ClusterSpec, status: Status) -> list[str]:
-    """The problems of a status, without what the user has asked for: standby, maintenance, no fencing."""
+    """The problems of a status, without what the user has asked for: standby or maintenance."""
     chosen = {f"{node.name} is in {node.member}" for node in status.nodes if node.member in _HELD}
-    chosen.add(turned_off(spec.name))
     found = [*status.missing, *status.failures, *status.problems]
     return [problem for problem in found if problem not in chosen]
 

@@ -1,6 +1,7 @@
 """The status of a cluster: machines from their provider, members and services from Pacemaker."""
 
-from collections.abc import Sequence
+import re
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime
 
@@ -134,6 +135,32 @@ class Status:
     def healthy(self) -> bool:
         """Whether nothing is missing."""
         return not self.missing
+
+    def only(self, applications: Collection[str]) -> "Status":
+        """The status without the entries of other owners, and without the sentences that name only those."""
+        shown = [view for view in self.applications if view.name in applications]
+        ids = {entry_id for view in shown for entry_id in view.ids}
+        volumes = {name for view in shown for name in view.volumes}
+        others = {view.id for view in self.services} | {view.id for view in self.redis}
+
+        def without_others(sentences: Sequence[str]) -> list[str]:
+            words = {sentence: set(re.findall(r"[\w-]+", sentence)) for sentence in sentences}
+            return [
+                sentence for sentence in sentences if words[sentence] & ids or not words[sentence] & others
+            ]
+
+        return replace(
+            self,
+            applications=shown,
+            services=[view for view in self.services if view.id in ids],
+            redis=[view for view in self.redis if view.id in ids],
+            volumes=[view for view in self.volumes if view.name in volumes],
+            data=[view for view in self.data if view.service in ids],
+            foreign=[],
+            warnings=without_others(self.warnings),
+            failures=without_others(self.failures),
+            problems=without_others(self.problems),
+        )
 
 
 def _application(spec: ClusterSpec, name: str, whole: Status) -> ApplicationView:

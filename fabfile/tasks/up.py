@@ -79,7 +79,7 @@ def up(
         status = cluster_named(c, name or described.spec.name).apply_with(
             described, consent, restore=restore, time=moment, force=force, added=clusterfile.show_database
         )
-        show.clusters.brought_up(status)
+        show.clusters.brought_up(status, () if described.has_cluster else described.owners)
         return
     of_file = {"keep_data": keep_data, "restore": restore, "time": time, "drill": drill}
     if given := [flag for flag, value in of_file.items() if value]:

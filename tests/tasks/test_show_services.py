@@ -8,6 +8,7 @@ from dataclasses import replace
 import pytest
 
 from fabfile.core.pacemaker.views import ServiceView
+from fabfile.flows.status import ApplicationView
 from fabfile.tasks.show import clusters, output, services
 from tests.flows.test_status import WHOLE
 
@@ -34,6 +35,26 @@ def rows_at(columns: int) -> list[list[str]]:
         patch.setattr(sys, "stdout", terminal)
         output.present(services.listed([WEB]))
     return [re.split(r" {2,}", line.strip()) for line in terminal.getvalue().splitlines()[2:]]
+
+
+def test_the_up_of_an_application_shows_that_application_and_the_problems_of_the_cluster(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    status = replace(
+        WHOLE,
+        services=[replace(WEB, id=f"{name}-web") for name in ("blog", "shop")],
+        applications=[
+            ApplicationView(name=name, ids=[f"{name}-web"], volumes=[], missing=[])
+            for name in ("blog", "shop")
+        ],
+        problems=["blog-web is not ready", "shop-web is not ready", "node1 is in standby"],
+    )
+    clusters.brought_up(status, ["blog"])
+    printed = capsys.readouterr().out
+    assert "shop" not in printed
+    assert "member" not in printed
+    assert f"blog-web: {WEB.address}" in printed
+    assert re.findall("problem: (.*)", printed) == ["blog-web is not ready", "node1 is in standby"]
 
 
 def test_a_wide_terminal_has_the_command_in_the_row_of_its_service() -> None:

@@ -191,9 +191,7 @@ def fencing_problems(spec: ClusterSpec, found: ClusterStatus) -> list[str]:
             "fencing is still on, although it was disabled. To disable it: fab fencing.off"
             f" {name}; to keep it: fab fencing.on {name}"
         )
-    elif not spec.fencing and not lacks_devices(spec):
-        problems.append(turned_off(name))
-    elif not found.fenced and not lacks_devices(spec):
+    elif spec.fencing and not found.fenced and not lacks_devices(spec):
         problems.append(f"fencing is off, so failovers are slower. To see why: fab fencing.status {name}")
     if not (spec.fencing and found.fenced and found.quorate):
         return problems
@@ -213,11 +211,6 @@ def fencing_problems(spec: ClusterSpec, found: ClusterStatus) -> list[str]:
             loss = f", so no services are recovered if {target} fails" if target else ""
             problems.append(f"the fence device {device.removeprefix('_')} does not work now{loss}. {step}")
     return problems
-
-
-def turned_off(name: str) -> str:
-    """The problem of a cluster whose user has turned fencing off."""
-    return f"fencing is off. To enable it: fab fencing.on {name}"
 
 
 def _unclean(spec: ClusterSpec, found: ClusterStatus, name: str) -> str:

@@ -14,7 +14,7 @@ from ..spec.relations import in_start_order, needed_by
 from ..spec.release import Content, Release
 from ..spec.routes import routes_of
 from ..spec.service import Service, release_owner, restarts_with
-from . import difference, handover, interim, ports
+from . import difference, handover, inherited, interim, ports
 from .difference import Changed, described, differing
 from .rolling import is_switched
 from .steps import (
@@ -133,7 +133,7 @@ def plan(spec: ClusterSpec, goal: Goal, facts: Facts) -> list[Step]:
 
     steps = [*_secret_steps(goal, facts), *_cancellation_steps(spec, goal, facts, deliveries), *deliveries]
     steps += _route_steps(transition, goal, facts)
-    steps += changes
+    steps += inherited.without_repetitions(changes, after)
     steps += _dependent_restarts(transition, changes)
     for release in goal.rollbacks:
         action = f"make release {release.number} the current one"

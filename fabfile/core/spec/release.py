@@ -1,6 +1,6 @@
 """Releases: the versions of a service's program, each with the settings that it ran with."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Literal
 
 from .service import Service
@@ -29,6 +29,7 @@ class Content:
 
     index     the checksum of their list, which identifies them
     archives  the checksum and the unpacked size in bytes of each archive that has the list or some files
+    commit    that of the folder from which they were read, if it has one: `3f9c2ab41d`, `3f9c2ab41d-dirty`
     """
 
     index: str
@@ -36,6 +37,7 @@ class Content:
     files: int
     bytes: int
     image: Image | None = None
+    commit: str = field(default="", compare=False)
 
     @property
     def is_awaited(self) -> bool:
@@ -52,6 +54,8 @@ class Release:
     service  the service with its settings, and with the id of its folder on the nodes
     proven   whether the service was seen to run with it
     followers  the services that extended it at that time, with their settings
+    operator   who has deployed it, or has last returned to it: `ada@laptop`
+    live       when it last went live, in UTC; empty if it never has, or if that was before version 2.0
     """
 
     number: int
@@ -61,3 +65,5 @@ class Release:
     content: Content
     proven: bool = False
     followers: tuple[Service, ...] = ()
+    operator: str = ""
+    live: str = ""

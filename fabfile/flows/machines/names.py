@@ -7,6 +7,7 @@ from typing import Any
 
 from ...core.look import Question
 from ...core.preview import Step
+from ...core.spec import replicas
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ...node.shared.contract import SAVED_HOSTS
@@ -45,7 +46,9 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
     steps = []
     for name, lines in facts.present.items():
         missing = tuple(line for line in facts.wanted if line not in lines)
-        if missing:
+        if missing and all(line.split()[-1] in replicas.hosts(spec) for line in missing):
+            steps.append(Step(name, "learn which nodes have the replicas"))
+        elif missing:
             steps.append(Step(name, "repair /etc/hosts", missing))
     return [Operation(steps, partial(_repair, names={step.subject for step in steps}))]
 

@@ -2,7 +2,7 @@
 
 import sys
 import time
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import asdict
 from datetime import UTC, datetime
@@ -125,9 +125,16 @@ def status(found: "Status", *, as_json: bool = False, verdict: bool = False) -> 
         raise ClusterError("\n".join([said, *found.holds]))
 
 
-def brought_up(found: "Status") -> None:
-    """The status after `up`, the URL of each service with a domain, and the next command."""
-    present(*status_parts(found, is_brief=True))
+def brought_up(found: "Status", applications: Collection[str] = ()) -> None:
+    """The status after `up`, the URL of each service with a domain, and the next command.
+
+    `applications`: those that the command was about; empty: the whole cluster.
+    """
+    if applications:
+        found = found.only(applications)
+        present(f"{found.name}: {_summary(found)}", *_entry_parts(found, is_brief=True), *_remarks(found))
+    else:
+        present(*status_parts(found, is_brief=True))
     named = [service for service in found.services if service.address.startswith("https://")]
     if named:
         line("")
@@ -144,7 +151,7 @@ def brought_up(found: "Status") -> None:
             line(f"    --resolve {name}:443:{bracketed(entrances[0])}")
     if found.services:
         streams.err(f"To watch it: fab cluster.dashboard {found.name}")
-    else:
+    elif not applications:
         streams.err(f"To run a service: fab service.add {found.name} ID COMMAND")
 
 
@@ -158,16 +165,7 @@ def status_parts(found: "Status", *, is_brief: bool = False) -> "list[Renderable
             {"capabilities": [" ".join(n.capabilities) for n in found.nodes]},
         ),
     ]
-    if found.services:
-        parts += ["", listed(found.services, is_brief=is_brief)]
-    if jobs := [f"{view.id}: {view.runs}" for view in found.services if view.runs]:
-        parts += ["", *jobs]
-    if found.volumes:
-        parts += ["", storage.volumes(found.volumes)]
-    if found.redis:
-        parts += ["", storage.redis(found.redis)]
-    if found.data:
-        parts += ["", storage.data(found.data)]
+    parts += _entry_parts(found, is_brief=is_brief)
     if found.applications:
         rows = [
             (view.name, "; ".join(view.missing) or "running", ", ".join(view.ids))
@@ -189,12 +187,32 @@ def status_parts(found: "Status", *, is_brief: bool = False) -> "list[Renderable
     parts += _updates(found)
     if not is_brief:
         parts += ["", *found.survival.lines()]
-    parts += [f"held: {hold}" for hold in found.holds]
-    parts += [f"created by other tools: {each}" for each in found.foreign]
-    parts += [f"warning: {warning}" for warning in found.warnings]
-    parts += [f"failed: {failure}" for failure in found.failures]
-    parts += [f"problem: {problem}" for problem in found.problems]
+    return [*parts, *_remarks(found)]
+
+
+def _entry_parts(found: "Status", *, is_brief: bool) -> "list[RenderableType]":
+    """Its services, volumes, Redis and data folders."""
+    parts: list[RenderableType] = []
+    if found.services:
+        parts += ["", listed(found.services, is_brief=is_brief)]
+    if jobs := [f"{view.id}: {view.runs}" for view in found.services if view.runs]:
+        parts += ["", *jobs]
+    if found.volumes:
+        parts += ["", storage.volumes(found.volumes)]
+    if found.redis:
+        parts += ["", storage.redis(found.redis)]
+    if found.data:
+        parts += ["", storage.data(found.data)]
     return parts
+
+
+def _remarks(found: "Status") -> list[str]:
+    lines = [f"held: {hold}" for hold in found.holds]
+    lines += [f"created by other tools: {each}" for each in found.foreign]
+    lines += [f"warning: {warning}" for warning in found.warnings]
+    lines += [f"failed: {failure}" for failure in found.failures]
+    lines += [f"problem: {problem}" for problem in found.problems]
+    return lines
 
 
 def _updates(found: "Status") -> list[str]:

@@ -3,6 +3,7 @@
 from dataclasses import replace
 
 from fabfile.core.alerts import commands, timeline
+from fabfile.core.preview import Step
 from fabfile.core.result import Result
 from fabfile.core.spec.release import Content, Release
 from fabfile.node.events.sharing.timeline import as_line
@@ -33,6 +34,22 @@ def test_the_events_of_several_nodes_are_listed_once_in_order_with_their_sentenc
 def test_a_node_of_an_earlier_version_has_no_timeline() -> None:
     assert timeline.parse(Result(0, "", "")) is None
     assert timeline.parse(printed()) == []
+
+
+def test_a_long_up_is_summed_up_in_one_line() -> None:
+    def detail(*steps: Step) -> object:
+        return commands.command("up", "me", 1, steps, failed=False)["detail"]
+
+    boots = [Step("/var/cache/image", "build this image of Debian")]
+    boots += [Step(f"node{index}", "boot a machine of Debian trixie on this host") for index in range(5)]
+    assert detail(boots[1]) == "node0: boot a machine of Debian trixie on this host"
+    assert detail(*boots) == "6 steps for node0, node1, node2 and 2 more"
+    edits = [
+        Step("web", "change and restart"),
+        Step("job", "add"),
+        Step("old", "stop and remove", (), "delete"),
+    ]
+    assert detail(*boots, *edits) == "added job; changed web; removed old (9 steps)"
 
 
 def test_a_deployment_is_an_event_only_when_its_outcome_changes() -> None:

@@ -37,6 +37,10 @@ def test_without_a_device_nothing_is_fenced_whatever_the_option_says() -> None:
     assert "fencing is off" in said(found)
 
 
+def test_no_fencing_is_no_problem_if_the_user_has_asked_for_it() -> None:
+    assert said(replace(WHOLE, resources=(), fencing=False), fencing=False) == ""
+
+
 def test_a_device_that_runs_nowhere_is_a_problem() -> None:
     found = replace(WHOLE, resources=tuple(replace(each, active=False) for each in WHOLE.resources))
     assert "no fence device works now" in said(found)
@@ -93,7 +97,6 @@ def test_without_quorum_nobody_is_fenced_and_the_next_step_is_up() -> None:
 
 def test_what_was_switched_off_and_is_in_force_contradicts() -> None:
     assert "fab fencing.off demo" in said(WHOLE, fencing=False)
-    assert "fab fencing.on demo" in said(replace(WHOLE, fencing=False), fencing=False)
 
 
 def test_a_device_that_is_starting_does_not_count_as_working() -> None:
