@@ -127,6 +127,7 @@ _VARYING = {
     r"due at \d{4}-\d\d-\d\d": "due at DAY",
     r"\d+ bytes \d+ ms": "# bytes # ms",
     r"\S+@\S+ ran ": "USER ran ",
+    r"(\b[0-9a-f]{10}(-dirty)?|-) +\S+@\S+ +FOLDER": "COMMIT USER FOLDER",
     r"corosync\.conf \d+": "corosync.conf #",
     r"(postgresql://\w+):[\w-]+@": r"\1:PASSWORD@",
     r"\bsirikata-cluster ": "fab ",

@@ -11,6 +11,7 @@ from fabfile.core.errors import NotFound, UsageError
 from fabfile.core.files.yaml import dump
 from fabfile.core.preview import Step
 from fabfile.core.services import change
+from fabfile.effects import host
 from fabfile.flows import loop
 from fabfile.flows.clusterfile import apply, services_file, text, wanted
 from fabfile.flows.releases import secrets
@@ -116,6 +117,48 @@ def test_one_file_with_an_automatic_port_is_two_applications_that_keep_their_por
     assert "port: auto" in text.export(project.cluster.session, "staging")
     taken = {"services": {"api": {"command": "/bin/true", "ready": f"tcp:{chosen['staging-web']}"}}}
     assert "belongs to staging-web" in refusal(project, "wiki", taken)
+
+
+def test_a_plan_does_not_repeat_what_a_worker_inherits(project: Project) -> None:
+    def details(mode: str) -> dict[str, list[str]]:
+        web = {"command": "/bin/true", "source": "one", "env": {"MODE": mode}}
+        worker = {"extends": "web", "command": "/bin/true work", "env": {"QUEUE": mode}}
+        steps = up(project, "blog", {"services": {"web": web, "worker": worker}})
+        return {step.subject: list(step.details) for step in steps if step.details}
+
+    assert details("slow")["blog-worker"] == ["command: /bin/true work", "extends: blog-web", "env: QUEUE"]
+    assert details("fast") == {
+        "blog-web": ["env MODE: another value"],
+        "blog-worker": ["env QUEUE: another value"],
+    }
+
+
+def test_the_history_has_the_commit_the_operator_and_the_time_of_going_live(
+    project: Project, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def git(*words: str) -> str:
+        identity = ["-c", "user.name=Ada", "-c", "user.email=ada@example.org"]
+        return host.run(["git", "-C", str(project.folder / "one"), *identity, *words]).out
+
+    def history() -> list[tuple[str, str]]:
+        views = deploy.releases(project.cluster.session, "blog-web")
+        assert all(view.live >= view.time for view in views)
+        return [(view.commit, view.operator.partition("@")[0]) for view in views]
+
+    content = {"services": {"web": {"command": "/bin/true", "source": "one"}}}
+    write(project, "blog", content)
+    for words in ("init", "add .", "commit -m first"):
+        git(*words.split())
+    commit = git("rev-parse", "HEAD")[:10]
+    monkeypatch.setenv("SUDO_USER", "ada")
+    up(project, "blog", content)
+    (project.folder / "one" / "new").write_text("uncommitted")
+    up(project, "blog", content)
+    assert history() == [(commit, "ada"), (f"{commit}-dirty", "ada")]
+
+    monkeypatch.setenv("SUDO_USER", "bob")
+    deploy.rollback(project.cluster.session, "blog-web")
+    assert history() == [(commit, "bob"), (f"{commit}-dirty", "ada")]
 
 
 def test_a_package_stays_until_the_last_file_drops_it(shared: Project) -> None:

@@ -91,7 +91,12 @@ def without_deployments(spec: ClusterSpec, applications: Collection[str]) -> Clu
 
 
 def begin(
-    spec: ClusterSpec, service: Service, content: Content, time: str, followers: tuple[Service, ...] = ()
+    spec: ClusterSpec,
+    service: Service,
+    content: Content,
+    time: str,
+    followers: tuple[Service, ...] = (),
+    operator: str = "",
 ) -> ClusterSpec:
     """Record a deployment as pending.  If the same one was interrupted, it is resumed."""
     pending = with_status(spec, service.id, "pending")
@@ -101,7 +106,13 @@ def begin(
         spec = _update(spec, pending, status="interrupted")
     number = max((release.number for release in of(spec, service.id)), default=0) + 1
     release = Release(
-        number=number, time=time, status="pending", service=service, content=content, followers=followers
+        number=number,
+        time=time,
+        status="pending",
+        service=service,
+        content=content,
+        followers=followers,
+        operator=operator,
     )
     return replace(spec, releases=(*spec.releases, release))
 
@@ -140,6 +151,23 @@ def prove(spec: ClusterSpec, ids: Collection[str]) -> ClusterSpec:
         if current := with_status(spec, service_id, "current"):
             spec = _update(spec, current, proven=True)
     return spec
+
+
+def mark_live(spec: ClusterSpec, before: ClusterSpec, time: str, operator: str) -> ClusterSpec:
+    """Record when and by whom the releases went live that run now, and did not run `before`."""
+
+    def running(version: ClusterSpec) -> set[tuple[str, int]]:
+        current = [release for release in version.releases if release.status == "current" and release.proven]
+        return {(release.service.id, release.number) for release in current}
+
+    new = running(spec) - running(before)
+    releases = [
+        replace(release, live=time, operator=operator)
+        if (release.service.id, release.number) in new
+        else release
+        for release in spec.releases
+    ]
+    return replace(spec, releases=tuple(releases))
 
 
 def unsettled(spec: ClusterSpec) -> list[str]:

@@ -10,7 +10,7 @@ from ...core.pacemaker.status import ClusterStatus
 from ...core.pacemaker.views import ServiceView
 from ...core.preview import Step
 from ...core.releases import history, manifest
-from ...core.services import change, rolling
+from ...core.services import change, node_ports, rolling
 from ...core.services.plan import Goal, with_known_source
 from ...core.spec import family
 from ...core.spec.release import Release
@@ -44,7 +44,10 @@ class ReleaseView:
 
     id      its folder on the nodes, which the service finds in SIRIKATA_RELEASE
     status  current, pending, superseded, rolled back, failed or interrupted
-    time    when it was deployed, in UTC
+    time    when its deployment began, in UTC
+    live    when it last went live, also by a rollback; empty if it never ran
+    commit  of its source in git, with `-dirty` for uncommitted changes; empty if that is unknown
+    operator  who has deployed it, or has last returned to it; empty if that is unknown
     """
 
     number: int
@@ -54,6 +57,9 @@ class ReleaseView:
     source: str
     files: int
     bytes: int
+    live: str = ""
+    commit: str = ""
+    operator: str = ""
 
 
 def releases(session: Session, service_id: str) -> list[ReleaseView]:
@@ -71,6 +77,9 @@ def releases(session: Session, service_id: str) -> list[ReleaseView]:
             source=release.service.source or release.service.image,
             files=release.content.files,
             bytes=release.content.bytes,
+            live=release.live or (release.time if release.proven else ""),
+            commit=release.content.commit,
+            operator=release.operator,
         )
         for release in found
     ]
@@ -86,7 +95,9 @@ def with_changes(session: Session, service_id: str, source: str, settings: Mappi
             Problem("", "source", "the path of the source is empty; for the current folder, use '.'")
         )
     program: dict[str, Any] = {"image" if saved.image else "source": source}
-    wanted = replace(saved, **(program | dict(settings)))
+    if "port" in settings:
+        program["auto_port"] = False  # unless it is `auto` again
+    [wanted] = node_ports.chosen(session.spec, [replace(saved, **(program | dict(settings)))])
     wanted = replace(
         wanted,
         env=dict(saved.env) | dict(wanted.env),
@@ -195,7 +206,7 @@ def _with_settings(saved: Service, earlier: Service) -> Service:
     # The files that it has written since stay in sight.
     wanted = replace(history.with_settings(saved, earlier), volumes=saved.volumes)
     if bool(wanted.port) != bool(saved.port):  # it has got or lost its domain since
-        return replace(wanted, port=saved.port, drain_timeout=saved.drain_timeout)
+        return replace(wanted, port=saved.port, auto_port=saved.auto_port, drain_timeout=saved.drain_timeout)
     return wanted
 
 

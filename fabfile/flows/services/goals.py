@@ -17,7 +17,8 @@ from ...core.spec import family, guards, references, schedule
 from ...core.spec.release import Content
 from ...core.spec.service import Service, ip_of, needed_secrets, relocated
 from ...core.spec.service_checks import is_url, variable_of
-from ...effects import keys, time_zones
+from ...effects import changes, keys, time_zones
+from ...effects.files import git
 from ...effects.files.text import whole
 from ..releases import configs, images, secrets, sources, staging
 from ..releases.acquire import acquire
@@ -71,6 +72,9 @@ def read_goal(
                 )
             elif service.source and not service.extends:
                 contents[service.id] = once("source", service, _read_source)
+            if service.id in contents:
+                commit = once("commit", service, _read_commit)
+                contents[service.id] = replace(contents[service.id], commit=commit)
         with _collecting(problems, service):
             if service.configs:
                 service = once("configs", service, partial(configs.read, key=secrets.key(session)))
@@ -132,7 +136,7 @@ def acquire_images(session: Session, goal: Goal) -> Goal:
             if origin not in by_origin:
                 get = partial(acquire, session, service, content.image.origin, goal.secrets)
                 by_origin[origin] = staging.aside(session, ("acquire", origin), get, [service])
-            contents[service.id] = by_origin[origin]
+            contents[service.id] = replace(by_origin[origin], commit=content.commit)
     services = _with_releases(session, goal.services, contents)
     return replace(goal, services=services, contents={**goal.contents, **contents})
 
@@ -206,6 +210,12 @@ def _read_source(session: Session, service: Service) -> Content:
             session.fall_short(f"{service.source} does not exist, so {service.id} keeps its files")
             return deployed
     return sources.pack_source(session, service.source, service.id)
+
+
+def _read_commit(session: Session, service: Service) -> str:
+    """The commit of the folder with its source or its Dockerfile; empty for an archive."""
+    folder = Path(service.source or service.image)
+    return git.commit_of(folder) if folder.is_absolute() and folder.is_dir() and not changes.active() else ""
 
 
 def is_stored(session: Session, content: Content) -> bool:

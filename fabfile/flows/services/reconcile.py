@@ -38,7 +38,7 @@ from ...core.spec import streams
 from ...core.spec.routes import routes_of
 from ...core.spec.service import Service
 from ...core.upgrades import root_services
-from ...effects import changes, keys
+from ...effects import changes, host, keys
 from ..backups import phase as backups
 from ..data import backups as data_backups
 from ..data import restore as data_restore
@@ -137,6 +137,7 @@ def take_steps(session: Session, steps: Sequence[Step]) -> Result:
     for sentence in readiness.doubts(status, saved):
         session.report.warn(sentence)
     proven = history.prove(session.spec, saved - set(_not_running(status, saved)))
+    proven = history.mark_live(proven, before.spec, _now(), host.operator())
     if proven != session.spec:
         session.save_spec(proven)
     if of_kind(steps, Stage) or _manifest_differs(session, before):
@@ -195,15 +196,19 @@ def _giving_up_on_error(session: Session, steps: Sequence[Step]) -> Iterator[Non
         raise
 
 
+def _now() -> str:
+    return datetime.now(UTC).strftime("%Y-%m-%d %H:%M:%S")
+
+
 def _record_pending_releases(session: Session, steps: Sequence[Step]) -> None:
     """Save the deployments as pending."""
     spec = session.spec
-    now = datetime.now(UTC).strftime("%Y-%m-%d %H:%M:%S")
+    now = _now()
     for step in of_kind(steps, Stage):
         if step.runs:
             spec = history.prove(spec, [step.subject])
         if step.content:
-            spec = history.begin(spec, step.service, step.content, now, step.followers)
+            spec = history.begin(spec, step.service, step.content, now, step.followers, host.operator())
     if spec != session.spec:
         session.save_spec(spec)
 

@@ -5,7 +5,6 @@ from collections.abc import Callable, Sequence
 from typing import TYPE_CHECKING
 
 from invoke.exceptions import Exit
-from rich.filesize import decimal
 
 from ...console import streams
 from ...core.printable import printable_line
@@ -76,14 +75,14 @@ def releases(found: "Sequence[ReleaseView]") -> "RenderableType":
             release.number,
             release.id,
             release.status,
-            release.time,
-            release.files,
-            decimal(release.bytes),
+            release.live or "-",
+            release.commit or "-",
+            release.operator or "-",
             release.source,
         )
         for release in found
     ]
-    return table(("release", "id", "status", "deployed (UTC)", "files", "size", "source"), rows)
+    return table(("release", "id", "status", "went live (UTC)", "commit", "by", "source"), rows)
 
 
 def logged(read: "Callable[[], Sequence[LogLine]]") -> None:
