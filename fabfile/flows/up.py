@@ -2,6 +2,7 @@
 
 from collections.abc import Collection, Sequence
 from contextlib import suppress
+from typing import Any
 
 from ..core.clusterfile.wanted import Wanted
 from ..core.consent import Consent
@@ -11,7 +12,7 @@ from ..core.printable import plural
 from ..core.report import listed
 from ..core.services.steps import Add, Switch
 from ..effects import changes
-from . import account, applications, rotation, settings
+from . import account, applications, focus, rotation, settings
 from .alerts import phase as alerts
 from .backups import edits as wanted_backups
 from .backups import phase as backups
@@ -33,6 +34,7 @@ from .membership import remove as node_removal
 from .membership import votes
 from .metrics import phase as metrics
 from .pacemaker import capabilities
+from .phase import Phase
 from .proxy import routing
 from .puppet import phase as puppet
 from .releases import phase as releases
@@ -64,6 +66,10 @@ def prepare(
     `timeout`: seconds for machines to respond.  `added` receives each new database with its passwords.
     """
     loop = Loop(session, consent=consent or Consent(), locate=wanted.error)
+    if focus.is_enough(session, wanted):
+        loop.phases = _of_applications(session, wanted, added)
+        return loop
+
     loop.phases = [
         settings.phase(wanted),
         node_removal.before_repairs(wanted),
@@ -76,6 +82,7 @@ def prepare(
         rotation.BEFORE_PUPPET,
         membership.phase(meanwhile=loop.take_before_puppet),
         host_names.PHASE,
+        software.with_storage(session.spec, wanted.software),
         puppet.PHASE,
         votes.PHASE,
         fencing.PHASE,
@@ -110,6 +117,39 @@ def prepare(
         backed_up_secrets.PHASE,
     ]
     return loop
+
+
+def _of_applications(session: Session, wanted: Wanted, added: Added) -> list[Phase[Any]]:
+    """Those phases of prepare() that applications need on nodes which are ready for them."""
+    before_services: list[Phase[Any]] = []
+    after_services: list[Phase[Any]] = []
+    if focus.uses_storage(session.spec, wanted):
+        before_services = [
+            wanted_backups.phase(wanted),
+            backups.PHASE,
+            data_restore.PHASE,
+            postgresql_agent.PHASE,
+            *(phase for kind in KINDS for phase in kind.before_software()),
+            database_addresses.PHASE,
+            cached_mounts.phase(wanted),
+            *(phase for kind in KINDS for phase in kind.before_services(wanted, added)),
+        ]
+        after_services = [phase for kind in KINDS for phase in kind.after_services(wanted)]
+    return [
+        settings.phase(wanted),
+        account.phase(wanted),
+        firewall.phase(wanted),
+        *before_services,
+        releases.PHASE,
+        dns_setup.PHASE,
+        routing.PHASE,
+        services.phase(wanted.services),
+        dns_claims.phase(wanted),
+        dns_keeper.PHASE,
+        *after_services,
+        applications.removals(wanted.final),
+        backed_up_secrets.PHASE,
+    ]
 
 
 def bring_up(loop: Loop, foreign: Collection[str] = ()) -> None:

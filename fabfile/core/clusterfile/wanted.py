@@ -28,6 +28,7 @@ class Wanted:
     databases       as the file has them; the cluster adds what it has chosen, such as addresses
     volumes, redis  as the cluster will have them; `settings` already has the new ones
     repaired        the ids of the saved services beside `services` that are restored, as by plain `up`
+    applications    the names of those whose files state it, if the cluster's file is not among them
     final           the whole specification that a file leads to
     access          for each place of its backups
     restore         None unless the cluster is to be made from those backups
@@ -45,6 +46,7 @@ class Wanted:
     redis: Sequence[Redis] | None = None
     services: Goal | None = None
     repaired: Collection[str] = ()
+    applications: Collection[str] = ()
     final: ClusterSpec | None = None
     access: Mapping[str, Access] = field(default_factory=dict)
     restore: RestoreRequest | None = None

@@ -1,5 +1,6 @@
 """What the services of an application may use of others: only what their files allow."""
 
+from collections import Counter
 from collections.abc import Iterator, Sequence
 from dataclasses import replace
 from itertools import combinations, product
@@ -11,7 +12,7 @@ from ..spec.application import described
 from ..spec.cluster import ClusterSpec
 from ..spec.database import Database
 from ..spec.redis import Redis
-from ..spec.routes import routes_of
+from ..spec.routes import names_of, routes_of
 from ..spec.service import Service, database_of, redis_ids
 from ..spec.service_options import RELATIONS
 from . import node_ports
@@ -97,7 +98,10 @@ def _strangers(spec: ClusterSpec, services: Sequence[Service]) -> Iterator[tuple
 
 def _domain_problems(spec: ClusterSpec) -> Iterator[Problem]:
     """A path takes requests away from the service that has the rest of its name."""
-    for first, later in _strangers(spec, [service for service in spec.services if service.domains]):
+    names = {service.id: names_of(routes_of([service])) for service in spec.services}
+    users = Counter(name for own_names in names.values() for name in own_names)
+    sharing = [service for service in spec.services if any(users[name] > 1 for name in names[service.id])]
+    for first, later in _strangers(spec, sharing):
         guest = spec.owner(later.id)
         if guest in owners(spec, first.id) or spec.owner(first.id) in owners(spec, later.id):
             continue

@@ -165,6 +165,7 @@ def read_wanted(session: Session, file: ClusterFile, restore: RestoreRequest | N
             goal, remove_others=True, remove_strays=file.has_cluster, untouched=untouched, start_stopped=True
         ),
         repaired=untouched if file.has_cluster else (),
+        applications=() if file.has_cluster else file.owners,
         final=final,
         access=access,
         restore=restore,

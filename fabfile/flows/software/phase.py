@@ -1,16 +1,19 @@
 """The phases for wanted software: additions before the services, removals after them."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import replace
 from functools import partial
 from typing import Any
 
 from ...core.clusterfile.plan import software_steps
 from ...core.clusterfile.wanted import Wanted
+from ...core.spec import replicas
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.software import Need, Software
+from ...effects import changes
 from ..phase import UNSTATED, Operation, Phase, edit
 from ..puppet import host
+from ..puppet import phase as puppet
 from ..session import Session
 from . import change, checks
 
@@ -48,13 +51,41 @@ def additions(wanted: Software | None) -> Phase[None]:
     if wanted is None:
         return UNSTATED
 
-    def plan(spec: ClusterSpec) -> list[Operation]:
-        known = spec.software.needs
-        new = [need for need in wanted.needs if need not in known]
-        staying = [need for need in known if need in wanted.needs or need.kind != "class"]
-        return _change(spec, replace(wanted, needs=(*staying, *new)), _make)
+    return edit(lambda spec: _change(spec, _with_additions(spec.software, wanted), _make))
 
-    return edit(plan)
+
+def _with_additions(known: Software, wanted: Software) -> Software:
+    new = [need for need in wanted.needs if need not in known.needs]
+    staying = [need for need in known.needs if need in wanted.needs or need.kind != "class"]
+    return replace(wanted, needs=(*staying, *new))
+
+
+def with_storage(saved: ClusterSpec, wanted: Software | None) -> Phase[Any]:
+    """Install the packages of the first volume or Redis and those of the user by one Puppet run.
+
+    `saved` is the specification before the command.  If the phase of Puppet has more to repair, or if
+    files or classes change, that phase comes first, and `additions` follows.
+    """
+    if wanted is None:
+        return UNSTATED
+
+    def gather(session: Session) -> list[str]:
+        packages = [name for name in replicas.packages(session.spec) if name not in replicas.packages(saved)]
+        known = session.spec.software
+        has_others = replace(wanted, needs=known.needs) != known or {*_classes(wanted)} != {*_classes(known)}
+        if not packages or has_others or changes.active():
+            return []
+        facts = puppet.gather(session)
+        return packages if facts.master and not (facts.uncertified or facts.archives) else []
+
+    def plan(spec: ClusterSpec, packages: list[str]) -> list[Operation]:
+        if not packages:
+            return []
+        make = partial(_make, for_storage=packages)
+        [operation] = _change(spec, _with_additions(spec.software, wanted), make)
+        return [replace(operation, repeats=True)]
+
+    return Phase(gather=gather, plan=plan, forecast=lambda session: [], runs_once=True)
 
 
 def removals(wanted: Software | None) -> Phase[None]:
@@ -92,10 +123,13 @@ def _save(session: Session, software: Software) -> None:
     session.save_spec(replace(session.spec, software=software))
 
 
-def _make(session: Session, software: Software) -> None:
-    new = [need for need in software.needs if need not in session.spec.software.needs]
-    checks.require_installable(session, [need for need in new if need.kind == "package"])
-    checks.require_unused(session, _gone(session.spec.software, software))
+def _make(session: Session, software: Software, for_storage: Sequence[str] = ()) -> None:
+    known = session.spec.software
+    packages = [need for need in software.needs if need.kind == "package" and need not in known.needs]
+    checks.require_installable(session, packages)
+    checks.require_unused(session, _gone(known, software))
+    if names := sorted({*for_storage, *(need.name for need in packages)}):
+        session.report.note(f"Puppet is going to install {', '.join(names)}")
     change.apply(session, software)
 
 
