@@ -128,6 +128,22 @@ def test_a_blackout_loses_no_write(site: Stores) -> None:
     site.require_all_keys()
 
 
+def test_after_a_blackout_two_nodes_go_on_without_the_primary(site: Stores) -> None:
+    former = site.primary()
+    black_out([site.victim(node) for node in site.nodes])
+    for node in site.others(former):
+        assert site.victim(node).switch_on()
+    try:
+        site.cluster.await_online(*site.others(former))
+        site.await_writes(site.others(former))
+    finally:
+        assert site.victim(former).switch_on()
+
+    site.cluster.await_online()
+    assert site.primary() != former
+    site.require_all_keys()
+
+
 def test_clients_go_on_after_the_relay_is_killed(site: Stores) -> None:
     primary = site.primary()
     site.machine(primary).said("systemctl kill --signal=KILL sirikata-redis-relay@queue")

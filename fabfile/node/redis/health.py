@@ -10,7 +10,9 @@ from ..shared.redis.state import State
 RECENT = 300
 
 
-def dangers(redis_id: str, node: str, holders: Mapping[str, str], state: State) -> Iterator[Danger]:
+def dangers(
+    cluster: str, redis_id: str, node: str, holders: Mapping[str, str], state: State
+) -> Iterator[Danger]:
     """`holders`: the node of each host."""
     if state.unsaved:
         text = f"{redis_id} cannot save its data on {node}"
@@ -18,13 +20,17 @@ def dangers(redis_id: str, node: str, holders: Mapping[str, str], state: State) 
     if state.damaged:
         text = f"{redis_id} cannot load its damaged files on {node}"
         yield Danger("persistence", f"{redis_id} {node}", node, text)
-    if not state.elected or state.is_down:
-        why = (
-            "Sentinel finds no current replica"
-            if state.elected
-            else f"{node} reaches no majority of Sentinels"
+    if not state.elected:
+        text = f"{redis_id} has no primary: {node} reaches no majority of Sentinels"
+        yield Danger("redis", redis_id, node, text)
+    elif state.is_down:
+        lost = holders.get(state.elected, state.elected)
+        text = (
+            f"{redis_id} has no primary: {lost} does not answer, and no replica has taken over. Bring {lost}"
+            f" back, or give up the writes that only it may have: fab cluster.nodes.replace {cluster}"
+            f" {lost.removeprefix('node')}"
         )
-        yield Danger("redis", redis_id, node, f"{redis_id} has no primary: {why}")
+        yield Danger("redis", redis_id, node, text)
     if state.role != "primary":
         return
 

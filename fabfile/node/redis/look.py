@@ -8,7 +8,7 @@ import time
 from collections.abc import Iterator
 from dataclasses import asdict, replace
 
-from .. import actions, files
+from .. import actions, corosync, files
 from ..shared.messages import Danger
 from ..shared.redis.layout import unit_file
 from ..shared.redis.state import State
@@ -33,7 +33,7 @@ def state(own: Member) -> State:
         damaged=own.is_damaged(),
         synced=os.path.getmtime(own.synced_file) if own.has_data() else 0,
         elected=elected.primary if elected else "",
-        is_down=bool(elected and elected.is_down),
+        is_down=elected is not None and _is_down(own, info, elected),
         sentinels=tuple(host for host, opinion in opinions.items() if opinion),
         outdated=tuple(outdated),
         has_relay=own.has_relay,
@@ -41,6 +41,14 @@ def state(own: Member) -> State:
     if known := record.parse(files.read_text(own.sentinel_file)):
         found = replace(found, recorded=known.primary, epoch=known.epoch, current_epoch=known.current_epoch)
     return _with_server(found, own, info, elected) if info else found
+
+
+def _is_down(own: Member, info: Info, elected: Opinion) -> bool:
+    """Sentinels that have just started take some seconds to say so."""
+    if elected.is_down:
+        return True
+    has_never_answered = info.get("master_link_down_since_seconds") == "-1"
+    return has_never_answered and not client.info(client.server(own, elected.primary))
 
 
 def _with_server(found: State, own: Member, info: Info, elected: Opinion | None) -> State:
@@ -68,7 +76,7 @@ def _with_server(found: State, own: Member, info: Info, elected: Opinion | None)
 
 def dangers(own: Member, found: State) -> Iterator[Danger]:
     holders = own.holders
-    return health.dangers(own.id, holders.get(own.host, own.host), holders, found)
+    return health.dangers(corosync.cluster_name(), own.id, holders.get(own.host, own.host), holders, found)
 
 
 def main(arguments: list[str]) -> int:

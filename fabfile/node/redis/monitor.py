@@ -13,7 +13,7 @@ from typing import NoReturn
 from .. import files
 from ..proxy import copies
 from ..shared.contract import LAUNCH
-from . import client, rules, succession
+from . import client, position, rules, succession
 from .client import Unavailable
 from .member import RELEASE, Member
 from .rules import Currency, Info, Opinion
@@ -156,6 +156,8 @@ class Monitor:
         self._priority = ""
         self._leads = copies.is_served(member.id)
         self._synced = 0.0
+        # The replication id of the last mark, and its time.
+        self._marked = ("", 0.0)
 
     def review(self) -> bool:
         """Returns whether this server is a current replica that hears the primary."""
@@ -175,9 +177,14 @@ class Monitor:
             self._note_promotion(self._last["master_host"])
         self._last = info
 
-        is_current = self._currency.review(info, elected, time.monotonic(), self._others(info, elected))
+        if self._leads:
+            self._mark(info)
+
+        others = self._others(info, elected)
+        is_current = self._currency.review(info, elected, time.monotonic(), others)
         if self._succession:
             is_current = self._succession.review(info, elected, is_recent=is_current)
+        is_current = is_current or self._has_restarted_ahead(info, others, elected)
         if is_current and (self._leads or rules.follows(info, elected)):
             self._note_synced()
         with suppress(Unavailable):
@@ -195,6 +202,23 @@ class Monitor:
             # Waiting for a lost server would prolong a refusal, and delay the successor's first write.
             return [self._succession.answer_of(host) for host in hosts]
         return [client.info(self._peers[host]) for host in hosts]
+
+    def _has_restarted_ahead(self, info: Info, others: list[Info], elected: Opinion | None) -> bool:
+        """Whether both replicas wait for the primary since they started, and this one has all its writes."""
+        if elected is None or len(others) != 1:
+            return False
+        epoch = position.epoch_of(elected.primary, self._member)
+        return position.has_all_writes(position.of_waiting(info), position.of_waiting(others[0]), epoch)
+
+    def _mark(self, info: Info) -> None:
+        history, marked_at = self._marked
+        is_due = history != info["master_replid"] or time.monotonic() - marked_at >= position.INTERVAL
+        takes_writes = info.get("min_slaves_good_slaves", "0") != "0"
+        epoch = position.epoch_of(self._member.host, self._member) if is_due and takes_writes else None
+        if epoch is not None:
+            with suppress(Unavailable):
+                position.mark(self._server, info, epoch)
+                self._marked = (info["master_replid"], time.monotonic())
 
     def _route(self, *, leads: bool) -> None:
         if leads:

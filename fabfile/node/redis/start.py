@@ -6,7 +6,7 @@ import time
 from typing import NoReturn
 
 from .. import files
-from . import aof, client, record, rules
+from . import aof, client, position, record, rules
 from .member import Member
 
 _PROGRAM = "/usr/bin/redis-server"
@@ -42,7 +42,7 @@ def _start_server(member: Member) -> NoReturn:
     if primary != member.host:
         aof.set_aside(member)
         text += f"replicaof {primary} {member.port}\n"
-    path = f"{member.runtime}/redis.conf"
+    path = f"{member.runtime}/{position.configuration_name(position.on_disk(member))}"
     files.replace(path, text.encode(), 0o600)
     _become(path)
 

@@ -9,7 +9,8 @@ It may promote the replica that lacks a write:
 3. Sentinel passes over A, which has restarted, does not answer, or has only just caught up.  It promotes B.
 
 So a replica without its primary stays eligible only if it can show that it has every confirmed write:
-may_succeed().  If none can, Redis waits for the primary, whose disk has them all.
+may_succeed(), or position.py if both have restarted.  If none can, Redis waits for the primary, whose disk
+has them all.
 
 And it promotes one replica before it takes the other away from the primary:
 

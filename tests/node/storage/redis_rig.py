@@ -113,12 +113,12 @@ class Node:
             process.wait()
 
     @contextmanager
-    def frozen(self) -> Iterator[None]:
+    def frozen(self) -> Iterator[subprocess.Popen[bytes]]:
         """Only its server."""
         server = self.processes["server"]
         server.send_signal(signal.SIGSTOP)
         try:
-            yield
+            yield server
         finally:
             server.send_signal(signal.SIGCONT)
 
@@ -155,6 +155,12 @@ class Node:
     def leads(self) -> bool:
         routes = self.folder / "run/copies.map"
         return "server" in self.processes and routes.exists() and "queue.ready" in routes.read_text()
+
+    def has_mark(self) -> bool:
+        logs = self.folder.glob("lib/queue/appendonlydir/appendonly.*.incr.aof")
+        with suppress(FileNotFoundError):  # a rewrite has just ended
+            return any(b"sirikata-position" in log.read_bytes() for log in logs)
+        return False
 
     def is_eligible(self) -> bool:
         return self.info().get("slave_priority") == "100"

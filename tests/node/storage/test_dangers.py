@@ -66,8 +66,14 @@ def test_each_fault_of_volumes_is_one_danger(fields: dict[str, Any], kinds: list
     ],
 )
 def test_each_fault_of_a_redis_is_one_danger(fields: dict[str, Any], kinds: list[str]) -> None:
-    found = redis.dangers("queue", "node0", HOLDERS, replace(PRIMARY, **fields))
+    found = redis.dangers("shop", "queue", "node0", HOLDERS, replace(PRIMARY, **fields))
     assert [danger.kind for danger in found] == kinds
+
+
+def test_a_redis_that_waits_for_its_primary_names_the_command_and_its_price() -> None:
+    state = replace(PRIMARY, role="syncing", elected="b", is_down=True)
+    [danger] = redis.dangers("shop", "queue", "node0", HOLDERS, state)
+    assert danger.text.endswith("give up the writes that only it may have: fab cluster.nodes.replace shop 1")
 
 
 def test_a_backup_is_due_once_each_night() -> None:

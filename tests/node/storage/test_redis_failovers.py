@@ -60,6 +60,25 @@ def test_a_replica_that_is_behind_is_not_promoted_while_the_one_that_confirmed_r
     assert successor(nodes).connect().call("SMEMBERS", "ledger") == ["confirmed"]
 
 
+@pytest.mark.parametrize("ahead", [1, 2])
+def test_after_a_blackout_two_replicas_go_on_with_the_write_that_only_one_has_confirmed(
+    nodes: list[Node], ahead: int
+) -> None:
+    primary, *replicas = nodes
+    until(lambda: all(node.has_mark() for node in replicas))
+    with nodes[3 - ahead].frozen() as behind:
+        assert primary.connect().call("SADD", "ledger", "confirmed") == 1
+        behind.kill()
+    for node in nodes:
+        node.kill(*list(node.processes))
+    for node in replicas:
+        node.start("sentinel", "server", "monitor", "relay")
+
+    assert successor(replicas) is nodes[ahead]
+    until(nodes[ahead].accepts)
+    assert nodes[ahead].connect().call("KEYS", "*") == ["ledger"]
+
+
 def test_the_only_replica_is_promoted(nodes: list[Node]) -> None:
     primary, replica, absent = nodes
     absent.kill("server")

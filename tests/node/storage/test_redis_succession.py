@@ -3,6 +3,7 @@
 import pytest
 
 from fabfile.core.templates import text
+from fabfile.node.redis.position import Position, has_all_writes
 from fabfile.node.redis.rules import Info, Opinion
 from fabfile.node.redis.succession import LONGEST_SILENCE, QUARANTINE, Doubt, may_succeed
 
@@ -49,6 +50,26 @@ def test_a_replica_succeeds_only_with_every_confirmed_write(
 
 def test_a_replica_does_not_succeed_before_its_disk_has_what_it_has_copied() -> None:
     assert not may_succeed("b", server(100, aof_rewrite_in_progress="1"), server(1), WITH_ONE, is_recent=True)
+
+
+@pytest.mark.parametrize(
+    ("other", "epoch", "expected"),
+    [
+        pytest.param(Position(2, "first", 100, 50), 2, True, id="equal"),
+        pytest.param(Position(2, "first", 100, 49), 2, True, id="more after the same mark"),
+        pytest.param(Position(2, "first", 100, 51), 2, False, id="less after the same mark"),
+        pytest.param(Position(2, "first", 99, 900), 2, True, id="a later mark"),
+        pytest.param(Position(2, "first", 101, 0), 2, False, id="an earlier mark"),
+        pytest.param(Position(1, "former", 900, 900), 2, True, id="the other one has missed a failover"),
+        pytest.param(Position(2, "another", 1, 1), 2, False, id="the primary had restarted"),
+        pytest.param(Position(2, "first", 100, 49), 3, False, id="the last primary has left no mark"),
+        pytest.param(None, 2, False, id="the other one has no mark"),
+    ],
+)
+def test_after_a_blackout_the_replica_that_is_provably_ahead_succeeds(
+    other: Position | None, epoch: int, expected: bool
+) -> None:
+    assert has_all_writes(Position(2, "first", 100, 50), other, epoch) == expected
 
 
 def doubts(*reviews: tuple[str, float, Opinion | None, float]) -> list[bool]:
