@@ -146,6 +146,29 @@ def test_a_power_failure_of_all_nodes_is_reported_when_they_are_back(scene: Scen
     ]
 
 
+@pytest.mark.parametrize("dangers", [None, (Danger("redis", "queue", "node0", "queue has no primary"),)])
+def test_after_a_power_failure_not_all_services_run_until_redis_does(
+    scene: Scene, dangers: tuple[Danger, ...] | None
+) -> None:
+    resolution = "resolved: all services run again after the restart"
+    for node in NODES:
+        scene.boot(node)
+    scene.reports["node0"] = replace(scene.reports["node0"], dangers=dangers)
+    scene.wait(60)
+    assert resolution not in scene.messages
+    scene.reports["node0"] = replace(scene.reports["node0"], dangers=())
+    scene.wait(10)
+    assert resolution in scene.messages
+
+
+def test_a_node_of_which_a_restarted_pacemaker_knows_nothing_yet_has_not_left(scene: Scene) -> None:
+    scene.status.nodes["node0"] = Node(online=False, clean=True)
+    scene.wait(5)
+    scene.status.nodes["node0"] = Node()
+    scene.wait(5)
+    assert scene.kinds == []
+
+
 def test_without_quorum_there_is_one_incident_and_then_one_for_the_node_that_stays_away(scene: Scene) -> None:
     scene.lose("node1")
     scene.lose("node2")

@@ -52,7 +52,8 @@ def _follow_node(review: Review, name: str, node: Node) -> None:
 
     if member.status == "online":
         _go_missing(review, name, fenced)
-    if member.status == "missing" and (is_excused or (node.clean and not fenced)):
+    has_shut_down = node.clean and not fenced and _is_gone(review, name, node)
+    if member.status == "missing" and (is_excused or has_shut_down):
         member.status = "left"
         member.boot = ""
         review.events.append(Event(member.since, "node-left", name))
@@ -102,7 +103,7 @@ def _go_missing(review: Review, name: str, fenced: Fencing | None = None) -> Non
 
 
 def _is_gone(review: Review, name: str, node: Node) -> bool:
-    """Whether an offline node is lost.  A new coordinator lists living ones as offline for a moment."""
+    """Whether an offline node is gone.  A new coordinator lists living ones as offline for a moment."""
     missing_for = review.now - review.state.members[name].since
     if node.joining:
         return missing_for >= _JOINING
@@ -160,6 +161,10 @@ def _follow_boots(review: Review) -> None:
 
 
 def _all_run(review: Review) -> bool:
+    """Pacemaker knows nothing of Redis, so the nodes must have checked that."""
+    for report in review.reports.values():
+        if report.dangers is None or any(danger.kind == "redis" for danger in report.dangers):
+            return False
     return all(resource.nodes for resource in review.status.resources.values() if resource.wanted)
 
 
