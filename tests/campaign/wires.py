@@ -5,7 +5,7 @@ nftables diverts chosen packets into a wire, whose other end leads back into the
 
 import math
 import subprocess
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from contextlib import AbstractContextManager, ExitStack, contextmanager
 from pathlib import Path
 from tempfile import TemporaryDirectory
@@ -31,6 +31,17 @@ def between_hosts(cluster: str, round_trip: int, loss: int = 0) -> AbstractConte
     """Delay all that the router forwards.  `round_trip` is in milliseconds, `loss` the percent each way."""
     rules = _RULES.format(name="hosts", hook="egress device ports", match="meta protocol ip", loss=loss)
     return _wire(cluster, "hosts", rules, math.ceil(round_trip / 2))
+
+
+def between_nodes(
+    cluster: str, addresses: Sequence[str], round_trip: int, loss: int
+) -> AbstractContextManager[None]:
+    """The same for the nodes of a local cluster, which have no router between them."""
+    ports = ", ".join(f"p{address.rpartition('.')[2]}" for address in addresses)
+    hook = f"ingress devices = {{ {ports} }}"
+    match = f"ip daddr {{ {', '.join(addresses)} }}"
+    rules = _RULES.format(name="nodes", hook=hook, match=match, loss=loss)
+    return _wire(cluster, "nodes", rules, math.ceil(round_trip / 2))
 
 
 def from_operator(cluster: str, round_trip: int) -> AbstractContextManager[None]:

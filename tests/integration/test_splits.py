@@ -2,69 +2,27 @@
 
 import os
 import time
-from collections import Counter
-from collections.abc import Iterator, Sequence
-from contextlib import contextmanager, suppress
-from dataclasses import dataclass
-from http.client import HTTPException
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
 from fabfile.node.shared.contract import HEALTH_PATH
 
-from ..campaign import witness
-from ..campaign.faults import KINDS, Victim
-from .lab import SUDO, Cluster, Home, call, eventually
+from .lab import Cluster, Home, eventually
+from .splits import (
+    FAULTS,
+    RUNS,
+    SINGLE,
+    Watched,
+    deaf_to,
+    describe,
+    require_no_repeated_run,
+    status_of,
+    watching,
+)
 from .stores import Stores
-from .web import Site, node_addresses
-from .website import await_service, describe_shop, sites, sql
-
-COMMAND = ("sleep", "424243")
-# It ignores TERM, for longer than any takeover.
-SINGLE = {"command": f"""/bin/sh -c 'trap "" TERM; exec {" ".join(COMMAND)}'""", "stop-timeout": 25}
-RUNS = "/var/tmp/job-runs"
-JOB = {"command": f"/bin/sh -c 'date +%H:%M >>{RUNS}'", "schedule": "* * * * *"}
-FAULTS = {kind.name: kind for kind in KINDS}
-
-
-@dataclass
-class Watched:
-    """A cluster with the single instance, and a witness of it outside the machines."""
-
-    cluster: Cluster
-    witness: witness.Witness
-
-    def places(self) -> list[str]:
-        return [node for node, _ in self.witness.looks(time.monotonic())[-1].running]
-
-    def place(self) -> str:
-        eventually(lambda: len(self.places()) == 1, within=60, what="it runs once")
-        return self.places()[0]
-
-    def await_successor(self, former: str) -> None:
-        eventually(lambda: set(self.places()) - {former}, within=40, what="another node runs it")
-
-    def twice(self, since: float) -> list[witness.Twice]:
-        return witness.twice(self.witness.looks(since))
-
-    def victim(self, node: str) -> Victim:
-        return Victim(self.cluster.id, node, COMMAND)
-
-
-@contextmanager
-def watching(cluster: Cluster, nodes: Sequence[str]) -> Iterator[Watched]:
-    with witness.Witness(cluster.id, nodes, COMMAND) as eyes:
-        yield Watched(cluster, eyes)
-
-
-def describe(home: Home, folder: Path, suite: str) -> Stores:
-    made = describe_shop(home, folder, suite)
-    made.document["fencing"] = False
-    made.document["services"]["web"].pop("build")
-    made.document["services"]["web"]["command"] = "/usr/bin/python3 app.py 8000 web"
-    made.document["services"] |= {"single": SINGLE, "job": JOB}
-    return made
+from .website import await_service, sites, sql
 
 
 @pytest.fixture(scope="module")
@@ -84,28 +42,7 @@ def watched(shop: Stores) -> Iterator[Watched]:
     await_service(shop)
     shop.require_all_keys()
     shop.require_all_files()
-    minutes = Counter(
-        word for node in shop.nodes for word in shop.machine(node).sudo(f"cat {RUNS}").out.split()
-    )
-    assert set(minutes.values()) <= {1}, minutes
-
-
-@contextmanager
-def deaf_to(cluster: Cluster, *pairs: tuple[str, str]) -> Iterator[None]:
-    """The first node of each pair gets no packet from the second."""
-
-    def nft(node: str, script: str) -> None:
-        assert call([*SUDO, "ip", "netns", "exec", f"sirikata-{cluster.id}.{node}", "nft", script]).exit == 0
-
-    addresses = node_addresses(cluster)
-    for node, other in pairs:
-        rule = f"type filter hook input priority 0; ip saddr {addresses[int(other[4:])]} drop;"
-        nft(node, f"table ip broken {{ chain input {{ {rule} }}; }}")
-    try:
-        yield
-    finally:
-        for node, _ in pairs:
-            nft(node, "delete table ip broken")
+    require_no_repeated_run(shop)
 
 
 def takes_writes(shop: Stores) -> bool:
@@ -114,12 +51,6 @@ def takes_writes(shop: Stores) -> bool:
 
 def timeline(cluster: Cluster) -> str:
     return " ".join(cluster.ok("cluster.timeline").out.split())
-
-
-def status_of(site: Site, path: str = "/") -> int:
-    with suppress(OSError, HTTPException):
-        return site.request(path=path)[0]
-    return 0
 
 
 @pytest.mark.parametrize(
@@ -148,7 +79,7 @@ def test_a_node_that_wakes_ends_its_instance_and_repeats_no_run(shop: Stores, wa
     assert FAULTS["machine frozen"].make(watched.victim(former))
     try:
         watched.await_successor(former)
-        healthy = watched.witness.looks(time.monotonic())[-1].running
+        healthy = watched.running()
         eventually(
             lambda: (
                 sum(len(shop.machine(node).sudo(f"cat {RUNS}").out) for node in shop.others(former)) > earlier
@@ -161,7 +92,7 @@ def test_a_node_that_wakes_ends_its_instance_and_repeats_no_run(shop: Stores, wa
 
     await_service(shop)
     assert all(overlap.seconds < 2 for overlap in watched.twice(began)), watched.twice(began)
-    assert watched.witness.looks(time.monotonic())[-1].running == healthy
+    assert watched.running() == healthy
 
 
 @pytest.mark.parametrize("ways", [2, 1], ids=["both ways", "one way"])
@@ -179,7 +110,7 @@ def test_with_a_broken_link_two_nodes_serve_and_the_third_refuses(
     def refusing() -> list[str]:
         return [node for node in ends if status_of(websites[node], HEALTH_PATH) == 503]
 
-    with deaf_to(cluster, *[(ends[0], ends[1]), (ends[1], ends[0])][:ways]):
+    with deaf_to(shop, *[(ends[0], ends[1]), (ends[1], ends[0])][:ways]):
         eventually(lambda: len(refusing()) == 1, within=45, what="one node fails its health path")
         [outside] = refusing()
         majority = shop.others(outside)
@@ -199,14 +130,14 @@ def test_with_a_broken_link_two_nodes_serve_and_the_third_refuses(
         eventually(lambda: timeline(cluster).count(alert) > earlier.count(alert), within=60, what="an alert")
 
     # A link that returns only for a moment changes nothing.
-    healthy = watched.witness.looks(time.monotonic())[-1].running
-    with deaf_to(cluster, (ends[0], ends[1])):
+    healthy = watched.running()
+    with deaf_to(shop, (ends[0], ends[1])):
         shop.await_writes(majority)
     while status_of(websites[outside], HEALTH_PATH) != 200:
         assert {status_of(websites[node]) for node in majority} == {200}
         assert time.monotonic() - began < 600, f"{outside} does not return"
     assert watched.twice(began) == []
-    assert watched.witness.looks(time.monotonic())[-1].running == healthy
+    assert watched.running() == healthy
 
 
 def test_the_primary_leaves_with_its_node_which_returns_when_the_quorum_needs_it(
@@ -222,7 +153,7 @@ def test_the_primary_leaves_with_its_node_which_returns_when_the_quorum_needs_it
         return all(status_of(websites[node]) == 200 for node in nodes) and takes_writes(shop)
 
     # Corosync drops node1, which learns of that only much later.
-    with deaf_to(cluster, ("node1", "node2"), ("node2", "node1")):
+    with deaf_to(shop, ("node1", "node2"), ("node2", "node1")):
         eventually(lambda: status_of(websites["node1"], HEALTH_PATH) == 503, within=45, what="node1 leaves")
         eventually(lambda: all_serve("node0", "node2"), within=45, what="the others serve")
         print(f"the database has failed over after {time.monotonic() - began:.0f} s")
@@ -248,7 +179,7 @@ def test_of_two_nodes_the_second_runs_it_only_if_the_first_is_known_to_be_off(
     cluster = pair.cluster
     with watching(cluster, pair.nodes) as watched:
         assert watched.place() == "node1"
-        with deaf_to(cluster, ("node0", "node1")):
+        with deaf_to(pair, ("node0", "node1")):
             watched.await_successor("node1")
         cluster.await_online("node0", "node1")
         watched.place()

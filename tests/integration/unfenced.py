@@ -4,10 +4,13 @@ import os
 import re
 import shlex
 from bisect import bisect_left
-from collections.abc import Iterator
+from collections.abc import Collection, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
+from itertools import pairwise
 from pathlib import Path
+
+import yaml
 
 from ..campaign.faults import KINDS
 from ..campaign.servers import Server
@@ -16,24 +19,12 @@ from .lab import Cluster, Home, eventually
 FAULTS = {kind.name: kind for kind in KINDS if kind.name in ("machine frozen", "cable pulled", "power cut")}
 _ACKNOWLEDGED = "/var/tmp/acknowledged"
 _READS = "/var/tmp/reads"
-_FILE = """\
-name: {name}
-suite: {suite}
-fencing: false
-packages: [python3-psycopg2]
-services:
-  db: {{postgresql: {{address: none}}}}
-  ledger:
-    source: {source}
-    command: /usr/bin/python3 write.py {acknowledged}
-    database: db
-    copies: all
-  reader:
-    source: {source}
-    command: /usr/bin/python3 read.py {reads}
-    database: db
-    copies: all
-"""
+_SOURCE = Path(__file__).with_name("ledger")
+_CLIENT = {"source": str(_SOURCE), "database": "db", "copies": "all"}
+CLIENTS = {
+    "ledger": _CLIENT | {"command": f"/usr/bin/python3 write.py {_ACKNOWLEDGED}"},
+    "reader": _CLIENT | {"command": f"/usr/bin/python3 read.py {_READS}"},
+}
 
 
 @dataclass
@@ -90,6 +81,14 @@ class Unfenced:
         eventually(are_replayed, within=5, what="the standbys have all rows")
         return len(rows)
 
+    def pause(self, nodes: Collection[str], since: float) -> float:
+        """The most seconds between two acknowledged rows on one of those nodes."""
+        pauses = []
+        for server in self.servers:
+            times = sorted(acknowledged(server).values()) if server.name in nodes else []
+            pauses += [later - earlier for earlier, later in pairwise(times) if later > since]
+        return max(pauses)
+
     def stale_reads(self, since: float) -> dict[str, list[float]]:
         """For each node, the times of its reads that lacked rows which were acknowledged before.
 
@@ -141,10 +140,10 @@ def post(server: Server, path: str, body: str) -> str:
 @contextmanager
 def unfenced(home: Home, suite: str, folder: Path) -> Iterator[Unfenced]:
     name = f"unfenced-{suite}-{os.getpid()}"
-    source = Path(__file__).with_name("ledger")
+    services = {"db": {"postgresql": {"address": "none"}}} | CLIENTS
+    document = {"name": name, "suite": suite, "fencing": False, "packages": ["python3-psycopg2"]}
     file = folder / "cluster.yaml"
-    text = _FILE.format(name=name, suite=suite, source=source, acknowledged=_ACKNOWLEDGED, reads=_READS)
-    file.write_text(text)
+    file.write_text(yaml.safe_dump(document | {"services": services}))
     home.ok("up", f"--file={file}", timeout=1800)
     yield Unfenced(Cluster(home, name))
     home.ok("down", name, "--delete-data")

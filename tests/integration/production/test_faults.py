@@ -8,6 +8,7 @@ from contextlib import contextmanager
 import pytest
 
 from ..lab import BUSY, eventually
+from ..splits import deaf_to
 from ..stores import FAULTS, FILES, KEYS, LEDGERS, MEDIA, Stores
 from ..test_rented import HOSTS, open_ports
 from .test_story import FAILOVER_PAUSE
@@ -119,6 +120,33 @@ def test_a_host_with_every_primary_the_disk_and_a_lock_is_lost_and_returns(
         require_noticed(site, lost, earlier_timeline)
 
     assert site.primary() != lost
+    site.require_all_keys()
+    site.require_all_files()
+    site.require_no_stale_read()
+
+
+def test_with_a_broken_link_two_hosts_serve_and_dns_leaves_the_third_out(production: World) -> None:
+    site = production.site
+    customer = production.customer
+    production.await_whole()
+    primary = production.database_primary()
+    other, bystander = site.others(primary)
+    began = time.monotonic()
+
+    with customer.ordering():
+        with deaf_to(site, (primary, other), (other, primary)):
+            eventually(lambda: len(production.published()) == 2, within=45, what="DNS leaves a host out")
+            majority = sorted(production.published())
+            assert bystander in majority
+            site.await_writes(majority)
+            customer.await_service()
+            [outside] = set(NODES) - set(majority)
+            assert f"the link between {outside} and" in str(site.cluster.status()["problems"])
+        production.await_whole()
+
+    customer.require_all_orders()
+    customer.require_pauses_below(FAILOVER_PAUSE * BUSY, since=began)
+    require_as_before(production, outside)
     site.require_all_keys()
     site.require_all_files()
     site.require_no_stale_read()
