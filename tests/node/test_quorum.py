@@ -1,11 +1,12 @@
 """When a node ends its single instances, and when it keeps away from the others."""
 
+from pathlib import Path
 from xml.etree import ElementTree
 
 import pytest
 
 from fabfile.core.pacemaker import cib, edit
-from fabfile.node.quorum import GRACE, SILENCE, TAKEOVER, rules, singles
+from fabfile.node.quorum import GRACE, SILENCE, TAKEOVER, returns, rules, singles
 from tests.builders import nodes, service
 
 DETECTION = 8
@@ -53,6 +54,31 @@ def test_a_split_between_two_looks_is_noticed(before: str, after: str, has_misse
     assert rules.has_missed_a_majority(joins(before), joins(after)) == has_missed
 
 
+@pytest.mark.parametrize(
+    ("members", "counted", "nodes", "is_outdated"),
+    [
+        pytest.param(1, 3, 3, True, id="dropped by the others"),
+        pytest.param(2, 3, 5, True, id="a bare majority has lost one more"),
+        pytest.param(2, 3, 3, False, id="the majority has dropped one"),
+        pytest.param(1, 2, 2, False, id="a half awaits the vote of the quorum device"),
+        pytest.param(1, 1, 3, False, id="its votes are counted"),
+    ],
+)
+def test_a_minority_does_not_trust_the_quorum_of_an_earlier_ring(
+    members: int, counted: int, nodes: int, is_outdated: bool
+) -> None:
+    assert rules.is_quorum_outdated(members, counted, nodes) == is_outdated
+
+
+def test_only_the_return_of_a_node_delays_a_start(tmp_path: Path) -> None:
+    path = str(tmp_path / "joins")
+    assert returns.note({"node0": 1, "node1": 4}, path) == 0
+    assert returns.note({"node0": 1}, path) == 0
+    assert returns.note({"node0": 1, "node2": 1}, path) == 0
+    first = returns.note({"node0": 1, "node1": 5}, path)
+    assert 0 < returns.note({"node0": 1, "node1": 5}, path) < first <= GRACE
+
+
 def isolated(at: float = 0, exclusion: rules.Exclusion | None = None) -> rules.Exclusion:
     exclusion = exclusion or rules.Exclusion()
     for _ in range(3):
@@ -85,6 +111,14 @@ def test_a_flapping_link_keeps_the_node_away() -> None:
         assert exclusion.is_isolated
 
 
+def test_the_short_failures_of_a_flapping_link_add_up() -> None:
+    exclusion = rules.Exclusion()
+    for now in range(31):
+        assert not exclusion.is_isolated
+        exclusion.review(MAJORITY, [] if now % 15 else ["node2"], now)
+    assert exclusion.is_isolated
+
+
 def test_a_node_that_has_returned_too_early_waits_longer() -> None:
     exclusion = isolated()
     assert seconds_until_return(exclusion, 0) == 20
@@ -108,6 +142,8 @@ def configuration(**options: str) -> ElementTree.Element:
     ]
     root = ElementTree.Element("cib")
     root.append(ElementTree.fromstring(cib.services_xml(services, nodes())))
+    foreign = {"id": "foreign", "class": "systemd", "type": "apache2"}
+    root[0][0].append(ElementTree.Element("primitive", foreign))
     properties = ElementTree.SubElement(root[0], "crm_config")
     values = {name.replace("_", "-"): value for name, value in options.items()}
     properties.append(edit.pairs("cluster_property_set", "options", values))

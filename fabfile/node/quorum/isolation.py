@@ -6,10 +6,12 @@ programs.  It uses routing rules, ip-rule(8), since not every node has nftables.
 
 import json
 import subprocess
+from collections.abc import Collection
 from contextlib import suppress
 from ipaddress import ip_address
 
 from .. import corosync, files, master
+from ..commands import run
 from ..depot import suppliers
 from ..events.departed import database_ports
 from ..redis import member
@@ -18,6 +20,7 @@ from ..shared.contract import (
     ETCD_CLIENT_PORT,
     ETCD_PEER_PORT,
     GLUSTER_PORT,
+    LAUNCH,
     PROXY_PEERS_PORT,
     QUORUM_ISOLATED,
 )
@@ -26,10 +29,14 @@ from . import standing
 _PRIORITY = "12445"  # tells our rules from all others
 _COROSYNC_PORTS = "5405-5406"
 _TIMEOUT = 3  # seconds
+_FAREWELL = 5  # seconds
 
 
-def survey(own: str) -> tuple[list[str], list[str]]:
-    """The nodes that have quorum without this one, and those of them that do not answer."""
+def survey(own: str, unlinked: Collection[str] = ()) -> tuple[list[str], list[str]]:
+    """The nodes that have quorum without this one, and those of them that do not answer.
+
+    `unlinked`: those that are known not to answer, so that nobody waits for them.
+    """
     settings = master.agent_settings()
     if settings is None:
         return [], []
@@ -40,11 +47,21 @@ def survey(own: str) -> tuple[list[str], list[str]]:
         return supplier.node, json.loads(document)["members"] if document else []
 
     answers: dict[str, list[str]] = {}
-    peers = [supplier for supplier in suppliers.everyone(settings) if supplier.node]
+    peers = [
+        supplier
+        for supplier in suppliers.everyone(settings)
+        if supplier.node and supplier.node not in unlinked
+    ]
     with suppress(OSError):
         answers = dict(suppliers.ask(peers, members)) if peers else {}
     majority = next((names for names in answers.values() if names and own not in names), [])
     return majority, [name for name in majority if name not in answers]
+
+
+def prepare() -> None:
+    """Say farewell while some links still work.  That only saves time, so it gets little."""
+    if database_ports():
+        run(LAUNCH, "postgresql.patroni.resignation", timeout=_FAREWELL)
 
 
 def impose(own: str, unreached: list[str]) -> None:

@@ -8,13 +8,12 @@ from typing import NoReturn
 from .. import corosync, files
 from ..commands import run
 from ..service.parameters import STATE_FOLDER
-from . import TAKEOVER, isolation, rules, singles, standing, takeover, view
+from . import TAKEOVER, isolation, returns, rules, singles, standing, takeover, view
 from .view import Members, View
 
 # All in seconds.
 _INTERVAL = 1
 _SHORT_INTERVAL = 0.2
-_SURVEY_INTERVAL = 2
 _SHORTEST_TIMEOUT = 2
 # After this program has stood still, for which it looks more often whether Corosync has, too.
 _AFTER_PAUSE = 3
@@ -40,12 +39,12 @@ class Controller:
 class Monitor:
     def __init__(self) -> None:
         now = time.monotonic()
-        self.members = Members(own="", first="", joins={}, detection=0)
+        self.members = Members(own="", first="", joins={}, detection=0, nodes=0)
         self._lease = rules.Lease(now)
         self._controller = Controller()
         self._term = 0
-        self._tokens = ""
-        self._ring = ""
+        self._counters = view.Counters()
+        self._rings = ""
         self._ring_since: float | None = None
         self._is_alone_by_consent = False
         self._looked = now
@@ -64,10 +63,11 @@ class Monitor:
         if self._controller.has_ended():
             self._end_singles("Pacemaker has ended")
 
-        earlier_tokens = self._tokens
-        self._tokens = view.tokens(self._patience()) or earlier_tokens
-        current = view.read(self._patience()) if self._tokens != earlier_tokens else None
-        if current and self._follow_members(current):
+        earlier = self._counters
+        self._counters = view.counters(self._patience()) or earlier
+        has_token = self._counters.tokens != earlier.tokens
+        current = view.read(self._patience()) if has_token and self._follow_members() else None
+        if current:
             self._judge(current, began - _INTERVAL)
 
         # If it was this program that has been slow, the next look decides.
@@ -93,9 +93,9 @@ class Monitor:
         self._handled_pause = end
         return is_new and seconds > self.members.detection
 
-    def _follow_members(self, current: View) -> bool:
-        """Returns whether `members` is that of this ring."""
-        if current.ring == self._ring:
+    def _follow_members(self) -> bool:
+        """Returns whether `members` is that of the present ring."""
+        if self._counters.rings == self._rings:
             return True
         members = view.members(_SHORTEST_TIMEOUT)
         if members is None:
@@ -103,14 +103,16 @@ class Monitor:
         if rules.has_missed_a_majority(self.members.joins, members.joins):
             self._end_singles("the other nodes have gone on without this one")
         self.members = members
-        self._ring = current.ring
+        returns.note(members.joins)
+        self._rings = self._counters.rings
         self._ring_since = time.monotonic()
         self._is_alone_by_consent = False
         return True
 
     def _judge(self, current: View, heard: float) -> None:
         """`heard`: the time since which this node has had a token."""
-        if not current.is_quorate:
+        is_outdated = rules.is_quorum_outdated(len(self.members.joins), current.size, self.members.nodes)
+        if is_outdated or not current.is_quorate:
             reason = standing.NO_QUORUM
         elif current.has_two_nodes and not self._may_go_on_alone():
             cluster = corosync.cluster_name()
@@ -149,24 +151,32 @@ class Monitor:
                 Thread(target=takeover.seconds_left, daemon=True).start()
 
 
+def _survey(own: str, *, is_isolated: bool) -> tuple[list[str], list[str]]:
+    """Like isolation.survey().  A node that the others have dropped may claim its quorum for a long time."""
+    if is_isolated:
+        return isolation.survey(own)
+    unlinked = view.unlinked(_SHORTEST_TIMEOUT) if own and standing.confirmed() is None else []
+    return isolation.survey(own, unlinked) if unlinked else ([], [])
+
+
 def _keep_away_while_a_link_is_broken(monitor: Monitor) -> NoReturn:
     exclusion = rules.Exclusion()
     while True:
-        time.sleep(_SURVEY_INTERVAL)
+        time.sleep(_INTERVAL)
         was_isolated = exclusion.is_isolated
         own = monitor.members.own
-        lacks_quorum = standing.denial() == standing.NO_QUORUM
-        majority, unreached = isolation.survey(own) if lacks_quorum else ([], [])
+        majority, unreached = _survey(own, is_isolated=was_isolated)
         exclusion.review(majority, unreached, time.monotonic())
+        if exclusion.is_isolated and not was_isolated:
+            print(
+                f"this node keeps away from the others: it does not reach {', '.join(unreached)}", flush=True
+            )
+            isolation.prepare()
         if exclusion.is_isolated:
             isolation.impose(own, unreached)
         elif was_isolated:
             isolation.lift()
             print("this node returns to the others", flush=True)
-        if exclusion.is_isolated and not was_isolated:
-            print(
-                f"this node keeps away from the others: it does not reach {', '.join(unreached)}", flush=True
-            )
 
 
 def main(_arguments: list[str]) -> int:

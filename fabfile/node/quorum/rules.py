@@ -6,7 +6,8 @@ from collections.abc import Collection, Mapping
 from . import GRACE, SILENCE
 
 # Of the last looks at the other nodes, so many must show a broken link.  A node that joins shows one or two.
-_LOOKS = 8
+# The looks of a minute count, so that the short failures of a flapping link add up.
+_LOOKS = 60
 _EVIDENCE = 3
 # Seconds for which all links must work before a node returns.  They double whenever it returns too early.
 SHORTEST_HOLD = 20
@@ -21,6 +22,11 @@ def has_missed_a_majority(before: Mapping[str, int], after: Mapping[str, int]) -
     """
     returned = [name for name in before if after.get(name, before[name]) != before[name]]
     return bool(returned) and 2 * len(returned) >= len(before)
+
+
+def is_quorum_outdated(members: int, counted: int, nodes: int) -> bool:
+    """Whether a minority of the `nodes` still claims the quorum of the `counted` members that it once had."""
+    return members < counted and 2 * members < nodes
 
 
 class Lease:

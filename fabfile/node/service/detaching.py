@@ -5,7 +5,7 @@ from collections.abc import Callable
 from functools import partial
 
 from .. import files, ocf
-from ..quorum import takeover
+from ..quorum import returns, takeover
 from . import failures, place, waiting
 from .background import Operation
 from .parameters import Service, parameter
@@ -26,8 +26,9 @@ def start(service: Service, action: Action) -> None:
         stopping.await_worker()
         if stopping.is_unfinished:
             raise ocf.Failed("its last stop has failed")
-        waiting.before_start(service)
-        takeover.await_turn(service)
+        with returns.minded(service):
+            waiting.before_start(service)
+            takeover.await_turn(service)
 
     files.remove(service.failing_file)
     place.forget(service)

@@ -105,7 +105,7 @@ def follow(server: Server) -> NoReturn:
             _kill(server, "Patroni")
 
         segment = replayed_segment(_titles(postmaster))
-        if replay.lasts(segment, time.monotonic()) and segment and not _is_paused(server):
+        if replay.lasts(segment, time.monotonic()) and segment and not is_paused(server):
             with suppress(Unavailable):
                 _recreate_if_lost(server, segment)
 
@@ -131,7 +131,7 @@ def _knock(server: Server) -> bool:
 
 def _kill(server: Server, frozen: str) -> None:
     """Kill Patroni with its server; systemd starts it again."""
-    if not _is_paused(server):
+    if not is_paused(server):
         logging.warning("%s has not run for %d s: killing %s", frozen, LIMIT, server.unit)
         _run("systemctl", "kill", "--signal=KILL", server.unit)
 
@@ -149,7 +149,7 @@ def _recreate_if_lost(server: Server, segment: str) -> None:
         server.ask("POST", "/reinitialize", {"force": True}, timeout=60)
 
 
-def _is_paused(server: Server) -> bool:
+def is_paused(server: Server) -> bool:
     """Whether Patroni is in maintenance mode, in which it would not start the server again."""
     try:
         config = etcd.read(f"{server.id}/", stale=True).get("config")

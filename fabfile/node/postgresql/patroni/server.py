@@ -8,6 +8,8 @@ from pathlib import Path
 from .. import sessions
 from . import https
 
+FOLDER = "/etc/sirikata-cluster/postgresql"
+
 
 @dataclass(frozen=True)
 class Server:
@@ -21,7 +23,7 @@ class Server:
 
     @classmethod
     def load(cls, database_id: str) -> "Server":
-        lines = Path("/etc/sirikata-cluster/postgresql", database_id).read_text().splitlines()
+        lines = Path(FOLDER, database_id).read_text().splitlines()
         values = dict(line.split("=", 1) for line in lines)
         return cls(database_id, values["version"], values["node"], values["port"], values["api_port"])
 
