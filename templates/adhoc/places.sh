@@ -8,7 +8,7 @@ places='
   /etc/sirikata-cluster /usr/lib/sirikata-cluster /usr/local/lib/sirikata-cluster /usr/lib/ocf/resource.d/sirikata
   /opt/sirikata /opt/sirikata-cluster /run/sirikata-cluster-releases.lock /var/lib/sirikata /var/log/sirikata /run/sirikata /run/sirikata-cluster/maps /run/sirikata-cluster/applied*
   /run/sirikata-cluster/accepted /run/sirikata-cluster/agent-failure /run/sirikata-events /run/sirikata-cluster.apt-lists /usr/sbin/fence_sirikata_*
-  /var/cache/sirikata-builds /run/sirikata-jobs /run/sirikata-cluster/migrations
+  /var/cache/sirikata-builds /run/sirikata-jobs /run/sirikata-cluster/migrations /run/systemd/system/*.d/50-sirikata-quorum.conf
   /var/lib/containers/sirikata-cluster /run/sirikata-units /run/sirikata-container /run/sirikata-proxy
   /run/sirikata-cluster-run.* /run/sirikata-cluster-puppet.lock /etc/hosts.sirikata
   /etc/apt/apt.conf.d/52sirikata-cluster /run/sirikata-cluster/security-updates /run/sirikata-cluster/lists-*

@@ -9,6 +9,7 @@ import pytest
 
 from fabfile.node.shared.contract import HEALTH_PATH
 
+from ..campaign.faults import Victim
 from .lab import Cluster, Home, eventually
 from .splits import (
     FAULTS,
@@ -69,6 +70,38 @@ def test_a_single_instance_that_ignores_its_signal_never_runs_twice(watched: Wat
     watched.cluster.await_online()
     watched.place()
     assert watched.twice(began) == []
+
+
+def test_a_unit_and_a_run_that_the_user_has_started_end_before_their_takeover(shop: Stores) -> None:
+    cluster = shop.cluster
+    of_unit, of_job = ("sleep", "424245"), ("sleep", "424246")
+    # SIGCONT does not end it, so that only a kill does.
+    unit = f"[Service]\nExecStart={' '.join(of_unit)}\nUser=nobody\nKillSignal=CONT\nTimeoutStopSec=20\n"
+    for node in shop.nodes:
+        assert shop.machine(node).sudo("cat >/run/systemd/system/stubborn.service", unit.encode()).exit == 0
+    cluster.ok("resource.add", "unit", "systemd:stubborn", "--on=1")
+    script = f"/bin/sh -c 'exec {' '.join(of_job)}'"
+    cluster.ok("service.add", "yearly", script, "--schedule=0 0 1 1 *", "--on=1")
+    job = Victim(cluster.id, "node1", of_job)
+
+    with (
+        watching(cluster, shop.nodes, of_unit) as watched,
+        cluster.home.start("service.run", cluster.name, "yearly") as run,
+    ):
+        assert watched.place() == "node1"
+        eventually(lambda: job.find("service"), within=20, what="the job runs")
+        assert job.link("down")
+        try:
+            watched.await_successor("node1")
+            assert not job.find("service")
+        finally:
+            job.link("up")
+            run.kill()
+        cluster.await_online()
+        assert watched.twice(0) == []
+
+    for service in ("unit", "yearly"):
+        cluster.ok("service.remove", service)
 
 
 def test_a_node_that_wakes_ends_its_instance_and_repeats_no_run(shop: Stores, watched: Watched) -> None:

@@ -6,7 +6,7 @@ from xml.etree import ElementTree
 import pytest
 
 from fabfile.core.pacemaker import cib, edit
-from fabfile.node.quorum import GRACE, SILENCE, TAKEOVER, returns, rules, singles
+from fabfile.node.quorum import GRACE, SILENCE, TAKEOVER, gate, returns, rules, singles
 from tests.builders import nodes, service
 
 DETECTION = 8
@@ -161,3 +161,15 @@ def configuration(**options: str) -> ElementTree.Element:
 )
 def test_only_what_another_node_would_start_is_killed(options: dict[str, str], ids: list[str]) -> None:
     assert singles.movable(configuration(**options), "node1") == ids
+    assert singles.movable_units(configuration(**options), "node1") == (["nginx"] if ids else [])
+
+
+def test_only_the_units_that_can_move_keep_their_gate(tmp_path: Path) -> None:
+    def gated() -> list[str]:
+        return sorted(path.parent.name for path in tmp_path.glob("*/*.conf"))
+
+    assert gate.place_before(["nginx", "php8.2-fpm.service", "srv.mount"], str(tmp_path))
+    assert gated() == ["nginx.service.d", "php8.2-fpm.service.d"]
+    assert gate.place_before(["nginx"], str(tmp_path))
+    assert gated() == ["nginx.service.d"]
+    assert not gate.place_before(["nginx"], str(tmp_path))

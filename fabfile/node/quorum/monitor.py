@@ -2,13 +2,15 @@
 
 import os
 import time
+from contextlib import suppress
 from threading import Thread
 from typing import NoReturn
 
 from .. import corosync, files
 from ..commands import run
+from ..proxy.stopped import CONFIGURATION
 from ..service.parameters import STATE_FOLDER
-from . import TAKEOVER, isolation, returns, rules, singles, standing, takeover, view
+from . import TAKEOVER, gate, isolation, returns, rules, singles, standing, takeover, view
 from .view import Members, View
 
 # All in seconds.
@@ -140,7 +142,9 @@ class Monitor:
 
     def _end_singles(self, reason: str) -> None:
         self._term += 1
-        if ended := singles.end(singles.movable(singles.saved_cib(), self.members.own)):
+        cib = singles.saved_cib()
+        units = singles.movable_units(cib, self.members.own)
+        if ended := singles.end(singles.movable(cib, self.members.own), units):
             print(f"killed {', '.join(ended)}: {reason}", flush=True)
 
     def _note_losses(self) -> None:
@@ -179,11 +183,25 @@ def _keep_away_while_a_link_is_broken(monitor: Monitor) -> NoReturn:
             print("this node returns to the others", flush=True)
 
 
+def _keep_gates_before_units(monitor: Monitor) -> NoReturn:
+    handled = None
+    while True:
+        time.sleep(_INTERVAL)
+        own = monitor.members.own
+        with suppress(OSError):  # a new node has no configuration
+            saved = (own, os.path.getmtime(CONFIGURATION))
+            if saved != handled and gate.place_before(singles.movable_units(singles.saved_cib(), own)):
+                gate.reload_systemd()
+            handled = saved
+
+
 def main(_arguments: list[str]) -> int:
-    """Returns only if the thread has failed; systemd then lifts the isolation, and starts both again."""
+    """Returns only if a thread has failed; systemd then lifts the isolation, and starts all again."""
     monitor = Monitor()
-    links = Thread(target=_keep_away_while_a_link_is_broken, args=[monitor], daemon=True)
-    links.start()
-    while links.is_alive():
+    duties = (_keep_away_while_a_link_is_broken, _keep_gates_before_units)
+    threads = [Thread(target=duty, args=[monitor], daemon=True) for duty in duties]
+    for thread in threads:
+        thread.start()
+    while all(thread.is_alive() for thread in threads):
         time.sleep(monitor.look())
     return 1

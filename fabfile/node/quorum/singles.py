@@ -1,7 +1,7 @@
 """The single instances and jobs that another node would start without fencing this one first."""
 
 import os
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from xml.etree import ElementTree
 
@@ -19,19 +19,36 @@ _TIMEOUT = 2  # seconds
 
 def movable(cib: ElementTree.Element, node: str) -> list[str]:
     """Their ids.  With fencing there are none, and in maintenance nothing moves."""
+    return [
+        primitive.get("id", "")
+        for primitive in _movable(cib, node, "[@provider='sirikata'][@type='service']")
+    ]
+
+
+def movable_units(cib: ElementTree.Element, node: str) -> list[str]:
+    """Likewise, the units of the services whose command is `systemd:UNIT`."""
+    return [
+        primitive.get("type", "")
+        for primitive in _movable(cib, node, "[@class='systemd']")
+        # Resources of other tools lack this set, and are left to Pacemaker.
+        if primitive.find(f"instance_attributes[@id='{primitive.get('id')}.parameters']") is not None
+    ]
+
+
+def _movable(cib: ElementTree.Element, node: str, condition: str) -> list[ElementTree.Element]:
     if is_fenced(cib) or _is_set(cib, _OPTIONS, "maintenance-mode"):
         return []
     if _is_set(cib, f"configuration/nodes/node[@uname='{node}']/*", "maintenance"):
         return []
 
-    ids = []
-    for primitive in cib.iterfind("configuration/resources/primitive[@provider='sirikata'][@type='service']"):
+    primitives = []
+    for primitive in cib.iterfind(f"configuration/resources/primitive{condition}"):
         name = primitive.get("id", "")
         is_bound = cib.find(f"configuration/constraints/rsc_location[@id='{name}.pinned']") is not None
         is_managed = _is_set(primitive, "meta_attributes", "is-managed", default=True)
         if is_managed and not is_bound and not _is_set(primitive, "meta_attributes", "maintenance"):
-            ids.append(name)
-    return ids
+            primitives.append(primitive)
+    return primitives
 
 
 def is_fenced(cib: ElementTree.Element) -> bool:
@@ -52,30 +69,56 @@ def saved_cib() -> ElementTree.Element:
         return ElementTree.Element("cib")
 
 
-def end(ids: Iterable[str]) -> list[str]:
-    """Kill those that run here, and stop their timers.  Returns their ids."""
+def end(ids: Iterable[str], other_units: Sequence[str]) -> list[str]:
+    """Kill those services and units that run here, and stop the timers of jobs.  Returns their names."""
+    services = [Service(name) for name in ids]
     running = units.processes()
     ended = []
-    timers = []
+    jobs = []
     is_pacemaker_unaware = False
-    for service in map(Service, ids):
+    for service in services:
         has_timer = os.path.exists(timer.parameters_file(service.name))
         if has_timer:
             files.remove(timer.parameters_file(service.name))
-            timers.append(timer.timer_unit(service))
+            jobs.append(service)
         # A stop removes this file first.  With it, the end would be reported as a failure.
         is_pacemaker_unaware |= has_timer or os.path.exists(service.running_file)
         files.remove(service.running_file)
-        if service.unit in running:
+        own_units = running.keys() & {service.unit, files.read_text(timer.unit_file(service.name))}
+        for unit in own_units:
             with suppress(OSError):  # it has just ended
-                units.kill(service.unit)
-        if has_timer or service.unit in running:
+                units.kill(unit)
+        if has_timer or own_units:
             ended.append(service.name)
 
+    states = _states(other_units)
+    if states:
+        run("systemctl", "kill", "--signal=KILL", "--", *states, timeout=_TIMEOUT)
+        is_pacemaker_unaware |= set(states.values()) != {"deactivating"}
+
     if is_pacemaker_unaware:
-        # It would report them to the majority, which stops both instances of a service that runs twice.
-        # systemd starts it again, and it takes the copies of services as it finds them.
-        run("systemctl", "kill", "--signal=KILL", "pacemaker.service", timeout=_TIMEOUT)
-    if timers:
-        run("systemctl", "stop", "--no-block", "--", *timers, timeout=_TIMEOUT)
-    return ended
+        _restart_pacemaker(services, jobs)
+    if to_stop := [*map(timer.timer_unit, jobs), *states]:
+        run("systemctl", "stop", "--no-block", "--", *to_stop, timeout=_TIMEOUT)
+    return [*ended, *states]
+
+
+def _restart_pacemaker(services: Iterable[Service], jobs: Iterable[Service]) -> None:
+    """It would report the services to the majority, which stops both instances of one that runs twice.
+
+    systemd starts it again, and it takes the copies of services as it finds them.
+    """
+    # These would delay that start, while they try to record the end of their runs.
+    runners = [f"sirikata-job@{job.name}.service" for job in jobs]
+    run("systemctl", "kill", "--signal=KILL", "pacemaker.service", *runners, timeout=_TIMEOUT)
+    for service in services:
+        # Its worker has ended with Pacemaker.  A probe would take the mark for an instance that has failed.
+        files.remove(f"{service.file_prefix}.starting")
+
+
+def _states(names: Sequence[str]) -> dict[str, str]:
+    """The state of each of those units that may have processes: systemctl(1), `is-active`."""
+    states = run("systemctl", "is-active", "--", *names, timeout=_TIMEOUT).out.split() if names else []
+    return {
+        name: state for name, state in zip(names, states, strict=False) if state not in ("inactive", "failed")
+    }

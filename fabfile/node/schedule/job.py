@@ -118,6 +118,7 @@ def _mark(service: Service) -> list[str]:
 def _run(service: Service, unit: str, term: int, *, attached: bool) -> int:
     node = parameter("CRM_meta_on_node")
     begun = Record(timer.calendar_id(), timer.next_time(), int(time.time()), node, "running")
+    files.replace(timer.unit_file(service.name), unit.encode())
     run(*_mark(service), "--update=1")
     try:
         with once.holding_release(service):

@@ -23,6 +23,11 @@ def parameters_file(job: str) -> str:
     return f"{FOLDER}/{job}.json"
 
 
+def unit_file(job: str) -> str:
+    """Has the unit of the job's last run on this node.  One of `service.run` has a random name."""
+    return f"{FOLDER}/{job}.unit"
+
+
 def timer_unit(service: Service) -> str:
     return f"sirikata-job@{service.name}.timer"
 
