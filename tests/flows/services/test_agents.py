@@ -1,10 +1,12 @@
 """The parameters of agents, checked on the nodes before anything changes."""
 
+from typing import Any
+
 import pytest
 
 from fabfile.core.errors import UsageError
 from fabfile.flows.services import add, agents
-from tests.builders import service
+from tests.builders import service, spec
 from tests.flows.simulated import Cluster
 
 METADATA = """<resource-agent name="redis"><shortdesc>Redis server</shortdesc><parameters>
@@ -43,6 +45,29 @@ def test_a_wrong_parameter_is_refused(command: str, said: str, text: str) -> Non
         add.add(cluster.session, service("db", command))
     assert text in str(raised.value)
     assert (cluster.spec.services, cluster.ran) == ((), [])
+
+
+@pytest.mark.parametrize(
+    ("fencing", "device", "options", "is_refused"),
+    [
+        (False, "/dev/vdb", {}, True),
+        (False, "UUID=1234", {}, True),
+        (False, "/dev/vdb", {"on": 0, "failover": False}, False),
+        (False, "files:/srv", {}, False),
+        (True, "/dev/vdb", {}, False),
+    ],
+)
+def test_a_disk_moves_between_nodes_only_with_fencing(
+    fencing: bool, device: str, options: dict[str, Any], is_refused: bool
+) -> None:
+    metadata = answer().replace('"config"', '"device"')
+    cluster = Cluster(spec=spec(fencing=fencing), agent=metadata)
+    disk = service("disk", f"ocf:heartbeat:Filesystem device={device}", **options)
+    if is_refused:
+        with pytest.raises(UsageError, match="on two nodes at once"):
+            add.add(cluster.session, disk)
+    else:
+        assert add.add(cluster.session, disk).running
 
 
 def test_a_longer_time_limit_is_recommended() -> None:
