@@ -22,6 +22,7 @@ from typing import Any, cast
 
 import pytest
 
+from fabfile.core.errors import NodeError
 from fabfile.core.pacemaker import edit
 from fabfile.core.pacemaker.cib import PREVIOUS, parse_services
 from fabfile.core.pacemaker.status import STATUS_COMMAND
@@ -214,7 +215,7 @@ class Deployments(Cluster):
                 return self._synchronize(prunes="--keep" not in summary)
             request = json.loads(stdin)
             if "--prepare" not in summary:
-                return self._migrate(request)
+                return self._migrate(node, request)
             self.meanwhile()
             return self._stage(request)
         return super().sudo(node, script, stdin=stdin, check=check)
@@ -239,13 +240,15 @@ class Deployments(Cluster):
         self.staged |= {f"{release['service']}/{release['id']}": {} for release in manifest["releases"]}
         return Result(0, "{}", "")
 
-    def _migrate(self, request: dict[str, Any]) -> Result:
+    def _migrate(self, node: Node, request: dict[str, Any]) -> Result:
         parameters, service_id = request["parameters"], request["service"]
         if version := parameters.get("secrets_version"):
             assert f"{service_id}.{version}" in self.staged, "the migration lacks its secrets"
         if release := parameters.get("release"):
             assert f"{parameters.get('extends', service_id)}/{release}" in self.staged, "it lacks its release"
         self.meanwhile()
+        if request["script"] == "poweroff":
+            raise NodeError(node.name, "was silent for 30 s")
         if request["script"] == "false":
             return Result(1, "no such column", "")
         if (request["service"], request["deployment"]) not in self.migrated:

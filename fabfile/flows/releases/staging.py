@@ -227,13 +227,18 @@ def run_migration(
 def _ending_with_command(session: Session, node: Node, service: Service) -> Iterator[None]:
     """Stop a migration at Ctrl-C, since it may hold locks or wait for them.  Say so if it may run on."""
     stop = manifest.stop_migration_command(service)
-    remedy = f"To end it: fab cluster.nodes.run {session.spec.name} 'sudo {stop}' --on={node.index}"
+    name = session.spec.name
+    remedy = f"To end it: fab cluster.nodes.run {name} 'sudo {stop}' --on={node.index}"
     warning = f"the migration of {service.id} may still run on {node.name}. {remedy}"
     try:
         yield
-    except NodeError:
-        session.report.warn(warning)
-        raise
+    except NodeError as error:
+        raise ClusterError(
+            f"{error}\nThe migration of {service.id} may be incomplete. What it has committed stays, and no"
+            f" service has changed. See whether {node.name} still runs: fab cluster.status {name}\n"
+            f"If it is off, run the same command again, and another node starts the migration from the"
+            f" beginning.\nIf it runs, so may the migration. {remedy}"
+        ) from error
     except KeyboardInterrupt:
         try:
             session.remote.sudo(node, stop, check=False, timeout=_SILENCE)

@@ -153,10 +153,11 @@ def test_after_any_interruption_the_command_resumes_and_up_leaves_a_whole_state(
     [
         (lambda shop: shop.deploy("3", env={"MODE": "exits"}), "web has returned to release 2"),
         (lambda shop: shop.deploy("3", migrate="false"), "no such column"),
+        (lambda shop: shop.deploy("3", migrate="poweroff"), "(?s)no service has changed.*same command again"),
         (lambda shop: shop.apply(shop.web("3", env={"MODE": "hangs"})), "web has returned to release 2"),
         (lambda shop: shop.set_secret("wrong"), "web has returned to release 2"),
     ],
-    ids=["exits", "migration", "never ready", "secret"],
+    ids=["exits", "migration", "lost during the migration", "never ready", "secret"],
 )
 def test_a_change_that_fails_is_undone(shop: Shop, command: Callable[[Shop], object], reason: str) -> None:
     before = shop.state()
