@@ -188,6 +188,7 @@ def test_without_quorum_there_is_one_incident_and_then_one_for_the_node_that_sta
         "firing: node1 was lost and fenced; web runs on node0 after 607.0 s",
     ]
     assert [event.subject for event in scene.events if event.kind == "node-lost"] == ["node1", "node2"]
+    assert [event.detail for event in scene.events if event.kind == "quorum-lost"] == ["as seen from node0"]
 
 
 @pytest.mark.parametrize(("was_sent", "messages"), [(True, ["resolved"]), (False, [])])

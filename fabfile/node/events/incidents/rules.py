@@ -87,13 +87,13 @@ def _without_quorum(review: Review) -> None:
     status = review.status
     absent = [name for name, node in status.nodes.items() if not node.online]
     lost = [name for name in absent if not status.nodes[name].clean]
+    # The absent nodes may be a majority that runs everything.
+    present = [name for name in status.nodes if name not in absent]
     if not status.coordinator:
         grace = _NO_COORDINATOR
         text = f"the cluster has had no coordinator for {grace} s, so it recovers no services"
     else:
         grace = _NO_QUORUM if lost else _NO_QUORUM_AFTER_SHUTDOWNS
-        # The absent nodes may be a majority that runs everything.
-        present = [name for name in status.nodes if name not in absent]
         text = f"no services run on {listed(present)}, for lack of a quorum without {listed(absent)}"
     if not review.persists(QUORUM, grace) or review.is_open("quorum", "cluster"):
         return
@@ -102,7 +102,9 @@ def _without_quorum(review: Review) -> None:
         member = review.state.members.get(name)
         if member and member.status in ("online", "missing"):
             nodes.miss(review, name)
-    review.events.append(Event(review.state.suspicions[QUORUM], "quorum-lost", "cluster", "critical"))
+    since = review.state.suspicions[QUORUM]
+    detail = f"as seen from {listed(present)}" if present else ""
+    review.events.append(Event(since, "quorum-lost", "cluster", "critical", detail=detail))
     review.announce("quorum", "cluster", "critical", text)
 
 
