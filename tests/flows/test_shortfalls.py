@@ -25,7 +25,7 @@ WORKER = {"command": "/bin/true"}
 def cluster(project: Project, monkeypatch: pytest.MonkeyPatch) -> Cluster:
     """The library on the simulated cluster, whose machines keep no lock, timeline or status."""
     monkeypatch.setattr(project.cluster, "pinned", lambda: project.cluster.saved, raising=False)
-    monkeypatch.setattr(lock, "held", lambda session, *_: nullcontext(session))
+    monkeypatch.setattr(lock, "held", lambda session, *_: nullcontext((session, None)))
     monkeypatch.setattr(history, "recording", lambda *_: nullcontext())
     monkeypatch.setattr(status, "status", lambda session: None)
     (project.folder / "web.conf").write_text("listen 80")

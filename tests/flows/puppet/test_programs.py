@@ -1,7 +1,7 @@
 """A change first brings the nodes to this version, and an older tool refuses."""
 
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import contextmanager, nullcontext
 from dataclasses import replace
 from pathlib import Path
 
@@ -46,8 +46,9 @@ def commands_on(session: Session, monkeypatch: pytest.MonkeyPatch) -> Cluster:
     def opened(*arguments: object, **options: object) -> Iterator[Session]:
         yield session
 
-    for module, name in ((sessions, "changing"), (lock, "held"), (history, "recording")):
+    for module, name in ((sessions, "changing"), (history, "recording")):
         monkeypatch.setattr(module, name, opened)
+    monkeypatch.setattr(lock, "held", lambda *_: nullcontext((session, None)))
     return Cluster(session.spec.name)
 
 
