@@ -5,6 +5,7 @@ from typing import Final
 
 from .look import Question
 from .postgresql import settings
+from .spec import copies
 from .spec.cluster import ClusterSpec
 from .spec.database import Database
 from .spec.node import node_name
@@ -39,7 +40,7 @@ def needs(spec: ClusterSpec, index: int) -> dict[str, int]:
     movable = {}
     for service in spec.services:
         if service.copies or pin(service) == index:
-            amounts[service.id] = _mebibytes(service.memory)
+            amounts[service.id] = _mebibytes(service.memory) * copies.most_on_a_node(service, spec.size)
         elif pin(service) is None:
             movable[service.id] = _mebibytes(service.memory)
     if movable:

@@ -9,6 +9,8 @@ has() {
   case $code in 0) return 0 ;; 105) return 1 ;; *) fail "the cluster does not answer: $(last "$said")" ;; esac
 }
 require() { has "//resources//primitive[@id='$id']" || fail "the cluster has no resource $id"; }
+# whole ID: prints the name by which crm_resource means all copies of a service.  Its id does not, if they have numbers.
+whole() { if has "//clone[@id='$1.copies']//nvpair[@name='globally-unique']"; then echo "$1.copies"; else echo "$1"; fi; }
 # answer COMMAND...: what it prints; one that fails is repeated for some seconds.  105: there is nothing.
 # `surely` prints nothing.
 answer() {

@@ -7,5 +7,5 @@ for name in $attributes; do
   done
 done
 for each in $ids; do
-  crm_resource --cleanup --resource "$each" >/dev/null 2>&1 || :
+  crm_resource --cleanup --resource "$(whole "$each")" >/dev/null 2>&1 || :
 done

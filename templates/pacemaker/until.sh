@@ -4,11 +4,11 @@
 reached() {
   [ "$running$stopped" ] || return 1
   now=$(crm_mon --output-as=xml --include=none,resources,attributes --inactive 2>/dev/null) || return 1
-  active=" $(printf '%s\n' "$now" | sed -n 's/^ *<resource id="\([^"]*\)".* active="true".*/\1/p' | tr '\n' ' ')"
+  active=" $(printf '%s\n' "$now" | sed -n 's/^ *<resource id="\([^":]*\).* active="true".*/\1/p' | tr '\n' ' ')"
   started=$(printf '%s\n' "$now" |
-    sed -nE 's/^ *<resource id="([^"]*)".* role="(Started|Promoted)".* active="true".* failed="false".*/\1/p')
-  starting=$(printf '%s\n' "$now" | sed -n 's/^ *<attribute name="sirikata-starting-\([^"]*\)".*/\1/p')
-  stopping=" $(printf '%s\n' "$now" | sed -n 's/^ *<attribute name="sirikata-stopping-\([^"]*\)".*/\1/p' | tr '\n' ' ')"
+    sed -nE 's/^ *<resource id="([^":]*).* role="(Started|Promoted)".* active="true".* failed="false".*/\1/p')
+  starting=$(printf '%s\n' "$now" | sed -n 's/^ *<attribute name="sirikata-starting-\([^":]*\).*/\1/p')
+  stopping=" $(printf '%s\n' "$now" | sed -n 's/^ *<attribute name="sirikata-stopping-\([^":]*\).*/\1/p' | tr '\n' ' ')"
   for each in $running; do [ "$(count "$each" $started)" -gt "$(count "$each" $starting)" ] || return 1; done
   for each in $stopped; do case $active$stopping in *" $each "*) return 1 ;; esac; done
 }

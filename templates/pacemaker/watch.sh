@@ -9,7 +9,7 @@ calm=0
 look() { answer crm_mon -1 --output-as=text --include="none,$1" || fail 'the cluster does not answer'; }
 # in_background [ID...]: whether one of those services, or else any, is starting or stopping in the background.
 in_background() {
-  busy=$(look attributes | sed -nE 's/^ *\* sirikata-(starting|stopping)-([^[:space:]]*).*/\2/p')
+  busy=$(look attributes | sed -nE 's/^ *\* sirikata-(starting|stopping)-([^[:space:]:]*).*/\2/p')
   [ $# -gt 0 ] || [ -z "$busy" ] || return 0
   for each; do printf '%s\n' "$busy" | grep -qxF -e "$each" && return 0; done
   return 1
@@ -19,8 +19,8 @@ where() {
   place=$(look resources | sed -n "s/^.*\* ${id}[[:space:]].*:[[:space:]]*Started \([^ ]*\).*/\1/p")
   [ -z "$place" ] || in_background "$id" || printf '%s\n' "$place"
 }
-# active: prints the nodes where it is active.
-active() { answer crm_resource --quiet --locate --resource "$id" || fail 'the cluster does not answer'; }
+# active: prints the nodes where it is active; $resource is its name for crm_resource, if that is another one.
+active() { answer crm_resource --quiet --locate --resource "${resource:-$id}" || fail 'the cluster does not answer'; }
 reasons() {
   crm_mon -1 --output-as=text --include=none,failures 2>/dev/null |
     grep -F "* $id " | sed 's/^ *\* //' | tail -n 3

@@ -2,7 +2,7 @@
 # Ends the starts of the services $ids for which Pacemaker waits on this node; with $background, also those for which it does not.
 # The agent gives up as soon as its unit ends, once the probe that it waits for has ended.  Several rounds, since it may
 # be just about to start the next probe, or to go to the background.
-ours() { case " $ids " in *" $1 "*) ;; *) return 1 ;; esac; }
+ours() { case " $ids " in *" ${1%:*} "*) ;; *) return 1 ;; esac; }
 abort() {
   starting='' aborted=' ' probes=''
   for file in $(grep -lz '^OCF_RESOURCE_INSTANCE=' /proc/[0-9]*/environ 2>/dev/null); do

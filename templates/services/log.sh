@@ -1,13 +1,13 @@
 # shellcheck shell=sh
 # Prints what a service wrote on this node: its unit's journal as JSON, then, where it has a log file, a line of $mark and
 # the file's inode, size and time of change, and the file's own lines.  journalctl(1)
-#   unit          the service's unit; empty: the proxy's lines of that `tag` are read
+#   unit          the service's unit, to which those of its numbered copies are added; empty: the proxy's lines of that `tag` are read
 #   log           the log file, or empty
 #   lines         prints the last so many of each; empty: everything after what has been read
 #   cursor        has been read of the journal; empty: nothing
 #   inode, past   have been read of the file: so many bytes, where it still is the file of that inode
 #   since, before   optional: the times between which the journal is read; `upto`: the byte at which the file ends
-if [ "$unit" ]; then set -- --unit="$unit"; else set -- --identifier="${tag:-}" _SYSTEMD_UNIT=sirikata-proxy.service; fi
+if [ "$unit" ]; then set -- --unit="$unit" --unit="${unit%.service}:*.service"; else set -- --identifier="${tag:-}" _SYSTEMD_UNIT=sirikata-proxy.service; fi
 set -- "$@" --output=json --all --no-pager --quiet --output-fields=MESSAGE,SYSLOG_IDENTIFIER
 [ -z "$cursor" ] || set -- "$@" --after-cursor="$cursor"
 [ -z "$lines" ] || set -- "$@" --lines="$lines"

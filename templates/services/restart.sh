@@ -2,6 +2,7 @@
 # Stops the service $id, within $patience, and whatever runs after it, and has it start again where it ran.
 # Whatever happens, the target role is removed in the end, and so is the constraint that brings it back to its node.
 require
+resource=$(whole "$id")
 forget_role() {
   # A service that was stopped before has a second role, and crm_resource deletes neither unless it is told which.
   surely crm_resource --resource "$id" --meta --set-name "$id.restarting" --delete-parameter target-role
@@ -25,7 +26,7 @@ while now=$(active) || exit 1; [ "$now" ]; do
   ! given_up || broken "$id does not stop on $now"
   sleep 0.05
 done
-crm_resource --cleanup --resource "$id" >/dev/null 2>&1 || :
+crm_resource --cleanup --resource "$resource" >/dev/null 2>&1 || :
 surely unbind || :
 [ -z "$there" ] || has "//rsc_location[@id='cli-prefer-$id']" || stay "$there" >/dev/null || :
 forget_role

@@ -22,6 +22,7 @@ from .registry import layer
 from .stores import FAULTS
 from .web import Site, load, node_addresses
 from .wiki import TOKEN, Wiki, wiki
+from .workers import processes, shares
 
 pytestmark = [pytest.mark.usefixtures("real_machines"), pytest.mark.timeout(2400)]  # with a new cluster
 
@@ -335,6 +336,27 @@ def test_a_folder_is_built_again_only_from_its_first_changed_step(site: Wiki) ->
     del site.services["notes"]
     site.up("--yes")
     assert site.machine("node0").said(f"ls {LAYERS}/../builds") == ""
+
+
+def test_several_containers_share_a_node_and_one_of_them_answers_while_another_goes(site: Wiki) -> None:
+    cluster = site.cluster
+    crowd = {"extends": "search", "command": "httpd -f -p 7700 -h /www", "stop-timeout": 1}
+    try:
+        site.services["crowd"] = crowd | {"copies": 5}
+        site.up()
+        five = processes(cluster, "crowd")
+        assert shares(five) == [2, 2, 1]
+
+        site.services["crowd"] = crowd | {"copies": 2}
+        site.up()
+        two = processes(cluster, "crowd")
+        assert (two < five, len(two)) == (True, 2)
+        for index in range(3):
+            assert site.said("web", f"{GET} crowd:7700", f"--on={index}") == "found"
+        assert cluster.fab("service.run", "crowd", "/busybox true", "--exec").exit == 0
+    finally:
+        del site.services["crowd"]
+        site.up()
 
 
 def test_a_second_home_finds_nothing_to_change(site: Wiki) -> None:

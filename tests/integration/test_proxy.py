@@ -20,6 +20,7 @@ from .guestbook import ask
 from .lab import call, eventually, machine
 from .mirrored import DOMAIN, Mirrored, mirrored
 from .web import Site, load
+from .workers import processes, shares
 
 HEALTH = "/.well-known/sirikata-cluster/health"
 GOING_AWAY = b"\x88\x02\x03\xe9"
@@ -310,6 +311,55 @@ def test_after_a_power_cut_the_others_stop_sending_to_the_node_within_two_second
     finally:
         shop.up()
     eventually(lambda: answering(moving) == NODES, within=10, what="all copies serve")
+
+
+def test_a_number_of_copies_spreads_changes_deploys_and_returns_after_a_power_cut(
+    shop: Mirrored, sites: list[Site]
+) -> None:
+    cluster = shop.cluster
+    original = shop.file.read_text()
+
+    def scale(web: int, workers: int) -> None:
+        worker = f"  worker: {{extends: web, command: /usr/bin/sleep infinity, copies: {workers}}}\n"
+        shop.file.write_text(original.replace("copies: all", f"copies: {web}") + worker)
+        shop.up("--yes")
+
+    try:
+        with load(sites, slow=False) as result:
+            three = processes(cluster, "web")
+            scale(2, 2)
+            two = processes(cluster, "worker")
+            assert shares(two) == shares(processes(cluster, "web")) == [1, 1]
+            assert processes(cluster, "web") < three
+            scale(2, 6)
+            six = processes(cluster, "worker")
+            assert (two < six, shares(six)) == (True, [2, 2, 2])
+            scale(2, 5)
+            assert two < processes(cluster, "worker") < six
+
+            version = shop.next_version()
+            shop.up()
+            assert {site.json()["version"] for site in sites * 3} == {version}
+            assert six.isdisjoint(processes(cluster, "worker"))
+            shop.next_version("import missing")
+            assert "No module named 'missing'" in shop.fab("up").err
+            cluster.ok("service.restart", "web")
+        assert result.failures == []
+
+        lost, _ = min(processes(cluster, "web"))
+        others = {0, 1, 2} - {lost}
+        assert machine("off", cluster.id, f"node{lost}").exit == 0
+        eventually(
+            lambda: [len(processes(cluster, name, others)) for name in ("web", "worker")] == [2, 5],
+            within=60,
+            what="the numbers of copies have returned",
+        )
+    finally:
+        shop.next_version()
+        shop.file.write_text(original)
+        cluster.ok("up")
+        shop.up("--yes")
+    assert cluster.status()["foreign"] == []
 
 
 def test_a_stopped_proxy_and_an_edited_file_are_named_and_repaired(shop: Mirrored, sites: list[Site]) -> None:

@@ -137,6 +137,8 @@ def configuration(**options: str) -> ElementTree.Element:
         service("single", on=1),
         service("job", schedule="@daily"),
         service("copies", copies="all"),
+        service("two", copies=2),
+        service("one", copies=1),
         service("bound", on=1, failover=False),
         service("unit", command="systemd:nginx"),
     ]
@@ -153,7 +155,7 @@ def configuration(**options: str) -> ElementTree.Element:
 @pytest.mark.parametrize(
     ("options", "ids"),
     [
-        ({"stonith_enabled": "false"}, ["single", "job"]),
+        ({"stonith_enabled": "false"}, ["single", "job", "one"]),
         ({"stonith_enabled": "false", "maintenance_mode": "true"}, []),
         ({"stonith_enabled": "true"}, []),
         ({}, []),

@@ -14,6 +14,7 @@ from .project import Project
 # Seconds.  Many images migrate their database or copy their files at their first start.
 _START_TIMEOUT = 300
 _DOCKER_STOP_TIMEOUT = 10
+_NODES = 3  # of the cluster that the file describes
 _NO_LIMIT = re.compile(r"0(\.0+)?[bkmg]{0,2}", re.IGNORECASE)
 _RENAMED = {
     "working_dir": "cwd",
@@ -63,6 +64,7 @@ def convert(draft: Draft, name: str, ports: Mapping[str, Any]) -> dict[str, Any]
         entry["scratch"].append("/dev/shm")
     if relations.runs_once(draft, name):
         entry |= _run_once(project, name)
+    entry |= _fitting_copies(project, name, entry)
     entry |= _docker_defaults(draft, name, entry)
     return {key: value for key, value in entry.items() if value not in ("", [], {})}
 
@@ -71,6 +73,19 @@ def _run_once(project: Project, name: str) -> dict[str, Any]:
     if not roles.is_awaited_to_complete(project, name):
         project.note("to-do", f"{name} seems to run once. If it has to keep running, remove its 'run-once'")
     return {"run-once": True, **dict.fromkeys(("ready", "copies", "domain", "port", "tls", "publish"), "")}
+
+
+def _fitting_copies(project: Project, name: str, entry: Mapping[str, Any]) -> dict[str, Any]:
+    """Its replicas as a number.  A node runs only one copy of a service with a port."""
+    replicas = entry.get("copies", "")
+    if not replicas.isdecimal():
+        return {}
+    if int(replicas) > _NODES and any(entry.get(key) for key in ("port", "publish", "expose")):
+        project.note(
+            "replaced", f"{name}: its {replicas} replicas by a copy on each node, since it has a port"
+        )
+        return {"copies": "all"}
+    return {"copies": int(replicas)}
 
 
 def _docker_defaults(draft: Draft, name: str, entry: Mapping[str, Any]) -> dict[str, Any]:
@@ -207,12 +222,12 @@ def _resources(draft: Draft, name: str) -> dict[str, Any]:
     replicas = deploy.pop("replicas", service.get("scale", "1"))
     if replicas == "0":
         project.refuse(name, "deploy", "has no replica. Remove it, or give it a profile")
-    has_replicas = deploy.pop("mode", "") == "global" or replicas != "1"
+    is_global = deploy.pop("mode", "") == "global"
+    has_replicas = is_global or replicas not in ("0", "1")
     if has_replicas and disks.has_disk(draft, name):
         project.note("left out", f"{name}: its replicas, since its disk is on one node at a time")
     elif has_replicas:
-        keys["copies"] = "all"
-        project.note("replaced", f"{name}: its replicas by a copy on each node")
+        keys["copies"] = "all" if is_global else replicas
     for key in (*deploy, *resources, *limits):
         project.note("left out", f"{name}: {key} in deploy")
     return keys

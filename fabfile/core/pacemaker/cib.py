@@ -10,14 +10,14 @@ from typing import Any
 from ...node.shared import words
 from ..errors import ClusterError
 from ..printable import is_printable
-from ..spec import placeholders, references, schedule
+from ..spec import copies, placeholders, references, schedule
 from ..spec.agents import agent_of, parameters, written
 from ..spec.node import Node
 from ..spec.service import STOP_TIMEOUT, Ids, Service, Variables, drain_seconds, stop_seconds
 from ..spec.service_options import FIELDS
 from . import addresses, edit
 from .addresses import IPADDR2, Agent
-from .constraints import constrained, copies_id, service_constraints
+from .constraints import CLONE_MAX, CLONE_NODE_MAX, UNIQUE, constrained, copies_id, service_constraints
 
 # Prints the CIB as XML; parse_services() and attributes.parse_capabilities() read it.
 QUERY = "cibadmin --query"
@@ -82,10 +82,21 @@ def service_resource(service: Service) -> ET.Element:
     if not service.copies:
         return primitive
     clone = ET.Element("clone", id=copies_id(service.id))
-    promotable = {"promotable": "true", "notify": "true"} if service.copies == "promotable" else {}
-    meta = {"interleave": "true", **promotable}
-    clone.extend([edit.pairs("meta_attributes", f"{copies_id(service.id)}.meta", meta), primitive])
+    meta = edit.pairs("meta_attributes", f"{copies_id(service.id)}.meta", _clone_options(service))
+    clone.extend([meta, primitive])
     return clone
+
+
+def _clone_options(service: Service) -> dict[str, str]:
+    """Pacemaker Explained, "Clone Options".  A new number restarts nothing, since none is a parameter."""
+    options = {"interleave": "true"}
+    if service.copies == "promotable":
+        options |= {"promotable": "true", "notify": "true"}
+    if copies.number(service):
+        options[CLONE_MAX] = service.copies
+    if copies.resource(service) == "unique":
+        options |= {UNIQUE: "true", CLONE_NODE_MAX: service.copies}
+    return options
 
 
 def agent_parameters(service: Service) -> dict[str, str]:
@@ -181,7 +192,8 @@ def _service(primitive: ET.Element, root: ET.Element, places: Mapping[str, int])
     given: dict[str, Any] = {"command": "", "monitor": seconds("monitor", "interval", Service.monitor)}
     clone = root.find(f".//clone[@id='{copies_id(service_id)}']")
     if clone is not None:
-        given["copies"] = "promotable" if edit.meta(clone, "promotable") == "true" else "all"
+        is_promotable = edit.meta(clone, "promotable") == "true"
+        given["copies"] = "promotable" if is_promotable else edit.meta(clone, CLONE_MAX) or "all"
     if any(primitive.get(name) != value for name, value in AGENT.items()):
         given["command"] = written(":".join(filter(None, map(primitive.get, AGENT))), values)
         for action, margin in {"start": MARGIN, "stop": STOP_MARGIN}.items():

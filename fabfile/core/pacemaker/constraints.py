@@ -60,6 +60,11 @@ _KINDS = {
     DATABASE,
 }
 
+# The meta attributes of a clone with a number of copies.
+CLONE_MAX = "clone-max"
+CLONE_NODE_MAX = "clone-node-max"
+UNIQUE = "globally-unique"
+
 # A capability's attribute on a node has this prefix; its value is `true`.
 ATTRIBUTE = "sirikata-capability-"
 
@@ -102,7 +107,7 @@ def service_constraints(service: Service, nodes: Sequence[Node]) -> list[ET.Elem
         uses = order(_USES, database_of(service))
         uses.attrib |= {"first-action": "promote", "then-action": "start", "symmetrical": "false"}
         found.append(uses)
-    if service.address and service.copies == "all":
+    if service.address and service.copies not in ("", "promotable"):
         found += _address_of_copies(service, address)
     elif service.address and service.copies:
         # The address follows the leading copy.  It starts while a copy is promoted, and leaves after the
@@ -168,13 +173,14 @@ def follow_promotions(cib: ET.Element) -> None:
     """
     clones = {clone.get("id"): clone for clone in edit.section(cib, "resources").iter("clone")}
     promotable = {name for name, clone in clones.items() if edit.meta(clone, "promotable") == "true"}
+    numbered = {name for name, clone in clones.items() if edit.meta(clone, CLONE_MAX)}
     everywhere = clones.keys() - promotable
     for constraint in edit.section(cib, "constraints"):
-        waits_for_promotion = (
-            _kind(constraint) in (_AFTER, _USES, DEPENDS) and constraint.get("first") in promotable
+        waits_for_other_nodes = (
+            _kind(constraint) in (_AFTER, _USES, DEPENDS) and constraint.get("first") in promotable | numbered
         )
-        if waits_for_promotion and constraint.get("then") in everywhere:
-            # Interleaved, each copy would wait for a promotion on its own node.
+        if waits_for_other_nodes and constraint.get("then") in everywhere:
+            # Interleaved, each copy would wait for a promotion, or for a copy, on its own node.
             edit.set_meta(clones[constraint.get("then")], "interleave", "false")
         if _kind(constraint) == _LEAVES:  # earlier versions made it mandatory
             constraint.set("kind", "Optional")

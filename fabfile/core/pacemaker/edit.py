@@ -51,6 +51,13 @@ def excluded(own: str, resource: str, **tests: Mapping[str, str]) -> ET.Element:
     return found
 
 
+def option_rule(cib: ET.Element, own: str) -> ET.Element:
+    """A rule with that id for a set of options, which applies if all of its future expressions are true."""
+    # Rules need a score before version 4 of the schema, and must not have one since.
+    score = {"score": "0"} if cib.get("validate-with", "") < "pacemaker-4" else {}
+    return ET.Element("rule", {"id": own, "boolean-op": "and", **score})
+
+
 def section(cib: ET.Element, name: str) -> ET.Element:
     """A part of the configuration: resources, constraints, crm_config, ...; created if it is missing."""
     configuration = next(cib.iter("configuration"))

@@ -7,7 +7,7 @@ from ...node.shared.contract import SUSPENDED
 from ..report import listed
 from . import cib as services
 from .addresses import is_address
-from .constraints import copies_id, is_own
+from .constraints import CLONE_MAX, CLONE_NODE_MAX, UNIQUE, copies_id, is_own
 from .edit import parse
 from .formation import LOCAL_PROPERTIES, RESOURCE_DEFAULTS, SEED_PROPERTIES, UNFENCED
 
@@ -27,7 +27,7 @@ _AGENT_NOTES = "_REPL_INFO"
 _OTHERS = ("fencing-topology", "acls", "alerts", "tags")
 # The meta attributes of our services that this tool sets, or that reasons.py reports.
 _OWN_META = {"target-role", "maintenance", "is-managed", "interleave", "promotable", "notify", *services.META}
-_OWN_META |= {services.ON_TRIAL, SUSPENDED}
+_OWN_META |= {services.ON_TRIAL, SUSPENDED, CLONE_MAX, CLONE_NODE_MAX, UNIQUE}
 # The attributes of operations that this tool sets.
 _OWN_OPERATION = {"id", "name", "interval", "timeout", "role", "description"}
 

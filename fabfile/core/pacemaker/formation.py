@@ -199,14 +199,14 @@ def until_script(
 
 def forget_script(resources: Collection[str]) -> Script:
     """Clear the failures of resources, so that they are started again at once."""
-    return script("pacemaker/forget.sh", ids=resources, attributes=[])
+    return script(CIB, "pacemaker/forget.sh", id="", ids=resources, attributes=[])
 
 
-def forget_removed_script(service_ids: Collection[str]) -> Script:
-    """Clear the failures of services, and the node attributes that failed starts leave."""
+def forget_removed_script(service_ids: Collection[str], instances: Collection[str] = ()) -> Script:
+    """Clear the failures of services, and the attributes that failed starts of their `instances` leave."""
     prefixes = (START_FAILURE_PREFIX, STOPPED_PREFIX)
-    attributes = [prefix + service_id for service_id in service_ids for prefix in prefixes]
-    return script("pacemaker/forget.sh", ids=service_ids, attributes=attributes)
+    attributes = [prefix + service_id for service_id in (*service_ids, *instances) for prefix in prefixes]
+    return script(CIB, "pacemaker/forget.sh", id="", ids=service_ids, attributes=attributes)
 
 
 def standby_script(node: str, *, on: bool, roll: str = "") -> Script:

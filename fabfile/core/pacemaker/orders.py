@@ -10,7 +10,7 @@ from collections.abc import Collection, Sequence
 from ..spec.service import Service
 from . import edit
 from .cib import AGENT
-from .constraints import DEPENDS, copies_id, follow_promotions, service_of
+from .constraints import CLONE_MAX, DEPENDS, copies_id, follow_promotions, service_of
 
 # The parameters of a service that its clients reach through the proxy.
 _PROXIED = {"port", "container", "publish", "expose"}
@@ -50,12 +50,19 @@ def _dependent(constraint: ET.Element) -> str:
 def spare_clients(cib: ET.Element) -> set[str]:
     """Keep a single instance running while one of the copies that it starts after restarts: others answer.
 
+    So do the copies that start after a number of copies, since they have no partner on their own node.
     Returns the ids of the services whose orders have changed.
     """
     proxied = set()
+    numbered = set()
     for clone in edit.section(cib, "resources").iterfind("clone"):
         names = {pair.get("name") for pair in clone.iterfind("primitive/instance_attributes/nvpair")}
-        if clone.find(f"primitive[@provider='{AGENT['provider']}']") is not None and names & _PROXIED:
+        number = edit.meta(clone, CLONE_MAX)
+        if number == "1":
+            continue
+        if number:
+            numbered.add(clone.get("id"))
+        elif clone.find(f"primitive[@provider='{AGENT['provider']}']") is not None and names & _PROXIED:
             proxied.add(clone.get("id"))
 
     constraints = edit.section(cib, "constraints")
@@ -65,8 +72,9 @@ def spare_clients(cib: ET.Element) -> set[str]:
         service_id, _, first = order.get("id", "").partition(".after.")
         if not first:
             continue
-        is_client = order.get("then") == service_id and f"{service_id}.with.{first}" not in constraint_ids
-        symmetrical = "false" if is_client and copies_id(first) in proxied else "true"
+        is_client = f"{service_id}.with.{first}" not in constraint_ids
+        has_others = copies_id(first) in (proxied | numbered if order.get("then") == service_id else numbered)
+        symmetrical = "false" if is_client and has_others else "true"
         if order.get("symmetrical") != symmetrical:
             order.set("symmetrical", symmetrical)
             changed.add(service_id)

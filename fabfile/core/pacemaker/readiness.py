@@ -3,6 +3,7 @@
 from collections.abc import Collection
 
 from ..report import listed
+from ..spec import copies
 from ..spec.capabilities import names_of
 from ..spec.cluster import ClusterSpec
 from ..spec.service import Service
@@ -12,6 +13,8 @@ from .status import RUNNING, ClusterStatus
 
 def expected_copies(spec: ClusterSpec, service: Service) -> int:
     """The number of its copies in a whole cluster; 0 if it has none, or other services decide that."""
+    if number := copies.number(service):
+        return number
     if not service.copies or service.beside or service.apart_from:
         return 0
     if capability := required_capability(service.on):
@@ -20,12 +23,13 @@ def expected_copies(spec: ClusterSpec, service: Service) -> int:
 
 
 def serving_nodes(service_id: str, status: ClusterStatus, dead: Collection[str]) -> tuple[str, ...]:
-    """The nodes on which a service runs and is ready; the cluster may not have missed the `dead` ones yet."""
-    nodes = set[str]()
+    """The node of each copy that runs and is ready; the cluster may not have missed the `dead` ones yet."""
+    nodes: list[str] = []
     for copy in status.resources:
         if copy.id == service_id and copy.role in RUNNING and not copy.failed:
-            nodes.update(copy.nodes)
-    return tuple(sorted(nodes.difference(dead, status.unclean, failing_probes(service_id, status))))
+            unready = {mark.node for mark in status.unready if copy.managed and copy.has(mark)}
+            nodes += set(copy.nodes).difference(dead, status.unclean, unready)
+    return tuple(sorted(nodes))
 
 
 def failing_probes(service_id: str, status: ClusterStatus) -> dict[str, str]:

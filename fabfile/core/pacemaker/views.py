@@ -4,6 +4,7 @@ from collections.abc import Sequence
 from dataclasses import dataclass, replace
 
 from ...node.shared import dns_cib as dns
+from ..spec import copies
 from ..spec.agents import visible
 from ..spec.capabilities import capabilities, node_type
 from ..spec.cluster import ClusterSpec
@@ -48,7 +49,7 @@ class ServiceView:
     preview  where this host finds a service with a domain in a local cluster, without DNS
     schedule  of a job, which counts as running while a node has its timer
     runs     a sentence about a job's last run and its next; `last_result`: running, succeeded, failed or ''
-    serving  the nodes on which a service runs and is ready; `unready`: those on which its probe `ready` fails
+    serving  the node of each copy that runs and is ready; `unready`: those on which its probe `ready` fails
     run_once  whether it runs to its end; it counts as running once that has succeeded
     copies   the number of its copies in a whole cluster; 0 if it has none, or other services decide that
     """
@@ -138,14 +139,14 @@ def services(spec: ClusterSpec, machines: Sequence[Node], found: ClusterStatus) 
         preview = preview_url(spec, service, entrance) if service.domains else ""
         views.append(replace(_service(spec, service, found, dead), preview=preview))
     for database in spec.databases:
-        copies = [each for each in found.resources if each.id == database.id and each.active and each.nodes]
-        leading = [node for each in copies if each.role == "Promoted" for node in each.nodes]
+        servers = [each for each in found.resources if each.id == database.id and each.active and each.nodes]
+        leading = [node for each in servers if each.role == "Promoted" for node in each.nodes]
         primary = [node for node in leading if node not in dead]
         view = ServiceView(
             id=database.id,
             state="running" if primary else "stopped" if found.resource(database.id) else "missing",
             node=" ".join(primary),
-            command=f"(PostgreSQL {database.version}, {len(copies)} of {len(found.nodes)} copies run)",
+            command=f"(PostgreSQL {database.version}, {len(servers)} of {len(found.nodes)} copies run)",
             address=f"{bracketed(database.endpoint[0])}:{database.endpoint[1]}",
         )
         views.append(view)
@@ -190,11 +191,13 @@ def unknown(service: Service, why: tuple[str, ...]) -> ServiceView:
 def _service(spec: ClusterSpec, service: Service, found: ClusterStatus, dead: set[str]) -> ServiceView:
     resource = found.resource(service.id)
     state, node = _state(resource, found), " ".join(resource.nodes) if resource else ""
+    if copies.resource(service) == "unique":
+        node = " ".join(sorted(node.split()))
     if resource and state == "running" and dead.issuperset(resource.nodes):
         lost = f"{node} is switched off, which the cluster has not noticed yet"
         return replace(unknown(service, (lost,)), state="lost")
     serving = readiness.serving_nodes(service.id, found, dead)
-    if state == "failed" and service.copies == "all" and serving:
+    if state == "failed" and service.copies not in ("", "promotable") and serving:
         state = "running"  # its `condition` shows the missing copy
     runs = state == "running"
     why = tuple(holds(spec.name, found, [service.id])) if runs else reasons(spec, service, found)

@@ -3,6 +3,7 @@
 from collections.abc import Collection, Sequence
 
 from ..pacemaker.status import RUNNING, ClusterStatus, Failure
+from ..spec import copies
 from ..spec.relations import needed, pin
 from ..spec.service import Service
 
@@ -14,6 +15,12 @@ def nodes_running(status: ClusterStatus, service_id: str) -> set[str]:
         if instance.id == service_id and instance.role in RUNNING and not instance.failed:
             nodes.update(instance.nodes)
     return nodes
+
+
+def count_running(status: ClusterStatus, service_id: str) -> int:
+    """The number of the copies of a service that have started, and have not failed."""
+    started = [copy for copy in status.resources if copy.id == service_id and copy.role in RUNNING]
+    return sum(not copy.failed for copy in started)
 
 
 def unstoppable_starts(status: ClusterStatus) -> set[tuple[str, str]]:
@@ -48,6 +55,12 @@ def failed_first(status: ClusterStatus, ids: Sequence[str]) -> list[str]:
 
 def _usable_nodes(status: ClusterStatus) -> set[str]:
     return {node.name for node in status.nodes if node.online and not node.idle}
+
+
+def _has_its_number(status: ClusterStatus, service: Service) -> bool:
+    """Whether all of its copies run, and no surplus one is left."""
+    active = [copy for copy in status.resources if copy.id == service.id and copy.active]
+    return count_running(status, service.id) == len(active) == copies.number(service)
 
 
 class Attempts:
@@ -93,7 +106,10 @@ class Attempts:
             nodes = nodes_running(status, service.id)
             if not nodes or service.copies == "promotable":  # only a settled cluster has finished promoting
                 return False
-            if service.copies and not nodes.issuperset(usable):
+            if copies.number(service):
+                if not _has_its_number(status, service):
+                    return False
+            elif service.copies and not nodes.issuperset(usable):
                 return False
         return True
 

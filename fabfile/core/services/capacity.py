@@ -11,7 +11,7 @@ from ..errors import Problem, named, shown
 from ..pacemaker import cib
 from ..pacemaker.addresses import binds
 from ..pacemaker.cib import service_resource
-from ..spec import routes, streams
+from ..spec import copies, routes, streams
 from ..spec.placeholders import WIDEST, fill
 from ..spec.relations import MOST_CONFLICTS, Known, distinct, of_last, pin, set_problems
 from ..spec.service import Service, validate
@@ -52,12 +52,13 @@ def wish_problems(
     sound = [service for service in services if not validate(service, nodes)]
     problems += [problem for service in sound for problem in length_problems(service)]
     problems += [problem for service in sound for problem in _listening_problems(service)]
+    problems += [problem for service in sound for problem in copies.problems(service, nodes, holders)]
     return problems or (message_problems(services, size or len(nodes)) if sound == list(services) else [])
 
 
 def _listening_problems(service: Service) -> list[Problem]:
     """The problem of copies that would bind to an address that only one of their nodes has."""
-    if service.copies != "all" or not service.address or not binds(service):
+    if service.copies in ("", "promotable") or not service.address or not binds(service):
         return []
     text = (
         f"only one of its copies has its {named('address')} at a time, so they cannot bind to it. Let them"

@@ -7,12 +7,15 @@ from copy import deepcopy
 from ...node.shared import dns_cib as dns
 from ...node.shared.contract import PAUSED, PLACE_PREFIX, PLACES_SET, SUSPENDED
 from ..errors import Problem
-from ..pacemaker import edit, influence, orders, stickiness
+from ..pacemaker import edit, influence, orders, stickiness, unique
 from ..pacemaker.addresses import IPADDR2, Agent, is_address
 from ..pacemaker.cib import ADVISED, AGENT, META, ON_TRIAL, PREVIOUS, is_own, service_resource, services_xml
 from ..pacemaker.constraints import (
     BEFORE,
+    CLONE_MAX,
+    CLONE_NODE_MAX,
     PROXY_GUARD,
+    UNIQUE,
     copies_id,
     follow_promotions,
     guarded_service,
@@ -76,6 +79,9 @@ def put(cib: ET.Element, services: Sequence[Service], nodes: Sequence[Node], age
     for each in [each for each in resources if each.tag in ("primitive", "clone")]:
         other = new.get(service_of(each.get("id", "")), each)
         alike = each.tag == other.tag and edit.meta(each, "promotable") == edit.meta(other, "promotable")
+        for name in (CLONE_MAX, CLONE_NODE_MAX, UNIQUE):
+            if edit.meta(other, name) is None:
+                edit.set_meta(each, name, None)
         if not alike or any(each.get(name) != other.get(name) for name in AGENT):
             resources.remove(each)
 
@@ -116,6 +122,7 @@ def put(cib: ET.Element, services: Sequence[Service], nodes: Sequence[Node], age
     influence.limit(cib)
     orders.spare_clients(cib)
     stickiness.keep_restarts_in_place(cib)
+    unique.prepare(cib)
     _prune(cib)
 
 

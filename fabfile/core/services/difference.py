@@ -7,14 +7,14 @@ from typing import Any
 from ...node.shared import words
 from ..pacemaker import cib
 from ..preview import Step
-from ..spec import placeholders
+from ..spec import copies, placeholders
 from ..spec.agents import agent_of, visible
 from ..spec.service import Service, Variables, stop_seconds
 from ..spec.service_options import FIELDS, OPTIONS, WORDS
 from .file import plain
 
 # Not parameters of the resource: Pacemaker applies a change without a restart.
-_OUTSIDE = {name for name, field in OPTIONS.items() if not field.parameter} - {"copies"}
+_OUTSIDE = {name for name, field in OPTIONS.items() if not field.parameter}
 _OUTSIDE.add("error_page_version")
 _VARIABLES = {name: field.word for name, field in FIELDS.items() if field.type == Variables}
 _VARIABLES["config_versions"] = "the text of"
@@ -33,6 +33,8 @@ class Changed:
     def restarts(self) -> bool:
         """Whether the change restarts its process."""
         if not _OUTSIDE.issuperset(differing(self.before, self.after)):
+            return True
+        if copies.resource(self.before) != copies.resource(self.after):
             return True
         return any(cib.is_rewritten(getattr(self.merged, field)) for field in _COMMANDS)
 

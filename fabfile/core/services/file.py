@@ -59,6 +59,8 @@ def plain(service: Service) -> dict[str, Any]:
         if value not in (OPTIONS[field].default, ""):
             listed = list(value) if isinstance(value, tuple) else value
             given[word] = dict(value) if OPTIONS[field].type == Variables else listed
+    if service.copies.isdecimal():
+        given["copies"] = int(service.copies)
     if service.auto_port:
         given["port"] = AUTO
     return given

@@ -13,10 +13,10 @@ from ..spec.images import is_path
 from ..spec.relations import in_start_order, needed_by
 from ..spec.release import Content, Release
 from ..spec.routes import routes_of
-from ..spec.service import Service, release_owner, restarts_with
+from ..spec.service import Service, is_single, release_owner, restarts_with
 from . import difference, handover, inherited, interim, ports
 from .difference import Changed, described, differing
-from .rolling import is_switched
+from .rolling import is_switched, restarts_in_two_turns
 from .steps import (
     Activate,
     Add,
@@ -382,7 +382,9 @@ def _switch_step(spec: ClusterSpec, facts: Facts, saved: Service, wanted: Servic
         details = _setting_lines(facts.present[wanted.id], wanted)
         return Restore(wanted.id, "restore its release and settings", details, "restart", service=wanted)
 
-    action = "change and restart its copies one at a time" if wanted.copies else "change and restart"
+    action = "change and restart" if is_single(wanted) else "change and restart its copies one at a time"
+    if not is_single(wanted) and restarts_in_two_turns(wanted):
+        action = "change and restart its copies on one node, then on the others"
     if wanted.schedule and saved.schedule:
         action = "change it from its next run on"
     may_undo = _has_worked(spec, facts, saved)

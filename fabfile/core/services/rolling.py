@@ -6,26 +6,34 @@ parameters in a set of its own, which a rule limits to that node.  Pacemaker Exp
 
 import xml.etree.ElementTree as ET
 from collections.abc import Collection, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
+from typing import NamedTuple
 
 from ...node.shared.contract import PAUSED
 from ..errors import ClusterError
 from ..pacemaker import edit
-from ..pacemaker.addresses import resource_id
+from ..pacemaker.addresses import endpoint, resource_id
 from ..pacemaker.cib import PREVIOUS, agent_parameters
-from ..pacemaker.status import ClusterStatus, Failure, parse_status
+from ..pacemaker.status import ClusterStatus, Failure, ResourceState, parse_status
+from ..spec import copies
 from ..spec.agents import agent_of
-from ..spec.service import Service
+from ..spec.service import Service, is_worker
 
 # The parameters of our agent, by the name of a node.
 Parameters = Mapping[str, Mapping[str, str]]
+
+_IN_PROGRESS = ("Starting", "Stopping")
 
 
 def is_switched(before: Service, after: Service) -> bool:
     """Whether a change of a service's settings is watched, and undone if it fails."""
     if agent_of(before.command) or agent_of(after.command):
         return False
-    if (before.copies, before.address, before.data) != (after.copies, after.address, after.data):
+    if (before.address, before.data) != (after.address, after.data):
+        return False
+    # A new number of copies comes first, with the former settings.
+    renumbered = replace(before, copies=after.copies)
+    if not copies.resource(before) == copies.resource(renumbered) == copies.resource(after):
         return False
     return bool(after.release or after.secrets_version or (after.copies and (after.address or after.port)))
 
@@ -58,11 +66,9 @@ def hold_back(cib: ET.Element, service_id: str, waiting: Parameters) -> None:
     """After change.put(), let those nodes keep their parameters."""
     if not waiting:
         return
-    # Rules need a score before version 4 of the schema, and must not have one since.
-    score = {"score": "0"} if cib.get("validate-with", "") < "pacemaker-4" else {}
 
     def rule(set_id: str, operation: str, nodes: Collection[str]) -> ET.Element:
-        element = ET.Element("rule", {"id": f"{set_id}.rule", "boolean-op": "and", **score})
+        element = edit.option_rule(cib, f"{set_id}.rule")
         for node in nodes:
             test = {"attribute": "#uname", "operation": operation, "value": node}
             ET.SubElement(element, "expression", {"id": f"{set_id}.rule.{node}", **test})
@@ -78,19 +84,46 @@ def hold_back(cib: ET.Element, service_id: str, waiting: Parameters) -> None:
             primitive.append(previous)
 
 
+class Start(NamedTuple):
+    """A running copy.  `call` is different after each start on that node."""
+
+    node: str
+    call: str
+
+
 @dataclass(frozen=True, kw_only=True)
 class Activity:
     """A service at one moment.
 
-    starts    for each node on which it runs, a text that is different after each start
-    failures  its failed operations
-    holder    the node that has its address; empty if none has
+    starts       those of its copies that run
+    in_progress  the nodes on which a copy is starting or stopping
+    failures     its failed operations
+    holder       the node that has its address; empty if none has
     """
 
     status: ClusterStatus
-    starts: Mapping[str, str]
+    starts: frozenset[Start]
+    in_progress: frozenset[str]
     failures: frozenset[Failure]
     holder: str
+
+    @property
+    def nodes(self) -> set[str]:
+        """The nodes on which it runs."""
+        return {start.node for start in self.starts}
+
+
+def restarts_in_two_turns(service: Service) -> bool:
+    """Whether all other nodes follow the first one at once.  No visitor waits for a worker."""
+    return is_worker(service) and not (service.address or endpoint(service)[1])
+
+
+def next_turn(target: Service, waiting: Collection[str], now: Activity, *, is_first: bool) -> list[str]:
+    """The nodes, among the waiting ones, whose copies restart next."""
+    if restarts_in_two_turns(target) and not is_first:
+        return sorted(waiting)
+    # The copy with the address is the last, so that a broken release never reaches clients.
+    return [min(waiting, key=lambda node: (node == now.holder, node))]
 
 
 def activity(xml: str, service: Service) -> Activity:
@@ -99,23 +132,34 @@ def activity(xml: str, service: Service) -> Activity:
     if not (status.quorate and status.coordinator):
         raise ClusterError("the cluster has no quorum")
 
-    starts = {}
-    running = _nodes_of(status, service.id)
-    for node in ET.fromstring(xml).iterfind("node_history/node"):
-        name = node.get("name", "")
-        if name in running:
-            path = f"resource_history[@id='{service.id}']/operation_history[@task='start']"
-            starts[name] = " ".join(start.get("call", "") for start in node.iterfind(path))
+    history = ET.fromstring(xml)
+    starts = set()
+    for copy in _started(status, service.id):
+        starts.add(Start(copy.nodes[0], _start_calls(history, copy)))
+    changing = [copy for copy in status.resources if copy.id == service.id and copy.role in _IN_PROGRESS]
+    holders = _started(status, resource_id(service.address)) if service.address else []
+    return Activity(
+        status=status,
+        starts=frozenset(starts),
+        in_progress=frozenset(node for copy in changing for node in copy.nodes),
+        failures=frozenset(failure for failure in status.failures if failure.resource == service.id),
+        holder=holders[0].nodes[0] if holders else "",
+    )
 
-    holders = _nodes_of(status, resource_id(service.address)) if service.address else []
-    failures = frozenset(failure for failure in status.failures if failure.resource == service.id)
-    return Activity(status=status, starts=starts, failures=failures, holder="".join(holders[:1]))
+
+def _start_calls(history: ET.Element, copy: ResourceState) -> str:
+    """The numbers that a node has given to the recorded starts of a copy."""
+    calls = []
+    for past in history.iterfind(f"node_history/node[@name='{copy.nodes[0]}']/resource_history"):
+        if copy.is_among([past.get("id", "")]):
+            calls += [start.get("call", "") for start in past.iterfind("operation_history[@task='start']")]
+    return " ".join(calls)
 
 
-def _nodes_of(status: ClusterStatus, resource: str) -> list[str]:
-    """The online nodes on which a resource has started and has not failed."""
-    nodes: list[str] = []
+def _started(status: ClusterStatus, resource: str) -> list[ResourceState]:
+    """The instances of a resource that have started and have not failed, each with one online node."""
+    started = []
     for instance in status.resources:
         if instance.id == resource and instance.role == "Started" and not instance.failed:
-            nodes += [node for node in instance.nodes if node in status.online]
-    return nodes
+            started += [replace(instance, nodes=(node,)) for node in instance.nodes if node in status.online]
+    return started

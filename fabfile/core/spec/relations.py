@@ -101,7 +101,9 @@ def move_problems(
     for member_id in groups(known).get(service_id, []):
         service = known[member_id]
         who = "it" if member_id == service_id else f"{member_id}, which shares its node,"
-        if service.copies:
+        if service.copies.isdecimal():
+            texts.append(f"{who} has {named('copies')}, which the cluster spreads over the nodes")
+        elif service.copies:
             texts.append(f"{who} runs on every node that can run it")
         if not service.failover and service.on != index:
             texts.append(

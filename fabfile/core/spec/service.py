@@ -41,7 +41,12 @@ if TYPE_CHECKING:
         def __get__(self, service: object, owner: type) -> int: ...
         def __set__(self, service: object, port: int | Literal["auto"]) -> None: ...
 
+    class Copies:
+        def __get__(self, service: object, owner: type) -> str: ...
+        def __set__(self, service: object, copies: int | str) -> None: ...
+
 else:
+    Copies = str
     Port = int
     Ids = tuple[str, ...]
     Variables = tuple[tuple[str, str], ...]
@@ -260,13 +265,13 @@ class Service:
     drain_timeout: int = option(
         0,
         "seconds for its requests and WebSockets to end before it is stopped",
-        unset=f"{DRAIN_COPY}, or {DRAIN_SINGLE} without copies",
+        unset=f"{DRAIN_COPY}, or {DRAIN_SINGLE} for a single instance",
         **_SECONDS,
     )
-    copies: str = option(
+    copies: Copies = option(
         "",
-        "run a copy on each node: 'all', or 'promotable' for agents that promote one copy",
-        metavar="KIND",
+        "how many copies run: a number, 'all' for one on each node, or 'promotable' for some agents",
+        metavar="NUMBER",
         check=checks.copies,
         parameter=False,
     )
@@ -495,6 +500,8 @@ class Service:
         if str(self.port) == checks.AUTO:
             object.__setattr__(self, "port", UNCHOSEN)
             object.__setattr__(self, "auto_port", True)
+        if isinstance(self.copies, int):
+            object.__setattr__(self, "copies", str(self.copies))
         for member in fields(self):
             if member.default == ():
                 value = getattr(self, member.name)
@@ -564,8 +571,15 @@ def is_proxied(service: Service) -> bool:
     return bool(service.port or service.image or service.publish or service.expose)
 
 
+def is_single(service: Service) -> bool:
+    """Whether only one instance of a service runs in the cluster."""
+    return service.copies in ("", "1")
+
+
 def restarts_with(service: Service, first: Service) -> bool:
     """Whether a service restarts with one that it names in `after`.  As in core/pacemaker/orders.py."""
+    if first.copies.isdecimal() and not is_single(first):
+        return first.id in service.beside
     reaches_any_copy = first.copies == "all" and is_proxied(first)
     return not reaches_any_copy or bool(service.copies) or first.id in service.beside
 
@@ -574,7 +588,7 @@ def drain_seconds(service: Service) -> int:
     """The longest time for which a stop waits for the requests that the proxy has sent to a service."""
     if not service.port:
         return 0
-    return service.drain_timeout or (DRAIN_COPY if service.copies else DRAIN_SINGLE)
+    return service.drain_timeout or (DRAIN_SINGLE if is_single(service) else DRAIN_COPY)
 
 
 def is_worker(service: Service) -> bool:
@@ -894,7 +908,7 @@ def _copies_problems(service: Service) -> Iterator[tuple[str, str]]:
     if not service.failover:
         yield "failover", f"{named('failover')} binds it to one node, but its copies run on several"
     if service.apart_from:
-        yield "apart_from", f"{named('apart_from')} cannot apply to copies on every node"
+        yield "apart_from", f"{named('apart_from')} cannot apply to a service with {named('copies')}"
     if is_promotable and not agent_of(service.command):
         text = (
             "cannot be promotable: a command line has no primary copy. Use a resource agent that supports"

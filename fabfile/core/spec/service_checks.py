@@ -50,8 +50,8 @@ signal = Form(
 # systemd.kill(5).  Its other modes leave processes behind.
 kill_mode = Form("control-group|mixed", "control-group or mixed")
 timeout = Form("0*[1-9][0-9]*", "a number of seconds")
-# Copies run on all nodes, in the second case with one that leads.
-copies = Form("all|promotable", "all or promotable")
+# Each copy is a resource, whose state Pacemaker keeps for every node.
+_copies = Form("[1-9][0-9]?|all|promotable", "a number from 1 to 99, all or promotable")
 # As systemd reads it (systemd.resource-control(5), MemoryMax=).
 memory = Form("[1-9][0-9]{0,8}[MGT]", "a whole number of M, G or T, such as 512M")
 cpu = Form(
@@ -258,6 +258,11 @@ def shell_command(text: str) -> list[str]:
 def seconds(number: int) -> list[str]:
     """The time limit of an operation."""
     return [] if 1 <= number <= 3600 else [f"must be from 1 to 3600 seconds, got {shown(number)}"]
+
+
+def copies(text: str) -> list[str]:
+    advice = ". To run none for a while: fab service.stop NAME ID" if text == "0" else ""
+    return [predicate + advice for predicate in _copies(text)]
 
 
 def max_wait(number: int) -> list[str]:

@@ -12,8 +12,10 @@ from ..pacemaker.views import NodeView, ServiceView
 from ..postgresql import etcd
 from ..redis.state import RedisView
 from ..report import listed
+from ..spec import copies
 from ..spec.cluster import ClusterSpec
 from ..spec.database import LEAST_NODES
+from ..spec.service import is_single
 from ..verdict import Gap, Survival, answer_of
 from ..volumes.state import VolumeView
 from . import design, placement
@@ -123,16 +125,19 @@ def _service_gaps(spec: ClusterSpec, facts: Facts) -> Iterator[Gap]:
     places = placement.narrowed(spec, usable)
 
     for view in facts.services:
-        if view.halted or not spec.service(view.id) or len(whole[view.id]) < 2:
+        service = spec.service(view.id)
+        if view.halted or not service or len(whole[view.id]) < 2:
             continue
+        # Like a single instance, these start on another node, even if they all share one now.
+        is_moved = not view.copies or is_single(service) or copies.resource(service) == "unique"
         remedy = f"To see why: fab service.status {spec.name} {view.id}"
         if not view.running:
             yield Gap("service", (view.id,), f"{view.id} does not run now", remedy)
-        elif view.copies and len(view.serving) < 2:
+        elif not is_moved and len(view.serving) < 2:
             yield Gap("service", (view.id,), f"{view.id} has fewer than two ready copies", remedy)
-        elif not view.copies and _is_held(facts.cluster, view.id):
+        elif is_moved and _is_held(facts.cluster, view.id):
             yield Gap("service", (view.id,), f"{view.id} is in maintenance, so it does not move", remedy)
-        elif not view.copies and len(places[view.id]) < 2:
+        elif is_moved and len(places[view.id]) < 2:
             others = listed(sorted(whole[view.id] - places[view.id]))
             remedy = "Bring a node back, end its standby, or clear the failures and bans of the service"
             yield Gap("service", (view.id,), f"{view.id} cannot move to {others} now", remedy)

@@ -45,7 +45,7 @@ def of_start(session: Session, service: Service, status: ClusterStatus) -> list[
     """Why a service does not run in that status.  It need not be saved."""
     for failure in status.failures:
         if failure.resource == service.id:
-            return explain(session, service, switch.DidNotStayUp(failure.node, failure.reason))
+            return explain(session, service, switch.DidNotStayUp(service, failure.node, failure.reason))
     return views.explained(session, [service.id])
 
 

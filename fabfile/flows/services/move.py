@@ -16,11 +16,12 @@ from ...core.pacemaker.views import ServiceView
 from ...core.preview import Step
 from ...core.report import listed
 from ...core.services import change, jobs, suspension
-from ...core.services.attempts import Attempts, nodes_running
+from ...core.services.attempts import Attempts, count_running, nodes_running
+from ...core.spec import copies
 from ...core.spec.capabilities import holders
 from ...core.spec.node import Node
 from ...core.spec.relations import groups, in_start_order, move_problems, needed_by
-from ...core.spec.service import Service, is_proxied
+from ...core.spec.service import Service, is_proxied, is_single
 from ...core.templates import script
 from ...effects import changes
 from ..facts import failures, pacemaker, volumes
@@ -145,7 +146,8 @@ def restart(session: Session, service_id: str, *, runs_again: bool = False) -> S
     service = views.definition(session, service_id)
     seconds = settling.seconds_for(session.spec.services)
     settling.require_free(session, quorum.require(session), [service_id])
-    if service.copies and is_proxied(service) and _is_running(session, service_id):
+    takes_turns = not is_single(service) and copies.resource(service) != "unique"
+    if takes_turns and is_proxied(service) and _is_running(session, service_id):
         changes.begin(Step(service_id, "drain and restart its copies one at a time"))
         return _restart_copies(session, service)
     others = needed_by(service_id, session.spec.services)
@@ -199,6 +201,7 @@ def _restart_copies(session: Session, service: Service) -> ServiceView:
 def _restart_copy(session: Session, service: Service, node: str) -> None:
     seconds = settling.seconds_for([service])
     ban = partial(script, "services/restart-copy.sh", clone=copies_id(service.id), node=node)
+    count = count_running(quorum.require(session), service.id)
     try:
         member.run(session, session.running(), ban(ban="yes"))
         before = configuration.settle(
@@ -207,12 +210,17 @@ def _restart_copy(session: Session, service: Service, node: str) -> None:
     finally:
         member.run(session, session.running(), ban(ban=""))
 
+    def is_back(status: ClusterStatus) -> bool:
+        if copies.number(service):  # its successor may have started on a spare node
+            return count_running(status, service.id) >= count
+        return node in nodes_running(status, service.id)
+
     def has_result(status: ClusterStatus) -> bool:
         failed = [failure for failure in status.failures if failure not in before.failures]
-        return node in nodes_running(status, service.id) or any(f.resource == service.id for f in failed)
+        return is_back(status) or any(f.resource == service.id for f in failed)
 
     after = configuration.settle(session, [service.id], seconds=seconds, watch=has_result)
-    if node not in nodes_running(after, service.id):
+    if not is_back(after):
         reason = _failure_on(session, service, node)
         raise ClusterError(reason or f"{service.id} has not started again on {node}")
 

@@ -16,7 +16,8 @@ from ...core.pacemaker.status import ClusterStatus
 from ...core.pacemaker.views import ServiceView
 from ...core.report import listed
 from ...core.services import change
-from ...core.services.attempts import Attempts, nodes_running, unstoppable_starts
+from ...core.services.attempts import Attempts, count_running, nodes_running, unstoppable_starts
+from ...core.spec import copies
 from ...core.spec.service import Service
 from ..data import restore as data_restore
 from ..facts import failures, pacemaker
@@ -115,7 +116,8 @@ def _forget_failures(session: Session, status: ClusterStatus, ids: Sequence[str]
     failed = {count.resource for count in status.fail_counts if count.resource in ids}
     failed |= {mark.resource for mark in status.start_failures if mark.resource in ids}
     if failed:
-        member.run(session, session.running(), forget_removed_script(failed))
+        instances = {mark.instance for mark in status.start_failures if mark.resource in ids} - {""}
+        member.run(session, session.running(), forget_removed_script(failed, instances))
 
 
 def _losing_copies(before: ET.Element, services: Sequence[Service]) -> list[str]:
@@ -222,15 +224,20 @@ def start_by_script(
 def _require_former_copies(
     session: Session, service: Service, former: ClusterStatus, status: ClusterStatus
 ) -> None:
-    """Raise ClusterError unless a service runs, with a copy on each online node that had one."""
+    """Raise ClusterError unless a service runs, with its number of copies or on each node that had one."""
     require_running(session, status, service.id)
     lacking = nodes_running(former, service.id).intersection(status.online) - nodes_running(
         status, service.id
     )
-    if service.copies and lacking:
+    place = f" on {listed(sorted(lacking))}"
+    is_whole = not (service.copies and lacking)
+    if copies.number(service):
+        place = " with all of its copies"
+        is_whole = count_running(status, service.id) >= count_running(former, service.id)
+    if not is_whole:
         own = [failure for failure in status.failures if failure.resource == service.id]
         reasons = sentences(failures.whole(session, own, status.online))
-        lines = [f"{service.id} has not started again on {listed(sorted(lacking))}"]
+        lines = [f"{service.id} has not started again{place}"]
         lines += [f"  {reason}" for reason in reasons]
         lines.append(f"To try again: fab service.cleanup {session.spec.name} {service.id}")
         raise ClusterError("\n".join(lines))

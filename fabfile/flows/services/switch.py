@@ -1,8 +1,10 @@
-"""Switch a running service to other settings or another release; its copies one node at a time."""
+"""Switch running services to other settings or another release; their copies one node at a time."""
 
+import math
 import time
 import xml.etree.ElementTree as ET
-from collections.abc import Callable, Sequence
+from collections.abc import Callable, Generator, Mapping, Sequence
+from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass, field
 from functools import partial
 from typing import TypeVar
@@ -12,11 +14,14 @@ from ...core.look import Question
 from ...core.pacemaker.cib import agent_parameters
 from ...core.pacemaker.constraints import ready_attribute
 from ...core.pacemaker.formation import forget_script
-from ...core.pacemaker.reasons import ENDED
-from ...core.pacemaker.status import STATUS_COMMAND
-from ...core.services import change, rolling
+from ...core.pacemaker.status import STATUS_COMMAND, parse_status
+from ...core.report import listed
+from ...core.services import batches, change, rolling
 from ...core.services.rolling import Activity, Parameters
-from ...core.spec.service import Service
+from ...core.services.watch import DidNotStayUp as DidNotStayUp
+from ...core.services.watch import Watch
+from ...core.spec import copies
+from ...core.spec.service import Service, is_single
 from ...effects.waiting import wait_until
 from ..facts import pacemaker
 from ..pacemaker import addresses, configuration, member, settling
@@ -24,59 +29,154 @@ from ..session import Session
 from . import running
 
 T = TypeVar("T")
+# Work that yields whenever it has to wait for the next look at the cluster.
+Waits = Generator[None, None, None]
 
 _POLL = 0.1  # seconds
-_LONGEST_POLL = 0.2
 # Seconds for the cluster to fence a lost node and to elect a coordinator, or to move an address.
 _RECOVERY_TIMEOUT = 90
 _ATTEMPTS = 3
 _XML = Question(f"{STATUS_COMMAND} --include=operations", lambda result: result.out)
 
 
-class DidNotStayUp(ClusterError):
-    """The service has failed with its new settings; `node`: where, or empty if it did not start anywhere."""
+def switch_and_watch(session: Session, *targets: Service, begun: list[Service] | None = None) -> None:
+    """Switch to all targets at the same time, and wait until each copy is ready and stays up.
 
-    def __init__(self, node: str, reason: str) -> None:
-        super().__init__(reason)
-        self.node = node
-
-
-def switch_and_watch(session: Session, target: Service) -> None:
-    """Switch to the target, and wait until each copy is ready and stays up.
-
+    `begun` gets each target before anything of it is changed.
     Raises DidNotStayUp at the first failure, which leaves the remaining copies as they are.
     """
-    began = read_activity(session, target)
-    saved = session.spec.service(target.id)
-    if saved and _was_begun(session, saved, target, began):
-        # Nobody has seen whether those copies have stayed up.
-        with session.report.step(f"undo the interrupted change of {target.id}"):
-            switch_back(session, saved)
-        began = read_activity(session, target)
-    if not began.starts:
-        began = _end_failing_starts(session, target)
-    watch = _Watch(session, target, began)
-
-    def restart(nodes: Sequence[str], before: Activity) -> Activity:
-        if not nodes:
-            return before
-        place = f" on {nodes[0]}" if len(nodes) == 1 else ""
-        with session.report.step(f"restart {target.id}{place}"):
-            return watch.await_start(nodes, before)
-
-    _restart_copies(session, target, began, restart)
-    if watch.unproven:
-        with session.report.step(f"watch that {target.id} stays up"):
-            watch.await_uptime()
+    rollout = _Rollout(session, _read_status(session))
+    rollout.unproven = {target.id for target in targets}
+    rollout.run([rollout.switch(target, [] if begun is None else begun) for target in targets])
 
 
 def await_uptime(session: Session, service: Service, before: Activity) -> None:
     """Wait until a service that was just started has stayed up.  Raises DidNotStayUp."""
-    now = read_activity(session, service)
-    started = [node for node, _ in now.starts.items() - before.starts.items()]
-    if started:
-        with session.report.step(f"watch that {service.id} stays up"):
-            _Watch(session, service, now).await_start(started, before)
+    rollout = _Rollout(session, _read_status(session))
+    now = rollout.activity(service)
+    watch = Watch(service, now)
+    watch.add({start.node for start in now.starts - before.starts}, before)
+    rollout.run([rollout.await_uptime(watch)])
+
+
+@dataclass
+class _Rollout:
+    """Switches that share each look at the cluster, and each change of its configuration.
+
+    xml       the coordinator's latest status
+    unproven  the ids of the services of which no new process has stayed up yet
+    due       for the next change: each target, with the nodes that keep their parameters
+    """
+
+    session: Session
+    xml: str
+    unproven: set[str] = field(default_factory=set)
+    due: dict[Service, Parameters] = field(default_factory=dict)
+
+    def run(self, switches: Sequence[Waits]) -> None:
+        """Let each of them go on after each look, until all have ended."""
+        unfinished = list(switches)
+
+        def advance() -> bool:
+            self.xml = self.xml or _read_status(self.session)
+            for waits in list(unfinished):
+                try:
+                    next(waits)
+                except StopIteration:
+                    unfinished.remove(waits)
+            if self.due:
+                _write_parameters(self.session, self.due)
+            self.due = {}
+            self.xml = ""
+            return not unfinished
+
+        with ExitStack() as stack:
+            for waits in switches:
+                stack.enter_context(closing(waits))
+            if not wait_until(advance, timeout=math.inf, poll=_POLL):
+                raise ClusterError("the wait for the services was interrupted")
+
+    def activity(self, service: Service) -> Activity:
+        return rolling.activity(self.xml, service)
+
+    def switch(self, target: Service, begun: list[Service]) -> Waits:
+        while batches.follows_proof(target) and target.extends in self.unproven:
+            yield
+        begun.append(target)
+        now = _clear_the_way(self.session, target, self.activity(target))
+        watch = Watch(target, now)
+        waiting = _outdated(self.session, target, now)
+
+        if is_single(target) or not now.starts:
+            self.due[target] = {}
+            if waiting:
+                yield from self._await_restart(watch, list(waiting), now)
+        else:
+            yield from self._restart_copies(watch, waiting, now)
+        yield from self.await_uptime(watch)
+        self.unproven.discard(target.id)
+
+    def _restart_copies(self, watch: Watch, outdated: Parameters, now: Activity) -> Waits:
+        target = watch.target
+        # Nodes that serve nothing lose nothing, and those that are offline never start with old parameters.
+        waiting = {node: outdated[node] for node in outdated if node in now.nodes}
+        if copies.number(target):  # a copy may restart on one of those
+            watch.add(outdated.keys() - waiting.keys(), now)
+        self.due[target] = waiting
+        while waiting:
+            nodes = rolling.next_turn(target, waiting, now, is_first=not watch.proven)
+            now = _without_address(self.session, target, nodes, now)
+            waiting = {node: waiting[node] for node in waiting if node not in nodes}
+            self.due[target] = waiting
+            yield from self._await_restart(watch, nodes, now)
+            now = self.activity(target)
+
+    def _await_restart(self, watch: Watch, nodes: Sequence[str], before: Activity) -> Waits:
+        """Wait until the service has started again, or all of those nodes are lost."""
+        target = watch.target
+        watch.add(nodes, before)
+        seconds = settling.seconds_for([target]) + target.min_uptime
+        deadline = time.monotonic() + seconds
+        is_placed = len(nodes) == 1 or (before.starts and not is_single(target))
+        with self.session.report.step(f"restart {target.id}" + (f" on {listed(nodes)}" if is_placed else "")):
+            while True:
+                yield
+                now = self._look(watch)
+                if set(nodes).isdisjoint(now.status.online):
+                    self.session.report.warn(f"{', '.join(nodes)} was lost. It catches up when it is back")
+                    return
+                if watch.has_restarted(nodes, before, now):
+                    return
+                if time.monotonic() >= deadline:
+                    raise DidNotStayUp(target, "", f"it did not start within {seconds} s")
+
+    def await_uptime(self, watch: Watch) -> Waits:
+        """Wait until all starts have lasted long enough, except those on lost nodes."""
+        self._look(watch)
+        if not watch.unproven:
+            return
+        with self.session.report.step(f"watch that {watch.target.id} stays up"):
+            while watch.unproven:
+                yield
+                self._look(watch)
+
+    def _look(self, watch: Watch) -> Activity:
+        now = self.activity(watch.target)
+        watch.look(now, time.monotonic())
+        if watch.proven:
+            self.unproven.discard(watch.target.id)
+        return now
+
+
+def _clear_the_way(session: Session, target: Service, now: Activity) -> Activity:
+    """End what earlier attempts have left, whose failures must not count.  Returns the state after that."""
+    saved = session.spec.service(target.id)
+    if saved and _was_begun(session, saved, target, now):
+        # Nobody has seen whether those copies have stayed up.
+        with session.report.step(f"undo the interrupted change of {target.id}"):
+            switch_back(session, saved)
+        now = read_activity(session, target)
+    return now if now.starts else _end_failing_starts(session, target)
 
 
 def _end_failing_starts(session: Session, service: Service) -> Activity:
@@ -105,59 +205,50 @@ def _was_begun(session: Session, saved: Service, target: Service, now: Activity)
     """Whether a node has the target's parameters, although they were never saved."""
     if agent_parameters(saved) == agent_parameters(target):
         return False
+    return len(_outdated(session, target, now)) < len(now.status.online)
+
+
+def _outdated(session: Session, target: Service, now: Activity) -> Parameters:
+    """The parameters of the online nodes on which they differ from the target's."""
     cib = _retry_on_lost_member(session, lambda: pacemaker.cib(session, session.running()))
-    return len(rolling.outdated(cib, target, now.status.online)) < len(now.status.online)
+    return rolling.outdated(cib, target, now.status.online)
 
 
 def switch_back(session: Session, target: Service) -> None:
     """Switch to settings that are known to work, from any state.  The caller checks the result."""
+    now = read_activity(session, target)
+    outdated = _outdated(session, target, now)
+    waiting = {node: outdated[node] for node in outdated if node in now.nodes and not is_single(target)}
 
-    def settle(nodes: Sequence[str], before: Activity) -> Activity:
-        _abort_and_forget(session, target)
-        return read_activity(session, target)
-
-    _restart_copies(session, target, read_activity(session, target), settle)
-
-
-def _restart_copies(
-    session: Session, target: Service, now: Activity, wait: Callable[[Sequence[str], Activity], Activity]
-) -> None:
-    """Change the parameters.  `wait` gets the nodes on which a start is due, and returns the next state."""
-    cib = _retry_on_lost_member(session, lambda: pacemaker.cib(session, session.running()))
-    waiting = rolling.outdated(cib, target, now.status.online)
-    serving = [node for node in waiting if node in now.starts]
-    idle = [node for node in waiting if node not in serving]
-
-    if not (target.copies and now.starts):
-        _write_parameters(session, target, {})
-        if waiting:
-            wait(list(waiting), now)
-        return
-
-    # Nodes that serve nothing lose nothing, and those that are offline never start with old parameters.
-    waiting = {node: waiting[node] for node in serving}
-    if not waiting:
-        _write_parameters(session, target, {})
-        if idle:
-            wait([], now)
+    # If every copy that runs has to restart, those that have failed return first, to serve meanwhile.
+    has_failed_copies = len(waiting) < len(outdated) and now.nodes <= waiting.keys()
+    if has_failed_copies or not waiting:
+        _write_parameters(session, {target: waiting})
+        if outdated:
+            _abort_and_forget(session, target)
     while waiting:
-        # The copy with the address is the last, so that a broken release never reaches clients.
-        node = min(waiting, key=lambda name: (name == now.holder, name))
-        if node == now.holder and len(now.starts) > 1:
-            now = _move_address(session, target, node)
-        del waiting[node]
-        _write_parameters(session, target, waiting)
-        now = wait([node], now)
+        now = read_activity(session, target)
+        nodes = rolling.next_turn(target, waiting, now, is_first=False)
+        _without_address(session, target, nodes, now)
+        waiting = {node: waiting[node] for node in waiting if node not in nodes}
+        _write_parameters(session, {target: waiting})
+        _abort_and_forget(session, target)
 
 
-def _write_parameters(session: Session, target: Service, waiting: Parameters) -> None:
-    """Give Pacemaker the target's parameters, except on the `waiting` nodes, which keep theirs."""
+def _write_parameters(session: Session, targets: Mapping[Service, Parameters]) -> None:
+    """Give Pacemaker the parameters of each target, except on its waiting nodes, which keep theirs."""
 
     def edit(cib: ET.Element) -> None:
-        change.put(cib, [target], session.members(), addresses.agent(session))
-        rolling.hold_back(cib, target.id, waiting)
+        change.put(cib, list(targets), session.members(), addresses.agent(session))
+        for target, waiting in targets.items():
+            rolling.hold_back(cib, target.id, waiting)
 
     _retry_on_lost_member(session, partial(configuration.change, session, edit, seconds=0))
+
+
+def _without_address(session: Session, target: Service, nodes: Sequence[str], now: Activity) -> Activity:
+    """Move the address off those nodes, if another copy can take it.  Returns the state after that."""
+    return _move_address(session, target, now.holder) if now.holder in nodes and len(now.starts) > 1 else now
 
 
 def _move_address(session: Session, target: Service, node: str) -> Activity:
@@ -175,98 +266,35 @@ def _move_address(session: Session, target: Service, node: str) -> Activity:
         )
 
 
-@dataclass
-class _Watch:
-    """The new processes of a service, each of which has to stay up for its `min_uptime`.
-
-    Each method raises DidNotStayUp for a failure on a restarted node since the switch `began`.
-
-    unproven   when the starts were first seen that have not lasted that long, by node and start
-    proven     those that have
-    """
-
-    session: Session
-    target: Service
-    began: Activity
-    restarted: set[str] = field(default_factory=set)
-    unproven: dict[tuple[str, str], float] = field(default_factory=dict)
-    proven: set[tuple[str, str]] = field(default_factory=set)
-
-    def await_start(self, nodes: Sequence[str], before: Activity) -> Activity:
-        """Wait until the service has started again on one of those nodes, or all of them are lost.
-
-        The first start also has to stay up, so that a broken release never reaches a second copy.  Later
-        ones are watched while the next copy restarts.
-        """
-        self.restarted.update(nodes)
-
-        def has_started() -> Activity | None:
-            now = self._look()
-            if not set(nodes).intersection(now.status.online):
-                self.session.report.warn(f"{', '.join(nodes)} was lost. It catches up when it is back")
-                return now
-            starts = [start for start in now.starts.items() - before.starts.items() if start[0] in nodes]
-            for start in set(starts) - self.proven:
-                self.unproven.setdefault(start, time.monotonic())
-            return now if starts and self.proven else None
-
-        seconds = settling.seconds_for([self.target]) + self.target.min_uptime
-        now = wait_until(has_started, timeout=seconds, poll=_POLL, longest=_LONGEST_POLL)
-        if now is None:
-            raise DidNotStayUp("", f"it did not start within {seconds} s")
-        return now
-
-    def await_uptime(self) -> None:
-        """Wait until all starts have lasted long enough, except those on lost nodes."""
-
-        def is_over() -> bool:
-            self._look()
-            return not self.unproven
-
-        seconds = self.target.min_uptime + _RECOVERY_TIMEOUT
-        if not wait_until(is_over, timeout=seconds, poll=_POLL, longest=_LONGEST_POLL):
-            raise DidNotStayUp("", f"it was not seen to stay up within {seconds} s")
-
-    def _look(self) -> Activity:
-        now = read_activity(self.session, self.target)
-        for failure in now.failures - self.began.failures:
-            if failure.node in self.restarted:
-                reason = "it exited" if failure.operation == ENDED else failure.reason
-                raise DidNotStayUp(failure.node, reason)
-
-        for (node, start), first_seen in list(self.unproven.items()):
-            if node not in now.status.online:
-                del self.unproven[node, start]
-            elif now.starts.get(node) != start:
-                raise DidNotStayUp(node, "it exited")
-            elif time.monotonic() - first_seen >= self.target.min_uptime:
-                self.proven.add((node, start))
-                del self.unproven[node, start]
-        return now
-
-
 def read_activity(session: Session, service: Service) -> Activity:
     """Return the starts and failures of a service, as the coordinator sees them now.
 
     Raises ClusterError if the cluster stays without quorum or coordinator.
     """
+    return rolling.activity(_read_status(session), service)
 
-    def ask() -> Activity | None:
-        views = {}
-        for name, xml in session.poll(session.running(), _XML).items():
-            try:
-                views[name] = rolling.activity(xml, service)
-            except ClusterError:
-                continue
-        # The coordinator knows first.
-        return next((view for name, view in views.items() if view.status.coordinator == name), None)
 
-    now = wait_until(ask, timeout=_RECOVERY_TIMEOUT, poll=0.5)
-    if now is None:
+def _read_status(session: Session) -> str:
+    """The XML of the coordinator, which knows first.  The other nodes are asked only to find it."""
+
+    def ask(names: Sequence[str]) -> str | None:
+        nodes = [node for node in session.running() if node.name in names]
+        for name, xml in session.poll(nodes, _XML).items():
+            with suppress(ClusterError):
+                status = parse_status(xml)
+                if status.quorate and status.coordinator == name:
+                    session.known.member = name
+                    return xml
+        return None
+
+    xml = ask([session.known.member]) or wait_until(
+        partial(ask, session.spec.node_names), timeout=_RECOVERY_TIMEOUT, poll=0.5
+    )
+    if xml is None:
         raise ClusterError(
             f"{session.spec.name!r} has lost its quorum. To repair it: fab up {session.spec.name}"
         )
-    return now
+    return xml
 
 
 def _retry_on_lost_member(session: Session, action: Callable[[], T]) -> T:

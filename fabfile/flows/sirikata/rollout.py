@@ -227,9 +227,8 @@ def _restart(session: Session, service_id: str, present: Iterable[Service]) -> N
 
     if failure := trial.verdict(status):
         reason = "it exited" if failure.operation == ENDED else failure.reason
-        lines = failures.explain(
-            session, running[failure.resource], switch.DidNotStayUp(failure.node, reason)
-        )
+        failed = running[failure.resource]
+        lines = failures.explain(session, failed, switch.DidNotStayUp(failed, failure.node, reason))
         raise _Broken(lines, running.values())
     if lacking := [tried_id for tried_id in tried if not nodes_running(status, tried_id)]:
         raise _Broken(views.explained(session, lacking), running.values())

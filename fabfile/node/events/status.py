@@ -1,7 +1,6 @@
 """Pacemaker's status as the rules need it: a resource has all of its copies."""
 
 import os
-import re
 from dataclasses import dataclass, field, replace
 from xml.etree import ElementTree
 
@@ -151,7 +150,7 @@ def parse(xml: str) -> Status | None:
     copies: dict[str, list[crm_mon.ResourceState]] = {}
     for copy in cluster.resources:
         if not copy.orphaned:
-            copies.setdefault(_without_instance(copy.id), []).append(copy)
+            copies.setdefault(copy.id, []).append(copy)
 
     failures = [failure for failure in cluster.failures if failure.exit_code != _NOT_INSTALLED]
     return Status(
@@ -165,10 +164,6 @@ def parse(xml: str) -> Status | None:
         failures=tuple(map(_failure, failures)),
         fencings=tuple(_fencing(event) for event in cluster.fence_events if event.action != "on"),
     )
-
-
-def _without_instance(resource: str) -> str:
-    return re.sub(r":\d+$", "", resource)
 
 
 def _without_clone(resource: str) -> str:
@@ -231,7 +226,7 @@ def _failure(failure: crm_mon.Failure) -> Failure:
         reason = "its process ended"
     return Failure(
         key=f"{failure.name} {failure.node} {failure.call} {failure.when}",
-        resource=_without_instance(failure.resource),
+        resource=failure.resource,
         node=failure.node,
         reason=one_line(reason)[:200],
         operation=failure.operation,

@@ -69,6 +69,11 @@ def is_served(service: str) -> bool:
     return _ready_key(service) in _read()
 
 
+def slot_of(service: str) -> str | None:
+    """The slot of the container that the proxy knows for a service."""
+    return _read().get(_slot_key(service))
+
+
 def hold_back(service: str, port: str, slot: str = "") -> None:
     """Let a copy get requests only while no copy is ready."""
     _update({_slot_key(service): slot, service: port, _unready_key(service): "1", _ready_key(service): ""})

@@ -10,7 +10,9 @@ from ..commands import run
 from ..guard import units
 from ..proxy.stopped import CONFIGURATION
 from ..schedule import timer
+from ..service.order import has_one_copy
 from ..service.parameters import Service
+from ..shared.contract import INSTANCE_SEPARATOR
 
 _OPTIONS = "configuration/crm_config/*"
 _TRUE = ("true", "on", "yes", "y", "1")
@@ -42,13 +44,20 @@ def _movable(cib: ElementTree.Element, node: str, condition: str) -> list[Elemen
         return []
 
     primitives = []
-    for primitive in cib.iterfind(f"configuration/resources/primitive{condition}"):
+    for primitive in _single_instances(cib, condition):
         name = primitive.get("id", "")
         is_bound = cib.find(f"configuration/constraints/rsc_location[@id='{name}.pinned']") is not None
         is_managed = _is_set(primitive, "meta_attributes", "is-managed", default=True)
         if is_managed and not is_bound and not _is_set(primitive, "meta_attributes", "maintenance"):
             primitives.append(primitive)
     return primitives
+
+
+def _single_instances(cib: ElementTree.Element, condition: str) -> list[ElementTree.Element]:
+    """The resources without copies, and those with `copies: 1`."""
+    clones = [clone for clone in cib.iterfind("configuration/resources/clone") if has_one_copy(clone)]
+    parents = [*cib.iterfind("configuration/resources"), *clones]
+    return [primitive for parent in parents for primitive in parent.iterfind(f"primitive{condition}")]
 
 
 def is_fenced(cib: ElementTree.Element) -> bool:
@@ -71,8 +80,10 @@ def saved_cib() -> ElementTree.Element:
 
 def end(ids: Iterable[str], other_units: Sequence[str]) -> list[str]:
     """Kill those services and units that run here, and stop the timers of jobs.  Returns their names."""
-    services = [Service(name) for name in ids]
     running = units.processes()
+    # The only copy of a service without a port has the number 0.
+    numbered = [Service(f"{name}{INSTANCE_SEPARATOR}0") for name in ids]
+    services = [copy if copy.unit in running else Service(copy.name) for copy in numbered]
     ended = []
     jobs = []
     is_pacemaker_unaware = False

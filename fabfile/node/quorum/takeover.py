@@ -36,7 +36,7 @@ def seconds_left() -> float:
 
 def await_turn(service: Service) -> None:
     """Return when no other node can be running a service.  Raises Missing if that stays possible."""
-    if parameter("CRM_meta_clone"):
+    if not service.is_single:
         return
     seconds = seconds_left()
     if not (seconds or standing.denial()):

@@ -9,6 +9,7 @@ Prints the failures as JSON, by their subjects, and exits with 1 if there are an
 import fcntl
 import json
 import os
+import re
 import sys
 from collections.abc import Collection
 from contextlib import ExitStack, suppress
@@ -109,8 +110,8 @@ def synchronize(manifest: dict[str, Any], node: str, *, may_prune: bool) -> dict
                 prune(manifest, cib.out)
         for service in arrived | with_new_secrets:
             # Pacemaker would not try this node again for a minute.
-            if f'name="fail-count-{service}#start_0"' in cib.out:
-                run("crm_resource", "--cleanup", "--resource", service, "--node", node, timeout=20)
+            for resource in set(re.findall(f'name="fail-count-({service}(?::[0-9]+)?)#start_0"', cib.out)):
+                run("crm_resource", "--cleanup", "--resource", resource, "--node", node, timeout=20)
     return failures
 
 

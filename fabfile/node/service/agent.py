@@ -61,7 +61,7 @@ def start(service: Service) -> None:
     # Until a stop removes this file, the end of the service is a failure, which service-ended reports.
     node = parameter("CRM_meta_on_node")
     if node:
-        files.replace(service.running_file, os.fsencode(f"{node} {service.name} {state.main_pid}\n"))
+        files.replace(service.running_file, os.fsencode(f"{node} {service.instance} {state.main_pid}\n"))
     readiness.announce(service)
     routing.admit(service)
     doubts.review(service, state)

@@ -42,7 +42,7 @@ class Operation:
     def __init__(self, service: Service, name: str) -> None:
         self._service = service
         self._name = name
-        self._attribute = (STARTING_PREFIX if name == "starting" else STOPPING_PREFIX) + service.name
+        self._attribute = (STARTING_PREFIX if name == "starting" else STOPPING_PREFIX) + service.instance
         # It names the node and the service, from before the attribute is set until after it is deleted.
         self._mark_file = f"{service.file_prefix}.{name}"
         # The worker holds its exclusive lock, and has written its process id.
@@ -127,12 +127,12 @@ class Operation:
             failures.log(str(failure))
             os.close(lock)
             # Pacemaker repeats the stop, waits for it this time, and fences the node if it fails again.
-            failures.report(parameter("CRM_meta_on_node"), self._service.name)
+            failures.report(parameter("CRM_meta_on_node"), self._service.instance)
 
     def _mark(self) -> bool:
         """Set the attribute.  Returns whether the CIB has it, so that each later operation will see it."""
         node = parameter("CRM_meta_on_node")
-        files.replace(self._mark_file, f"{node} {self._service.name}".encode())
+        files.replace(self._mark_file, f"{node} {self._service.instance}".encode())
         run("attrd_updater", f"--name={self._attribute}", "--update=1", timeout=_TIMEOUT)
         query = ["crm_attribute", f"--node={node}", "--lifetime=reboot", f"--name={self._attribute}"]
         return wait_until(

@@ -30,9 +30,10 @@ def members() -> set[str]:
 
 
 def runs(cluster: crm_mon.ClusterStatus, service: str, node: str = "") -> bool:
-    """Whether a service has started and has not failed, on that node or else on any."""
+    """Whether a service, or that copy of one, has started and has not failed, on that node or else on any."""
     for instance in cluster.resources:
         is_there = node in instance.nodes if node else bool(instance.nodes)
-        if instance.id == service and is_there and instance.role == "Started" and not instance.failed:
+        is_meant = service in (instance.id, instance.instance)
+        if is_meant and is_there and instance.role == "Started" and not instance.failed:
             return True
     return False

@@ -49,7 +49,7 @@ def _prepare(service: Service, image: Image, unit: str, script: str | None, pati
     properties = configs.make_unit_folder(unit) | folders.disk_properties(service)
     mounts += [f"{source}:{path}:ro" for source, path in configs.write(service, unit).items()]
     variables = _DEFAULT_VARIABLES | image.variables | service.variables()
-    own_name = f"{service.name}-{parameter('CRM_meta_on_node')}"[-_LONGEST_HOST_NAME:]
+    own_name = f"{service.instance}-{parameter('CRM_meta_on_node')}".replace(":", "-")[-_LONGEST_HOST_NAME:]
     # For a command beside the service, the service's names lead to the running container.
     names = [own_name]
     if script is None:

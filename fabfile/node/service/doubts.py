@@ -35,4 +35,4 @@ def clear(service: Service) -> None:
 
 
 def _set_attribute(service: Service, change: str) -> bool:
-    return run("attrd_updater", f"--name={DOUBT_PREFIX}{service.name}", change, timeout=_TIMEOUT).ok
+    return run("attrd_updater", f"--name={DOUBT_PREFIX}{service.instance}", change, timeout=_TIMEOUT).ok

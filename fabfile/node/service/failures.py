@@ -5,6 +5,7 @@ import syslog
 
 from .. import files, ocf
 from ..commands import run
+from ..shared.contract import INSTANCE_SEPARATOR
 from . import logs
 from .parameters import Service, parameter
 
@@ -16,10 +17,9 @@ def log(reason: str) -> None:
     """Keep the whole reason.  The cause is often in its last words, and Pacemaker keeps only the first."""
     from ..events import spool  # slow to import, and every monitor operation starts this program
 
-    instance = os.environ["OCF_RESOURCE_INSTANCE"]
-    syslog.openlog(f"service({instance})", syslog.LOG_PID, syslog.LOG_DAEMON)
+    resource = os.environ["OCF_RESOURCE_INSTANCE"].partition(INSTANCE_SEPARATOR)[0]
+    syslog.openlog(f"service({resource})", syslog.LOG_PID, syslog.LOG_DAEMON)
     syslog.syslog(syslog.LOG_ERR, f"ERROR: {reason}")
-    resource = instance.partition(":")[0]
     spool.notify(f"reason {resource} {parameter('CRM_meta_on_node')} {' '.join(reason.split())}")
 
 
@@ -33,11 +33,12 @@ def report_start(service: Service, failure: ocf.Failed, seconds: float) -> None:
     log(str(failure))
     logs.note_failed_start(service)
     reason = str(failure).encode("unicode_escape").decode()  # Pacemaker 2.1 damages other characters
-    is_heard = report(parameter("CRM_meta_on_node"), service.name, f"{failure.code} {seconds:.1f} {reason}")
+    node = parameter("CRM_meta_on_node")
+    is_heard = report(node, service.instance, f"{failure.code} {seconds:.1f} {reason}")
     if is_heard and failure.code != ocf.ERR_GENERIC:
         # As Pacemaker does after such a code, so that the next attempt is on another node.  This comes last:
         # the stop that it causes kills this process, and a count without a reported failure never expires.
-        count = f"--name=fail-count-{service.name}#start_0"
+        count = f"--name=fail-count-{service.instance}#start_0"
         run("attrd_updater", count, "--update=INFINITY", timeout=_TIMEOUT)
 
 
@@ -54,5 +55,5 @@ def repeat_if_forgotten(service: Service) -> None:
 
     node = parameter("CRM_meta_on_node")
     status = cluster.status()
-    if status and cluster.runs(status, service.name, node):
-        report(node, service.name)
+    if status and cluster.runs(status, service.instance, node):
+        report(node, service.instance)

@@ -17,7 +17,11 @@ class Relations:
 
     def __init__(self, cib: Element) -> None:
         self._cib = cib
-        self._copies = {primitive.get("id", "") for primitive in cib.iterfind(".//clone/primitive")}
+        # A single copy waits for its predecessor on any node, as a single instance does.
+        clones = [clone for clone in cib.iter("clone") if not has_one_copy(clone)]
+        self._copies = {
+            primitive.get("id", "") for clone in clones for primitive in clone.iterfind("primitive")
+        }
         # Our constraints have a dot in their id, after that of one of their resources.
         self._orders = []
         self._other_orders = []
@@ -101,6 +105,10 @@ class Relations:
             if not parent.get("id", "").endswith(COPIES_SUFFIX):
                 names |= {primitive.get("id", "") for primitive in parent.iter("primitive")}
         return names
+
+
+def has_one_copy(clone: Element) -> bool:
+    return clone.find("meta_attributes/nvpair[@name='clone-max'][@value='1']") is not None
 
 
 def is_fenced(status: ClusterStatus, members: set[str]) -> bool:

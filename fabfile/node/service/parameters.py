@@ -9,7 +9,7 @@ from .. import accounts, corosync, ocf
 from ..commands import run
 from ..files import read_text
 from ..shared import words
-from ..shared.contract import NODE_REFERENCES, SERVICE_UNIT_PREFIX
+from ..shared.contract import INSTANCE_SEPARATOR, NODE_REFERENCES, SERVICE_UNIT_PREFIX
 from ..shared.placeholders import PLACEHOLDER, PORT, pid_folder, with_port
 from ..shared.releases import layout
 from .declared import DEFAULTS
@@ -41,18 +41,22 @@ def parameter(name: str) -> str:
 
 def unit_folder(unit: str) -> str:
     """The folder of a unit that has configs or runs a container."""
-    return f"{UNIT_FOLDERS}/{unit}".replace("\\", "+")
+    # A colon would separate the two sides of a mount.
+    return f"{UNIT_FOLDERS}/{unit}".replace("\\", "+").replace(INSTANCE_SEPARATOR, "+")
 
 
 class Service:
     """The parameters with their placeholders replaced, and the names that follow from the resource's.
 
     Wrong parameters raise Invalid only when they are used: a stop must succeed in spite of them.
+
+    instance  Pacemaker's id of it: that of the service, which is its `name`, or such as worker:2
     """
 
-    def __init__(self, name: str) -> None:
-        self.name = name
-        escaped_name = _escape(name)
+    def __init__(self, instance: str) -> None:
+        self.instance = instance
+        self.name = name = instance.partition(INSTANCE_SEPARATOR)[0]
+        escaped_name = _escape(instance)
         self.unit = f"{SERVICE_UNIT_PREFIX}{escaped_name}.service"
 
         self.state_folder = os.environ.get("HA_RSCTMP") or STATE_FOLDER
@@ -96,6 +100,12 @@ class Service:
     @cached_property
     def command(self) -> list[str]:
         return self.command_line("command")
+
+    @property
+    def is_single(self) -> bool:
+        """Whether no other copy is to run.  A surplus copy has a number beyond the limit."""
+        number = parameter("CRM_meta_clone")
+        return not number or (number, parameter("CRM_meta_clone_max")) == ("0", "1")
 
     @property
     def program(self) -> str:

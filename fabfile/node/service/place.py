@@ -15,7 +15,7 @@ _TIMEOUT = 3  # seconds
 
 def remember(service: Service) -> None:
     """Before a stop.  A service that is told to stay stopped may be removed, and must leave nothing."""
-    if parameter("CRM_meta_clone"):
+    if parameter("CRM_meta_clone") or service.instance != service.name:
         return
     halt = f"//primitive[@id='{service.name}']/meta_attributes/nvpair[@name='target-role'][@value='Stopped']"
     if not run("cibadmin", "--query", "--xpath", halt, timeout=_TIMEOUT).ok:

@@ -34,7 +34,7 @@ def services_with_units() -> list[str] | None:
     if not roots:
         return None
     groups = "\n".join(slices.groups("sirikata-service-*.service", roots[0]))
-    names = re.findall(r"/sirikata-service-(.+)\.service$", groups, re.MULTILINE)
+    names = re.findall(r"/sirikata-service-(.+?)(?::[0-9]+)?\.service$", groups, re.MULTILINE)
     with suppress(FileNotFoundError):
         timers = "\n".join(os.listdir(TRANSIENT_UNITS))
         names += re.findall(r"^sirikata-job@(.+)\.timer$", timers, re.MULTILINE)

@@ -89,11 +89,13 @@ def _publish_failure(service: Service, failure: str) -> None:
         # Pacemaker 2.1 damages other characters.
         reason = re.sub(r"[^ -~]", "?", failure)[:_LONGEST_REASON]
         files.replace(service.unready_file, reason.encode())
-    _set_attribute(f"{UNREADY_PREFIX}{service.name}", f"--update={reason}")
+    _set_attribute(f"{UNREADY_PREFIX}{service.instance}", f"--update={reason}")
 
 
 def _clear_failure(service: Service) -> None:
-    if os.path.exists(service.unready_file) and _set_attribute(f"{UNREADY_PREFIX}{service.name}", "--delete"):
+    if os.path.exists(service.unready_file) and _set_attribute(
+        f"{UNREADY_PREFIX}{service.instance}", "--delete"
+    ):
         files.remove(service.unready_file)
 
 

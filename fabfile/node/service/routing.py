@@ -1,5 +1,7 @@
 """What the agent does for a service behind the proxy: a container, or one that names a port.
 
+A node's proxy knows one copy of a service.  Of several containers, that is the last one that became ready.
+
 The modules of the proxy are loaded only for those: each operation of each service would pay for them.
 """
 
@@ -9,6 +11,7 @@ from ..containers.layout import SLOT
 from ..polling import wait_until
 from ..proxy import layout
 from ..shared.contract import DRAIN_COPY, DRAIN_SINGLE
+from .neighbours import neighbours
 from .parameters import Service, parameter
 
 _POLL_INTERVAL = 0.05  # seconds
@@ -52,7 +55,7 @@ def admit(service: Service) -> None:
 
 def hold_back(service: Service) -> None:
     """Let the service get requests only while it is ready on no node."""
-    if service.is_proxied:
+    if service.is_proxied and not _is_neighbour_served(service):
         from ..proxy import copies
 
         copies.hold_back(service.name, service.port or "0", service.container_value(SLOT))
@@ -60,7 +63,7 @@ def hold_back(service: Service) -> None:
 
 def withdraw(service: Service) -> None:
     """Let the service get no further requests."""
-    if service.is_proxied:
+    if service.is_proxied and not _is_neighbour_served(service):
         from ..proxy import copies
 
         copies.withdraw(service.name)
@@ -68,11 +71,20 @@ def withdraw(service: Service) -> None:
 
 def drain(service: Service, at_most: float) -> None:
     """Wait until the service has answered its requests, or their time is over."""
-    if not service.is_proxied:
+    if not service.is_proxied or _is_neighbour_served(service):
         return
     from ..proxy import copies
 
-    default = DRAIN_COPY if parameter("CRM_meta_clone") else DRAIN_SINGLE
+    default = DRAIN_SINGLE if service.is_single else DRAIN_COPY
     stated = parameter("drain_timeout")
     seconds = int(stated) if stated.isdecimal() else 0
     copies.drain(service.name, min(seconds or default, at_most))
+    if others := neighbours(service):
+        serve(others[0])
+
+
+def _is_neighbour_served(service: Service) -> bool:
+    from ..proxy import copies
+
+    slots = [neighbour.container_value(SLOT) for neighbour in neighbours(service)]
+    return bool(slots) and copies.slot_of(service.name) in slots

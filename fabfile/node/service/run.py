@@ -14,6 +14,7 @@ from ..commands import run
 from ..containers.layout import REQUEST
 from ..schedule import job
 from . import once
+from .neighbours import neighbours
 from .parameters import Service, parameter, unit_folder
 
 
@@ -32,7 +33,7 @@ def main(arguments: list[str]) -> int:
     service = Service(request["service"])
     try:
         if request.get("enters"):
-            return once.enter(service, unit, request["command"])
+            return once.enter([*neighbours(service), service][0], unit, request["command"])
         if parameter("schedule") and not request["command"]:
             return job.run_now(service, unit)
         with once.holding_release(service):

@@ -90,6 +90,8 @@ NODE_REFERENCES = {
 # Ids in the CIB: of the clone with the copies of a service, and of the resource of an address.
 COPIES_SUFFIX = ".copies"
 ADDRESS_PREFIX = "address."
+# Between the id of a service and the number of a copy that may share its node with others.
+INSTANCE_SEPARATOR = ":"
 
 # Sets of attributes in the CIB.  The id of a service cannot have a dot.
 JOBS_SET = "sirikata.jobs"

@@ -9,7 +9,14 @@ from collections.abc import Collection, Mapping
 from dataclasses import dataclass, field, replace
 from datetime import UTC, datetime, timedelta
 
-from .contract import DOUBT_PREFIX, START_FAILURE_PREFIX, STARTING_PREFIX, STOPPING_PREFIX, UNREADY_PREFIX
+from .contract import (
+    DOUBT_PREFIX,
+    INSTANCE_SEPARATOR,
+    START_FAILURE_PREFIX,
+    STARTING_PREFIX,
+    STOPPING_PREFIX,
+    UNREADY_PREFIX,
+)
 
 # Pacemaker's scores for never and always.
 _INFINITY = 1000000
@@ -62,6 +69,7 @@ RUNNING = ("Started", "Promoted", "Unpromoted")
 class ResourceState:
     """A resource, or one instance of it.
 
+    instance  Pacemaker's id of a copy that may share its node with others, such as worker:2; else empty
     role      its current state: Started, Stopped, Starting, ...
     target    its requested role; empty: Started
     failed    its last operation failed
@@ -85,6 +93,7 @@ class ResourceState:
     blocked: bool
     nodes: tuple[str, ...]
     within: str = ""
+    instance: str = ""
     settled_role: str = field(default="", compare=False)
     pending: str = field(default="", compare=False)
     container: str = field(default="", compare=False)
@@ -97,6 +106,14 @@ class ResourceState:
         """Whether it is a service that should have a unit now, under a name that systemd does not escape."""
         is_running = self.role == "Started" and not self.failed
         return is_running and self.agent == _SERVICE_AGENT and bool(re.fullmatch(r"[A-Za-z0-9_.-]+", self.id))
+
+    def has(self, mark: "Unready") -> bool:
+        """Whether an attribute of a node is about this instance, if it is on that node."""
+        return mark.resource == self.id and self.instance in ("", mark.instance)
+
+    def is_among(self, units: Collection[str]) -> bool:
+        """Whether one of those ids, which are as Pacemaker gives them to the agent, is its own."""
+        return self.instance in units if self.instance else self.id in map(without_instance, units)
 
     @property
     def fences(self) -> bool:
@@ -125,6 +142,7 @@ class Failure:
     call: str = field(default="", compare=False)
     exit_code: str = field(default="", compare=False)
     is_explained: bool = field(default=False, compare=False)
+    instance: str = ""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -134,6 +152,7 @@ class Unready:
     resource: str
     node: str
     reason: str
+    instance: str = ""
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -271,7 +290,7 @@ class ClusterStatus:
         """The status, in which no service runs on a node that lacks its unit.  `units`: ids, by node."""
         resources = []
         for resource in self.resources:
-            lacks_unit = any(node in units and resource.id not in units[node] for node in resource.nodes)
+            lacks_unit = any(node in units and not resource.is_among(units[node]) for node in resource.nodes)
             has_vanished = resource.needs_unit and lacks_unit
             resources.append(replace(resource, failed=True, has_vanished=True) if has_vanished else resource)
         return replace(self, resources=tuple(resources))
@@ -282,6 +301,15 @@ class ClusterStatus:
     def on(self, node: str) -> tuple[str, ...]:
         """The ids of the resources that are active on the node of that name, except fence devices."""
         return tuple(dict.fromkeys(r.id for r in self.resources if node in r.nodes and not r.fences))
+
+
+def without_instance(resource: str) -> str:
+    """The id of a service, from that of one of its copies."""
+    return resource.partition(INSTANCE_SEPARATOR)[0]
+
+
+def _instance(resource: str) -> str:
+    return resource if INSTANCE_SEPARATOR in resource else ""
 
 
 def parse(xml: str) -> ClusterStatus:
@@ -324,7 +352,8 @@ def parse(xml: str) -> ClusterStatus:
     ]
     resources = [
         ResourceState(
-            id=resource.get("id", ""),
+            id=without_instance(resource.get("id", "")),
+            instance=_instance(resource.get("id", "")),
             agent=resource.get("resource_agent", ""),
             # A resource that is being monitored keeps its role.
             role=resource.get("role" if resource.get("pending", "") in ("", "Monitoring") else "pending", ""),
@@ -351,7 +380,8 @@ def parse(xml: str) -> ClusterStatus:
         # svc_monitor_10000: the resource's id may itself contain underscores.
         own, _, operation = each.get("op_key", "").rpartition("_")[0].rpartition("_")
         failure = Failure(
-            resource=each.get("id", "") or own,
+            resource=without_instance(each.get("id", "") or own),
+            instance=_instance(own),
             node=each.get("node", ""),
             operation=each.get("task", "") or operation,
             reason=each.get("exitreason", "") or each.get("exitstatus", ""),
@@ -381,7 +411,7 @@ def parse(xml: str) -> ClusterStatus:
         ),
         fail_counts=tuple(
             FailCount(
-                resource=resource.get("id", ""),
+                resource=without_instance(resource.get("id", "")),
                 node=node.get("name", ""),
                 count=int(resource.get("fail-count", "").replace("INFINITY", str(_INFINITY))),
                 threshold=int(resource.get("migration-threshold", "0")),
@@ -398,22 +428,26 @@ def parse(xml: str) -> ClusterStatus:
 
 def _with_starts(resources: list[ResourceState], marks: tuple[Unready, ...]) -> list[ResourceState]:
     """The resources, with the role Starting for those whose start goes on in the background."""
-    places = {(mark.resource, (mark.node,)) for mark in marks}
-    return [
-        replace(resource, role="Starting", pending="Starting", is_detached=True)
-        if (resource.id, resource.nodes) in places and resource.role != "Stopping" and not resource.failed
-        else resource
-        for resource in resources
-    ]
+    corrected = []
+    for resource in resources:
+        is_marked = any(resource.has(mark) and resource.nodes == (mark.node,) for mark in marks)
+        if is_marked and resource.role != "Stopping" and not resource.failed:
+            resource = replace(resource, role="Starting", pending="Starting", is_detached=True)
+        corrected.append(resource)
+    return corrected
 
 
 def _with_stops(resources: list[ResourceState], marks: tuple[Unready, ...]) -> list[ResourceState]:
     """The resources, with those that are still stopping.  Such a stop hides a start that waits for it."""
     resources = list(resources)
     for mark in marks:
-        instances = [resource for resource in resources if resource.id == mark.resource]
-        if not instances:
+        copies = [resource for resource in resources if resource.id == mark.resource]
+        if not copies:
             continue
+        instances = [copy for copy in copies if copy.has(mark)]
+        if not instances:  # Pacemaker has forgotten a copy above a lowered number already
+            instances = [replace(copies[0], instance=mark.instance, active=False, failed=False, nodes=())]
+            resources += instances
         # Any stopped instance of a clone can stand for the one that stops.
         instance = min(instances, key=lambda each: (mark.node not in each.nodes, each.active))
         if instance.blocked:
@@ -433,7 +467,12 @@ def _described(failure: Failure, start_failures: tuple[Unready, ...]) -> Failure
     """A failure, as that of a start if it is one.  Pacemaker takes these for the end of a running service."""
     for mark in start_failures:
         parts = re.fullmatch(r"(\d+) (\d+\.\d+) (.*)", mark.reason)
-        if parts and (failure.operation, failure.resource, failure.node) == (ENDED, mark.resource, mark.node):
+        is_same = (mark.resource, mark.instance, mark.node) == (
+            failure.resource,
+            failure.instance,
+            failure.node,
+        )
+        if parts and is_same and failure.operation == ENDED:
             return replace(
                 failure,
                 operation="start",
@@ -490,7 +529,8 @@ def _unready(root: ET.Element, prefix: str) -> tuple[Unready, ...]:
             name = attribute.get("name", "")
             if name.startswith(prefix):
                 failure = Unready(
-                    resource=name.removeprefix(prefix),
+                    resource=without_instance(name.removeprefix(prefix)),
+                    instance=_instance(name.removeprefix(prefix)),
                     node=node.get("name", ""),
                     reason=attribute.get("value", ""),
                 )

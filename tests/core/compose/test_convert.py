@@ -53,7 +53,7 @@ def test_the_application_keeps_its_names_and_its_logins() -> None:
     assert (web.hostname, web.local_volumes, web.database) == ("web", False, "")
 
     worker = file.spec.service("worker-1")
-    assert (worker.command, worker.copies, worker.memory) == ("work --all", "all", "1024M")
+    assert (worker.command, worker.copies, worker.memory) == ("work --all", "2", "1024M")
     assert (worker.depends_on, worker.redis, worker.hostname) == (("db", "web"), "cache", "")
     assert "worker-1:Worker.1" in worker.links
 

@@ -110,7 +110,7 @@ def test_copies_change_their_kind_and_end_and_a_failed_change_restores_them() ->
         (service(command="ocf:heartbeat:redis 'port=1"), 'got "ocf:heartbeat:redis \'port=1"'),
         (service(command="ocf:sirikata:service command=/bin/true"), "which runs what service.add"),
         (service(command="systemd:cron", user="joe"), "applies to command lines, not to systemd:cron"),
-        (service(copies="two"), "must be all or promotable, got 'two'"),
+        (service(copies="two"), "must be a number from 1 to 99, all or promotable, got 'two'"),
         (service(copies="promotable"), "a command line has no primary copy"),
         (service(copies="all", on=1, failover=False), "binds it to one node"),
     ],

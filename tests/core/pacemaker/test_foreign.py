@@ -108,7 +108,7 @@ def test_all_is_taken_over_but_what_each_cluster_gets_and_what_ends_by_itself() 
             '<meta_attributes><nvpair name="migration-threshold" value="1"/></meta_attributes>',
             "migration-threshold=1",
         ),
-        ("clone", '<meta_attributes><nvpair name="clone-max" value="2"/></meta_attributes>', "clone-max=2"),
+        ("clone", '<meta_attributes><nvpair name="ordered" value="true"/></meta_attributes>', "ordered=true"),
         (
             "op[@name='monitor']",
             '<meta_attributes><nvpair name="enabled" value="false"/></meta_attributes>',
