@@ -14,6 +14,12 @@ from .processor import idle
 COMMIT = os.environ.get("BENCHMARK_COMMIT", "53fac68b")
 ROUNDS = int(os.environ.get("BENCHMARK_ROUNDS", "2"))
 TIMES = 3  # for short commands, of which the median counts
+FOLLOWERS = """\
+  cleanup: {extends: web, command: /usr/bin/true, schedule: 0 3 * * *}
+  images: {extends: web, command: /usr/bin/sleep infinity, copies: all}
+  mail: {extends: web, command: /usr/bin/sleep infinity, copies: all}
+  reports: {extends: web, command: /usr/bin/sleep infinity, copies: all}
+"""
 
 
 def measure(checkout: Checkout, folder: Path) -> dict[str, float]:
@@ -27,13 +33,18 @@ def measure(checkout: Checkout, folder: Path) -> dict[str, float]:
         return checkout.ok("up", file).seconds
 
     try:
-        return {
+        seconds = {
             "the guestbook from nothing": checkout.ok("up", file).seconds,
             "one changed line on three copies": median(deploy() for _ in range(TIMES)),
             "up without changes": median(checkout.ok("up", file).seconds for _ in range(TIMES)),
             "plan without changes": median(checkout.ok("plan", file).seconds for _ in range(TIMES)),
             "processor time a second, idle": idle(Cluster(checkout, "guestbook")),
         }
+        with (folder / "cluster.yaml").open("a") as services:
+            services.write(FOLLOWERS)
+        checkout.ok("up", file)
+        seconds["one changed line with three workers and a job"] = median(deploy() for _ in range(TIMES))
+        return seconds
     finally:
         machine("purge", Cluster(checkout, "guestbook").id)
         shutil.rmtree(checkout.path)

@@ -18,6 +18,7 @@ from ...core.releases import history, manifest
 from ...core.report import listed
 from ...core.services import advice, data, interim
 from ...core.services.attempts import Attempts, failed_first, failed_to_start
+from ...core.services.batches import batches
 from ...core.services.plan import Goal
 from ...core.services.steps import (
     Activate,
@@ -337,15 +338,14 @@ def _restore_saved_services(session: Session, steps: Sequence[Step]) -> None:
 
 
 def _switch_or_undo(session: Session, steps: Sequence[Step]) -> None:
-    """Switch the services that have worked, one at a time, then save them.  If one fails, all return."""
+    """Switch the services that have worked, then save them.  If one fails, all return."""
+    targets = [step.service for step in _remaining_switches(steps) if step.may_undo]
     begun: list[Service] = []
     try:
-        for step in _remaining_switches(steps):
-            if step.may_undo:
-                begun.append(step.service)
-                switch.switch_and_watch(session, step.service)
+        for batch in batches(targets, session.spec.services):
+            switch.switch_and_watch(session, *batch, begun=begun)
     except switch.DidNotStayUp as error:
-        lines = failures.explain(session, begun[-1], error)
+        lines = failures.explain(session, error.service, error)
         for service in reversed(begun):
             lines.append(_undo_switch(session, service.id))
         raise ClusterError(secrets.masked(session, "\n".join(lines), begun, _new_secrets(steps))) from error

@@ -48,6 +48,23 @@ def test_one_upload_and_one_migration_move_all_and_a_rollback_returns_their_sett
     assert shop.cluster.running("worker")[0]["env"] == "ROLE=worker"
 
 
+def test_web_goes_first_and_the_others_restart_beside_its_later_copies(shop: Shop) -> None:
+    others = [worker("cleanup", schedule="@daily"), worker(copies="all")]
+    shop.apply(shop.web("1"), *others)
+    shop.cluster.stops.clear()
+    shop.apply(*others, shop.web("2"))
+    turns = [["web"], ["cleanup", "web", "worker"], ["web"], ["worker", "worker"]]
+    stops = iter(shop.cluster.stops)
+    assert [sorted(itertools.islice(stops, len(turn))) for turn in turns] == turns
+
+
+def test_a_release_that_fails_in_web_reaches_no_worker(shop: Shop) -> None:
+    shop.cluster.stops.clear()
+    with pytest.raises(ClusterError, match="web failed on node0"):
+        shop.deploy("2", env={"MODE": "exits"})
+    assert shop.cluster.stops == ["web"]
+
+
 def test_if_one_fails_all_return_and_a_new_one_never_gets_the_failed_release(shop: Shop) -> None:
     first = releases(shop)
     with pytest.raises(ClusterError, match="web has returned to release 1"):
