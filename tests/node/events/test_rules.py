@@ -161,6 +161,16 @@ def test_after_a_power_failure_not_all_services_run_until_redis_does(
     assert resolution in scene.messages
 
 
+def test_a_node_that_stays_off_after_a_power_failure_is_lost(scene: Scene) -> None:
+    scene.boot("node0")
+    scene.boot("node1")
+    scene.lose("node2")
+    scene.status.nodes["node2"] = Node(online=False, clean=True)
+    scene.wait(60)
+    assert "node-lost" in scene.kinds
+    assert "node-left" not in scene.kinds
+
+
 def test_a_node_of_which_a_restarted_pacemaker_knows_nothing_yet_has_not_left(scene: Scene) -> None:
     scene.status.nodes["node0"] = Node(online=False, clean=True)
     scene.wait(5)

@@ -52,7 +52,9 @@ def _follow_node(review: Review, name: str, node: Node) -> None:
 
     if member.status == "online":
         _go_missing(review, name, fenced)
-    has_shut_down = node.clean and not fenced and _is_gone(review, name, node)
+    # After a blackout, Pacemaker has forgotten how a node has gone.
+    is_clean = node.clean and not fenced and not _restarted(review)
+    has_shut_down = is_clean and _is_gone(review, name, node)
     if member.status == "missing" and (is_excused or has_shut_down):
         member.status = "left"
         member.boot = ""
@@ -141,17 +143,22 @@ def record_missed(review: Review) -> None:
             review.events.append(Event(member.since, "node-lost", name, "critical"))
 
 
-def _follow_boots(review: Review) -> None:
-    """Find the nodes that crashed while no other node could notice it."""
-    restarted = []
+def _restarted(review: Review) -> list[str]:
+    """The nodes that crashed while no other node could notice it, since the last review."""
+    names = []
     for name, member in review.state.members.items():
         report = review.reports.get(name)
-        if report is None or member.status != "online":
-            continue
-        if report.crashed and member.boot not in ("", report.boot):
-            restarted.append(name)
-            review.events.append(Event(review.now, "node-restarted", name, "critical"))
-        member.boot = report.boot
+        if report and member.status == "online" and report.crashed and member.boot not in ("", report.boot):
+            names.append(name)
+    return names
+
+
+def _follow_boots(review: Review) -> None:
+    restarted = _restarted(review)
+    review.events.extend(Event(review.now, "node-restarted", name, "critical") for name in restarted)
+    for name, member in review.state.members.items():
+        if name in review.reports and member.status == "online":
+            member.boot = review.reports[name].boot
 
     if restarted:
         text = f"{listed(restarted)} restarted after a crash or a power failure"
