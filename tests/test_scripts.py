@@ -84,12 +84,14 @@ SCRIPTS = {
     "adopt a machine": cloud_init.adopt_script("joe", "node0", "/var/lib/sirikata-cluster"),
     "look for a command": lacking(needs(_WHOLE, {})).script,
     "several questions": together([pacemaker.report_script(), "crm_mon"], "mark"),
-    "read a log": service_logs.log_script("web", "/var/log/it's", 5),
+    "read a log": service_logs.log_script(
+        "web", "/var/log/it's", service_logs.Selection(lines=5, grep="it's")
+    ),
     "read the log of a run": service_logs.last_run_script("web", "/var/log/it's", 5, has_failed=True),
     "read on in a log": service_logs.log_script(
-        "web", "/var/log/it's", 5, service_logs.Place(inode="1", size=7)
+        "web", "/var/log/it's", service_logs.Selection(lines=5), service_logs.Place(inode="1", size=7)
     ),
-    "read an access log": service_logs.access_script("web", 5),
+    "read an access log": service_logs.access_script("web", service_logs.Selection(lines=5)),
     "set up the proxy": proxy.sync_script(),
     "look for the proxy's ports": proxy.taken_ports([80, 443]).script,
     "run the ACME client": acme.run_script(),

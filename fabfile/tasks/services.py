@@ -182,7 +182,7 @@ def status(c: Any, name: str, id: str, wait: str = "0", json: bool = False) -> N
     },
 )
 def open_service(c: Any, name: str, id: str, print: bool = False, port: str = "") -> None:
-    """Open a service in the browser."""
+    """Open a service in the browser, or a tunnel to a database or a Redis."""
     cluster = cluster_named(c, name)
     if port and print:
         raise UsageError(Problem("", "print", f"{named('print')} does not go with {named('port')}: keep one"))
@@ -195,7 +195,8 @@ def open_service(c: Any, name: str, id: str, print: bool = False, port: str = ""
     else:
         with cluster.open_service(id) as (url, tunnel):
             line(url)
-            webbrowser.open(url)
+            if url.startswith("http"):
+                webbrowser.open(url)
             if tunnel:
                 _keep_tunnel()
 
@@ -300,11 +301,14 @@ def cleanup(c: Any, name: str, id: str) -> None:
         "access": "show the requests to its domains instead",
         "since": "only the lines of this last period, such as 30m or 2h, or after a time such as '2027-01-31"
         " 14:00'",
+        "until": "only the lines before that period or time",
+        "grep": "only the lines and the requests that contain this text, such as the id of a request",
+        "status": "show the requests with this status instead, such as 404 or 5xx",
         "all": "show the logs of all services, databases and Redis servers; leave the id out",
         "app": "show the logs of this application; leave the id out",
     }
 )
-@accepts({"since": "", "all": False, "app": ""})
+@accepts({"since": "", "until": "", "grep": "", "status": "", "all": False, "app": ""})
 def logs(
     c: Any, name: str, id: str, follow: bool = False, lines: str = "", access: bool = False, **given: Any
 ) -> None:
@@ -316,18 +320,26 @@ def logs(
         typed.problem("app", f"and {named('all')} cannot be combined: leave one of them out")
     elif bool(app or given["all"]) == bool(id):
         typed.problem("app" if app else "all", _APP_OR_ID)
-    since = options.parse.earliest(typed, given["since"])
+    since = options.parse.past_time(typed, given["since"], "since")
+    until = options.parse.past_time(typed, given["until"], "until")
+    if until and follow:
+        typed.problem("until", f"and {named('follow')} cannot be combined: leave one of them out")
     last = _LINES_SINCE if since else _LINES
     if lines:
         last = typed.number(lines, "lines", least=1, instead=last)
     typed.refuse(cluster.spec)
 
+    selected = {
+        "lines": last,
+        "since": since,
+        "until": until,
+        "grep": given["grep"],
+        "status": given["status"],
+    }
     if not follow:
-        show.services.logged(
-            partial(cluster.service_log, id, lines=last, access=access, since=since, app=app)
-        )
+        show.services.logged(partial(cluster.service_log, id, access=access, app=app, **selected))
         return
     with suppress(KeyboardInterrupt):
-        for new in cluster.follow_log(id, lines=last, access=access, since=since, app=app):
+        for new in cluster.follow_log(id, access=access, app=app, **selected):
             show.services.log(new)
             time.sleep(1)

@@ -7,13 +7,19 @@
 #   cursor        has been read of the journal; empty: nothing
 #   inode, past   have been read of the file: so many bytes, where it still is the file of that inode
 #   since, before   optional: the times between which the journal is read; `upto`: the byte at which the file ends
+#   pattern       optional: the PCRE that the lines match
 if [ "$unit" ]; then set -- --unit="$unit" --unit="${unit%.service}:*.service"; else set -- --identifier="${tag:-}" _SYSTEMD_UNIT=sirikata-proxy.service; fi
 set -- "$@" --output=json --all --no-pager --quiet --output-fields=MESSAGE,SYSLOG_IDENTIFIER
 [ -z "$cursor" ] || set -- "$@" --after-cursor="$cursor"
-[ -z "$lines" ] || set -- "$@" --lines="$lines"
+[ -z "${pattern:-}" ] || set -- "$@" --grep="$pattern"
 [ -z "${since:-}" ] || set -- "$@" --since="@$since"
 [ -z "${before:-}" ] || set -- "$@" --until="@$before"
-journalctl "$@" 2>/dev/null || :
+if [ "$lines" ]; then
+  # Forwards, Debian 12 would count the lines before it searches them.
+  journalctl "$@" --lines="$lines" --reverse 2>/dev/null | tac
+else
+  journalctl "$@" 2>/dev/null || :
+fi
 [ "$log" ] || exit 0
 # Until it starts anew, a service writes on to a file that was moved, as logrotate(8) does.
 for procs in /sys/fs/cgroup/*.slice/"$unit"/cgroup.procs; do
@@ -29,4 +35,5 @@ most=16777216
 [ -z "$lines" ] || [ $((size - past)) -le "$most" ] || past=$((size - most))
 printf '%s%s\n' "$mark" "$found"
 # A hole is where old lines were removed from.
-tail -c "+$((past + 1))" -- "$log" | head -c "$((size - past))" | tr -d '\000' | tail -n "${lines:-+1}"
+tail -c "+$((past + 1))" -- "$log" | head -c "$((size - past))" | tr -d '\000' |
+  { if [ "${pattern:-}" ]; then grep -aP -e "$pattern" || :; else cat; fi; } | tail -n "${lines:-+1}"

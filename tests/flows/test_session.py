@@ -10,6 +10,7 @@ import pytest
 
 from fabfile.core.errors import ClusterError, NotFound, StoreError
 from fabfile.core.report import Silent
+from fabfile.core.services.logs import Selection
 from fabfile.effects import keys
 from fabfile.effects.providers import provider_for
 from fabfile.effects.store.home import home
@@ -101,8 +102,8 @@ def test_what_needs_a_node_says_the_same_of_a_cluster_without_any() -> None:
         (Session.running, 1),
         (inventory.membership, 1),
         (lambda session: logs.read(session, service(), 5), 1),
-        (lambda session: logs.complete(session, [service()], 5), 1),
-        (lambda session: next(logs.follow(session, [service()], 5)), 1),
+        (lambda session: logs.complete(session, [service()], Selection(lines=5)), 1),
+        (lambda session: next(logs.follow(session, [service()], Selection(lines=5))), 1),
         (lambda session: session.node(0), 2),
         (lambda session: power.on(session, 0), 2),
         (lambda session: commands.ssh(session, 0), 2),

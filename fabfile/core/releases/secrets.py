@@ -15,9 +15,11 @@ from ..spec.service import Service, database_of
 
 def database_name(service: Service, server: Database) -> str:
     """The database in a server that a service uses, whose owner has the same name."""
-    name = service.database.partition("/")[2]
-    if name:
-        return name
+    return service.database.partition("/")[2] or main_database(server)
+
+
+def main_database(server: Database) -> str:
+    """The database in a server that is meant if none is named."""
     if server.id in server.databases:
         return server.id
     return server.databases[0] if server.databases else server.default_database

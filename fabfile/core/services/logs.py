@@ -5,9 +5,12 @@ last change, so that the latest node comes last.  Man pages: journalctl(1), syst
 """
 
 import json
+import re
 from dataclasses import dataclass, replace
 
 from ...node.shared.contract import SERVICE_UNIT_PREFIX
+from ..errors import Problem, named, shown
+from ..printable import is_printable
 from ..templates import script
 
 # Between the journal's entries and the log file; no entry starts with it, as they are JSON objects.
@@ -40,6 +43,49 @@ class Place:
     size: int = 0
 
 
+@dataclass(frozen=True, kw_only=True)
+class Selection:
+    """The lines of a log that are wanted.
+
+    lines   the most lines, from the end
+    since   the earliest time, and `until` the latest, in seconds since 1970; 0: any
+    grep    a text that they contain, in upper or lower case
+    status  that of a request, in which x stands for any digit, such as 5xx
+    """
+
+    lines: int
+    since: int = 0
+    until: int = 0
+    grep: str = ""
+    status: str = ""
+
+    @property
+    def pattern(self) -> str:
+        """The expression of `grep` and `status`, for PCRE and for Python; empty for any line."""
+        conditions = []
+        if self.grep:
+            conditions.append(f"(?=.*{re.escape(self.grep)})")
+        if self.status:
+            conditions.append(f"(?=.* {self.status.replace('x', '[0-9]')} [0-9]+ bytes )")
+        return f"(?i)^{''.join(conditions)}" if conditions else ""
+
+    def covers(self, when: float) -> bool:
+        return self.since <= when <= (self.until or when)
+
+    def problems(self) -> list[Problem]:
+        problems = []
+        if self.status and not re.fullmatch("[1-5][0-9x]{2}", self.status):
+            text = f"{named('status')} must be a status such as 404, or 5xx, got {shown(self.status)}"
+            problems.append(Problem("", "status", text))
+        if not is_printable(self.grep):
+            problems.append(Problem("", "grep", f"{named('grep')} must be text on one line"))
+        if self.until and self.until < self.since:
+            problems.append(
+                Problem("", "until", f"{named('until')} is earlier than {named('since')}: swap them")
+            )
+        return problems
+
+
 def unit(service_id: str) -> str:
     """The systemd unit of a service on the node that runs it."""
     return f"{SERVICE_UNIT_PREFIX}{service_id}.service"
@@ -50,39 +96,29 @@ def database_units(database_id: str) -> str:
     return f"sirikata-p*@{database_id}.service"
 
 
-def log_script(units: str, log: str, lines: int, place: Place | None = None, since: int = 0) -> str:
-    """Print the last `lines` of the journal of `units` and of the file `log`, or all after a `place`.
-
-    `since`: the earliest time in the journal, in seconds since 1970.
-    """
-    read = place or Place()
-    return script(
-        "services/log.sh",
-        unit=units,
-        log=log,
-        mark=_FILE,
-        lines=lines if place is None else "",
-        cursor=read.cursor,
-        inode=read.inode,
-        past=read.size,
-        since="" if read.cursor else since or "",
-    )
+def log_script(units: str, log: str, selection: Selection, place: Place | None = None) -> str:
+    """Print the selected lines of the journal of `units` and of the file `log`, or those after a `place`."""
+    return script("services/log.sh", unit=units, log=log, **_variables(selection, place))
 
 
-def access_script(service_id: str, lines: int, place: Place | None = None, since: int = 0) -> str:
+def access_script(service_id: str, selection: Selection, place: Place | None = None) -> str:
     """Like log_script(), for the requests to a service that a node's proxy has received."""
-    return script(
-        "services/log.sh",
-        unit="",
-        tag=f"sirikata-access-{service_id}",
-        log="",
-        lines=lines if place is None else "",
-        cursor=place.cursor if place else "",
-        since="" if place and place.cursor else since or "",
-        mark=_FILE,
-        inode="",
-        past=0,
-    )
+    tag = f"sirikata-access-{service_id}"
+    return script("services/log.sh", unit="", tag=tag, log="", **_variables(selection, place))
+
+
+def _variables(selection: Selection, place: Place | None) -> dict[str, str | int]:
+    read = place or Place()
+    return {
+        "mark": _FILE,
+        "lines": selection.lines if place is None else "",
+        "cursor": read.cursor,
+        "inode": read.inode,
+        "past": read.size,
+        "since": "" if read.cursor else selection.since or "",
+        "before": selection.until or "",
+        "pattern": selection.pattern,
+    }
 
 
 def last_run_script(service_id: str, log: str, lines: int, *, has_failed: bool) -> str:

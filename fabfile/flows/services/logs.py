@@ -10,6 +10,7 @@ from ...core.result import Result
 from ...core.services.logs import (
     LogLine,
     Place,
+    Selection,
     access_script,
     database_units,
     last_run_script,
@@ -43,25 +44,23 @@ class Requests:
 Source = Service | Database | Redis | Requests
 
 
-@dataclass(frozen=True)
-class _Extent:
-    """The most lines to read, and their earliest time in seconds since 1970."""
-
-    lines: int
-    since: int = 0
-
-
-def sources(owners: Sequence[Service | Database | Redis], *, access: bool) -> list[Source]:
-    """Their logs, or their access logs.  Raises UsageError if none has an access log."""
-    if not access:
-        return list(owners)
-    served = [owner for owner in owners if isinstance(owner, Service) and owner.domains]
-    if not served:
+def sources(
+    owners: Sequence[Service | Database | Redis], selection: Selection, *, access: bool
+) -> list[Source]:
+    """Their logs, or their access logs.  A text is searched in both.  Raises UsageError."""
+    if problems := selection.problems():
+        raise UsageError(problems)
+    requests = [Requests(owner.id) for owner in owners if isinstance(owner, Service) and owner.domains]
+    if not (access or selection.status):
+        return [*owners, *requests] if selection.grep else list(owners)
+    if not requests:
         subject = owners[0].id if len(owners) == 1 else ""
         lack = "it has no domain" if subject else "no service has a domain"
-        text = f"{named('access')} shows requests through the proxy, but {lack}"
-        raise UsageError(Problem(subject, "access", text))
-    return [Requests(service.id) for service in served]
+        field = "access" if access else "status"
+        raise UsageError(
+            Problem(subject, field, f"{named(field)} shows requests through the proxy, but {lack}")
+        )
+    return list(requests)
 
 
 def read(session: Session, service: Source, lines: int) -> list[LogLine]:
@@ -70,7 +69,7 @@ def read(session: Session, service: Source, lines: int) -> list[LogLine]:
     Warns of nodes that do not respond.  Raises ClusterError if no node runs.
     """
     session.running()
-    entries, silent = _fetch(session, [service], _Extent(lines), {})
+    entries, silent = _fetch(session, [service], Selection(lines=lines), {})
     _warn(session, silent.values())
     return merged(entries, lines)
 
@@ -101,15 +100,15 @@ def of_last_run(
     return merged(written, lines)
 
 
-def complete(session: Session, sources: Sequence[Source], lines: int, since: int = 0) -> list[LogLine]:
-    """The last lines of those logs, from all nodes, by time.
+def complete(session: Session, sources: Sequence[Source], selection: Selection) -> list[LogLine]:
+    """The selected lines of those logs, from all nodes, by time.
 
     Raises NodeFailures with each node that should run and does not respond, and the lines of the others as
     its results; ClusterError if no node runs.
     """
     chosen = commands.choose(session)
-    entries, silent = _fetch(session, sources, _Extent(lines, since), {})
-    last_lines = merged(entries, lines)
+    entries, silent = _fetch(session, sources, selection, {})
+    last_lines = merged(entries, selection.lines)
     if failures := {**chosen.absent, **silent}:
         by_node = {}
         for node in chosen.nodes:
@@ -119,19 +118,17 @@ def complete(session: Session, sources: Sequence[Source], lines: int, since: int
     return last_lines
 
 
-def follow(
-    session: Session, sources: Sequence[Source], lines: int, since: int = 0
-) -> Iterator[list[LogLine]]:
+def follow(session: Session, sources: Sequence[Source], selection: Selection) -> Iterator[list[LogLine]]:
     """The last lines, then, at every step, the new lines from all nodes; never ends.
 
     A silent node is skipped, with one warning, until it responds again; then all its lines follow.
     """
-    places: dict[tuple[str, str], Place] = {}
+    places: dict[tuple[str, Source], Place] = {}
     _warn(session, commands.choose(session).absent.values())
     warned: set[str] = set()
-    last: int | None = lines
+    last: int | None = selection.lines
     for _ in session.rounds():
-        entries, silent = _fetch(session, sources, _Extent(lines, since), places)
+        entries, silent = _fetch(session, sources, selection, places)
         _warn(session, [error for name, error in silent.items() if name not in warned])
         warned = set(silent)
         yield merged(entries, last)
@@ -150,27 +147,27 @@ def _warn(session: Session, errors: Iterable[ClusterError]) -> None:
         session.report.warn(f"{error}. Its lines are skipped")
 
 
-def _script(session: Session, source: Source, node: Node, extent: _Extent, place: Place | None) -> str:
+def _script(session: Session, source: Source, node: Node, selection: Selection, place: Place | None) -> str:
     if isinstance(source, Requests):
-        return access_script(source.id, extent.lines, place, extent.since)
+        return access_script(source.id, selection, place)
     if isinstance(source, Database):
-        return log_script(database_units(source.id), "", extent.lines, place, extent.since)
+        return log_script(database_units(source.id), "", selection, place)
     if isinstance(source, Redis):
-        return log_script(journal_units(source), "", extent.lines, place, extent.since)
-    return log_script(unit(source.id), _log_file(session, source, node), extent.lines, place, extent.since)
+        return log_script(journal_units(source), "", selection, place)
+    return log_script(unit(source.id), _log_file(session, source, node), selection, place)
 
 
 def _fetch(
-    session: Session, sources: Sequence[Source], extent: _Extent, places: dict[tuple[str, str], Place]
+    session: Session, sources: Sequence[Source], selection: Selection, places: dict[tuple[str, Source], Place]
 ) -> tuple[list[LogLine], dict[str, ClusterError]]:
     """The new lines from every running node, and why nodes do not respond.
 
-    `places` has how far each log was read, by the node and the id.
+    `places` has how far each log was read, by the node and the source.
     """
 
     def read(node: Node) -> list[Result]:
         scripts = [
-            _script(session, source, node, extent, places.get((node.name, source.id))) for source in sources
+            _script(session, source, node, selection, places.get((node.name, source))) for source in sources
         ]
         return session.remote.look(node, scripts, timeout=TIMEOUT)
 
@@ -178,12 +175,13 @@ def _fetch(
 
     entries: list[LogLine] = []
     silent = {}
+    has_several_owners = len({source.id for source in sources}) > 1
     for name, answer in answers.items():
         if isinstance(answer, ClusterError):
             silent[name] = answer
             continue
         for source, result in zip(sources, answer, strict=True):
-            new_lines, places[name, source.id] = parse_log(name, result.out, places.get((name, source.id)))
-            entries += [replace(line, owner=source.id if len(sources) > 1 else "") for line in new_lines]
+            new_lines, places[name, source] = parse_log(name, result.out, places.get((name, source)))
+            entries += [replace(line, owner=source.id if has_several_owners else "") for line in new_lines]
     # The lines of a file have the time of its last change.
-    return [line for line in entries if line.when >= extent.since], silent
+    return [line for line in entries if selection.covers(line.when)], silent

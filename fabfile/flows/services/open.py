@@ -2,10 +2,14 @@
 
 from collections.abc import Iterator
 from contextlib import contextmanager
+from urllib.parse import quote
 
-from ...core.errors import ClusterError, Problem, UsageError, named
+from ...core.errors import ClusterError, Problem, UsageError, named, shown
 from ...core.pacemaker.addresses import bracketed, endpoint
+from ...core.releases.secrets import main_database
+from ...core.report import listed
 from ...core.services.logs import unit
+from ...core.spec.database import Database
 from ...core.spec.node import Node
 from ...core.spec.redis import USUAL_PORT, Redis
 from ...core.spec.service import Service, ip_of
@@ -13,7 +17,7 @@ from ...core.templates import script
 from ...effects.host import free_port, reaches
 from ...effects.waiting import wait_until
 from ...node.shared.contract import CONTAINERS_PREFIX
-from ..facts import pacemaker
+from ..facts import pacemaker, postgresql, redis
 from ..session import Session
 from . import views
 
@@ -22,6 +26,9 @@ _TUNNEL_TIMEOUT = 10  # seconds until a tunnel accepts connections
 
 def url(session: Session, service_id: str) -> str:
     """The URL of a service.  Raises ClusterError if it does not run, or accepts no connections."""
+    if _is_store(session, service_id):
+        text = f"this computer reaches {service_id} only through a tunnel: leave {named('print')} out"
+        raise UsageError(Problem("", "print", text))
     if by_name := _by_name(session, service_id):
         return by_name
     host, port, _ = _locate(session, service_id)
@@ -31,6 +38,10 @@ def url(session: Session, service_id: str) -> str:
 @contextmanager
 def connect(session: Session, service_id: str) -> Iterator[tuple[str, bool]]:
     """The same as this computer reaches it, and whether that is a tunnel, which ends with the context."""
+    if _is_store(session, service_id):
+        with _connect_to_store(session, service_id) as with_login:
+            yield with_login, True
+        return
     if by_name := _by_name(session, service_id):
         yield by_name, False
         return
@@ -56,9 +67,8 @@ def forward(session: Session, service_id: str, port: int) -> Iterator[int]:
         host = ""
         target = port
     else:
-        usual = USUAL_PORT if isinstance(owner, Redis) else owner.port
-        if port != usual:
-            raise UsageError(Problem(service_id, "port", f"{named('port')} must be {usual}"))
+        if port != _usual_port(owner):
+            raise UsageError(Problem(service_id, "port", f"it has only one port: leave {named('port')} out"))
         node = pacemaker.member(session, session.running())
         host, target = owner.endpoint
 
@@ -72,6 +82,32 @@ def forward(session: Session, service_id: str, port: int) -> Iterator[int]:
         )
     with _tunnel(session, node, host, target, free_port(port)) as local:
         yield local
+
+
+def _is_store(session: Session, resource_id: str) -> bool:
+    return resource_id.partition("/")[0] in (*session.spec.database_ids, *session.spec.redis_ids)
+
+
+def _usual_port(store: Database | Redis) -> int:
+    return USUAL_PORT if isinstance(store, Redis) else store.port
+
+
+@contextmanager
+def _connect_to_store(session: Session, resource_id: str) -> Iterator[str]:
+    """The URL of a Redis, or of a database as ID or ID/NAME, with the login that services get."""
+    store_id, _, name = resource_id.partition("/")
+    store = views.service_or_database(session, store_id)
+    assert not isinstance(store, Service)
+    if isinstance(store, Redis):
+        scheme, user, password = "redis", "default", redis.passwords(session, store)["services"]
+    else:
+        scheme = "postgresql"
+        user = name = name or main_database(store)
+        if name not in store.databases:
+            raise UsageError(f"{store_id} has no database {shown(name)}. It has {listed(store.databases)}")
+        password = postgresql.passwords(session, store)[name]
+    with forward(session, store_id, _usual_port(store)) as local:
+        yield f"{scheme}://{user}:{quote(password, safe='')}@localhost:{local}/{name}"
 
 
 @contextmanager

@@ -11,7 +11,7 @@ from ...core.spec.agents import agent_of
 from ...core.spec.capabilities import may_run
 from ...core.spec.node import Node
 from ...core.spec.redis import Redis
-from ...core.spec.service import Service
+from ...core.spec.service import Service, database_of
 from ...core.templates import script
 from ...effects import changes, host, keys
 from ...effects.ssh import openssh
@@ -63,6 +63,7 @@ def run(
         "parameters": {**agent_parameters(service), "CRM_meta_on_node": node.name},
         "command": command,
         "enters": enters,
+        "defaults": _default_variables(session, service),
     }
     action = "run a command" if command else "run it now" if service.schedule else "open a shell"
     with history.recording(session, "service.run"):
@@ -81,6 +82,15 @@ def run(
     if code == _SSH_FAILED:
         _warn_if_lost(session, node)
     return code
+
+
+def _default_variables(session: Session, service: Service) -> dict[str, str]:
+    """Debian's wrapper of psql warns unless it knows the server, so the real programs come before it."""
+    for database in session.spec.databases:
+        if database.id == database_of(service) and not service.image:
+            programs = f"/usr/lib/postgresql/{database.version}/bin"
+            return {"PATH": f"/usr/local/sbin:/usr/local/bin:{programs}:/usr/sbin:/usr/bin"}
+    return {}
 
 
 def _warn_if_lost(session: Session, node: Node) -> None:

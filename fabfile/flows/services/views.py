@@ -6,6 +6,7 @@ from dataclasses import replace
 from ...core.clusterfile import ownership
 from ...core.errors import NotFound
 from ...core.pacemaker.views import ServiceView
+from ...core.services.logs import Selection
 from ...core.spec.database import Database
 from ...core.spec.redis import Redis
 from ...core.spec.service import Service
@@ -101,17 +102,19 @@ def service_or_database(session: Session, resource_id: str) -> Service | Databas
     return definition(session, resource_id)
 
 
-def log_sources(session: Session, resource_id: str, *, access: bool, app: str = "") -> list[logs.Source]:
+def log_sources(
+    session: Session, resource_id: str, selection: Selection, *, access: bool, app: str = ""
+) -> list[logs.Source]:
     """The logs of that id; if it is empty, of all entries of an `app`, or of the cluster.
 
     Raises NotFound, UsageError.
     """
     spec = session.spec
     if resource_id:
-        return logs.sources([service_or_database(session, resource_id)], access=access)
+        return logs.sources([service_or_database(session, resource_id)], selection, access=access)
     if app:
         spec = ownership.part(spec, [applications.find(spec, app).name])
-    return logs.sources([*spec.services, *spec.databases, *spec.redis], access=access)
+    return logs.sources([*spec.services, *spec.databases, *spec.redis], selection, access=access)
 
 
 def explained(session: Session, ids: Sequence[str]) -> list[str]:

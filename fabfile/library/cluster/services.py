@@ -1,10 +1,12 @@
 """Add, inspect and control services: command lines that the cluster keeps running."""
 
+import math
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, TypedDict, Unpack
 
 from ... import flows
+from ...core.services.logs import Selection
 from ...core.spec.service import Service
 from ...core.spec.service_options import takes
 from .access import Access
@@ -15,6 +17,14 @@ if TYPE_CHECKING:
     from ...core.postgresql.status import DatabaseView
     from ...core.services.difference import Plan
     from ...core.services.logs import LogLine
+
+
+class LogOptions(TypedDict, total=False):
+    lines: int
+    since: float
+    until: float
+    grep: str
+    status: str
 
 
 class ServiceMethods(Access):
@@ -85,6 +95,7 @@ class ServiceMethods(Access):
     def open_service(self, service_id: str) -> "AbstractContextManager[tuple[str, bool]]":
         """The URL of a running service from this computer, and whether it is that of a tunnel.
 
+        That of a database, also as ID/NAME, or of a Redis has its login.
         The tunnel ends with the context.
         """
         return flows.services.open.connect(self._look(), service_id)
@@ -135,23 +146,30 @@ class ServiceMethods(Access):
         return self._do("service.remove-all", flows.services.remove.remove_all)
 
     def service_log(
-        self, service_id: str, *, lines: int = 50, access: bool = False, since: float = 0, app: str = ""
+        self, service_id: str, *, access: bool = False, app: str = "", **selected: Unpack[LogOptions]
     ) -> "list[LogLine]":
-        """The last lines of a service's log, from every node that ever ran it, by time.
+        """The last 50 `lines` of a service's log, from every node that ever ran it, by time.
 
         An empty id stands for all services, databases and Redis servers, or for those of an `app`.
-        `since`: the earliest time, in seconds since 1970.
-        `access`: the requests that the proxies have received for it instead.
+        `since`, `until`: the earliest and the latest time, in seconds since 1970.
+        `access`: the requests that the proxies have received for it instead.  `status`: only such requests.
+        `grep`: only the lines and the requests that contain this text.
         Raises NodeFailures if a node should run and does not, with the lines of the others as `results`.
         """
-        session = self._look()
-        sources = flows.services.views.log_sources(session, service_id, access=access, app=app)
-        return flows.services.logs.complete(session, sources, lines, int(since))
+        session, selection = self._look(), _selection(**selected)
+        sources = flows.services.views.log_sources(session, service_id, selection, access=access, app=app)
+        return flows.services.logs.complete(session, sources, selection)
 
     def follow_log(
-        self, service_id: str, *, lines: int = 50, access: bool = False, since: float = 0, app: str = ""
+        self, service_id: str, *, access: bool = False, app: str = "", **selected: Unpack[LogOptions]
     ) -> "Iterator[Sequence[LogLine]]":
         """The lines of service_log(), then the new lines at each item; never ends."""
-        session = self._look()
-        sources = flows.services.views.log_sources(session, service_id, access=access, app=app)
-        return flows.services.logs.follow(session, sources, lines, int(since))
+        session, selection = self._look(), _selection(**selected)
+        sources = flows.services.views.log_sources(session, service_id, selection, access=access, app=app)
+        return flows.services.logs.follow(session, sources, selection)
+
+
+def _selection(
+    lines: int = 50, since: float = 0, until: float = 0, grep: str = "", status: str = ""
+) -> Selection:
+    return Selection(lines=lines, since=int(since), until=math.ceil(until), grep=grep, status=str(status))

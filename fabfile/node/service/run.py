@@ -31,6 +31,7 @@ def main(arguments: list[str]) -> int:
     os.unlink(path)
     once.configure(request["parameters"])
     service = Service(request["service"])
+    service.default_variables = request.get("defaults", {})
     try:
         if request.get("enters"):
             return once.enter([*neighbours(service), service][0], unit, request["command"])

@@ -188,14 +188,14 @@ def seconds_of(text: str, field: str) -> int:
     raise UsageError([Problem("", field, f"{named(field)} {wanted}, got {shown(text)}")])
 
 
-def earliest(typed: Typed, since: str) -> float:
-    """The value of --since, a period or a time as for --time, in seconds since 1970; 0 if it is empty."""
-    if not since:
+def past_time(typed: Typed, text: str, field: str) -> float:
+    """A period before now, or a time as for --time, in seconds since 1970; 0 if it is empty."""
+    if not text:
         return 0
     with suppress(UsageError):
-        return max(datetime.now().timestamp() - seconds_of(since, "since"), 1)
+        return max(datetime.now().timestamp() - seconds_of(text, field), 1)
     with suppress(ValueError, OverflowError):
-        return max(datetime.fromisoformat(since).astimezone().timestamp(), 1)
+        return max(datetime.fromisoformat(text).astimezone().timestamp(), 1)
     example = f"{datetime.now():%Y-%m-%d %H:%M}"
-    typed.problem("since", f"must be a period such as 30m, or a time such as '{example}', got {shown(since)}")
+    typed.problem(field, f"must be a period such as 30m, or a time such as '{example}', got {shown(text)}")
     return 0

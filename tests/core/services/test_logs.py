@@ -1,13 +1,14 @@
 """Logs of several nodes as one."""
 
 import json
+import re
 import subprocess
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from fabfile.core.services.logs import LogLine, Place, log_script, merged, parse_log
+from fabfile.core.services.logs import LogLine, Place, Selection, log_script, merged, parse_log
 
 
 def entry(when: int, text: Any, cursor: str = "c", source: str = "sh") -> str:
@@ -45,9 +46,9 @@ def test_lines_of_nodes_are_merged_by_time_and_cut_at_the_front() -> None:
     assert [line.text for line in merged(one, 5)] == ["a", "c"]
 
 
-def run(log: Path, lines: int, place: Place | None = None) -> tuple[list[str], Place]:
+def run(log: Path, lines: int, place: Place | None = None, grep: str = "") -> tuple[list[str], Place]:
     """What the script says of a file on this machine; a journal it has or has not, the service is in none."""
-    script = log_script("no-such-service", str(log), lines, place)
+    script = log_script("no-such-service", str(log), Selection(lines=lines, grep=grep), place)
     done = subprocess.run(["sh"], input=script, text=True, capture_output=True, check=True)
     found, place = parse_log("here", done.stdout, place)
     return [line.text for line in found], place
@@ -94,3 +95,22 @@ def test_the_journal_of_either_release_is_read(version: str) -> None:
     assert lines[-1].text == "Started sirikata-service-web.service - Cluster service web."
     assert lines == sorted(lines, key=lambda line: line.when)
     assert place.cursor.startswith("s=") and place.inode == ""
+
+
+def test_the_last_lines_with_a_text_are_found_whatever_its_characters(tmp_path: Path) -> None:
+    log = tmp_path / "log"
+    log.write_text("1 a.b [x] 'Ä'\n2 A.B [X] 'Ä'\n3 axb x 'Ä'\n4 a.b [x] 'Ä'\n5\n")
+    assert run(log, 2, grep="a.b [x] 'Ä'")[0] == ["2 A.B [X] 'Ä'", "4 a.b [x] 'Ä'"]
+
+
+@pytest.mark.parametrize(
+    ("status", "is_found"), [("502", True), ("5xx", True), ("500", False), ("4xx", False)]
+)
+def test_a_status_is_that_of_the_request_and_no_other_number(status: str, is_found: bool) -> None:
+    request = "192.0.2.1 GET shop.example.org/500 502 404 bytes 500 ms node0 -- 3f0c8a52"
+    assert bool(re.search(Selection(lines=1, status=status, grep="3F0C").pattern, request)) == is_found
+
+
+def test_each_bad_choice_of_lines_is_a_problem() -> None:
+    selection = Selection(lines=1, since=2, until=1, grep="a\nb", status="error")
+    assert [problem.field for problem in selection.problems()] == ["status", "grep", "until"]

@@ -7,6 +7,7 @@ import pytest
 
 from fabfile.core.errors import NodeError, NodeFailures
 from fabfile.core.result import Result
+from fabfile.core.services.logs import Selection
 from fabfile.core.spec.node import Node
 from fabfile.flows.services import logs
 from fabfile.flows.session import Session
@@ -36,7 +37,7 @@ def written(machines: list[Node], *silent: str) -> Session:
 
 
 def test_the_lines_of_all_nodes_are_in_order_of_time() -> None:
-    found = logs.complete(written(nodes()), [service()], 2)
+    found = logs.complete(written(nodes()), [service()], Selection(lines=2))
     assert [(line.node, line.text) for line in found] == [("node1", "word 2"), ("node0", "word 3")]
 
 
@@ -47,7 +48,7 @@ def test_nodes_that_are_gone_or_silent_are_named_after_the_lines_of_the_others(
     session = written(machines, "node1")
     session = Session(spec(size=4), session.store, session.provider, session.remote, session.report)
     with pytest.raises(NodeFailures) as caught:
-        show.logged(lambda: logs.complete(session, [service()], 50))
+        show.logged(lambda: logs.complete(session, [service()], Selection(lines=50)))
     assert caught.value.exit_code == 3
     assert list(caught.value.failures) == ["node3", "node1"]
     assert "To launch it again: fab up demo" in str(caught.value)
@@ -56,7 +57,7 @@ def test_nodes_that_are_gone_or_silent_are_named_after_the_lines_of_the_others(
 
 def test_a_log_that_is_followed_names_a_silent_node_once() -> None:
     session: Any = written([node(0), node(1)], "node1")
-    looks = logs.follow(session, [service()], 5)
+    looks = logs.follow(session, [service()], Selection(lines=5))
     for _ in range(3):
         assert [line.node for line in next(looks)] == ["node0"]
     gone, silent = session.report.warnings
