@@ -44,6 +44,7 @@ timezone: {zone}
 disable_root: false
 ssh_authorized_keys: ["{key}"]
 bootcmd:
+  - mount -o remount,noexec /run
   - ip address flush dev eth0 scope global
   - ip link set eth0 mtu 1450
   - ip address add {address}/32 dev eth0

@@ -47,7 +47,8 @@ def _prepare(service: Service, image: Image, unit: str, script: str | None, pati
         raise Missing(str(error)) from error
 
     properties = configs.make_unit_folder(unit) | folders.disk_properties(service)
-    mounts += [f"{source}:{path}:ro" for source, path in configs.write(service, unit).items()]
+    # A host's /run is mounted with noexec, which the mount of a script would inherit.
+    mounts += [f"{source}:{path}:ro,exec" for source, path in configs.write(service, unit).items()]
     variables = _DEFAULT_VARIABLES | image.variables | service.variables()
     own_name = f"{service.instance}-{parameter('CRM_meta_on_node')}".replace(":", "-")[-_LONGEST_HOST_NAME:]
     # For a command beside the service, the service's names lead to the running container.

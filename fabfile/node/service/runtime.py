@@ -35,8 +35,11 @@ def prepare(
         properties["ReadOnlyPaths"] = service.release_folder
     if service.configs():
         properties |= configs.make_unit_folder(unit)
-        binds = [*properties.get("BindReadOnlyPaths", "").split(), *_config_binds(service, unit)]
-        properties["BindReadOnlyPaths"] = " ".join(binds)
+        paths = _config_paths(service, unit)
+        binds = [f"{source}:{path}" for source, path in paths.items()]
+        properties["BindReadOnlyPaths"] = " ".join([*properties.get("BindReadOnlyPaths", "").split(), *binds])
+        # A host's /run is mounted with noexec, which the mount of a script would inherit.
+        properties["ExecPaths"] = " ".join(paths.values())
     return Program(_command(service, script), properties, variables)
 
 
@@ -46,12 +49,13 @@ def _command(service: Service, script: str | None) -> list[str]:
     return [*REPORTING, "/bin/sh", "-c", script] if script else [*REPORTING, "/bin/bash"]
 
 
-def _config_binds(service: Service, unit: str) -> list[str]:
-    binds = []
+def _config_paths(service: Service, unit: str) -> dict[str, str]:
+    """Write the `configs`, and make their mount points.  Returns these by the written files."""
+    paths = {}
     for source, path in configs.write(service, unit).items():
         path = folders.absolute(service, "configs", path)
         if not (os.path.exists(path) or folders.covers(service, path)):
             folders.make_mount_point(os.path.dirname(path))
             files.replace(path, b"")
-        binds.append(f"{source}:{path}")
-    return binds
+        paths[source] = path
+    return paths

@@ -24,7 +24,11 @@ def production(tmp_path_factory: pytest.TempPathFactory, suite: str) -> Iterator
     with marked_world(tmp_path_factory.mktemp("production"), suite) as made:
         # Unlike the containers, it listens on the hosts themselves, and no key names its debugger's port.
         game = {"command": listener(27015, 5678), "copies": "all", "open-ports": ["27015/udp"]}
-        made.site.document["services"]["game"] = game
+        services = made.site.document["services"]
+        services["game"] = game
+        (made.site.folder / "hello.sh").write_text("#!/bin/sh\necho hello\n")
+        for name in ("game", "archive"):
+            services[name]["configs"] = {"/opt/hello": "./hello.sh"}
         made.up()
         yield made
 
@@ -106,6 +110,12 @@ def test_a_confined_container_has_only_what_its_keys_leave_it(production: World)
     """
     said = production.site.cluster.ok("service.run", "archive", script, "--exec").out.split()
     assert said == ["0000000000000001", "1", "read-only", "queue/6379"]
+
+
+@pytest.mark.parametrize("service", ["game", "archive"], ids=["program", "container"])
+def test_a_script_of_configs_runs_although_the_hosts_have_noexec(production: World, service: str) -> None:
+    assert "noexec" in production.site.machine("node0").said("findmnt -no OPTIONS /run")
+    assert production.site.cluster.ok("service.run", service, "/opt/hello").out == "hello\n"
 
 
 def test_the_secrets_are_only_where_the_manual_has_them(production: World) -> None:
