@@ -74,6 +74,7 @@ PARTS: dict[str, tuple[str, ...]] = {
     "jobs": ("test_jobs.py",),
     "cluster-file": ("test_cluster_file.py",),
     "applications": ("test_applications.py",),
+    "everyday": ("test_everyday.py",),
     "teams": ("test_teams.py",),
     "postgresql-troubles": ("test_postgresql_troubles.py",),
     "postgresql-returns": ("test_returning_primary.py",),

@@ -72,7 +72,7 @@ SUBJECTS = {
     "store": ("teams", "upgrade"),
     "suspension": ("interruptions",),
     "survival": ("cluster-file",),
-    "team": ("teams", "data"),
+    "team": ("teams", "everyday", "data"),
     "upgrades": ("upgrade",),
     "volumes": (
         "volumes",
