@@ -48,11 +48,11 @@ def test_on_ec2_a_cluster_gets_its_own_profile_only_if_it_needs_one() -> None:
 
 
 def test_the_nodes_may_write_only_to_the_folder_of_their_backups() -> None:
-    spec = final(EC2, backup="s3://my.bucket/shop?region=eu-west-1")
+    spec = final(EC2, backup="s3://my-bucket/shop?region=eu-west-1")
     statements = account.bucket_statements(account.buckets(in_use(spec)), "aws")
     assert [each["Resource"] for each in statements] == [
-        "arn:aws:s3:::my.bucket",
-        "arn:aws:s3:::my.bucket/shop/*",
+        "arn:aws:s3:::my-bucket",
+        "arn:aws:s3:::my-bucket/shop/*",
     ]
 
 
