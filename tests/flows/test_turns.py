@@ -46,7 +46,7 @@ class LocalConversation:
     def send(self, content: bytes) -> None:
         try:
             self.process.stdin.write(content)
-        except ValueError as error:
+        except (OSError, ValueError) as error:
             raise ConnectionError from error
 
     def read_line(self) -> str:

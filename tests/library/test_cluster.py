@@ -33,7 +33,6 @@ class Flows:
         if self._name in ("session.changing", "session.locked"):
             return self._locked(arguments[2 if self._name == "session.changing" else 1])
         if self._name == "team.turns.LockedTurn":
-            self.calls.remove("look")  # by which it finds the machines while it waits
             return self._turn(arguments[1])
         if self._name == "session.destroyed":
             return False

@@ -9,13 +9,14 @@
 from collections.abc import Callable, Hashable, Iterator
 from contextlib import AbstractContextManager, ExitStack, contextmanager, suppress
 from dataclasses import replace
+from functools import cache, partial
 from types import TracebackType
 from typing import Any, Self, TypeVar, cast
 
 from ...core.errors import Busy, ClusterError
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
-from ...core.team.lock import Scope
+from ...core.team.lock import WHOLE, Scope
 from ...effects import changes
 from ...effects.ssh.lease import Leases
 from ...effects.store.home import lock_wait
@@ -31,43 +32,45 @@ _PATIENCE = 3600
 
 
 class LockedTurn(Turn):
-    """The turn of a command at the cluster of a session that only reads.
+    """The turn of a command at a cluster.  Within its block, `session` is locked.
 
-    `open_home` locks this computer's files of the cluster, or raises Busy.  `scope_of` returns the part of a
-    cluster that the command changes.  `wait`: the most seconds for the locks; None: the default.
+    `read` opens the cluster without a lock.  `open_home` locks this computer's files of it, or raises Busy.
+    `scope_of` returns the part of a cluster that the command changes.  `wait`: the most seconds for the
+    locks; None: the default.
     """
+
+    session: Session
 
     def __init__(
         self,
-        reading: Session,
+        read: Callable[[], Session],
         open_home: Callable[[], AbstractContextManager[Session]],
         task: str,
         scope_of: Callable[[ClusterSpec], Scope],
         wait: float | None,
     ) -> None:
         super().__init__()
-        self.session = reading
+        self._read = read
         self._open_home = open_home
-        self._task = task
+        self._holder = cache(partial(lock.holder, task))
         self._scope_of = scope_of
-        self._scope = scope_of(reading.spec)
-        self._wait = wait
+        self._scope = WHOLE
+        self._exclusive_wait = lock_wait(0) if wait is None else wait
+        self._application_wait = lock_wait(_PATIENCE) if wait is None else wait
         self._locks = ExitStack()
         self._leases: Leases | None = None
         self._outcomes: dict[Hashable, Any] = {}
+        self._shortfalls: list[str] = []
         self._is_deploying = False
 
     def __enter__(self) -> Self:
         """Wait for the locks.  Raises Busy, which names their holder."""
-        while True:
-            usual = 0 if self._scope.is_exclusive else _PATIENCE
-            self._take(self._scope, lock_wait(usual) if self._wait is None else self._wait)
-            # A colleague may have given the service to another application.
-            scope = self._scope_of(self.session.spec)
-            if scope == self._scope:
-                return self
-            self._scope = scope
+        self._take()
+        # A colleague may have given the service to another application.
+        while self._scope != self._scope_of(self.session.spec):
             self._locks.close()
+            self._take()
+        return self
 
     def __exit__(
         self, kind: type[BaseException] | None, error: BaseException | None, trace: TracebackType | None
@@ -76,34 +79,49 @@ class LockedTurn(Turn):
         if isinstance(error, TakenOver):
             raise ClusterError(f"{error} has taken over, so this deployment has stopped") from None
 
-    def _take(self, scope: Scope, wait: float) -> None:
+    def _take(self, *, resumes: bool = False) -> None:
         """Take both locks or none, so that a waiting command never keeps a deployment from its return."""
         refusals: list[Busy] = []
-        holder = lock.holder(self._task, scope)
 
         def is_taken() -> bool:
             try:
-                self._lock(scope, holder)
+                self._lock(resumes=resumes)
             except Busy as busy:
-                if wait and (not refusals or refusals[-1].holder != busy.holder):
-                    self.session.report.note(
-                        f"waiting up to {wait:g} s for the lock, which {busy.holder} holds"
-                    )
-                if wait and scope.takes_over and not changes.active():
-                    lock.ask_to_stop(self.session, scope.application, holder)
                 refusals.append(busy)
                 return False
             return True
 
-        if not wait_until(is_taken, timeout=wait, poll=0.3, longest=1.0):
+        if is_taken():
+            return
+        reading = self._read()
+        scope = self._scope_of(reading.spec)
+        wait = self._exclusive_wait if scope.is_exclusive else self._application_wait
+        if resumes:
+            wait = _PATIENCE
+        named: set[str] = set()
+
+        def is_taken_at_last() -> bool:
+            if refusals[-1].holder not in named:
+                named.add(refusals[-1].holder)
+                reading.report.note(
+                    f"waiting up to {wait:g} s for the lock, which {refusals[-1].holder} holds"
+                )
+            if scope.takes_over and not changes.active():
+                lock.ask_to_stop(reading, scope.application, self._holder(scope))
+            return is_taken()
+
+        if not (wait and wait_until(is_taken_at_last, timeout=wait, poll=0.3, longest=1.0)):
             raise refusals[-1]
 
-    def _lock(self, scope: Scope, holder: str) -> None:
+    def _lock(self, *, resumes: bool) -> None:
         with ExitStack() as locks:
             unshared = locks.enter_context(self._open_home())
             unshared.turn = self
-            unshared.shortfalls = self.session.shortfalls
-            self.session, self._leases = locks.enter_context(lock.held(unshared, holder, scope))
+            unshared.shortfalls = self._shortfalls
+            if not resumes:
+                self._scope = self._scope_of(unshared.spec)
+            held = lock.held(unshared, self._holder(self._scope), replace(self._scope, resumes=resumes))
+            self.session, self._leases = locks.enter_context(held)
             self._locks = locks.pop_all()
         self.session.remote.guard = self._guard
         self.is_current = True
@@ -137,7 +155,7 @@ class LockedTurn(Turn):
                 with suppress(ClusterError):
                     self.once(key, work)
                 self.check()
-            self._take(replace(self._scope, resumes=True), _PATIENCE)
+            self._take(resumes=True)
             self.is_current = False
             if leases.stopped_by:
                 raise TakenOver(leases.stopped_by)

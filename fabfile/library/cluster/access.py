@@ -116,8 +116,8 @@ class Access:
         def open_home() -> "AbstractContextManager[Session]":
             return flows.session.changing(self.name, self.report, task, self.options, ending=ending)
 
-        reading = flows.session.reading(self.name, self.report, options=self.options)
-        with flows.team.turns.LockedTurn(reading, open_home, task, scope_of, self.lock_wait) as turn:
+        read = partial(flows.session.reading, self.name, self.report, options=self.options)
+        with flows.team.turns.LockedTurn(read, open_home, task, scope_of, self.lock_wait) as turn:
             yield turn
         changes.begin()  # a dry run ends here if the flow had nothing to do
         turn.session.require_finished()  # the release of the lock may have fallen short, too
