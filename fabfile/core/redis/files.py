@@ -6,7 +6,7 @@ from collections.abc import Mapping, Sequence
 from dataclasses import asdict
 
 from ...node.shared.redis import layout
-from ...node.shared.redis.settings import Settings
+from ...node.shared.redis.settings import REPLICATION_USER, Settings
 from ..files.contents import Files
 from ..spec import replicas
 from ..spec.cluster import ClusterSpec
@@ -48,6 +48,7 @@ def files(
         "hosts": hosts,
         "has_relay": has_relay(spec, redis),
         "passwords": passwords,
+        "replication_user": REPLICATION_USER,
         "settings": settings_text(redis),
         "addresses": [other.address for other in nodes if other.index in spec.holders],
         # A Sentinel with a new id would count as a further voter for ever.

@@ -13,6 +13,7 @@ from typing import NoReturn
 from .. import files
 from ..proxy import copies
 from ..shared.contract import LAUNCH
+from ..shared.redis.settings import REPLICATION_USER
 from . import client, position, rules, succession
 from .client import Unavailable
 from .member import RELEASE, Member
@@ -29,8 +30,6 @@ _SYNCED_INTERVAL = 1
 _PLANNED = 60
 _PLANNED_DOWN_AFTER = 3
 
-# As in templates/redis/server.conf.j2.
-_REPLICATION_USER = "replica"
 _UNKNOWN_USER = "awaiting-failover"
 
 
@@ -132,7 +131,7 @@ class Succession:
 
     def _set_refusal(self, info: Info, *, refuses: bool) -> None:
         """A replica that cannot log in confirms nothing.  Unlike REPLICAOF, this cannot undo a promotion."""
-        user = _UNKNOWN_USER if refuses else _REPLICATION_USER
+        user = _UNKNOWN_USER if refuses else REPLICATION_USER
         if self._login != (info["run_id"], user):
             self._server.call("CONFIG", "SET", "masteruser", user)
             if refuses:

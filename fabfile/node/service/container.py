@@ -26,7 +26,7 @@ _LONGEST_HOST_NAME = 63
 
 
 def prepare(service: Service, unit: str, script: str | None, patience: float) -> Program:
-    """As in runtime.py."""
+    """The program of a container's unit: see runtime.prepare()."""
     with opened(service.release_folder) as image:
         return _prepare(service, image, unit, script, patience)
 

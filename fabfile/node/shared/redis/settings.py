@@ -2,6 +2,9 @@
 
 from dataclasses import dataclass
 
+# The user by which a replica logs in at its primary.
+REPLICATION_USER = "replica"
+
 
 @dataclass(frozen=True, kw_only=True)
 class Settings:
