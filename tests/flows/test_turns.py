@@ -16,6 +16,8 @@ from fabfile.core.errors import Busy, ClusterError
 from fabfile.core.releases import history
 from fabfile.core.result import Result
 from fabfile.core.team import lock, record
+from fabfile.effects.ssh.lease import Leases
+from fabfile.effects.store.replica import Replica
 from fabfile.flows import status
 from fabfile.flows.alerts import history as timeline
 from fabfile.flows.clusterfile import text
@@ -151,6 +153,21 @@ def test_a_first_deployment_is_not_cancelled_by_another_application(team: Team) 
     team.during(partial(team.up, "production", "three", wait=0))
     team.up("blog", "one", **SLOW)
     assert (team.version("production"), team.statuses("blog")) == ("three", ["current"])
+
+
+def test_a_home_that_fetches_the_record_and_locks_again_still_knows_the_deployment(team: Team) -> None:
+    replies = []
+
+    def lock_twice() -> None:
+        session = team.cluster.session
+        scope = lock.Scope(application="production", is_exclusive=False)
+        leases = Leases(Replica(session.store, "local"), session.spec.id, "a colleague", scope)
+        replies.extend(leases.take(session.remote, team.cluster.machines[0]) for _ in range(2))
+        leases.release()
+
+    team.during(lock_twice)
+    team.up("staging", "two", migrate="alter")
+    assert [reply.others for reply in replies] == [("staging",)] * 2
 
 
 def test_an_overtaken_deployment_keeps_the_files_of_its_start(team: Team) -> None:

@@ -25,13 +25,15 @@ class _Lease:
     """The lock on one machine.  A thread of its own feeds it, so that a frozen machine delays nobody.
 
     revision  that of the machine's record
+    others    the applications whose deployments stood aside there when it was taken
     refused   whether the machine could not save a record
     is_aside  whether it holds only the lock of the application
     """
 
-    def __init__(self, conversation: Conversation, revision: int) -> None:
+    def __init__(self, conversation: Conversation, revision: int, others: tuple[str, ...]) -> None:
         self.conversation = conversation
         self.revision = revision
+        self.others = others
         self.refused = False
         self.is_aside = False
         self.wake = threading.Event()
@@ -96,7 +98,7 @@ class Leases:
         with self._changed:
             lease = self._leases.get(node.id)
             if lease and lease.is_held:
-                return Reply(locked=True, revision=lease.revision)
+                return Reply(locked=True, revision=lease.revision, others=lease.others)
 
         known = self._base
         script = lock.lock_script(
@@ -119,7 +121,8 @@ class Leases:
                 lease.conversation.close()
             # A damaged record does not count.
             is_damaged = reply.revision > known and reply.record is None
-            lease = self._leases[node.id] = _Lease(conversation, 0 if is_damaged else reply.revision)
+            revision = 0 if is_damaged else reply.revision
+            lease = self._leases[node.id] = _Lease(conversation, revision, reply.others)
         threading.Thread(target=self._keep, args=(lease,), daemon=True).start()
         return reply
 
