@@ -11,6 +11,7 @@ from fabfile.core.errors import NotFound, UsageError
 from fabfile.core.files.yaml import dump
 from fabfile.core.preview import Step
 from fabfile.core.services import change
+from fabfile.core.services.logs import Selection
 from fabfile.effects import host
 from fabfile.flows import loop
 from fabfile.flows.clusterfile import apply, services_file, text, wanted
@@ -317,7 +318,7 @@ def test_a_rollback_undoes_the_last_deployment_of_an_application(project: Projec
 
 
 def test_the_logs_of_an_application_are_those_of_its_entries(shared: Project) -> None:
-    sources = views.log_sources(shared.cluster.session, "", access=False, app="shop")
+    sources = views.log_sources(shared.cluster.session, "", Selection(lines=1), access=False, app="shop")
     assert [source.id for source in sources] == ["shop-web", "shop-db"]
 
 
