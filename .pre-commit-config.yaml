@@ -21,6 +21,12 @@ repos:
         language: system
         types: [python]
         pass_filenames: false
+      - id: mypy-nodes
+        name: mypy, the nodes' programs with the Python of Debian 12
+        entry: .venv/bin/mypy --python-version=3.11 --follow-imports=skip --cache-dir=.mypy_cache/nodes fabfile/node
+        language: system
+        types: [python]
+        pass_filenames: false
       - id: layers
         name: import-linter, the layers
         entry: .venv/bin/lint-imports --no-cache

@@ -4,7 +4,22 @@ For a fabfile of your own: `task` makes tasks whose errors are sentences, as our
 progress.
 """
 
-from typing import TYPE_CHECKING
+import sys
+
+# An older Python would end with a SyntaxError in the first module, so this file keeps to its syntax.
+if sys.version_info < (3, 15):
+    print(
+        f"sirikata-cluster needs Python 3.15 or later, and this is {sys.version.split()[0]}. "
+        "Install it again with that: python3.15 -m venv --clear .venv",
+        file=sys.stderr,
+    )
+    raise SystemExit(2)
+
+# Loaded on first use (PEP 810), which keeps the start of a command fast.
+__lazy_modules__ = [
+    f"{__name__}.{module}"
+    for module in ("core.consent", "core.spec.alerts", "core.spec.ec2", "core.spec.host", "library")
+]
 
 from .console import program as program  # first: what fails while the rest is imported is a sentence, too
 
@@ -12,6 +27,7 @@ from .console import program as program  # first: what fails while the rest is i
 from invoke.collection import Collection
 
 from .console import hooks as hooks
+from .core.consent import Consent
 from .core.errors import (
     ClusterError,
     NodeError,
@@ -22,7 +38,12 @@ from .core.errors import (
     Unfinished,
     UsageError,
 )
-from .core.lazy import loader
+from .core.preview import Preview, Step
+from .core.spec.alerts import Alert
+from .core.spec.ec2 import Ec2Options
+from .core.spec.host import Host
+from .core.spec.service import Service
+from .library import Cluster, clusters, preview, read_cluster_file
 from .node.shared.contract import VERSION
 from .tasks import (
     adhoc,
@@ -50,35 +71,7 @@ from .tasks import (
 )
 from .tasks.show.progress import reporter
 
-if TYPE_CHECKING:
-    from .core.consent import Consent
-    from .core.preview import Preview, Step
-    from .core.spec.alerts import Alert
-    from .core.spec.ec2 import Ec2Options
-    from .core.spec.host import Host
-    from .core.spec.service import Service
-    from .library import Cluster, clusters, preview, read_cluster_file
-
 __version__ = VERSION
-
-__getattr__ = loader(
-    __name__,
-    {
-        **dict.fromkeys(("Cluster", "clusters", "preview", "read_cluster_file"), ".library"),
-        **dict.fromkeys(("Preview", "Step"), ".core.preview"),
-        "Consent": ".core.consent",
-        "Alert": ".core.spec.alerts",
-        "Ec2Options": ".core.spec.ec2",
-        "Host": ".core.spec.host",
-        "Service": ".core.spec.service",
-    },
-)
-
-
-def __dir__() -> list[str]:
-    """Also what was not used yet: for people who look at it, and for the completion of a prompt."""
-    return sorted({*globals(), *__all__})
-
 
 cluster_tasks = Collection.from_module(cluster)
 cluster_tasks.add_collection(Collection.from_module(machines, name="nodes"))

@@ -160,7 +160,7 @@ def suite(request: pytest.FixtureRequest) -> str:
 
 
 @pytest.fixture(scope="module")
-def ec2_lab(tmp_path_factory: pytest.TempPathFactory) -> "Iterator[Laboratory]":
+def ec2_lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Laboratory]:
     """The EC2 laboratory, one for all tests of a module: each test resets it first."""
     from tests.integration.ec2.tools import laboratory  # which loads an EC2, and most tests need none
 

@@ -194,7 +194,7 @@ def prepare(folder: Path) -> None:
     (folder / "fencing.yaml").write_text(_FENCING)
 
 
-def fab(*arguments: str) -> "CompletedProcess[str]":
+def fab(*arguments: str) -> CompletedProcess[str]:
     """Run `fab` in this process, to its end, whatever its exit code."""
     out, err, code = io.StringIO(), io.StringIO(), 0
     with contextlib.redirect_stdout(out), contextlib.redirect_stderr(err), invocation():

@@ -6,7 +6,7 @@ import shutil
 import tempfile
 from collections.abc import Callable, Iterator
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
 import pytest
 
@@ -16,7 +16,6 @@ from .integration.lab import SUDO, Cluster, Command, Home, call, eventually, mac
 # Tests cut machines off from each other by nft(8), stand for controllers by ipmi_sim(1) and format disks.
 _PROGRAMS = {"nft": "nftables", "ipmi_sim": "openipmi", "mkfs.ext4": "e2fsprogs", "mkfs.xfs": "xfsprogs"}
 
-_Made = TypeVar("_Made")
 
 _homes: list[Home] = []
 # What tests share until their group ends: clusters by name, and what was put on them.
@@ -69,7 +68,7 @@ def home(real_machines: None) -> Iterator[Home]:
             _homes.remove(lab)
 
 
-def shared(name: str, make: Callable[[], _Made]) -> _Made:
+def shared[Made](name: str, make: Callable[[], Made]) -> Made:
     """What `make` returns, made for the first test of a group that wants it."""
     if name not in _shared:
         _shared[name] = make()

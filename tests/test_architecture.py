@@ -20,12 +20,6 @@ MODULES = sorted(
     if not path.is_relative_to(PACKAGE / "node") or path.is_relative_to(PACKAGE / "node/shared")
 )
 LAYERS = {"core", "effects", "flows", "library", "console", "tasks"}
-# Modules that may be imported inside a function, because `fab --list` must not pay for them.
-SLOW = {"boto3", "botocore", "jinja2", "rich"}
-# Of the kinds of machine only the one that a cluster has is imported.
-SLOW |= {"adhoc", "ec2", "local"}
-# Likewise of the DNS providers, each of which loads a library.
-SLOW |= {"cloudflare", "digitalocean", "hetzner", "rfc2136", "route53"}
 
 
 def name(path: Path) -> str:
@@ -81,21 +75,6 @@ def test_no_import_goes_round() -> None:
 
     for module in graph:
         visit(module, ())
-
-
-def test_imports_inside_functions_only_save_start_up_time() -> None:
-    for path in MODULES:
-        functions = [
-            node for node in nodes(path) if isinstance(node, (ast.FunctionDef, ast.AsyncFunctionDef))
-        ]
-        for node in [each for function in functions for each in ast.walk(function)]:
-            if isinstance(node, ast.Import):
-                found = {alias.name.split(".")[0] for alias in node.names}
-            elif isinstance(node, ast.ImportFrom):
-                found = {(node.module or ".").split(".")[0]}
-            else:
-                continue
-            assert found <= SLOW, f"{name(path)}:{node.lineno} imports {found} inside a function"
 
 
 FORBIDDEN_IN_CORE = {

@@ -47,7 +47,7 @@ def item(file: str, name: str, *, group: str = "", uses: str = "real_machines", 
     )
 
 
-def run_pytest(*arguments: str) -> "subprocess.CompletedProcess[str]":
+def run_pytest(*arguments: str) -> subprocess.CompletedProcess[str]:
     words = [sys.executable, "-m", "pytest", "-n0", "-pno:cacheprovider", *arguments]
     return subprocess.run(words, cwd=ROOT, capture_output=True, text=True, check=False)
 

@@ -27,6 +27,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0 # the tests run earlier releases
+      - uses: actions/setup-python@v6 # reads .python-version
       - run: .ci/run
 
   list:
@@ -36,6 +37,7 @@ jobs:
       parts: ${{ steps.list.outputs.parts }}
     steps:
       - uses: actions/checkout@v4
+      - uses: actions/setup-python@v6 # reads .python-version
       - id: list
         run: python3 -c 'import json, tests.parts; print("parts=" + json.dumps(list(tests.parts.PARTS)))' >>"$GITHUB_OUTPUT"
 
@@ -55,6 +57,7 @@ jobs:
       - uses: actions/checkout@v4
         with:
           fetch-depth: 0
+      - uses: actions/setup-python@v6 # reads .python-version
       - uses: mamba-org/setup-micromamba@v2 # for MinIO
         with:
           micromamba-binary-path: /usr/local/bin/micromamba

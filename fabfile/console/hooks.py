@@ -39,7 +39,7 @@ def _in_thread(args: threading.ExceptHookArgs) -> None:
     died.append(found.text)
 
 
-def _unraisable(args: "sys.UnraisableHookArgs") -> None:
+def _unraisable(args: sys.UnraisableHookArgs) -> None:
     """An exception in a destructor or while Python exits: it no longer matters."""
     if args.exc_value is not None and isinstance(args.exc_value, Exception):
         with suppress(Exception):

@@ -27,7 +27,7 @@ def explained(program: Program) -> Iterator[None]:
     """Let the program end with a sentence and an exit code, whatever happens."""
     try:
         yield
-    except (Exit, SystemExit):
+    except Exit, SystemExit:
         raise
     except BaseException as error:
         # Of a task that is not ours, whose authors want to see it: ours raise Exit alone.

@@ -50,7 +50,7 @@ def err(line: str) -> None:
     """Write a line to standard error, control characters escaped.  It is lost if it cannot be written."""
     try:
         print(printable(named(line)), file=sys.stderr, flush=True)
-    except (OSError, ValueError):
+    except OSError, ValueError:
         discard(sys.stderr)
 
 

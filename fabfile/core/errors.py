@@ -41,7 +41,7 @@ class Problem(str):
     field: str
     text: str
 
-    def __new__(cls, subject: str, field: str, text: str) -> "Problem":
+    def __new__(cls, subject: str, field: str, text: str) -> Problem:
         """A text with the whole sentence, with fields by their names in Python."""
         return super().__new__(cls, _sentence(subject, text, str))
 

@@ -8,7 +8,7 @@ other programs, such as SSH.  Man page: nft(8).
 import re
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from ipaddress import collapse_addresses, ip_network
+from ipaddress import IPv4Network, IPv6Network, collapse_addresses, ip_network
 from typing import Final, NamedTuple
 
 from ..node.shared.contract import SERVICE_UNIT_PREFIX
@@ -247,8 +247,8 @@ def files(spec: ClusterSpec, node: Node, members: Collection[str], subnets: Coll
 def _by_family(networks: Iterable[str]) -> dict[str, list[str]]:
     """The networks by nftables' word for their family, without overlaps, which it would refuse."""
     parsed = [ip_network(network.partition("%")[0], strict=False) for network in networks]
-    ipv4 = collapse_addresses(network for network in parsed if network.version == 4)
-    ipv6 = collapse_addresses(network for network in parsed if network.version == 6)
+    ipv4 = collapse_addresses(network for network in parsed if isinstance(network, IPv4Network))
+    ipv6 = collapse_addresses(network for network in parsed if isinstance(network, IPv6Network))
     families = {"ip": list(map(str, ipv4)), "ip6": list(map(str, ipv6))}
     return {family: listed for family, listed in families.items() if listed}
 

@@ -3,7 +3,6 @@
 import shlex
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
-from typing import Generic, TypeVar
 
 import msgspec
 
@@ -11,11 +10,9 @@ from .errors import ClusterError, CommandFailed
 from .result import Result
 from .templates import Script, script
 
-T = TypeVar("T")
-
 
 @dataclass(frozen=True)
-class Question(Generic[T]):
+class Question[T]:
     """A query of a node.
 
     script   prints the response, as root
@@ -34,7 +31,7 @@ class Question(Generic[T]):
         return self.read(done)
 
 
-def json_reader(kind: type[T], subject: str) -> Callable[[Result], T]:
+def json_reader[T](kind: type[T], subject: str) -> Callable[[Result], T]:
     """The parser of a question whose response is a dataclass as JSON, about that subject."""
 
     def read(done: Result) -> T:

@@ -2,7 +2,7 @@
 
 from collections.abc import Iterable
 from dataclasses import dataclass, field
-from typing import Literal, TypeVar
+from typing import Literal
 
 from .verdict import Survival
 
@@ -31,15 +31,12 @@ class Step:
         if self.effect == "delete" and not self.consent:
             object.__setattr__(self, "consent", "yes")
 
-    def shown(self) -> "Step":
+    def shown(self) -> Step:
         """The step without what only its executor needs, which may be a secret."""
         return Step(self.subject, self.action, self.details, self.effect, self.consent)
 
 
-Kind = TypeVar("Kind", bound=Step)
-
-
-def of_kind(steps: Iterable[Step], kind: type[Kind]) -> list[Kind]:
+def of_kind[Kind: Step](steps: Iterable[Step], kind: type[Kind]) -> list[Kind]:
     """The steps of a class, in their order."""
     return [step for step in steps if isinstance(step, kind)]
 

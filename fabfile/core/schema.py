@@ -2,17 +2,15 @@
 
 from collections.abc import Iterator
 from dataclasses import asdict
-from typing import TYPE_CHECKING, TypeVar, cast
+from typing import TYPE_CHECKING, cast
 
 import msgspec
 
 if TYPE_CHECKING:
     from _typeshed import DataclassInstance
 
-T = TypeVar("T")
 
-
-def instance(kind: type[T], document: object) -> T:
+def instance[T](kind: type[T], document: object) -> T:
     """The dataclass in a document.  Raises ValueError for a value of a wrong type and an unknown key."""
     found = msgspec.convert(document, kind)
     if unknown := list(_unknown(document, asdict(cast("DataclassInstance", found)))):

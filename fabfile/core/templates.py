@@ -6,10 +6,9 @@ import shlex
 from collections.abc import Iterable
 from functools import lru_cache
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
-if TYPE_CHECKING:
-    from jinja2 import Environment
+lazy from jinja2 import Environment, FileSystemLoader, StrictUndefined
 
 _PACKAGE = Path(__file__).resolve().parents[1]
 # The folder with `templates/` and `data/`: the installed package, or its parent in a clone.
@@ -34,7 +33,7 @@ class Script(str):
     summary: str
 
 
-def script(*files: str, **values: "str | int | float | Iterable[str | int]") -> Script:
+def script(*files: str, **values: str | int | float | Iterable[str | int]) -> Script:
     """A script for `sh` of those files of `templates/`, one after the other, with `values` as its variables.
 
         script("corosync/stage.sh", new="corosync.conf.new-v2", ids=[1, 2])
@@ -69,9 +68,7 @@ def program(file: str) -> str:
 
 
 @lru_cache(maxsize=1)
-def _environment() -> "Environment":
-    from jinja2 import Environment, FileSystemLoader, StrictUndefined  # 0.16 s that `fab --list` need not pay
-
+def _environment() -> Environment:
     made = Environment(
         loader=FileSystemLoader(ROOT / "templates"),
         undefined=StrictUndefined,

@@ -10,15 +10,12 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, suppress
 from contextvars import ContextVar
 from pathlib import Path
-from typing import TypeVar
 
 from ..core.preview import Preview, Step
 from ..core.spec.node import Node
 from ..core.spec.service import Service
 
-T = TypeVar("T")
-
-_current: "ContextVar[DryRun | None]" = ContextVar("dry_run", default=None)
+_current: ContextVar[DryRun | None] = ContextVar("dry_run", default=None)
 _journal: ContextVar[list[Step] | None] = ContextVar("journal", default=None)
 
 
@@ -109,7 +106,7 @@ def begin(*steps: Step | Callable[[], Iterable[Step]]) -> None:
         raise Ended
 
 
-def do(act: Callable[[], T], *steps: Step) -> T | None:
+def do[T](act: Callable[[], T], *steps: Step) -> T | None:
     """Announce steps after which the command continues, even in a dry run, which only lists them: None."""
     announce(*steps)
     return None if active() else act()

@@ -4,15 +4,12 @@ import threading
 import time
 from collections.abc import Callable
 from dataclasses import dataclass, replace
-from typing import Generic, TypeVar
 
 from ..core.errors import ClusterError
 
-T = TypeVar("T")
-
 
 @dataclass(frozen=True)
-class Reading(Generic[T]):
+class Reading[T]:
     """The latest result of a feed.
 
     value  that of the last query that succeeded; None: none has yet
@@ -25,7 +22,7 @@ class Reading(Generic[T]):
     error: str = ""
 
 
-class Feed(Generic[T]):
+class Feed[T]:
     """A query that is repeated at most `every` so many seconds, and only while somebody reads it.
 
     It runs once at a time, in a thread that does not keep this process from its end.  Times are those of the

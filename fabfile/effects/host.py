@@ -194,7 +194,7 @@ def operator() -> str:
     """Who runs this process, as USER@HOST; behind sudo, the user who has called that."""
     try:
         user = os.environ.get("SUDO_USER") or getpass.getuser()
-    except (KeyError, OSError):  # an account without a name, as in containers
+    except KeyError, OSError:  # an account without a name, as in containers
         user = str(os.getuid())
     return f"{user}@{socket.gethostname()}"
 
@@ -226,7 +226,7 @@ def only_addresses(name: str) -> list[str]:
     for family in (socket.AF_INET, socket.AF_INET6):
         try:
             addresses = {str(entry[4][0]) for entry in socket.getaddrinfo(name, None, family)}
-        except (OSError, UnicodeError):
+        except OSError, UnicodeError:
             continue
         if len(addresses) == 1:
             found += addresses

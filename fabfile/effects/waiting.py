@@ -4,16 +4,13 @@ import threading
 import time
 from collections.abc import Callable, Iterator
 from contextlib import contextmanager
-from typing import Generic, TypeVar
-
-T = TypeVar("T")
 
 POLL = 0.2  # seconds between two looks
 # Set while an interrupted command waits for its threads to end.
 _ending = threading.Event()
 
 
-def wait_until(
+def wait_until[T](
     condition: Callable[[], T | None], *, timeout: float, poll: float = POLL, longest: float = 0
 ) -> T | None:
     """Call `condition` every `poll` seconds until it returns something true; ever less often up to `longest`.
@@ -38,7 +35,7 @@ def ending() -> Iterator[None]:
         _ending.clear()
 
 
-class Cached(Generic[T]):
+class Cached[T]:
     """A value that many threads share: `fetch` is called again when it is `max_age` seconds old."""
 
     def __init__(self, fetch: Callable[[], T], *, max_age: float) -> None:

@@ -45,7 +45,7 @@ def read(pem: bytes) -> Certificate:
     chain = read_chain(pem)
     try:
         key = serialization.load_pem_private_key(pem, None)
-    except (TypeError, ValueError, UnsupportedAlgorithm):
+    except TypeError, ValueError, UnsupportedAlgorithm:
         raise ValueError("has no private key, or one with a password") from None
     own = next((certificate for certificate in chain if certificate.public_key() == key.public_key()), None)
     if own is None:

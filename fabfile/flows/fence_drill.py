@@ -118,7 +118,7 @@ def _require_cut(session: Session, node: Node, started: float) -> None:
         running = session.running(session.list_machines())
         machine = next((other for other in running if other.index == node.index), None)
         age = int(session.remote.sudo(machine, AGE_COMMAND).out) if machine else 0
-    except (ClusterError, ValueError):
+    except ClusterError, ValueError:
         return  # it is not back, or does not respond
     if age > time.monotonic() - started:
         raise ClusterError(

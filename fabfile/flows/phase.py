@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterable, Sequence
 from dataclasses import KW_ONLY, dataclass
-from typing import Any, Generic, TypeVar
+from typing import Any
 
 from ..core.backups import folders
 from ..core.look import Question
@@ -11,8 +11,6 @@ from ..core.releases import manifest
 from ..core.spec.cluster import ClusterSpec
 from ..core.spec.node import Node
 from .session import Session
-
-Facts = TypeVar("Facts")
 
 
 def _nothing(*_: object) -> tuple[()]:
@@ -47,7 +45,7 @@ def steps_of(operations: Iterable[Operation]) -> list[Step]:
 
 
 @dataclass(frozen=True, kw_only=True, eq=False)
-class Phase(Generic[Facts]):
+class Phase[Facts]:
     """The functions of a phase.  `Facts` is the type of the values that its plan needs.
 
     questions        those that `gather` asks a machine, which may be the Puppet master; the questions of all

@@ -4,7 +4,7 @@ import itertools
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
 from dataclasses import dataclass, field, replace
-from typing import Any, TypeVar
+from typing import Any
 
 from ..core.errors import ClusterError, NodeError, NotFound, StoreError, Unfinished
 from ..core.look import Question
@@ -25,8 +25,6 @@ from ..effects.store.lock import lock
 from ..effects.store.store import Store
 from ..effects.waiting import POLL, wait_until
 from .turn import Turn
-
-T = TypeVar("T")
 
 _TIMEOUT = 20  # seconds for a node to answer
 _BATCH_TIMEOUT = 40
@@ -77,7 +75,7 @@ class Session:
     remote: Remote
     report: Report
     known: Known = field(default_factory=Known, compare=False, repr=False)
-    batch: Sequence[Callable[["Session", Node], Sequence[Question[Any]]]] = ()
+    batch: Sequence[Callable[[Session, Node], Sequence[Question[Any]]]] = ()
     shortfalls: list[str] = field(default_factory=list, compare=False, repr=False)
     turn: Turn = field(default_factory=Turn, compare=False, repr=False)
 
@@ -111,7 +109,7 @@ class Session:
         finally:
             self._forget()
 
-    def wait_until(
+    def wait_until[T](
         self, condition: Callable[[], T | None], *, timeout: float, poll: float = POLL, longest: float = 0
     ) -> T | None:
         """Like waiting.wait_until(); each attempt after the first one looks at the cluster again."""
@@ -123,7 +121,7 @@ class Session:
 
         return wait_until(attempt, timeout=timeout, poll=poll, longest=longest)
 
-    def ask(
+    def ask[T](
         self,
         nodes: Sequence[Node],
         question: Question[T] | Callable[[Node], Question[T]],
@@ -145,17 +143,17 @@ class Session:
             self._fetch(nodes, wanted, cache)
         return {name: _read(name, first, cache[name, first]) for name, first in asked.items()}
 
-    def answers(self, nodes: Sequence[Node], question: Question[T]) -> dict[str, T]:
+    def answers[T](self, nodes: Sequence[Node], question: Question[T]) -> dict[str, T]:
         """Like ask(), without the nodes that do not respond."""
         answers = self.ask(nodes, question)
         return {name: answer for name, answer in answers.items() if not isinstance(answer, ClusterError)}
 
-    def poll(self, nodes: Sequence[Node], question: Question[T]) -> dict[str, T]:
+    def poll[T](self, nodes: Sequence[Node], question: Question[T]) -> dict[str, T]:
         """Like answers(), for a state that changes by itself: no earlier answer counts."""
         self.known.answers = {}
         return self.answers(nodes, question)
 
-    def patient(self) -> "Session":
+    def patient(self) -> Session:
         """This session, except that it waits for a node that answers long after the others."""
         return self if self.batch else replace(self, batch=[lambda *_: ()])
 
@@ -335,7 +333,7 @@ class Session:
         if problem := self.key_problem():
             raise StoreError(problem)
 
-    def with_key(self, pem: str) -> "Session":
+    def with_key(self, pem: str) -> Session:
         """A session that tries that private key file before all other keys."""
         login = access(self.spec, self.store, self.provider, pem, options=self.remote.access.options)
         return replace(self, remote=Remote(login, self.provider.explain, self.report.note))
@@ -351,7 +349,7 @@ class Session:
             self.known = reopened.known
         self.spec = spec
 
-    def reopen(self, spec: ClusterSpec) -> "Session":
+    def reopen(self, spec: ClusterSpec) -> Session:
         """A session with that specification, which knows nothing of the machines yet."""
         session = _open(spec, self.store, self.report, self.remote.access.options)
         session.remote.guard = self.remote.guard
@@ -370,7 +368,7 @@ def _unanswered(wanted: _Questions, cache: _Answers) -> _Questions:
     return missing
 
 
-def _read(node: str, question: Question[T], result: Result | ClusterError) -> T | ClusterError:
+def _read[T](node: str, question: Question[T], result: Result | ClusterError) -> T | ClusterError:
     if isinstance(result, ClusterError):
         return result
     try:

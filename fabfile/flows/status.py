@@ -136,7 +136,7 @@ class Status:
         """Whether nothing is missing."""
         return not self.missing
 
-    def only(self, applications: Collection[str]) -> "Status":
+    def only(self, applications: Collection[str]) -> Status:
         """The status without the entries of other owners, and without the sentences that name only those."""
         shown = [view for view in self.applications if view.name in applications]
         ids = {entry_id for view in shown for entry_id in view.ids}

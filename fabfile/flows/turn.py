@@ -2,11 +2,8 @@
 
 from collections.abc import Callable, Collection, Hashable, Iterator
 from contextlib import contextmanager
-from typing import TypeVar
 
 from ..core.preview import Step
-
-T = TypeVar("T")
 
 
 class Overtaken(Exception):
@@ -30,11 +27,11 @@ class Turn:
         self.is_current = True
         self.earlier_steps: list[Step] = []
 
-    def once(self, key: Hashable, work: Callable[[], T]) -> T:
+    def once[T](self, key: Hashable, work: Callable[[], T]) -> T:
         """Do the work, unless an earlier attempt of this command has: then repeat its result or its error."""
         return work()
 
-    def aside(self, key: Hashable, work: Callable[[], T], stop: Callable[[], object]) -> T:
+    def aside[T](self, key: Hashable, work: Callable[[], T], stop: Callable[[], object]) -> T:
         """Like once(), for slow work, during which the commands of other applications may run.
 
         The work must change neither the specification nor the CIB.  `stop` ends it for a rollback, from

@@ -4,27 +4,13 @@ Each method opens the cluster, makes one call and returns its result.  All locks
 those of core/errors.py, whose texts are complete sentences; nothing is printed.
 """
 
-from typing import TYPE_CHECKING
-
-from ..core.lazy import loader
-
-if TYPE_CHECKING:
-    from . import clusterfile as clusterfile
-    from . import ec2 as ec2
-    from . import local as local
-    from . import metrics as metrics
-    from . import sirikata as sirikata
-    from .cluster import Cluster as Cluster
-    from .cluster import clusters as clusters
-    from .cluster import overview as overview
-    from .clusterfile import read_cluster_file as read_cluster_file
-    from .previews import preview as preview
-
-__getattr__ = loader(
-    __name__,
-    {
-        **dict.fromkeys(("Cluster", "clusters", "overview"), ".cluster"),
-        "read_cluster_file": ".clusterfile",
-        "preview": ".previews",
-    },
-)
+lazy from . import clusterfile as clusterfile
+lazy from . import ec2 as ec2
+lazy from . import local as local
+lazy from . import metrics as metrics
+lazy from . import sirikata as sirikata
+lazy from .cluster import Cluster as Cluster
+lazy from .cluster import clusters as clusters
+lazy from .cluster import overview as overview
+lazy from .clusterfile import read_cluster_file as read_cluster_file
+lazy from .previews import preview as preview

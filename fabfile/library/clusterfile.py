@@ -1,15 +1,11 @@
 """Cluster files, apart from any cluster."""
 
-from typing import TYPE_CHECKING
-
 from .. import flows
-
-if TYPE_CHECKING:
-    from ..core.clusterfile.read import ClusterFile
-    from ..flows.clusterfile.init import Written
+lazy from ..core.clusterfile.read import ClusterFile
+lazy from ..flows.clusterfile.init import Written
 
 
-def read_cluster_file(path: str) -> "ClusterFile":
+def read_cluster_file(path: str) -> ClusterFile:
     """The contents of a cluster file, for Cluster.apply() and Cluster.plan(); `spec.name` names its cluster.
 
     The paths of several files, such as those of a cluster and its applications, have commas between them.
@@ -18,7 +14,7 @@ def read_cluster_file(path: str) -> "ClusterFile":
     return flows.clusterfile.text.load(path)
 
 
-def drill(file: "ClusterFile", suite: str = "") -> "ClusterFile":
+def drill(file: ClusterFile, suite: str = "") -> ClusterFile:
     """The local copy of a file's cluster that `up --drill` makes from its backups, for Cluster.apply().
 
     `suite`: the Debian release of its machines, if the file has another one or none.  Raises UsageError.
@@ -31,7 +27,7 @@ def init(path: str, name: str) -> list[str]:
     return convert(path, name, flows.clusterfile.init.NONE).paths
 
 
-def convert(path: str, name: str, compose: str = "", app: str = "") -> "Written":
+def convert(path: str, name: str, compose: str = "", app: str = "") -> Written:
     """Like init(), but from those Compose files, or from the one beside the file if there is one.
 
     Without a name, the cluster is named after the Compose project.  With `app`, the file is that of an

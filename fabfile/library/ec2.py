@@ -1,20 +1,17 @@
 """EC2 resources outside of clusters: security groups, policies, instance profiles, orphaned resources."""
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from .. import flows
 from ..core.report import Report, Silent
 from ..effects import changes
-
-if TYPE_CHECKING:
-    from ..core.ec2.audit import Audit, Remainder
-    from ..effects.providers.ec2.security_groups import GroupChanges
+lazy from ..core.ec2.audit import Audit, Remainder
+lazy from ..effects.providers.ec2.security_groups import GroupChanges
 
 
 def create_security_group(
     name: str, *, ssh_from: Sequence[str], opened: Sequence[str], vpc: str, region: str, narrow: bool = False
-) -> "GroupChanges":
+) -> GroupChanges:
     """Create or update a security group for clusters; see flows/ec2.py."""
     return flows.ec2.create_group(
         name, ssh_from=ssh_from, opened=opened, vpc=vpc, region=region, narrow=narrow
@@ -31,7 +28,7 @@ def delete_security_group(
     return flows.ec2.delete_group(name, vpc=vpc, region=region, timeout=timeout, report=report or Silent())
 
 
-def audit(region: str = "", report: Report | None = None) -> "Audit":
+def audit(region: str = "", report: Report | None = None) -> Audit:
     """All EC2 resources that this tool created, of known and unknown clusters.
 
     `region`: one region, or `all`; empty: the user's region, and the regions of known clusters.
@@ -39,7 +36,7 @@ def audit(region: str = "", report: Report | None = None) -> "Audit":
     return flows.audit.audit(region, report or Silent())
 
 
-def remove(ids: Sequence[str], *, region: str = "", report: Report | None = None) -> "list[Remainder]":
+def remove(ids: Sequence[str], *, region: str = "", report: Report | None = None) -> list[Remainder]:
     """Delete orphaned instances, disks and spot requests; see flows/audit.py."""
     removed = flows.audit.remove(ids, region, report or Silent())
     changes.begin()

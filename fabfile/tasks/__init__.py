@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import suppress
 from copy import copy
 from functools import partial, wraps
-from typing import Any, TypeVar, cast, overload
+from typing import Any, cast, overload
 
 import fabric
 from invoke.exceptions import Exit
@@ -22,8 +22,6 @@ from .options import flags
 from .options.help import COMMON
 from .show.progress import reporter
 
-F = TypeVar("F", bound=Callable[..., Any])
-
 
 class _Argument(Argument):
     """An argument that is copied in one step.
@@ -31,7 +29,7 @@ class _Argument(Argument):
     Invoke copies the arguments of all tasks at each start, and would copy each of their texts.
     """
 
-    def __deepcopy__(self, _memo: object) -> "_Argument":
+    def __deepcopy__(self, _memo: object) -> _Argument:
         copied = copy(self)
         copied._value = copy(self._value)  # a list, if the option may be repeated
         return copied
@@ -49,7 +47,7 @@ class ClusterTask(fabric.tasks.Task):  # type: ignore[misc]
         super().__init__(*args, **kwargs)
         self.changes = changes
 
-    def __deepcopy__(self, _memo: object) -> "ClusterTask":
+    def __deepcopy__(self, _memo: object) -> ClusterTask:
         """Copy in one step, like an argument."""
         return copy(self)
 
@@ -118,18 +116,18 @@ def _passwords(context: Any = None) -> Iterator[str]:
             yield str(context.config[section][name] or "")
 
 
-def cluster_named(c: Any, name: str) -> "library.Cluster":
+def cluster_named(c: Any, name: str) -> library.Cluster:
     """The cluster of that name, with Fabric's options and its progress on stderr."""
     return library.Cluster(name, report=reporter(), config=c.config)
 
 
-def node_named(c: Any, name: str, index: str) -> tuple["library.Cluster", int]:
+def node_named(c: Any, name: str, index: str) -> tuple[library.Cluster, int]:
     """The same, with the index that was typed for one of its nodes.  Raises UsageError."""
     cluster = cluster_named(c, name)
     return cluster, options.parse.number_for(cluster, index, "index")
 
 
-def accepts(defaults: Mapping[str, Any]) -> Callable[[F], F]:
+def accepts[F: Callable[..., Any]](defaults: Mapping[str, Any]) -> Callable[[F], F]:
     """Give a task, in place of its keywords, a parameter for each of these options, with its default."""
 
     def decorate(function: F) -> F:
@@ -152,16 +150,16 @@ def accepts(defaults: Mapping[str, Any]) -> Callable[[F], F]:
 
 
 @overload
-def task(function: F, /) -> F: ...
+def task[F: Callable[..., Any]](function: F, /) -> F: ...
 @overload
-def task(
+def task[F: Callable[..., Any]](
     *,
     name: str | None = None,
     help: Mapping[str, str] | None = None,
     iterable: Sequence[str] = (),
     changes: bool = False,
 ) -> Callable[[F], F]: ...
-def task(
+def task[F: Callable[..., Any]](
     function: F | None = None,
     /,
     *,

@@ -3,7 +3,7 @@
 import shlex
 import sys
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from invoke.exceptions import Exit
 
@@ -14,9 +14,7 @@ from ..core.preview import Preview, Step
 from ..core.printable import plural
 from . import cluster_named, show, task
 from .show.output import document, line, text
-
-if TYPE_CHECKING:
-    from ..core.postgresql.status import DatabaseView
+lazy from ..core.postgresql.status import DatabaseView
 
 FILE = "cluster.yaml"
 # The exit code of `plan --check` for a cluster that differs from its file.
@@ -107,6 +105,6 @@ def confirm(steps: Sequence[Step]) -> bool:
     return sys.stdin.readline().strip().lower() in ("y", "yes")
 
 
-def show_database(view: "DatabaseView", passwords: Mapping[str, str]) -> None:
+def show_database(view: DatabaseView, passwords: Mapping[str, str]) -> None:
     """Show a new database; its passwords only on a terminal, since the output of CI is kept."""
     show.postgresql.added(view, passwords if sys.stdout.isatty() else {})

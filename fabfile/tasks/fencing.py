@@ -1,12 +1,10 @@
 """Fencing: its devices, its history, a test, and its switch."""
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from . import cluster_named, node_named, task
 from .show.output import document, line, present, table
-
-if TYPE_CHECKING:
-    from ..core.pacemaker.status import FenceEvent
+lazy from ..core.pacemaker.status import FenceEvent
 
 
 @task
@@ -30,7 +28,7 @@ def status(c: Any, name: str, json: bool = False) -> None:
         line(f"problem: {problem}")
 
 
-def _last(event: "FenceEvent | None") -> str:
+def _last(event: FenceEvent | None) -> str:
     if event is None:
         return "never"
     if event.status == "pending":

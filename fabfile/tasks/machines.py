@@ -1,6 +1,6 @@
 """A cluster's nodes: boot, list, log in, run commands, power; add, remove, replace, terminate."""
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from invoke.exceptions import Exit
 from invoke.runners import normalize_hide
@@ -8,9 +8,7 @@ from invoke.runners import normalize_hide
 from ..core.errors import Problem, UsageError, named
 from . import cluster_named, node_named, options, show, task
 from .show.output import line, results
-
-if TYPE_CHECKING:
-    from ..core.spec.node import Node
+lazy from ..core.spec.node import Node
 
 
 @task(
@@ -167,7 +165,7 @@ def release(c: Any, name: str, index: str, user: str = "", pem: str = "") -> Non
     line(f"{name}: {gone.id} is released and keeps running. To launch a new {gone.name}: fab up {name}")
 
 
-def _show_power(node: "Node") -> None:
+def _show_power(node: Node) -> None:
     line(f"{node.name} is {node.state}")
 
 

@@ -1,16 +1,14 @@
 """PostgreSQL: a database with a copy on every node and an address that follows the primary."""
 
 from collections.abc import Callable
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ..core.errors import Unfinished
 from ..core.spec.database import PORT, Database
 from . import accepts, cluster_named, node_named, options, show, task
 from .options import database as flags
 from .show.output import line
-
-if TYPE_CHECKING:
-    from ..core.postgresql.status import DatabaseView
+lazy from ..core.postgresql.status import DatabaseView
 
 _ID = {"id": "the database's id"}
 
@@ -42,7 +40,7 @@ def add(c: Any, name: str, id: str, *, unset: list[str], delete_data: bool, **ar
     _show_added(lambda: cluster.add_database(wanted, unset=removed, delete_data=delete_data))
 
 
-def _show_added(add: "Callable[[], tuple[DatabaseView, dict[str, str]]]") -> None:
+def _show_added(add: Callable[[], tuple[DatabaseView, dict[str, str]]]) -> None:
     """New passwords are shown only once, so also when the command fails after it has made them."""
     try:
         show.postgresql.added(*add())

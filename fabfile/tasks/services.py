@@ -5,7 +5,7 @@ import webbrowser
 from collections.abc import Mapping
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from invoke.exceptions import Exit
 
@@ -17,9 +17,7 @@ from ..core.spec.service_options import OPTIONS
 from . import accepts, cluster_named, node_named, options, show, task
 from .options.help import REPEATABLE, SERVICE_HELP, parameter, untyped
 from .show.output import document, line, present, text
-
-if TYPE_CHECKING:
-    from ..core.services.difference import Plan
+lazy from ..core.services.difference import Plan
 
 _ID = {"id": "the service's id"}
 _APP_OR_ID = "takes the place of the service's id: give one of them"
@@ -53,7 +51,7 @@ def keep_alive(c: Any, name: str, given: Mapping[str, Any]) -> None:
 def apply(c: Any, name: str, file: str, dry_run: bool = False, keep: bool = False) -> None:
     """Change the services to match a file, and add its databases."""
 
-    def show_plan(plan: "Plan") -> None:
+    def show_plan(plan: Plan) -> None:
         for each in plan.lines() or ["no changes"]:
             line(each)
 

@@ -2,7 +2,7 @@
 
 import shlex
 from collections.abc import Mapping, Sequence
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 import yaml
 from invoke.collection import Collection
@@ -14,11 +14,9 @@ from ..core.templates import ROOT
 from . import accepts, cluster_named, options, show, task
 from .show.output import line, present, table
 from .show.progress import reporter
-
-if TYPE_CHECKING:
-    from ..core.sirikata.presets import Planned
-    from ..core.spec.service import Service
-    from ..flows.sirikata.rollout import RolledOut
+lazy from ..core.sirikata.presets import Planned
+lazy from ..core.spec.service import Service
+lazy from ..flows.sirikata.rollout import RolledOut
 
 _ONE = {
     "on": "the preferred node, from 0; 'any'; or 'capability:WORD'",
@@ -67,7 +65,7 @@ def rollback(c: Any, name: str) -> None:
     _show_version(name, cluster_named(c, name).rollback_sirikata())
 
 
-def _show_version(name: str, done: "RolledOut") -> None:
+def _show_version(name: str, done: RolledOut) -> None:
     """The installed version and the restarted services.
 
     Raises NodeFailures if nodes that should run do not: they get it when they are back.
@@ -100,7 +98,7 @@ def _preset_task(preset: str, summary: str, helps: Mapping[str, str]) -> Any:
     return task(changes=True, name=preset, help=help)(accepts(defaults)(run))
 
 
-def _show_plan(cluster: str, wanted: "Sequence[Planned]") -> None:
+def _show_plan(cluster: str, wanted: Sequence[Planned]) -> None:
     """The equivalent commands in order, then the constraints and the server maps."""
     for item in wanted:
         for service_id in item.removes:
@@ -128,7 +126,7 @@ def _show_plan(cluster: str, wanted: "Sequence[Planned]") -> None:
             )
 
 
-def _command(cluster: str, service: "Service") -> str:
+def _command(cluster: str, service: Service) -> str:
     """The `fab service.add` that runs a service."""
     words = ["fab", "service.add", cluster, service.id, service.command]
     if service.on is not None:
@@ -162,7 +160,7 @@ def outline(text: str) -> dict[str, tuple[str, dict[str, str]]]:
         table = yaml.load(text, Loader=getattr(yaml, "CSafeLoader", yaml.SafeLoader))
         found = {name: (preset["summary"], _help(preset)) for name, preset in table["presets"].items()}
         return found | {"world": ("Run a whole world, in order", _help(table["world"]))}
-    except (yaml.YAMLError, AttributeError, KeyError, TypeError):
+    except yaml.YAMLError, AttributeError, KeyError, TypeError:
         return {}
 
 

@@ -3,16 +3,14 @@
 from collections.abc import Mapping
 from contextlib import suppress
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from .. import library
 from ..core.consent import Consent
 from ..core.errors import Problem, UsageError, named
 from . import accepts, cluster_named, clusterfile, options, show, task
 from .options import flags
-
-if TYPE_CHECKING:
-    from ..core.clusterfile.read import ClusterFile
+lazy from ..core.clusterfile.read import ClusterFile
 
 
 @task(
@@ -99,9 +97,7 @@ def up(
     show.clusters.brought_up(status)
 
 
-def _read_cluster_file(
-    typed: "options.parse.Typed", file: str, arguments: Mapping[str, Any]
-) -> "ClusterFile":
+def _read_cluster_file(typed: options.parse.Typed, file: str, arguments: Mapping[str, Any]) -> ClusterFile:
     """The cluster of a file.  Raises UsageError with its problems, and with options beside it."""
     for flag in flags.of_task("up"):
         if arguments[flag.parameter]:

@@ -128,7 +128,7 @@ def _published(env: Path, variables: str) -> Iterator[None]:
             env.unlink()
 
 
-def _laboratory(given: argparse.Namespace) -> "Laboratory":
+def _laboratory(given: argparse.Namespace) -> Laboratory:
     from .laboratory import Laboratory  # which takes seconds to load
 
     return Laboratory(
@@ -141,7 +141,7 @@ def _laboratory(given: argparse.Namespace) -> "Laboratory":
     )
 
 
-def _variables(laboratory: "Laboratory") -> str:
+def _variables(laboratory: Laboratory) -> str:
     """What a shell reads to take the laboratory for EC2."""
     from .laboratory import MISLEADING
 

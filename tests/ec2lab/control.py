@@ -69,7 +69,7 @@ _Start = Callable[..., Any]
 class Control:
     """The WSGI application in front of the API."""
 
-    def __init__(self, laboratory: "Laboratory", api: Callable[..., Iterable[bytes]]) -> None:
+    def __init__(self, laboratory: Laboratory, api: Callable[..., Iterable[bytes]]) -> None:
         self._laboratory, self._api = laboratory, api
 
     def __call__(self, environ: dict[str, Any], start_response: _Start) -> Iterable[bytes]:

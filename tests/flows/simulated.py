@@ -123,7 +123,7 @@ class Cluster:
         part = cast(Any, self)
         return Session(self.spec, part, part, part, self.report)
 
-    def with_services(self, *services: Service) -> "Cluster":
+    def with_services(self, *services: Service) -> Cluster:
         """Let it have those services, which run on node0 and are remembered."""
         for service in services:
             self.present[service.id] = service

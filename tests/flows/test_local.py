@@ -77,7 +77,7 @@ def test_the_packages_of_outbound_access_are_named_with_their_command(
     ]
 
 
-def unprivileged(home: Path, *words: str) -> "subprocess.CompletedProcess[str]":
+def unprivileged(home: Path, *words: str) -> subprocess.CompletedProcess[str]:
     """Run `fab` as root of an ordinary container, which may not administer the system."""
     return subprocess.run(
         ["setpriv", "--bounding-set=-sys_admin", "--inh-caps=-sys_admin", FAB, *words],

@@ -24,7 +24,7 @@ class Flows:
         self._name, self.calls = name, [] if calls is None else calls
         self.asked_for_room: list[Any] = []
 
-    def __getattr__(self, part: str) -> "Flows":
+    def __getattr__(self, part: str) -> Flows:
         found = Flows(f"{self._name}.{part}".lstrip("."), self.calls)
         found.asked_for_room = self.asked_for_room
         return found
@@ -44,10 +44,10 @@ class Flows:
         self.calls.append("look" if self._name == "session.reading" else self._name)
         return Flows(self._name, self.calls)
 
-    def __iter__(self) -> Iterator["Flows"]:
+    def __iter__(self) -> Iterator[Flows]:
         return iter([self, self])
 
-    def __getitem__(self, index: int) -> "Flows":
+    def __getitem__(self, index: int) -> Flows:
         return self
 
     @contextmanager
@@ -56,7 +56,7 @@ class Flows:
             yield SimpleNamespace(session=session, repeat=lambda attempt: attempt(session))
 
     @contextmanager
-    def _locked(self, deed: str) -> Iterator["Flows"]:
+    def _locked(self, deed: str) -> Iterator[Flows]:
         self.calls.append(f"lock {deed}")
         yield self
 

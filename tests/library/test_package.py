@@ -49,7 +49,7 @@ def python(tmp_path_factory: pytest.TempPathFactory) -> Path:
     return venv / "bin" / "python"
 
 
-def run(python: Path, folder: Path, *arguments: str) -> "subprocess.CompletedProcess[str]":
+def run(python: Path, folder: Path, *arguments: str) -> subprocess.CompletedProcess[str]:
     environment = {**os.environ, "SIRIKATA_CLUSTER_HOME": str(folder / "home"), "COLUMNS": "120"}
     return subprocess.run(
         [python, *arguments], cwd=folder, env=environment, capture_output=True, text=True, timeout=60
@@ -140,7 +140,7 @@ def test_what_is_installed_finds_its_templates_and_data(python: Path, project: P
 
 @pytest.mark.parametrize("how", ["-m sirikata_cluster", "{}/sirikata-cluster"])
 def test_the_command_runs_every_task_in_an_empty_folder(python: Path, tmp_path: Path, how: str) -> None:
-    def command(*words: str) -> "subprocess.CompletedProcess[str]":
+    def command(*words: str) -> subprocess.CompletedProcess[str]:
         return run(python, tmp_path, *how.format(python.parent).split(), *words)
 
     assert command("-V").stdout.startswith(f"sirikata-cluster {fabfile.__version__}\n")

@@ -33,7 +33,7 @@ class Reader:
     """A shell that keeps its variables and jobs from one command to the next."""
 
     folder: Path
-    shell: "subprocess.Popen[str]"
+    shell: subprocess.Popen[str]
 
     def type(self, command: str) -> Done:
         """Run a command, whatever its exit code."""

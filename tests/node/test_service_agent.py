@@ -59,7 +59,7 @@ class Node:
 
     def agent(
         self, action: str, state: str, fates: list[str], *, limit: int = 20, loaded: float = 0
-    ) -> "CompletedProcess[str]":
+    ) -> CompletedProcess[str]:
         """`loaded`: seconds since boot when systemd last executed itself."""
         for name, text in {
             "state": state,

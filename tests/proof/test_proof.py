@@ -48,7 +48,7 @@ class Checkout:
     def write(self, body: str = "") -> None:
         (self.root / "test_it.py").write_text(TEST.format(body=body))
 
-    def start(self, *arguments: str) -> "subprocess.Popen[str]":
+    def start(self, *arguments: str) -> subprocess.Popen[str]:
         # The plugins that are not needed take most of the time to start.
         environment = {"PYTEST_DISABLE_PLUGIN_AUTOLOAD": "1", "PYTEST_PLUGINS": "xdist.plugin"}
         environment["XDG_CACHE_HOME"] = str(self.root.with_name("cache"))

@@ -62,7 +62,7 @@ def holds(now: Any, then: Any) -> bool:
     if isinstance(then, Mapping):
         return all(key in now and holds(now[key], value) for key, value in then.items())
     if isinstance(then, list):
-        return len(now) == len(then) and all(map(holds, now, then))
+        return len(now) == len(then) and all(map(holds, now, then, strict=True))
     return bool(now == then)
 
 

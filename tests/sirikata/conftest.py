@@ -103,7 +103,7 @@ class Processes:
 
     folder: Path
     pidfiles: list[Path] = field(default_factory=list)
-    started: list["subprocess.Popen[bytes]"] = field(default_factory=list)
+    started: list[subprocess.Popen[bytes]] = field(default_factory=list)
 
     def port(self) -> int:
         """A port that is free."""
@@ -111,7 +111,7 @@ class Processes:
             probe.bind(("127.0.0.1", 0))
             return int(probe.getsockname()[1])
 
-    def start(self, *command: str | Path, **options: Any) -> "subprocess.Popen[bytes]":
+    def start(self, *command: str | Path, **options: Any) -> subprocess.Popen[bytes]:
         with open(self.folder / "output", "ab") as output:
             process = subprocess.Popen(
                 [str(word) for word in command], cwd=self.folder, stdout=output, stderr=output, **options
@@ -152,7 +152,7 @@ def alive(pid: int) -> bool:
     """Whether it runs; a zombie, whose parent here may never ask for it, does not."""
     try:
         return pid > 0 and "State:\tZ" not in Path(f"/proc/{pid}/status").read_text()
-    except (FileNotFoundError, ProcessLookupError):
+    except FileNotFoundError, ProcessLookupError:
         return False
 
 

@@ -98,7 +98,7 @@ def test_server_maps_have_a_line_for_each_number(pacemaker: Pacemaker, tmp_path:
 
 
 @pytest.fixture
-def run(pacemaker: Pacemaker, tmp_path: Path) -> "list[str]":
+def run(pacemaker: Pacemaker, tmp_path: Path) -> list[str]:
     """The start of a command line of `run` that keeps within a folder of the test's."""
     constants = files_in(tmp_path) | {
         "sticky.HOME": f"{tmp_path}/var/lib/sirikata",
@@ -116,7 +116,7 @@ def run(pacemaker: Pacemaker, tmp_path: Path) -> "list[str]":
     ]
 
 
-def call(run: list[str], pacemaker: Pacemaker, *words: str) -> "subprocess.CompletedProcess[str]":
+def call(run: list[str], pacemaker: Pacemaker, *words: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run(
         [*run, *words], env=pacemaker.environment, capture_output=True, text=True, timeout=60, check=False
     )

@@ -13,7 +13,7 @@ from .pack import SCENE
 PROGRAMS = ("space", "pinto", "cseg", "cppoh")
 
 
-def run(program: str, *options: str) -> "subprocess.CompletedProcess[str]":
+def run(program: str, *options: str) -> subprocess.CompletedProcess[str]:
     return subprocess.run([BIN / program, *options], capture_output=True, text=True, timeout=60, check=False)
 
 
@@ -64,7 +64,7 @@ def test_a_daemon_loses_its_last_words(processes: Processes) -> None:
     assert "unknown option --colour" in run("pinto", *options).stderr
 
 
-def start(processes: Processes, program: str, *options: str) -> "tuple[subprocess.Popen[bytes], int]":
+def start(processes: Processes, program: str, *options: str) -> tuple[subprocess.Popen[bytes], int]:
     """A program in the foreground, and the port of its commander once that listens."""
     port = processes.port()
     commander = ("--command.commander=http", f"--command.commander-options=--port={port}")
@@ -108,7 +108,7 @@ def write_map_and_scene(processes: Processes) -> list[tuple[int, int]]:
     return ports
 
 
-def start_space(processes: Processes, number: int, *options: str) -> "tuple[subprocess.Popen[bytes], int]":
+def start_space(processes: Processes, number: int, *options: str) -> tuple[subprocess.Popen[bytes], int]:
     grid = ("--layout=<2,1,1>", "--region=<<-1000,-500,-500>,<1000,500,500>>")
     process, port = start(processes, "space", f"--id={number}", *grid, *options)
     soon(lambda: ask(port, "GET", "/space.server.objects.count")[0] == 200, what="the space serves")

@@ -14,7 +14,7 @@ from fabfile.tasks import local
 from .conftest import FAB, ROOT, Fab
 
 
-def fresh(*arguments: str, folder: Path = ROOT) -> "subprocess.CompletedProcess[str]":
+def fresh(*arguments: str, folder: Path = ROOT) -> subprocess.CompletedProcess[str]:
     """`fab` as a process of its own, as a user types it."""
     return subprocess.run([FAB, *arguments], cwd=folder, capture_output=True, text=True, timeout=60)
 

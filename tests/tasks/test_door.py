@@ -57,7 +57,7 @@ def home(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path / "home"
 
 
-def fab_process(home: Path, shell: str) -> "subprocess.CompletedProcess[str]":
+def fab_process(home: Path, shell: str) -> subprocess.CompletedProcess[str]:
     """Run a shell command line, in which $FAB is `fab`, with the buffers that Python has for a user."""
     return subprocess.run(
         ["bash", "-c", f"set -o pipefail; {shell}"],

@@ -12,7 +12,7 @@ from fabfile.console.help import COMMON
 from .conftest import FAB, ROOT
 
 
-def command(line: str) -> "subprocess.CompletedProcess[str]":
+def command(line: str) -> subprocess.CompletedProcess[str]:
     words = [sys.executable, "-m", "fabfile", *line.split()]
     return subprocess.run(words, cwd=ROOT, capture_output=True, text=True, timeout=60)
 

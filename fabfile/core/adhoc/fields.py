@@ -33,7 +33,7 @@ def as_host(given: Mapping[str, Any], defaults: Host, subject: str = "") -> tupl
                 value = fence_of(msgspec.convert(value, dict[str, str]))
             text = value.strip() if isinstance(value, str) else value
             values[field] = msgspec.convert(text, _TYPES[field], strict=False)
-        except (msgspec.ValidationError, UnicodeEncodeError):
+        except msgspec.ValidationError, UnicodeEncodeError:
             text = f"{named(field)} must be {_MUST_BE[_TYPES[field]]}, got {shown(value)}"
             problems.append(Problem(subject, field, text))
     if "jump" in values:  # ssh(1) accepts no spaces there

@@ -2,7 +2,6 @@
 
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
-from typing import TypeVar
 
 from ..errors import Problem, UsageError, named
 from ..files.yaml import Path, line_of, load
@@ -26,8 +25,6 @@ from . import dotenv, keys, renaming, secrets, storage, variables
 from .sections import Reader
 from .services_file import as_cluster_file
 from .surroundings import Surroundings
-
-T = TypeVar("T")
 
 # The paths of the fields that problems name, where these differ from their keys.
 _PATHS: Mapping[str, Path] = {
@@ -68,7 +65,7 @@ class ClusterFile:
     declines_key: bool = False
     is_drill: bool = False
     has_cluster: bool = True
-    parts: Sequence["ClusterFile"] = field(default=(), repr=False, compare=False)
+    parts: Sequence[ClusterFile] = field(default=(), repr=False, compare=False)
 
     @property
     def owners(self) -> set[str]:
@@ -91,7 +88,7 @@ class ClusterFile:
             located.append((int(line), problem.text) if has_line else self.locate(problem))
         return _error(self.path, located)
 
-    def _part_with(self, subject: str) -> "ClusterFile":
+    def _part_with(self, subject: str) -> ClusterFile:
         for part in self.parts:
             subjects = [*part.spec.ids, *(volume.subject for volume in part.spec.volumes)]
             if subject in subjects or subject.rpartition(":")[0] == part.path:
@@ -193,7 +190,7 @@ def read(path: str, text: str, surroundings: Surroundings) -> ClusterFile:
 def _of_application(file: ClusterFile, application: Application) -> ClusterFile:
     """The file with the names that its entries and secrets have in the cluster."""
 
-    def renamed(by_path: Mapping[Path, T]) -> dict[Path, T]:
+    def renamed[T](by_path: Mapping[Path, T]) -> dict[Path, T]:
         entries = {}
         for path, value in by_path.items():
             if len(path) > 1 and path[0] in ("services", "volumes"):

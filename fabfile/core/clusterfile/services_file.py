@@ -6,7 +6,7 @@ replaced.
 
 from collections.abc import Mapping
 from dataclasses import dataclass
-from typing import Any, TypeVar
+from typing import Any
 
 from ...node.shared import words
 from ..files.yaml import Document, Path
@@ -16,8 +16,6 @@ from . import advice, keys
 from .services import is_database, is_redis, is_shared
 from .values import Values, is_empty
 from .variables import escape
-
-T = TypeVar("T")
 
 # What a Compose file has beside its services.
 _IGNORED = ("version", "name")
@@ -153,7 +151,7 @@ def _database_options(entry: _Entry) -> dict[str, Any]:
     return options if isinstance(options, dict) else {}
 
 
-def _moved(by_path: Mapping[Path, T], ids: Mapping[Path, str]) -> dict[Path, T]:
+def _moved[T](by_path: Mapping[Path, T], ids: Mapping[Path, str]) -> dict[Path, T]:
     """What is known of the paths below entries, by the paths that they have in a cluster file."""
     depths = {len(path) for path in ids}
     moved = {}

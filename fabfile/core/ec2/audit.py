@@ -26,10 +26,10 @@ class Holdings:
     """The resources of this tool in one region: `disks` are unattached, `requests` can still launch."""
 
     region: str
-    instances: "Sequence[InstanceTypeDef]" = ()
-    disks: "Sequence[VolumeTypeDef]" = ()
-    requests: "Sequence[SpotInstanceRequestTypeDef]" = ()
-    groups: "Sequence[SecurityGroupTypeDef]" = ()
+    instances: Sequence[InstanceTypeDef] = ()
+    disks: Sequence[VolumeTypeDef] = ()
+    requests: Sequence[SpotInstanceRequestTypeDef] = ()
+    groups: Sequence[SecurityGroupTypeDef] = ()
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -54,16 +54,16 @@ class Census:
     strays   living instances whose tags name no slot
     """
 
-    kept: "dict[Slot, InstanceTypeDef]" = field(default_factory=dict)
-    surplus: "list[InstanceTypeDef]" = field(default_factory=list)
-    strays: "list[InstanceTypeDef]" = field(default_factory=list)
+    kept: dict[Slot, InstanceTypeDef] = field(default_factory=dict)
+    surplus: list[InstanceTypeDef] = field(default_factory=list)
+    strays: list[InstanceTypeDef] = field(default_factory=list)
 
-    def living(self, roles: Collection[Role]) -> "dict[Slot, InstanceTypeDef]":
+    def living(self, roles: Collection[Role]) -> dict[Slot, InstanceTypeDef]:
         """The existing instances of those roles, without surplus ones."""
         return {slot: each for slot, each in self.kept.items() if slot[0] in roles and is_living(each)}
 
 
-def census(instances: "Iterable[InstanceTypeDef]") -> Census:
+def census(instances: Iterable[InstanceTypeDef]) -> Census:
     """The instance of each slot.  Of two living ones the older keeps it: the cluster has known it longer."""
     found = Census()
     for instance in sorted(instances, key=age):
@@ -77,7 +77,7 @@ def census(instances: "Iterable[InstanceTypeDef]") -> Census:
     return found
 
 
-def displaced(instances: "Iterable[InstanceTypeDef]") -> "dict[str, InstanceTypeDef]":
+def displaced(instances: Iterable[InstanceTypeDef]) -> dict[str, InstanceTypeDef]:
     """Surplus instances, by id, with the older instance of their slot; including terminated ones."""
     found = list(instances)
     living = census(found).living(("master", "node"))
@@ -85,17 +85,17 @@ def displaced(instances: "Iterable[InstanceTypeDef]") -> "dict[str, InstanceType
     return {name: holder for name, holder in holders.items() if holder and holder["InstanceId"] != name}
 
 
-def is_living(instance: "InstanceTypeDef") -> bool:
+def is_living(instance: InstanceTypeDef) -> bool:
     """Whether it exists and is not terminating."""
     return state_of(instance) not in ("terminating", "terminated")
 
 
-def state_of(instance: "InstanceTypeDef") -> State:
+def state_of(instance: InstanceTypeDef) -> State:
     """Its state, as in `Node`."""
     return _STATES.get(instance["State"]["Name"], "broken")
 
 
-def age(instance: "InstanceTypeDef") -> tuple[str, str]:
+def age(instance: InstanceTypeDef) -> tuple[str, str]:
     """A key that sorts instances from the oldest to the newest; by id if they have the same age.
 
     It is derived from the root volume, since an instance's launch time is that of its last start.
@@ -105,7 +105,7 @@ def age(instance: "InstanceTypeDef") -> tuple[str, str]:
     return min(times, default=""), instance["InstanceId"]
 
 
-def slot_of(instance: "InstanceTypeDef") -> Slot | None:
+def slot_of(instance: InstanceTypeDef) -> Slot | None:
     """Role and index, from the tags and the position in the launch; None if there are none."""
     tags = tags_of(instance)
     words = tags.get(TAG_INDEXES, "").split()
@@ -123,7 +123,7 @@ def slot_of(instance: "InstanceTypeDef") -> Slot | None:
 
 def nodes(
     spec: ClusterSpec,
-    instances: "Iterable[InstanceTypeDef]",
+    instances: Iterable[InstanceTypeDef],
     notices: Mapping[str, str] = {},
     home: str = "",
 ) -> list[Node]:
@@ -139,7 +139,7 @@ def nodes(
 
 
 def as_node(
-    spec: ClusterSpec, slot: Slot, instance: "InstanceTypeDef", notice: str = "", home: str = ""
+    spec: ClusterSpec, slot: Slot, instance: InstanceTypeDef, notice: str = "", home: str = ""
 ) -> Node:
     """An instance as the machine of that slot; `notice`: its reason if it has none of its own."""
     (role, index), tags = slot, tags_of(instance)
@@ -166,7 +166,7 @@ def as_node(
     )
 
 
-def reason(instance: "InstanceTypeDef") -> str:
+def reason(instance: InstanceTypeDef) -> str:
     """Why it does not run, in our words and in EC2's; empty if it runs or EC2 gives no reason."""
     given = instance.get("StateReason") or {}
     code, message = str(given.get("Code", "")), str(given.get("Message", "")).strip()
@@ -176,7 +176,7 @@ def reason(instance: "InstanceTypeDef") -> str:
     return f"{_REASONS[code]}: {said}" if code in _REASONS else said
 
 
-def notices(requests: "Iterable[SpotInstanceRequestTypeDef]") -> dict[str, str]:
+def notices(requests: Iterable[SpotInstanceRequestTypeDef]) -> dict[str, str]:
     """Reasons by instance id, from spot requests (EC2 API reference, "DescribeSpotInstanceRequests")."""
     return {
         request["InstanceId"]: f"EC2 is about to reclaim it ({request['Status']['Code']})"
@@ -185,20 +185,20 @@ def notices(requests: "Iterable[SpotInstanceRequestTypeDef]") -> dict[str, str]:
     }
 
 
-def zones_of(instances: "Iterable[InstanceTypeDef]") -> Counter[str]:
+def zones_of(instances: Iterable[InstanceTypeDef]) -> Counter[str]:
     """The number of living nodes in each zone."""
     living = census(instances).living(["node"]).values()
     return Counter(instance.get("Placement", {}).get("AvailabilityZone", "") for instance in living)
 
 
-def missing(spec: ClusterSpec, instances: "Iterable[InstanceTypeDef]", role: Role) -> list[int]:
+def missing(spec: ClusterSpec, instances: Iterable[InstanceTypeDef], role: Role) -> list[int]:
     """The indexes of that role without a running instance."""
     have = {index for _, index in census(instances).living([role])}
     wanted = spec.indexes if role == "node" else [MASTER_INDEX] * spec.own_master
     return [index for index in wanted if index not in have]
 
 
-def living(instances: "Iterable[InstanceTypeDef]") -> list[str]:
+def living(instances: Iterable[InstanceTypeDef]) -> list[str]:
     """The existing ones, by name, id and state, for a sentence."""
     return [
         f"{machine_name(slot[1]) if slot else 'an instance'} ({each['InstanceId']}, {state_of(each)})"
@@ -219,7 +219,7 @@ class FoundCluster:
     problem: str = ""
 
 
-def clusters(instances: "Iterable[InstanceTypeDef]") -> list[FoundCluster]:
+def clusters(instances: Iterable[InstanceTypeDef]) -> list[FoundCluster]:
     """The clusters of running instances, by name and id."""
     groups = defaultdict[str, "list[InstanceTypeDef]"](list)
     for instance in instances:

@@ -148,7 +148,7 @@ class PlannedLaunch:
 
 def request(
     spec: ClusterSpec, role: Role, indexes: Sequence[int], target: LaunchTarget, user_data: str
-) -> "RunInstancesRequestTypeDef":
+) -> RunInstancesRequestTypeDef:
     """The parameters of RunInstances, without its client token: all machines of the launch, or none."""
     given = launch_tags(spec, role, indexes, target.home) | ({TAG_ENDS: target.end} if target.end else {})
     tags: list[TagTypeDef] = [{"Key": key, "Value": value} for key, value in given.items()]
@@ -202,7 +202,7 @@ def disk_size(options: Ec2Options, image: Image) -> int:
     return int(options.disk) if options.disk else max(image.root_size, SMALLEST_DISK)
 
 
-def profile_of(word: str) -> "IamInstanceProfileSpecificationTypeDef":
+def profile_of(word: str) -> IamInstanceProfileSpecificationTypeDef:
     """An instance profile, by its name or its ARN, as EC2 takes it."""
     return {"Arn": word} if word.startswith("arn:") else {"Name": word}
 

@@ -30,7 +30,7 @@ def ending(ttl: str, now: datetime) -> str:
     return end.strftime(_FORM)
 
 
-def ending_of(instances: "Iterable[InstanceTypeDef]") -> str:
+def ending_of(instances: Iterable[InstanceTypeDef]) -> str:
     """The earliest expiry time in the tags of instances; empty if none has one."""
     return min(filter(None, (tags_of(each).get(TAG_ENDS) for each in instances)), default="")
 

@@ -81,7 +81,7 @@ class Rule:
         """Whether the rule allows that protocol and port from that source, a network or a group."""
         return self.covers(Rule(protocol, port, port, source))
 
-    def covers(self, other: "Rule") -> bool:
+    def covers(self, other: Rule) -> bool:
         """Whether this rule allows everything that the other allows."""
         if self.protocol != _EVERY:
             if self.protocol != other.protocol:
@@ -103,7 +103,7 @@ def _traffic(protocol: str, first: int, last: int) -> str:
     return protocol.upper() + ports
 
 
-def rules_of(permissions: "Iterable[IpPermissionOutputTypeDef]") -> tuple[Rule, ...]:
+def rules_of(permissions: Iterable[IpPermissionOutputTypeDef]) -> tuple[Rule, ...]:
     """EC2's permissions as rules, sorted."""
     rules = set()
     for permission in permissions:
@@ -117,7 +117,7 @@ def rules_of(permissions: "Iterable[IpPermissionOutputTypeDef]") -> tuple[Rule, 
     return tuple(sorted(rules))
 
 
-def permission(rule: Rule) -> "IpPermissionTypeDef":
+def permission(rule: Rule) -> IpPermissionTypeDef:
     """A rule as EC2 takes it, with its purpose if that is known."""
     purpose = _PURPOSES.get((rule.protocol, rule.first, rule.last))
     described = {"Description": purpose} if purpose else {}

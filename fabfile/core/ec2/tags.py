@@ -87,7 +87,7 @@ def import_tags(spec: ClusterSpec, indexes: Mapping[str, int], home: str = "") -
     return found
 
 
-def names(spec: ClusterSpec, slots: Mapping[int, "InstanceTypeDef"]) -> "dict[str, list[str]]":
+def names(spec: ClusterSpec, slots: Mapping[int, InstanceTypeDef]) -> dict[str, list[str]]:
     """By tag `Name`, the ids of a machine and of its disks that are called otherwise; `slots`: by index.
 
     An imported machine and its disks keep their names, under which their owner knows them.
@@ -102,7 +102,7 @@ def names(spec: ClusterSpec, slots: Mapping[int, "InstanceTypeDef"]) -> "dict[st
     return wrong
 
 
-def tags_of(thing: "InstanceTypeDef | SpotInstanceRequestTypeDef | VolumeTypeDef") -> dict[str, str]:
+def tags_of(thing: InstanceTypeDef | SpotInstanceRequestTypeDef | VolumeTypeDef) -> dict[str, str]:
     """The tags in one of EC2's descriptions."""
     return {tag.get("Key", ""): tag.get("Value", "") for tag in thing.get("Tags") or ()}
 

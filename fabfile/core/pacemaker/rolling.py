@@ -8,13 +8,11 @@ import hashlib
 import shlex
 from collections.abc import Sequence
 from dataclasses import dataclass
-from typing import TYPE_CHECKING, Literal, get_args
+from typing import Literal, get_args
 
 from ..errors import Problem, UsageError, named
 from ..spec.node import Node
-
-if TYPE_CHECKING:
-    from .status import ClusterStatus
+lazy from .status import ClusterStatus
 
 Kind = Literal["restart", "reboot", "upgrade", "run"]
 KINDS: tuple[Kind, ...] = get_args(Kind)
@@ -70,7 +68,7 @@ def held_for(mark: str) -> str:
     return "" if _DONE in mark else mark.partition("-")[0]
 
 
-def finished(found: "ClusterStatus", work: Work, now: float) -> set[str]:
+def finished(found: ClusterStatus, work: Work, now: float) -> set[str]:
     """The nodes where an interrupted command did the work; none if that was long before `now`."""
     times = {
         member.name: int(since)
@@ -81,13 +79,13 @@ def finished(found: "ClusterStatus", work: Work, now: float) -> set[str]:
     return set(times) if max(times.values(), default=0) > now - RESUMABLE else set()
 
 
-def begun(node: Node, found: "ClusterStatus", work: Work) -> bool:
+def begun(node: Node, found: ClusterStatus, work: Work) -> bool:
     """Whether the work was interrupted on a node: it is in standby for it, or not back in the cluster."""
     member = found.member(node.name)
     return member is None or not member.online or member.roll == work.mark
 
 
-def order(nodes: Sequence[Node], found: "ClusterStatus", work: Work) -> list[Node]:
+def order(nodes: Sequence[Node], found: ClusterStatus, work: Work) -> list[Node]:
     """The nodes in the order of the work.
 
     First those where it was interrupted, then those without services: services move to finished nodes, and so

@@ -27,7 +27,7 @@ class Claim(NamedTuple):
     ports: Range
     is_public: bool = False
 
-    def overlaps(self, other: "Claim") -> bool:
+    def overlaps(self, other: Claim) -> bool:
         if self.ports.protocol != other.ports.protocol:
             return False
         return self.ports.first <= other.ports.last and other.ports.first <= self.ports.last

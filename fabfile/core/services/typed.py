@@ -129,7 +129,7 @@ def _value(field: Option, given: Any, problems: list[Problem]) -> Any:
         if given is not None and given != "" and not str(given).isspace():
             return _single(field, given)
         text = empty_option(field)
-    except (AttributeError, KeyError, TypeError, ValueError):
+    except AttributeError, KeyError, TypeError, ValueError:
         is_path_list = field.type == Ids and field.metavar.endswith(("PATH", "PORT"))
         wanted = f"a list of {field.metavar}" if is_path_list else _MUST_BE.get(field.type, _PLACE)
         text = f"must be {wanted}" + (f" or {AUTO}" if field.name == "port" else "")

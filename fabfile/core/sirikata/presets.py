@@ -7,6 +7,7 @@ from dataclasses import dataclass, field, replace
 from typing import Any
 
 import msgspec
+lazy from jinja2 import TemplateError
 
 from ...node.shared import words
 from ..errors import Problem, UsageError, named, shown
@@ -146,12 +147,12 @@ class Place:
     known: tuple[Service, ...] = ()
     capabilities: frozenset[str] = frozenset()
 
-    def with_(self, services: Sequence[Service]) -> "Place":
+    def with_(self, services: Sequence[Service]) -> Place:
         """The same with more services, which replace those with the same ids."""
         new = {service.id for service in services}
         return replace(self, known=(*(service for service in self.known if service.id not in new), *services))
 
-    def without(self, ids: Collection[str]) -> "Place":
+    def without(self, ids: Collection[str]) -> Place:
         """The same without those services."""
         return replace(self, known=tuple(service for service in self.known if service.id not in ids))
 
@@ -222,8 +223,6 @@ def plan(
     `given` are the user's options, by name; empty ones take their defaults.  Raises UsageError with every
     problem: of the options, and of missing services.
     """
-    from jinja2 import TemplateError  # which `fab --list` need not pay for
-
     preset = table.presets[name]
     taken = {preset.number(service.id) for service in place.known}
     number = number or (next(n for n in range(1, len(taken) + 2) if n not in taken) if preset.numbered else 1)

@@ -3,15 +3,10 @@
 import functools
 import inspect
 from collections.abc import Callable, Mapping
-from typing import Concatenate, Final, ParamSpec, TypeVar
+from typing import Concatenate, Final
 
 from .options import Option
 from .service import SERVICE_OPTIONS, Service
-
-P = ParamSpec("P")
-S = TypeVar("S")
-R = TypeVar("R")
-
 
 FIELDS: Final[Mapping[str, Option]] = {option.name: option for option in SERVICE_OPTIONS}
 # The fields that users set.
@@ -67,7 +62,7 @@ def markdown(options: Mapping[str, Option] = OPTIONS) -> str:
     return page
 
 
-def takes(
+def takes[**P, S, R](
     make: Callable[P, Service],
 ) -> Callable[[Callable[[S, Service], R]], Callable[Concatenate[S, P], R]]:
     """Give a method that takes a service the parameters of its class, also for type checkers and help()."""

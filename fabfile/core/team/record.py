@@ -72,7 +72,7 @@ def decode(revision: int, text: str) -> Record | None:
             )
         files = {path: base64.b64decode(content) for path, content in document["files"].items()}
         author = str(document["author"])
-    except (ValueError, KeyError, TypeError, AttributeError, EOFError, OSError, zlib.error):
+    except ValueError, KeyError, TypeError, AttributeError, EOFError, OSError, zlib.error:
         return None
     if SPEC not in files or not all(_NAMES.fullmatch(path) for path in files):
         return None

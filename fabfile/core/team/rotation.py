@@ -35,7 +35,7 @@ class Rotation:
     def stage(self) -> str:
         return self.stages[0]
 
-    def advanced(self) -> "Rotation":
+    def advanced(self) -> Rotation:
         """The rotation after its present stage."""
         return replace(self, stages=self.stages[1:])
 

@@ -94,7 +94,7 @@ class Landing:
             with tarfile.open(mode="r|", fileobj=stream, bufsize=_PIECE) as tar:
                 _unpack(tar, self.new, arrival)
             arrival.whole = True
-        except (tarfile.TarError, EOFError):  # cut off: the node's last words say why
+        except tarfile.TarError, EOFError:  # cut off: the node's last words say why
             arrival.whole = False
         while counted(_PIECE):
             pass
@@ -143,8 +143,7 @@ def _unpack(tar: tarfile.TarFile, top: Path, arrival: Arrival) -> None:
     Only folders of the stream itself are written into, so no symbolic link is ever followed.  Modes are kept
     but for setuid, setgid and sticky bits: the owner here is a different one.
 
-    Not tarfile's `data` filter: it refuses links that lead elsewhere, which are to be kept here, and until
-    Python 3.11.13 a long path could lead out of its folder (CVE-2025-4517).
+    Not tarfile's `data` filter: it refuses links that lead elsewhere, which are to be kept here.
     """
     folders: dict[PurePosixPath, int] = {}
     for count, member in enumerate(tar):

@@ -94,7 +94,7 @@ def expanded(path: str) -> Path:
     """The path with a home folder for `~` or `~USER`, which stays if there is no such user."""
     try:
         return Path(path).expanduser()
-    except (RuntimeError, ValueError):
+    except RuntimeError, ValueError:
         return Path(path)
 
 

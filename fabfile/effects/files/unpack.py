@@ -3,10 +3,10 @@
 import lzma
 import shutil
 import stat
-import sys
 import tarfile
 import zipfile
 import zlib
+from compression import zstd
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
@@ -16,11 +16,6 @@ from ...core.errors import Problem, UsageError
 from ...core.releases.entries import Entry, as_problems, by_path, faults
 from . import archive
 from .text import writing
-
-if sys.version_info >= (3, 14):
-    from compression import zstd
-else:
-    from backports import zstd
 
 _CHUNK = 1 << 20  # bytes
 _REMEDY = "Name a folder, a tar archive or a zip file"

@@ -28,7 +28,7 @@ _BEHIND_JUMPS = threading.BoundedSemaphore(5)
 # The known_hosts file and the name of a node there, its SSH host and port, the account.
 Key = tuple[str, str, str, int, str]
 # Open, about to be, or failed.
-_connections: dict[Key, "Future[Connection]"] = {}
+_connections: dict[Key, Future[Connection]] = {}
 _lock = threading.Lock()
 
 

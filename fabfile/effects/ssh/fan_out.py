@@ -6,15 +6,12 @@ from collections.abc import Callable, Hashable, Iterator, Sequence
 from concurrent.futures import FIRST_COMPLETED, Future, ThreadPoolExecutor, wait
 from contextlib import contextmanager
 from contextvars import copy_context
-from typing import Any, TypeVar
+from typing import Any
 
 from ...core.errors import ClusterError, NodeError, NodeFailures
 from ...core.spec.node import Node
 from ..waiting import ending
 from .connection import close_all
-
-S = TypeVar("S")
-T = TypeVar("T")
 
 # Seconds of one wait.  An interruption that comes right before a wait without end is noticed after it only.
 _PIECE = 1.0
@@ -23,10 +20,10 @@ PATIENCE = 2.0
 # Seconds after which the next node is tried, too, where one node is enough.
 _HEAD_START = 0.7
 # Questions that nobody waits for any longer, by node, and what is said of it until its answer comes.
-_unanswered: "dict[Hashable, tuple[Future[Any], NodeError]]" = {}
+_unanswered: dict[Hashable, tuple[Future[Any], NodeError]] = {}
 
 
-def fan_out(
+def fan_out[T](
     nodes: Sequence[Node], action: str, function: Callable[[Node], T], *, max_workers: int = 64
 ) -> dict[str, T]:
     """Call the function for every node at once.  Returns the results by name, in node order.
@@ -49,7 +46,7 @@ def fan_out(
     return done
 
 
-def ask(
+def ask[T](
     nodes: Sequence[Node],
     question: Callable[[Node], T],
     *,
@@ -63,7 +60,7 @@ def ask(
     may come to its end after this has returned, or never.
     """
 
-    def answer(node: Node, future: "Future[T]") -> None:
+    def answer(node: Node, future: Future[T]) -> None:
         try:
             future.set_result(question(node))
         except BaseException as error:  # noqa: BLE001  # raised again where the answer is read
@@ -105,7 +102,7 @@ def until_one_succeeds(nodes: Sequence[Node], function: Callable[[Node], object]
     Returns whether a call succeeded within `timeout` seconds.  Slow calls may end later, or never.
     """
 
-    def attempt(node: Node, future: "Future[object]") -> None:
+    def attempt(node: Node, future: Future[object]) -> None:
         try:
             future.set_result(function(node))
         except BaseException as error:  # noqa: BLE001  # another node may succeed
@@ -148,7 +145,7 @@ class Milestone:
         return self._is_reached
 
 
-def at_once(items: Sequence[S], function: Callable[[S], T], *, max_workers: int = 32) -> list[T]:
+def at_once[S, T](items: Sequence[S], function: Callable[[S], T], *, max_workers: int = 32) -> list[T]:
     """What the function returns for each item, in their order; called for all at once.
 
     After Ctrl-C, the connections that the threads wait for are closed, and their waits end.

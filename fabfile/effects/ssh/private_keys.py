@@ -97,7 +97,7 @@ def check_pem(pem: Pem, *, passphrase: str = "", prompts: bool = False) -> None:
         if not prompts and not _in_agent(path):
             step = f"start an agent and run ssh-add {path}, or give fab --prompt-for-passphrase"
             raise unusable(f"{error}: {step}") from None
-    except (ValueError, OSError):
+    except ValueError, OSError:
         text = "holds no usable private key (RSA, ECDSA or Ed25519, in OpenSSH or PEM format)"
         raise unusable(text) from None
 
@@ -108,7 +108,7 @@ def _in_agent(path: Path) -> bool:
     try:
         with agent_keys() as held:
             return any(key.asbytes() in public for key in held) if public else bool(held)
-    except (paramiko.SSHException, OSError):
+    except paramiko.SSHException, OSError:
         return False
 
 
@@ -132,7 +132,7 @@ def load(path: Path, changed: int, passphrase: str = "") -> paramiko.PKey:
             raise Encrypted("needs its passphrase")
         try:
             key = read(content, passphrase.encode())
-        except (TypeError, ValueError, InvalidTag, UnsupportedAlgorithm):
+        except TypeError, ValueError, InvalidTag, UnsupportedAlgorithm:
             raise Encrypted("cannot be decrypted with the passphrase that was given") from None
     found = None
     kind = next((ours for theirs, ours in _TYPES.items() if isinstance(key, theirs)), None)

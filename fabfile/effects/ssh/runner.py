@@ -7,7 +7,6 @@ them.
 import logging
 import time
 from collections.abc import Callable, Sequence
-from typing import TypeVar
 
 import paramiko
 
@@ -27,8 +26,6 @@ from .options import Access, Pem
 from .private_keys import check_pem
 from .reasons import Unreachable
 from .sessions import close_channel
-
-T = TypeVar("T")
 
 COMMAND_TIMEOUT = 600.0  # seconds without a byte from the node
 # What timeout(1) exits with after it ended a command; the second one where that took SIGKILL.
@@ -60,7 +57,7 @@ class Remote:
         self.changed = 0
         self.guard: Callable[[Node], None] = lambda node: None
 
-    def unguarded(self) -> "Remote":
+    def unguarded(self) -> Remote:
         """The same connections, for the few changes that must work without the cluster's lock."""
         return Remote(self.access)
 
@@ -146,12 +143,12 @@ class Remote:
             self.forget(node)
             raise NodeError(node.name, f"the connection broke ({error})") from error
 
-    def fan_out(self, nodes: Sequence[Node], action: str, function: Callable[[Node], T]) -> dict[str, T]:
+    def fan_out[T](self, nodes: Sequence[Node], action: str, function: Callable[[Node], T]) -> dict[str, T]:
         """`fan_out`, for which the private keys that were named are checked first: see check()."""
         self.check()
         return fan_out(nodes, action, function)
 
-    def ask(self, nodes: Sequence[Node], question: Callable[[Node], T]) -> dict[str, T | ClusterError]:
+    def ask[T](self, nodes: Sequence[Node], question: Callable[[Node], T]) -> dict[str, T | ClusterError]:
         """What the question returns for each node, or why there is no answer: `fan_out.ask` after check()."""
 
         def silent(node: Node) -> NodeError:

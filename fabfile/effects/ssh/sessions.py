@@ -52,11 +52,11 @@ class Sessions:
                 self._spare = Future()
                 threading.Thread(target=self._open_spare, args=(self._spare,), daemon=True).start()
 
-    def _open_spare(self, spare: "Future[paramiko.Channel | None]") -> None:
+    def _open_spare(self, spare: Future[paramiko.Channel | None]) -> None:
         channel = None
         try:
             channel = self._transport.open_session(timeout=CONNECT_TIMEOUT)
-        except (OSError, EOFError, paramiko.SSHException):
+        except OSError, EOFError, paramiko.SSHException:
             # The server may allow only a few channels: sshd_config(5), MaxSessions.
             self._opens_ahead = False
         finally:

@@ -8,7 +8,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from dataclasses import asdict
 from pathlib import Path
-from typing import IO, TYPE_CHECKING, TypeVar, cast
+from typing import IO, TYPE_CHECKING, cast
 
 from ...core import schema
 from ...core.errors import StoreError, UsageError
@@ -20,7 +20,6 @@ from ..files.text import writing
 if TYPE_CHECKING:
     from _typeshed import DataclassInstance
 
-T = TypeVar("T")
 
 # The format of documents.  One with a higher number was written by a newer version of this tool.
 FORMAT = 2
@@ -87,7 +86,7 @@ def temporary_file(content: bytes) -> Iterator[str]:
         yield file.name
 
 
-def read_document(path: Path, kind: type[T], content: bytes | None = None) -> T:
+def read_document[T](path: Path, kind: type[T], content: bytes | None = None) -> T:
     """The dataclass in a document, whose `content` may be given.  Raises StoreError, with the next step."""
     path = path.resolve()  # a dry run reads through links, which the user cannot edit
     try:
@@ -114,12 +113,12 @@ def read_document(path: Path, kind: type[T], content: bytes | None = None) -> T:
     return instance
 
 
-def document_text(content: "DataclassInstance", *, indent: int | None) -> str:
+def document_text(content: DataclassInstance, *, indent: int | None) -> str:
     """The document that holds this dataclass; without `indent`, on one line."""
     return json.dumps({"format": FORMAT, **asdict(content)}, indent=indent)
 
 
-def write_document(path: Path, content: "DataclassInstance") -> None:
+def write_document(path: Path, content: DataclassInstance) -> None:
     """Replace a document by one that holds this dataclass.
 
     Raises UsageError, and keeps the old one, if the new one could not be read again.

@@ -91,6 +91,6 @@ def _alive(file: Path) -> bool:
         os.kill(int(_holder(file).split()[1]), 0)
     except PermissionError:  # another user's
         return True
-    except (IndexError, ValueError, ProcessLookupError):
+    except IndexError, ValueError, ProcessLookupError:
         return False
     return True

@@ -38,5 +38,5 @@ def find(kind: str, name: str) -> str:
 def _removed() -> dict[str, str]:
     try:
         return files.read_document(home() / "removed.json", Removed).ids
-    except (FileNotFoundError, StoreError):  # without it a note is an error again, and nothing else
+    except FileNotFoundError, StoreError:  # without it a note is an error again, and nothing else
         return {}

@@ -1,16 +1,8 @@
 """The cluster file: read what it names, apply it, and write it."""
 
-from typing import TYPE_CHECKING
-
-from ...core.lazy import loader
-
-if TYPE_CHECKING:
-    from . import apply as apply
-    from . import init as init
-    from . import review as review
-    from . import services_file as services_file
-    from . import text as text
-    from . import wanted as wanted
-
-
-__getattr__ = loader(__name__)
+lazy from . import apply as apply
+lazy from . import init as init
+lazy from . import review as review
+lazy from . import services_file as services_file
+lazy from . import text as text
+lazy from . import wanted as wanted

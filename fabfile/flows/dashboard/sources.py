@@ -4,7 +4,6 @@ import time
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from functools import partial
-from typing import TypeVar
 
 from ...core.alerts.monitor import Incident
 from ...core.alerts.timeline import TimelineEvent
@@ -25,8 +24,6 @@ from ..services import logs, views
 from ..session import Known, Session
 from ..status import Status, status
 from . import membership
-
-T = TypeVar("T")
 
 # Seconds between two queries.
 _MEMBERSHIP_EVERY = 0.5
@@ -127,7 +124,7 @@ class Sources:
         """Abandon the queries that still run."""
         self._is_closed = True
 
-    def _feed(self, query: Callable[[], T], *, every: float) -> Feed[T]:
+    def _feed[T](self, query: Callable[[], T], *, every: float) -> Feed[T]:
         return Feed(query, every=every, is_abandoned=lambda: self._is_closed)
 
     def _read_membership(self) -> MemberStatus | None:

@@ -2,7 +2,7 @@
 
 import json
 from collections.abc import Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 from ...core.errors import ClusterError
 from ...core.files.contents import Files
@@ -15,8 +15,6 @@ from ...core.upgrades import postgresql_agent
 from ...node.shared.contract import LAUNCH
 from ..session import Session
 from . import authorities, pacemaker, postgresql
-
-T = TypeVar("T")
 
 _NODE_SECRET = "patroni-"
 _TIMEOUT = 900  # seconds; each request has a shorter limit on the node
@@ -32,7 +30,7 @@ def servers(session: Session, database: Database) -> dict[str, patroni.Server]:
     return _await_answers(session, patroni.question(database))
 
 
-def _await_answers(session: Session, question: Question[T]) -> dict[str, T]:
+def _await_answers[T](session: Session, question: Question[T]) -> dict[str, T]:
     """The answers of all nodes that are not frozen.
 
     A node without etcd or a server answers at once, which must not make the others count as late.

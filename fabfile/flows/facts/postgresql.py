@@ -3,7 +3,6 @@
 import json
 from collections.abc import Collection, Mapping, Sequence
 from dataclasses import replace
-from typing import TypeVar
 
 from ...core.errors import ClusterError
 from ...core.files.contents import Files
@@ -14,8 +13,6 @@ from ...core.spec.database import Database
 from ...core.spec.node import Node
 from ..session import Session
 from . import places, subnets
-
-T = TypeVar("T")
 
 A_DAY = 86400  # seconds
 
@@ -78,7 +75,7 @@ def backups(session: Session, database: Database, nodes: Sequence[Node]) -> dict
     return answered(session.ask(nodes, question))
 
 
-def answered(answers: Mapping[str, T | ClusterError]) -> dict[str, T]:
+def answered[T](answers: Mapping[str, T | ClusterError]) -> dict[str, T]:
     """The answers.  Raises the first error among them."""
     for each in answers.values():
         if isinstance(each, ClusterError):

@@ -1,16 +1,8 @@
 """Machines: booted, adopted, imported, switched, released, terminated."""
 
-from typing import TYPE_CHECKING
-
-from ...core.lazy import loader
-
-if TYPE_CHECKING:
-    from . import adopt as adopt
-    from . import boot as boot
-    from . import firewall as firewall
-    from . import imports as imports
-    from . import power as power
-    from . import terminate as terminate
-
-
-__getattr__ = loader(__name__)
+lazy from . import adopt as adopt
+lazy from . import boot as boot
+lazy from . import firewall as firewall
+lazy from . import imports as imports
+lazy from . import power as power
+lazy from . import terminate as terminate

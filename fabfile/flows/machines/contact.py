@@ -166,9 +166,7 @@ def save_shown_keys(session: Session, machines: Sequence[Node]) -> list[Node]:
     return unknown
 
 
-def reach(
-    session: Session, node: Node, timeout: float, known: "Cached[dict[str, Node]] | None" = None
-) -> None:
+def reach(session: Session, node: Node, timeout: float, known: Cached[dict[str, Node]] | None = None) -> None:
     """Wait until a machine accepts our login.  Raises NodeError.  `known`: a cache that threads share."""
     known = known or _machine_cache(session)
     failure: list[NodeError] = []
@@ -202,7 +200,7 @@ def reach(
         raise NodeError(node.name, problem, session.provider.explain(node))
 
 
-def _machine_cache(session: Session) -> "Cached[dict[str, Node]]":
+def _machine_cache(session: Session) -> Cached[dict[str, Node]]:
     return Cached(lambda: {node.id: node for node in session.list_machines()}, max_age=LOOK)
 
 

@@ -1,13 +1,5 @@
 """Access to the nodes: commands, files, credentials, updates."""
 
-from typing import TYPE_CHECKING
-
-from ...core.lazy import loader
-
-if TYPE_CHECKING:
-    from . import charges as charges
-    from . import commands as commands
-    from . import transfer as transfer
-
-
-__getattr__ = loader(__name__)
+lazy from . import charges as charges
+lazy from . import commands as commands
+lazy from . import transfer as transfer

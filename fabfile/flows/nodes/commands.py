@@ -2,7 +2,6 @@
 
 from collections.abc import Callable, Collection
 from dataclasses import dataclass, field
-from typing import TypeVar
 
 from rich.filesize import decimal
 
@@ -18,7 +17,6 @@ from ..session import Session
 # The bytes of output that the results of all nodes keep, and the minimum per node.
 _KEPT_BYTES = 2 << 20
 _MIN_KEPT_BYTES = 64 << 10
-T = TypeVar("T")
 
 
 def ssh(session: Session, index: int, *, pem: str = "", command: str = "") -> None:
@@ -53,7 +51,7 @@ def run(
 
 def execute(
     session: Session,
-    chosen: "Chosen",
+    chosen: Chosen,
     command: str,
     *,
     hear: Callable[[str, str], None] | None = None,
@@ -113,7 +111,9 @@ def choose(session: Session, on: int | None = None) -> Chosen:
     return Chosen(nodes, session.absent(machines))
 
 
-def everywhere(session: Session, action: str, chosen: Chosen, function: Callable[[Node], T]) -> dict[str, T]:
+def everywhere[T](
+    session: Session, action: str, chosen: Chosen, function: Callable[[Node], T]
+) -> dict[str, T]:
     """What the function returns for each chosen node.  Raises NodeFailures, also for absent nodes."""
     try:
         results = session.remote.fan_out(chosen.nodes, action, function)

@@ -2,7 +2,6 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import replace
-from typing import TypeVar
 
 from ...core.errors import ClusterError, Problem, named
 from ...core.look import Question
@@ -18,10 +17,9 @@ from ..facts import pacemaker
 from ..session import Session
 
 # What an address can follow.
-T = TypeVar("T", Service, Database)
 
 
-def chosen(session: Session, services: Sequence[T]) -> list[T]:
+def chosen[T: (Service, Database)](session: Session, services: Sequence[T]) -> list[T]:
     """Services with an address for `auto`: their present or an unused one.  Raises UsageError if unknown."""
     known = {owner.id: owner.address for owner in session.spec.services}
     taken = session.spec.addresses | {ip_of(owner.address) for owner in services}

@@ -1,19 +1,11 @@
 """PostgreSQL: a server with a copy on every node and an address that follows the primary."""
 
-from typing import TYPE_CHECKING
-
-from ...core.lazy import loader
-
-if TYPE_CHECKING:
-    from . import backups as backups
-    from . import commands as commands
-    from . import copies as copies
-    from . import password as password
-    from . import phase as phase
-    from . import restart as restart
-    from . import restore as restore
-    from . import switch as switch
-    from . import views as views
-
-
-__getattr__ = loader(__name__)
+lazy from . import backups as backups
+lazy from . import commands as commands
+lazy from . import copies as copies
+lazy from . import password as password
+lazy from . import phase as phase
+lazy from . import restart as restart
+lazy from . import restore as restore
+lazy from . import switch as switch
+lazy from . import views as views

@@ -159,7 +159,7 @@ def _explain_failure(session: Session, database: Database) -> Iterator[None]:
     """Say how to go on if the creation of a database fails after it was saved."""
     try:
         yield
-    except (ClusterError, KeyboardInterrupt):
+    except ClusterError, KeyboardInterrupt:
         session.report.warn(
             f"{database.id} is not complete. To resume, run the same command again; to cancel: fab"
             f" postgresql.remove {session.spec.name} {database.id} --delete-data"

@@ -2,7 +2,7 @@
 
 from collections.abc import Sequence
 from dataclasses import dataclass, replace
-from typing import Any, TypeVar
+from typing import Any
 
 from ...core.errors import ClusterError, CommandFailed
 from ...core.look import Question
@@ -15,8 +15,6 @@ from ...effects import host
 from ...effects.ssh.options import Access
 from ...effects.ssh.runner import Remote
 from ..session import Session
-
-T = TypeVar("T")
 
 _ANSWER_TIMEOUT = 120.0  # seconds: a question may start Ruby, or wait for the lock of the master
 
@@ -52,7 +50,7 @@ class MasterHost:
         return [host.run(host.as_root(["sh", "-c", script]), check=False) for script in scripts]
 
 
-def ask(session: Session, question: Question[T]) -> T:
+def ask[T](session: Session, question: Question[T]) -> T:
     """The master's answer, which the session caches.  Raises ClusterError if there is none."""
     machine = find(session)
     if session.spec.own_master:

@@ -3,7 +3,6 @@
 import json
 from collections.abc import Callable, Collection, Hashable, Iterator, Sequence
 from contextlib import contextmanager
-from typing import TypeVar
 
 from ...core.errors import ClusterError, NodeError, NodeFailures, UsageError
 from ...core.pacemaker.cib import agent_parameters
@@ -19,7 +18,6 @@ from ..facts import volumes
 from ..session import Session
 from . import archives, depot, secrets
 
-T = TypeVar("T")
 # For each node its failures by subject, or why it does not respond.
 _Answers = dict[str, dict[str, Failure] | NodeError]
 
@@ -53,7 +51,7 @@ def publish_manifest(
     return depot.publish(session, manifest.FILE, render_manifest(session, candidates, unsaved))
 
 
-def aside(session: Session, key: Hashable, work: Callable[[], T], services: Sequence[Service]) -> T:
+def aside[T](session: Session, key: Hashable, work: Callable[[], T], services: Sequence[Service]) -> T:
     """Do slow work for those services without the cluster's lock: see Turn.aside()."""
     nodes = session.running()
 

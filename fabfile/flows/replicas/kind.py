@@ -3,7 +3,7 @@
 from abc import ABC, abstractmethod
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
-from typing import Any, TypeVar
+from typing import Any
 
 from ...core.backups.places import Entry
 from ...core.clusterfile.wanted import Wanted
@@ -18,7 +18,6 @@ from ..phase import Phase
 from ..session import Session
 from . import snapshots
 
-View = TypeVar("View")
 # Receives a new database, and its passwords by role.
 Added = Callable[[DatabaseView, Mapping[str, str]], None]
 
@@ -31,7 +30,7 @@ class Condition:
     problems: Sequence[str] = ()
     warnings: Sequence[str] = ()
 
-    def views_of(self, view_type: type[View]) -> list[View]:
+    def views_of[View](self, view_type: type[View]) -> list[View]:
         return [view for view in self.views if isinstance(view, view_type)]
 
 

@@ -5,7 +5,6 @@ from contextlib import contextmanager
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
-from typing import TypeVar
 
 from ...core import limits
 from ...core.errors import Problem, UsageError, named
@@ -23,8 +22,6 @@ from ...effects.files.text import whole
 from ..releases import configs, images, secrets, sources, staging
 from ..releases.acquire import acquire
 from ..session import Session
-
-T = TypeVar("T")
 
 
 def read_goal(
@@ -56,7 +53,7 @@ def read_goal(
             problems += unknown
         problems += _password_problems(session, service, unsaved)
 
-    def once(part: str, service: Service, read: Callable[[Session, Service], T]) -> T:
+    def once[T](part: str, service: Service, read: Callable[[Session, Service], T]) -> T:
         """An overtaken command deploys the files as they were at its start."""
         return session.turn.once((part, service), lambda: read(session, service))
 

@@ -1,7 +1,7 @@
 """Nodes that can run a service: each is checked for the program, user and folder before a change."""
 
 from collections.abc import Mapping, Sequence
-from typing import Any, TypeVar
+from typing import Any
 
 from ...core.errors import ClusterError, NodeFailures, Problem, UsageError
 from ...core.look import Question
@@ -14,8 +14,6 @@ from ..facts.requirements import needs_on
 from ..pacemaker import addresses
 from ..session import Session
 from . import agents
-
-T = TypeVar("T")
 
 
 def look(
@@ -111,7 +109,7 @@ def _check_service(
     return []
 
 
-def answered(session: Session, answers: Mapping[str, T | ClusterError], action: str) -> dict[str, T]:
+def answered[T](session: Session, answers: Mapping[str, T | ClusterError], action: str) -> dict[str, T]:
     """The responses, with a warning for each silent node.  Raises NodeFailures if all are silent."""
     errors = {name: answer for name, answer in answers.items() if isinstance(answer, ClusterError)}
     if errors and len(errors) == len(answers):

@@ -3,7 +3,6 @@
 from collections.abc import Collection, Sequence
 from dataclasses import dataclass, replace
 from functools import partial
-from typing import TypeVar
 
 from ...core.pacemaker import edit
 from ...core.pacemaker.addresses import resource_id
@@ -15,8 +14,6 @@ from ...effects.providers import is_local
 from ..facts import pacemaker
 from ..phase import Operation, Phase, needs_no_puppet
 from ..session import Session
-
-Owner = TypeVar("Owner", Service, Database)
 
 
 @dataclass(frozen=True)
@@ -54,7 +51,7 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
 
 
 def _save_addresses(session: Session, facts: Facts) -> None:
-    def move(owners: Sequence[Owner]) -> tuple[Owner, ...]:
+    def move[Owner: (Service, Database)](owners: Sequence[Owner]) -> tuple[Owner, ...]:
         return tuple(replace(owner, address=_in_network(owner.address, facts)) for owner in owners)
 
     spec = session.spec

@@ -7,7 +7,6 @@ from collections.abc import Callable, Generator, Mapping, Sequence
 from contextlib import ExitStack, closing, suppress
 from dataclasses import dataclass, field
 from functools import partial
-from typing import TypeVar
 
 from ...core.errors import ClusterError, NodeError
 from ...core.look import Question
@@ -28,9 +27,8 @@ from ..pacemaker import addresses, configuration, member, settling
 from ..session import Session
 from . import running
 
-T = TypeVar("T")
 # Work that yields whenever it has to wait for the next look at the cluster.
-Waits = Generator[None, None, None]
+Waits = Generator[None]
 
 _POLL = 0.1  # seconds
 # Seconds for the cluster to fence a lost node and to elect a coordinator, or to move an address.
@@ -297,7 +295,7 @@ def _read_status(session: Session) -> str:
     return xml
 
 
-def _retry_on_lost_member(session: Session, action: Callable[[], T]) -> T:
+def _retry_on_lost_member[T](session: Session, action: Callable[[], T]) -> T:
     """Run an action that may be repeated; if its member is lost, run it on another one."""
     for attempt in session.rounds():
         try:

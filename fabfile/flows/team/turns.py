@@ -11,7 +11,7 @@ from contextlib import AbstractContextManager, ExitStack, contextmanager, suppre
 from dataclasses import replace
 from functools import cache, partial
 from types import TracebackType
-from typing import Any, Self, TypeVar, cast
+from typing import Any, Self, cast
 
 from ...core.errors import Busy, ClusterError
 from ...core.spec.cluster import ClusterSpec
@@ -24,8 +24,6 @@ from ...effects.waiting import wait_until
 from ..session import Session
 from ..turn import Overtaken, TakenOver, Turn
 from . import lock
-
-T = TypeVar("T")
 
 # Seconds.  The pipelines of applications know nothing of each other, so they wait without being told to.
 _PATIENCE = 3600
@@ -131,7 +129,7 @@ class LockedTurn(Turn):
         if self._leases and not self._leases.is_aside:
             self._leases.guard(self.session.remote, node)
 
-    def once(self, key: Hashable, work: Callable[[], T]) -> T:
+    def once[T](self, key: Hashable, work: Callable[[], T]) -> T:
         if key not in self._outcomes:
             try:
                 self._outcomes[key] = work()
@@ -141,7 +139,7 @@ class LockedTurn(Turn):
             raise self._outcomes[key]
         return cast(T, self._outcomes[key])
 
-    def aside(self, key: Hashable, work: Callable[[], T], stop: Callable[[], object]) -> T:
+    def aside[T](self, key: Hashable, work: Callable[[], T], stop: Callable[[], object]) -> T:
         leases = self._leases
         if key in self._outcomes or leases is None or not self._may_yield or not leases.step_aside(stop):
             return self.once(key, work)
@@ -194,7 +192,7 @@ class LockedTurn(Turn):
         if self._is_deploying and self._leases and self._leases.stopped_by:
             raise TakenOver(self._leases.stopped_by)
 
-    def repeat(self, attempt: Callable[[Session], T]) -> T:
+    def repeat[T](self, attempt: Callable[[Session], T]) -> T:
         """Run a command, and start it again whenever it was overtaken."""
         while True:
             try:

@@ -1,6 +1,8 @@
 """`Cluster`: a method for each task on a cluster.  Each module here has the methods of one domain."""
 
-from typing import TYPE_CHECKING, Any
+from typing import Any
+
+lazy from invoke.config import Config
 
 from ... import flows
 from ...core.report import Report, Silent
@@ -24,9 +26,6 @@ from .sirikata import SirikataMethods
 from .software import SoftwareMethods
 from .status import StatusMethods
 from .volumes import VolumeMethods
-
-if TYPE_CHECKING:
-    from invoke.config import Config
 
 
 class Cluster(
@@ -60,7 +59,7 @@ class Cluster(
     """
 
 
-def overview(report: Report | None = None, config: "Config | None" = None) -> list[dict[str, Any]]:
+def overview(report: Report | None = None, config: Config | None = None) -> list[dict[str, Any]]:
     """Every cluster with its provider, size, running nodes and problem; including unknown clusters on EC2."""
     return flows.overview.overview(report or Silent(), ssh_options(config))
 

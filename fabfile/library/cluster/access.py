@@ -3,7 +3,9 @@
 from collections.abc import Callable, Iterator
 from contextlib import AbstractContextManager, contextmanager, nullcontext
 from functools import partial
-from typing import TYPE_CHECKING, Concatenate, ParamSpec, TypeVar
+from typing import Concatenate
+
+lazy from invoke.config import Config
 
 from ... import flows
 from ...core.errors import Unfinished
@@ -12,18 +14,11 @@ from ...core.team import scopes
 from ...core.team.lock import WHOLE, Scope
 from ...effects import changes
 from ...effects.ssh.options import ssh_options
-
-if TYPE_CHECKING:
-    from invoke.config import Config
-
-    from ...core.spec.cluster import ClusterSpec
-    from ...flows.loop import Loop
-    from ...flows.session import Session
-    from ...flows.status import Status
-    from ...flows.team.turns import LockedTurn
-
-P = ParamSpec("P")
-T = TypeVar("T")
+lazy from ...core.spec.cluster import ClusterSpec
+lazy from ...flows.loop import Loop
+lazy from ...flows.session import Session
+lazy from ...flows.status import Status
+lazy from ...flows.team.turns import LockedTurn
 
 # These run Puppet themselves, or repair what an update of the nodes' programs needs, such as the master.
 _WITH_ANY_PROGRAMS = frozenset(
@@ -44,7 +39,7 @@ class Access:
         name: str,
         *,
         report: Report | None = None,
-        config: "Config | None" = None,
+        config: Config | None = None,
         lock_wait: float | None = None,
     ) -> None:
         self.name = name
@@ -55,19 +50,19 @@ class Access:
     def __repr__(self) -> str:
         return f"Cluster({self.name!r})"
 
-    def _look(self) -> "Session":
+    def _look(self) -> Session:
         """Open the cluster to read it."""
         return flows.session.reading(self.name, self.report, options=self.options)
 
-    def _do(
-        self, task: str, flow: "Callable[Concatenate[Session, P], T]", *args: P.args, **kwargs: P.kwargs
+    def _do[**P, T](
+        self, task: str, flow: Callable[Concatenate[Session, P], T], *args: P.args, **kwargs: P.kwargs
     ) -> T:
         """Call a flow that changes the cluster; `task` is shown to other processes that find it locked."""
         with self._change(task) as session:
             return flow(session, *args, **kwargs)
 
-    def _do_with_passwords(
-        self, task: str, flow: "Callable[Concatenate[Session, P], T]", *args: P.args, **kwargs: P.kwargs
+    def _do_with_passwords[**P, T](
+        self, task: str, flow: Callable[Concatenate[Session, P], T], *args: P.args, **kwargs: P.kwargs
     ) -> T:
         """Like _do(), for a result that no later call returns again: Unfinished carries it."""
         try:
@@ -78,27 +73,27 @@ class Access:
             raise
         return result
 
-    def _do_in(
+    def _do_in[T](
         self,
-        scope_of: "Callable[[ClusterSpec], Scope]",
+        scope_of: Callable[[ClusterSpec], Scope],
         task: str,
-        flow: "Callable[[Session], T]",
+        flow: Callable[[Session], T],
         *,
         runs_up: bool = False,
     ) -> T:
         """Like _do(), for a command on one application, which may be repeated: see flows/team/turns.py."""
 
-        def attempt(session: "Session") -> T:
+        def attempt(session: Session) -> T:
             with _command(session, task, runs_up=runs_up):
                 return flow(session)
 
         with self._turn(task, scope_of) as turn:
             return turn.repeat(attempt)
 
-    def _do_for(
+    def _do_for[**P, T](
         self,
         task: str,
-        flow: "Callable[Concatenate[Session, str, P], T]",
+        flow: Callable[Concatenate[Session, str, P], T],
         service_id: str,
         *args: P.args,
         **kwargs: P.kwargs,
@@ -109,11 +104,11 @@ class Access:
 
     @contextmanager
     def _turn(
-        self, task: str, scope_of: "Callable[[ClusterSpec], Scope]", *, ending: bool = False
-    ) -> "Iterator[LockedTurn]":
+        self, task: str, scope_of: Callable[[ClusterSpec], Scope], *, ending: bool = False
+    ) -> Iterator[LockedTurn]:
         """Lock the cluster against other processes.  Raises Unfinished at the end if work was left out."""
 
-        def open_home() -> "AbstractContextManager[Session]":
+        def open_home() -> AbstractContextManager[Session]:
             return flows.session.changing(self.name, self.report, task, self.options, ending=ending)
 
         read = partial(flows.session.reading, self.name, self.report, options=self.options)
@@ -123,7 +118,7 @@ class Access:
         turn.session.require_finished()  # the release of the lock may have fallen short, too
 
     @contextmanager
-    def _change(self, task: str, *, ending: bool = False, runs_up: bool = False) -> "Iterator[Session]":
+    def _change(self, task: str, *, ending: bool = False, runs_up: bool = False) -> Iterator[Session]:
         """Open the cluster to change any part of it.  `ending`: see flows/session.py."""
         with (
             self._turn(task, lambda spec: WHOLE, ending=ending) as turn,
@@ -132,7 +127,7 @@ class Access:
             yield turn.session
 
     @contextmanager
-    def _launch(self, task: str, *, force: bool = False) -> "Iterator[Session]":
+    def _launch(self, task: str, *, force: bool = False) -> Iterator[Session]:
         """The same for calls that may launch machines.  `force`: allow more than the host has room for."""
         with self._change(task, runs_up=True) as session:
             if not force:
@@ -141,7 +136,7 @@ class Access:
 
 
 @contextmanager
-def _command(session: "Session", task: str, *, ending: bool = False, runs_up: bool = False) -> Iterator[None]:
+def _command(session: Session, task: str, *, ending: bool = False, runs_up: bool = False) -> Iterator[None]:
     """Give the nodes this version before a change, and record the change afterwards.
 
     `runs_up`: the phases of `up` follow.  They update the nodes, and may launch machines that cost money.
@@ -161,7 +156,7 @@ def _command(session: "Session", task: str, *, ending: bool = False, runs_up: bo
             session.require_finished()  # here, so that the timeline records a failure
 
 
-def status_after(loop: "Loop") -> "Status":
+def status_after(loop: Loop) -> Status:
     """Take the phases of a loop, and return the status of its cluster."""
     flows.up.bring_up(loop)
     return flows.status.status(loop.session)

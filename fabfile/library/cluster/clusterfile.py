@@ -1,7 +1,7 @@
 """Apply, plan and export cluster files."""
 
 from collections.abc import Callable, Mapping, Sequence
-from typing import TYPE_CHECKING
+lazy from datetime import datetime
 
 from ... import flows
 from ...core.consent import Consent
@@ -13,28 +13,24 @@ from ...core.team import scopes
 from ...core.team.lock import WHOLE
 from ..previews import preview
 from .lifecycle import LifecycleMethods
-
-if TYPE_CHECKING:
-    from datetime import datetime
-
-    from ...core.clusterfile.read import ClusterFile
-    from ...core.postgresql.status import DatabaseView
-    from ...core.preview import Step
-    from ...flows.session import Session
-    from ...flows.status import Status
+lazy from ...core.clusterfile.read import ClusterFile
+lazy from ...core.postgresql.status import DatabaseView
+lazy from ...core.preview import Step
+lazy from ...flows.session import Session
+lazy from ...flows.status import Status
 
 
 class FileMethods(LifecycleMethods):
     def apply(
         self,
-        file: "ClusterFile",
+        file: ClusterFile,
         *,
         yes: bool = False,
         delete_data: bool = False,
         force: bool = False,
-        confirm: "Callable[[Sequence[Step]], bool] | None" = None,
-        added: "Callable[[DatabaseView, Mapping[str, str]], None]" = lambda found, passwords: None,
-    ) -> "Status":
+        confirm: Callable[[Sequence[Step]], bool] | None = None,
+        added: Callable[[DatabaseView, Mapping[str, str]], None] = lambda found, passwords: None,
+    ) -> Status:
         """Make the cluster match the result of read_cluster_file(); create or adopt it if this home lacks it.
 
         `yes`: allow the steps that delete something or undo a command; otherwise `confirm` is asked,
@@ -47,14 +43,14 @@ class FileMethods(LifecycleMethods):
 
     def apply_with(
         self,
-        file: "ClusterFile",
+        file: ClusterFile,
         consent: Consent,
         *,
         restore: bool = False,
-        time: "datetime | None" = None,
+        time: datetime | None = None,
         force: bool = False,
-        added: "Callable[[DatabaseView, Mapping[str, str]], None]" = lambda found, passwords: None,
-    ) -> "Status":
+        added: Callable[[DatabaseView, Mapping[str, str]], None] = lambda found, passwords: None,
+    ) -> Status:
         """Like apply(), with the user's answers as one value.
 
         `restore`: make a new cluster from the file's backups, as they were at a `time`, or at their end.
@@ -65,18 +61,18 @@ class FileMethods(LifecycleMethods):
         )
         self._open_for(file, request, delete_data=consent.delete_data)
 
-        def apply(session: "Session") -> "Status":
+        def apply(session: Session) -> Status:
             flows.clusterfile.apply.apply(session, file, consent, added, force=force, restore=request)
             return flows.status.status(session)
 
         scope = WHOLE if request else scopes.of_file(file.owners)
         return self._do_in(lambda spec: scope, "up", apply, runs_up=True)
 
-    def plan(self, file: "ClusterFile") -> "FilePlan":
+    def plan(self, file: ClusterFile) -> FilePlan:
         """The steps of apply(), from the file and the live cluster; changes nothing."""
         plans = [FilePlan(name=self.name)]
 
-        def review(session: "Session") -> None:
+        def review(session: Session) -> None:
             plans.append(flows.clusterfile.review.plan(session, file))
 
         def compare() -> None:
@@ -94,7 +90,7 @@ class FileMethods(LifecycleMethods):
         )
 
     def _open_for(
-        self, file: "ClusterFile", restore: RestoreRequest | None = None, *, delete_data: bool = False
+        self, file: ClusterFile, restore: RestoreRequest | None = None, *, delete_data: bool = False
     ) -> None:
         """Let this home have the cluster of a file."""
         if file.spec.name != self.name:

@@ -1,20 +1,17 @@
 """Check launches on EC2, and import or release instances."""
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from ... import flows
 from ...core.spec.node import Node
 from .access import Access
-
-if TYPE_CHECKING:
-    from ...core.ec2.launch import PlannedLaunch
-    from ...flows.inventory import Inventory
-    from ...flows.puppet.master import MasterResult
+lazy from ...core.ec2.launch import PlannedLaunch
+lazy from ...flows.inventory import Inventory
+lazy from ...flows.puppet.master import MasterResult
 
 
 class Ec2Methods(Access):
-    def check_launch(self) -> "list[PlannedLaunch]":
+    def check_launch(self) -> list[PlannedLaunch]:
         """The machines that a boot would launch; none if all exist.  Raises Preflight with every obstacle."""
         return flows.ec2.check(self._look())
 
@@ -22,7 +19,7 @@ class Ec2Methods(Access):
         """The effect of losing a zone on the cluster, with all its nodes, as a sentence."""
         return flows.ec2.zone_loss(self._look())
 
-    def boot_master(self) -> "tuple[Inventory, MasterResult]":
+    def boot_master(self) -> tuple[Inventory, MasterResult]:
         """Boot only the cluster's own Puppet master, and start the Puppet server on it."""
         with self._launch("ec2.puppet-master-boot") as session:
             machine, result = flows.ec2.boot_master(session)

@@ -1,26 +1,22 @@
 """Fencing: a lost node is powered off before its services start elsewhere."""
 
-from typing import TYPE_CHECKING
-
 from ... import flows
 from .access import Access
-
-if TYPE_CHECKING:
-    from ...core.pacemaker.status import FenceEvent
-    from ...flows.fence_drill import Drill
-    from ...flows.fencing.views import FencingStatus
+lazy from ...core.pacemaker.status import FenceEvent
+lazy from ...flows.fence_drill import Drill
+lazy from ...flows.fencing.views import FencingStatus
 
 
 class FencingMethods(Access):
-    def fencing(self) -> "FencingStatus":
+    def fencing(self) -> FencingStatus:
         """The fence devices, as every node finds them, and whether each node can be fenced."""
         return flows.fencing.views.overview(self._look())
 
-    def fencing_history(self) -> "tuple[FenceEvent, ...]":
+    def fencing_history(self) -> tuple[FenceEvent, ...]:
         """The fencing history of the members, latest first."""
         return flows.fencing.views.history(self._look())
 
-    def test_fencing(self, index: int, *, force: bool = False) -> "Drill":
+    def test_fencing(self, index: int, *, force: bool = False) -> Drill:
         """Fence a node for real and wait until it is back.
 
         Raises UsageError if quorum or, unless `force`, a service would be lost.

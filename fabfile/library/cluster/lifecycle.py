@@ -1,7 +1,7 @@
 """Create a cluster, bring it up, and end it."""
 
 from collections.abc import Collection, Sequence
-from typing import TYPE_CHECKING, Unpack
+from typing import Unpack
 
 from ... import flows
 from ...core.consent import Consent
@@ -13,9 +13,7 @@ from ...core.spec.request import new_request, request_of, with_hosts
 from ...effects import changes
 from ..options import Options
 from .access import Access, status_after
-
-if TYPE_CHECKING:
-    from ...flows.status import Status
+lazy from ...flows.status import Status
 
 
 class LifecycleMethods(Access):
@@ -67,7 +65,7 @@ class LifecycleMethods(Access):
         size: int | None = None,
         provider: ProviderName | None = None,
         **options: Unpack[Options],
-    ) -> "Status":
+    ) -> Status:
         """Create the cluster if it is new, boot, provision and form it, and run its services.
 
         Run again, it repairs what is missing, and adds nodes if there are fewer than `size`.  `link`: the
@@ -86,7 +84,7 @@ class LifecycleMethods(Access):
         force: bool = False,
         shrink: bool = False,
         delete_data: bool = False,
-    ) -> "Status":
+    ) -> Status:
         """Like up(), with a whole specification.
 
         `given`: the options that also apply to an existing cluster, `{"size", "ec2.ttl"}`; or a mapping from

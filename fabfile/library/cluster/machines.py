@@ -1,24 +1,21 @@
 """Boot machines, run commands on them, and switch their power."""
 
 from collections.abc import Callable, Collection
-from typing import TYPE_CHECKING
 
 from fabric import Group, ThreadingGroup
 
 from ... import flows
 from ...core.spec.node import Node
 from .access import Access, status_after
-
-if TYPE_CHECKING:
-    from ...core.files.transfer import Moved
-    from ...core.result import Result
-    from ...effects.ssh.connection import Connection
-    from ...flows.inventory import Inventory
-    from ...flows.status import Status
+lazy from ...core.files.transfer import Moved
+lazy from ...core.result import Result
+lazy from ...effects.ssh.connection import Connection
+lazy from ...flows.inventory import Inventory
+lazy from ...flows.status import Status
 
 
 class MachineMethods(Access):
-    def boot(self, *, timeout: float | None = None, force: bool = False) -> "Status":
+    def boot(self, *, timeout: float | None = None, force: bool = False) -> Status:
         """Boot, provision and form the cluster, and run its services.
 
         `timeout`: seconds for the machines to respond; the default depends on the provider.  `force`: allow
@@ -27,13 +24,13 @@ class MachineMethods(Access):
         with self._launch("cluster.nodes.boot", force=force) as session:
             return status_after(flows.up.prepare(session, timeout=timeout))
 
-    def launch(self, *, force: bool = False) -> "Inventory":
+    def launch(self, *, force: bool = False) -> Inventory:
         """Start every machine that does not run, without waiting.  Returns all machines."""
         with self._launch("cluster.nodes.boot", force=force) as session:
             machines = flows.machines.boot.launch(session)[0]
             return flows.inventory.Inventory(session.spec, machines)
 
-    def connection(self, index: int) -> "Connection":
+    def connection(self, index: int) -> Connection:
         """Fabric's connection to that node, open, with the cluster's keys and host keys.
 
         It supports everything in Fabric's documentation: run, sudo, put, get, forward_local.
@@ -51,7 +48,7 @@ class MachineMethods(Access):
         on: int | None = None,
         hear: Callable[[str, str], None] | None = None,
         hide: Collection[str] = (),
-    ) -> "dict[str, Result]":
+    ) -> dict[str, Result]:
         """Run a shell command line on every running node, or on one; by node name, whatever the exit codes.
 
         `hear` receives a node's name and lines of its output as they come, from many threads, without the
@@ -66,7 +63,7 @@ class MachineMethods(Access):
         """
         flows.nodes.commands.ssh(self._look(), index, pem=pem, command=command)
 
-    def put(self, source: str, path: str, *, on: int | None = None, sudo: bool = False) -> "dict[str, Moved]":
+    def put(self, source: str, path: str, *, on: int | None = None, sudo: bool = False) -> dict[str, Moved]:
         """Copy a file or folder to `path` on every running node, or on one.
 
         With a trailing slash, into that folder.  The files belong to the account that is logged in to, with
@@ -74,7 +71,7 @@ class MachineMethods(Access):
         """
         return flows.nodes.transfer.put(self._look(), source, path, on=on, sudo=sudo)
 
-    def get(self, path: str, folder: str, *, on: int | None = None, sudo: bool = False) -> "dict[str, Moved]":
+    def get(self, path: str, folder: str, *, on: int | None = None, sudo: bool = False) -> dict[str, Moved]:
         """Copy a file or folder from every running node, or from one, to FOLDER/NODE/; with `sudo`, as root.
 
         Returns the copies, by node name.

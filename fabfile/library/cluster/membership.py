@@ -1,19 +1,16 @@
 """Add, remove, replace and restart nodes while the services run."""
 
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING
 
 from ... import flows
 from ...core.pacemaker.rolling import Kind, Work
 from .access import Access, status_after
-
-if TYPE_CHECKING:
-    from ...core.pacemaker.views import ServiceView
-    from ...flows.status import Status
+lazy from ...core.pacemaker.views import ServiceView
+lazy from ...flows.status import Status
 
 
 class MembershipMethods(Access):
-    def add_nodes(self, count: int = 1, *, hosts: Sequence[str] = (), force: bool = False) -> "Status":
+    def add_nodes(self, count: int = 1, *, hosts: Sequence[str] = (), force: bool = False) -> Status:
         """Add that many nodes, in an ad-hoc cluster the hosts `[user@]host[:port]`.
 
         `force`: allow more machines than this host has resources for.
@@ -22,7 +19,7 @@ class MembershipMethods(Access):
             wanted = flows.membership.add.nodes(session, count, hosts, force=force)
             return status_after(flows.up.prepare(session, wanted))
 
-    def remove_node(self, index: int) -> "Status":
+    def remove_node(self, index: int) -> Status:
         """Remove a node for good, after its services have moved; its name is never used again.
 
         Raises UsageError if the cluster or its services need it.
@@ -32,9 +29,7 @@ class MembershipMethods(Access):
             flows.loop.take(session, flows.postgresql.phase.PHASE)
             return flows.status.status(session)
 
-    def replace_node(
-        self, index: int, *, host: str = "", instance_type: str = "", disk: str = ""
-    ) -> "Status":
+    def replace_node(self, index: int, *, host: str = "", instance_type: str = "", disk: str = "") -> Status:
         """Replace a node's machine, dead or alive, after its services have moved.
 
         `host`: the new host of an ad-hoc cluster; `instance_type` and `disk`, in GiB: of the new machine on
@@ -44,7 +39,7 @@ class MembershipMethods(Access):
             flows.membership.replace.clear(session, index, host=host, instance_type=instance_type, disk=disk)
             return status_after(flows.up.prepare(session))
 
-    def change_release(self, release: str, *, release_hosts: bool = False) -> "Status":
+    def change_release(self, release: str, *, release_hosts: bool = False) -> Status:
         """Replace all machines by machines of a newer Debian release, `trixie`.
 
         The services stop meanwhile, and are restored with the rest of Pacemaker's configuration.  Raises
@@ -75,7 +70,7 @@ class MembershipMethods(Access):
         """
         return self._do("cluster.roll", flows.membership.roll.roll, Work(kind, command), on=on, hear=hear)
 
-    def standby(self, index: int, *, on: bool = True) -> "list[ServiceView]":
+    def standby(self, index: int, *, on: bool = True) -> list[ServiceView]:
         """Put a node into standby: it runs no services, but remains a member; with on=False, end the standby.
 
         Returns the services that it ran, in their state after the move.

@@ -1,14 +1,11 @@
 """Prometheus exporters and the dashboard."""
 
 from contextlib import AbstractContextManager
-from typing import TYPE_CHECKING
 
 from ... import flows
 from .access import Access
-
-if TYPE_CHECKING:
-    from ...core.metrics.scrape import Target
-    from ...effects.web import Site
+lazy from ...core.metrics.scrape import Target
+lazy from ...effects.web import Site
 
 
 class MetricsMethods(Access):
@@ -20,7 +17,7 @@ class MetricsMethods(Access):
         """Stop the exporters; their packages stay."""
         self._do("metrics.off", flows.switches.metrics, on=False)
 
-    def metrics_targets(self) -> "list[Target]":
+    def metrics_targets(self) -> list[Target]:
         """Each exporter of each node, with its labels.  Raises UsageError while metrics are off."""
         return flows.metrics.scrape.targets(self._look())
 
@@ -28,7 +25,7 @@ class MetricsMethods(Access):
         """The same as the section `scrape_configs` of prometheus.yml."""
         return flows.metrics.scrape.configuration(self._look())
 
-    def dashboard(self, *, port: int = 0) -> "AbstractContextManager[Site]":
+    def dashboard(self, *, port: int = 0) -> AbstractContextManager[Site]:
         """Serve a live, read-only page of the cluster on 127.0.0.1, until the context ends.
 
         `port`: 0 for any free one.  Raises UsageError if it cannot be used.

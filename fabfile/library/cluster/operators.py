@@ -1,15 +1,12 @@
 """Adopt a cluster on another computer, and manage the keys of its operators."""
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from ... import flows
 from ...core.spec.host import Host
 from ...effects import changes
 from .access import Access
-
-if TYPE_CHECKING:
-    from ...core.spec.operators import Operator
+lazy from ...core.spec.operators import Operator
 
 
 class OperatorMethods(Access):
@@ -27,7 +24,7 @@ class OperatorMethods(Access):
         changes.begin()
         return recovered
 
-    def operators(self) -> "list[Operator]":
+    def operators(self) -> list[Operator]:
         """The names and public keys of those who may log in to the machines."""
         return flows.team.operators.overview(self._look())
 

@@ -1,23 +1,19 @@
 """Run, back up and restore PostgreSQL, with a replica on every node."""
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
+lazy from datetime import datetime
 
 from ... import flows
 from ...core.spec.database import Database
 from .access import Access
-
-if TYPE_CHECKING:
-    from datetime import datetime
-
-    from ...core.postgresql.repository import BackupCheck, Repository
-    from ...core.postgresql.status import DatabaseView
+lazy from ...core.postgresql.repository import BackupCheck, Repository
+lazy from ...core.postgresql.status import DatabaseView
 
 
 class PostgresqlMethods(Access):
     def add_database(
         self, database: Database, *, unset: Sequence[str] = (), delete_data: bool = False
-    ) -> "tuple[DatabaseView, dict[str, str]]":
+    ) -> tuple[DatabaseView, dict[str, str]]:
         """Run PostgreSQL with a replica on every node, and an address that follows the primary.
 
         Returns it, and the passwords that were made, by role.  An existing one gets the given options, and
@@ -27,26 +23,26 @@ class PostgresqlMethods(Access):
         add = flows.postgresql.commands.add
         return self._do_with_passwords("postgresql.add", add, database, unset=unset, delete_data=delete_data)
 
-    def database(self, database_id: str) -> "DatabaseView":
+    def database(self, database_id: str) -> DatabaseView:
         """The primary of a database, the state of each copy, and what a loss would cost now."""
         return flows.postgresql.views.status(self._look(), database_id)
 
-    def switch_database(self, database_id: str, index: int | None = None) -> "DatabaseView":
+    def switch_database(self, database_id: str, index: int | None = None) -> DatabaseView:
         """Make the node of that index the primary of a database, or the standby that is most current."""
         return self._do("postgresql.switch", flows.postgresql.switch.switch, database_id, index)
 
-    def convert_database(self, database_id: str) -> "DatabaseView":
+    def convert_database(self, database_id: str) -> DatabaseView:
         """Let Patroni run a database of an earlier version, with its data, address, passwords and backups."""
         convert = flows.upgrades.postgresql_agent.steps.convert_database
         return self._do("postgresql.convert", convert, database_id)
 
-    def promote_copy(self, database_id: str, index: int) -> "DatabaseView":
+    def promote_copy(self, database_id: str, index: int) -> DatabaseView:
         """Make the copy of that node the primary, although others, which may have more writes, are lost."""
         return self._do("postgresql.promote", flows.postgresql.switch.force, database_id, index)
 
     def back_up_database(
         self, database_id: str, to: str = "", *, full: bool = False, unencrypted: bool = False
-    ) -> "Repository":
+    ) -> Repository:
         """Back up a database now, and from now on continuously.  Returns what there is.
 
         `to`: the place from now on: a folder that all nodes have, or s3://BUCKET/FOLDER.
@@ -56,11 +52,11 @@ class PostgresqlMethods(Access):
         back_up = flows.postgresql.commands.backup
         return self._do("postgresql.backup", back_up, database_id, to, full=full, unencrypted=unencrypted)
 
-    def check_database_backup(self, database_id: str, moment: "datetime | None" = None) -> "BackupCheck":
+    def check_database_backup(self, database_id: str, moment: datetime | None = None) -> BackupCheck:
         """Restore a moment, or the last one, into a scratch folder and verify it.  Raises ClusterError."""
         return self._do("postgresql.check-backup", flows.postgresql.backups.check, database_id, moment)
 
-    def restart_database(self, database_id: str) -> "DatabaseView":
+    def restart_database(self, database_id: str) -> DatabaseView:
         """Restart the servers of a database one at a time, to apply the settings that need it."""
         return self._do("postgresql.restart", flows.postgresql.restart.restart, database_id)
 
@@ -69,8 +65,8 @@ class PostgresqlMethods(Access):
         self._do("postgresql.rotate-password", flows.postgresql.password.rotate, database_id)
 
     def restore_database(
-        self, database: str | Database, moment: "datetime | None" = None, *, delete_data: bool = False
-    ) -> "tuple[DatabaseView, dict[str, str]]":
+        self, database: str | Database, moment: datetime | None = None, *, delete_data: bool = False
+    ) -> tuple[DatabaseView, dict[str, str]]:
         """Return a database to its state at a moment, or to the last one in its backups.
 
         A `Database` that the cluster does not have is created from the backups in its `backup`.

@@ -3,20 +3,18 @@
 import math
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import AbstractContextManager
-from typing import TYPE_CHECKING, TypedDict, Unpack
+from typing import TypedDict, Unpack
 
 from ... import flows
 from ...core.services.logs import Selection
 from ...core.spec.service import Service
 from ...core.spec.service_options import takes
 from .access import Access
-
-if TYPE_CHECKING:
-    from ...core.pacemaker.metadata import Metadata
-    from ...core.pacemaker.views import ServiceView
-    from ...core.postgresql.status import DatabaseView
-    from ...core.services.difference import Plan
-    from ...core.services.logs import LogLine
+lazy from ...core.pacemaker.metadata import Metadata
+lazy from ...core.pacemaker.views import ServiceView
+lazy from ...core.postgresql.status import DatabaseView
+lazy from ...core.services.difference import Plan
+lazy from ...core.services.logs import LogLine
 
 
 class LogOptions(TypedDict, total=False):
@@ -28,11 +26,11 @@ class LogOptions(TypedDict, total=False):
 
 
 class ServiceMethods(Access):
-    def services(self) -> "list[ServiceView]":
+    def services(self) -> list[ServiceView]:
         """Every service and the node that runs it."""
         return flows.services.views.overview(self._look())
 
-    def service(self, service_id: str, *, wait: float = 0) -> "ServiceView":
+    def service(self, service_id: str, *, wait: float = 0) -> ServiceView:
         """One service.
 
         `wait`: the time in seconds that it has to start.  Raises NotFound for an unknown id.
@@ -40,14 +38,14 @@ class ServiceMethods(Access):
         return flows.services.views.find(self._look(), service_id, wait=wait)
 
     @takes(Service)
-    def add_service(self, service: Service) -> "ServiceView":
+    def add_service(self, service: Service) -> ServiceView:
         """Run a command line on the cluster and keep it running.  The parameters are those of Service.
 
         Raises UsageError with every problem before anything is changed, ClusterError if it does not run.
         """
         return self.keep_alive(service)
 
-    def keep_alive(self, service: Service) -> "ServiceView":
+    def keep_alive(self, service: Service) -> ServiceView:
         """Like add_service(), with a Service."""
         return self._do("service.add", flows.services.add.add, service)
 
@@ -55,13 +53,13 @@ class ServiceMethods(Access):
         """Raise UsageError with every problem of that service; changes nothing."""
         flows.services.checks.check(self._look(), service)
 
-    def agents(self, name: str = "") -> "dict[str, Metadata]":
+    def agents(self, name: str = "") -> dict[str, Metadata]:
         """The resource agents that the nodes have, by name; `name`: only those that contain it."""
         return flows.services.agents.available(self._look(), name)
 
     def apply_services(
         self, services: Sequence[Service], *, keep: bool = False, dry_run: bool = False
-    ) -> "Plan":
+    ) -> Plan:
         """Run exactly these services on the cluster, by one change; with `keep`, keep the others, too.
 
         Returns the differences; with `dry_run` nothing is changed.
@@ -74,9 +72,9 @@ class ServiceMethods(Access):
         path: str,
         *,
         keep: bool = False,
-        show: "Callable[[Plan], None]" = lambda plan: None,
-        added: "Callable[[DatabaseView, Mapping[str, str]], None]" = lambda found, passwords: None,
-    ) -> "Plan":
+        show: Callable[[Plan], None] = lambda plan: None,
+        added: Callable[[DatabaseView, Mapping[str, str]], None] = lambda found, passwords: None,
+    ) -> Plan:
         """Like apply_services(), with the services of a file, and its databases.
 
         `show` receives the differences before the change, `added` each new database with its passwords.
@@ -92,7 +90,7 @@ class ServiceMethods(Access):
         """The URL of a running service, at the address that follows it or at that of its node."""
         return flows.services.open.url(self._look(), service_id)
 
-    def open_service(self, service_id: str) -> "AbstractContextManager[tuple[str, bool]]":
+    def open_service(self, service_id: str) -> AbstractContextManager[tuple[str, bool]]:
         """The URL of a running service from this computer, and whether it is that of a tunnel.
 
         That of a database, also as ID/NAME, or of a Redis has its login.
@@ -100,7 +98,7 @@ class ServiceMethods(Access):
         """
         return flows.services.open.connect(self._look(), service_id)
 
-    def forward_port(self, service_id: str, port: int) -> "AbstractContextManager[int]":
+    def forward_port(self, service_id: str, port: int) -> AbstractContextManager[int]:
         """A port of this computer that leads to that port of a service, a database or a Redis.
 
         The tunnel ends with the context.
@@ -117,23 +115,23 @@ class ServiceMethods(Access):
         """
         return flows.services.run.run(self._look(), service_id, command, on, enters=enter)
 
-    def move_service(self, service_id: str, *, to: int) -> "ServiceView":
+    def move_service(self, service_id: str, *, to: int) -> ServiceView:
         """Move a service to the node of that index."""
         return self._do_for("service.move", flows.services.move.move, service_id, to)
 
-    def stop_service(self, service_id: str) -> "ServiceView":
+    def stop_service(self, service_id: str) -> ServiceView:
         """Stop a service until it is started again, or a file is applied.  It raises no alert."""
         return self._do_for("service.stop", flows.services.stop.stop, service_id)
 
-    def start_service(self, service_id: str) -> "ServiceView":
+    def start_service(self, service_id: str) -> ServiceView:
         """Start a service that does not run."""
         return self._do_for("service.start", flows.services.stop.start, service_id)
 
-    def restart_service(self, service_id: str) -> "ServiceView":
+    def restart_service(self, service_id: str) -> ServiceView:
         """Stop a service and start it again."""
         return self._do_for("service.restart", flows.services.move.restart, service_id, runs_again=True)
 
-    def cleanup_service(self, service_id: str) -> "ServiceView":
+    def cleanup_service(self, service_id: str) -> ServiceView:
         """Clear a service's failures, so that Pacemaker starts it again."""
         return self._do_for("service.cleanup", flows.services.move.cleanup, service_id)
 
@@ -147,7 +145,7 @@ class ServiceMethods(Access):
 
     def service_log(
         self, service_id: str, *, access: bool = False, app: str = "", **selected: Unpack[LogOptions]
-    ) -> "list[LogLine]":
+    ) -> list[LogLine]:
         """The last 50 `lines` of a service's log, from every node that ever ran it, by time.
 
         An empty id stands for all services, databases and Redis servers, or for those of an `app`.
@@ -162,7 +160,7 @@ class ServiceMethods(Access):
 
     def follow_log(
         self, service_id: str, *, access: bool = False, app: str = "", **selected: Unpack[LogOptions]
-    ) -> "Iterator[Sequence[LogLine]]":
+    ) -> Iterator[Sequence[LogLine]]:
         """The lines of service_log(), then the new lines at each item; never ends."""
         session, selection = self._look(), _selection(**selected)
         sources = flows.services.views.log_sources(session, service_id, selection, access=access, app=app)

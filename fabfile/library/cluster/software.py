@@ -1,36 +1,30 @@
 """The packages, users, files and classes that Puppet installs on the nodes."""
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
 
 from ... import flows
 from .access import Access
-
-if TYPE_CHECKING:
-    from ...core.files.transfer import Moved
-    from ...core.spec.software import Kind as NeedKind
-    from ...core.spec.software import Need
-
+lazy from ...core.files.transfer import Moved
+lazy from ...core.spec.software import Kind as NeedKind
+lazy from ...core.spec.software import Need
 
 _GROUPS = {"package": "packages", "user": "users", "class": "classes"}
 
 
 class SoftwareMethods(Access):
-    def needs(self, kind: "NeedKind") -> "list[Need]":
+    def needs(self, kind: NeedKind) -> list[Need]:
         """The packages, users or classes of the nodes; `kind`: package, user or class."""
         return flows.software.needs.overview(self._look(), kind)
 
-    def add_needs(self, kind: "NeedKind", names: Sequence[str], *, type: str = "") -> "list[Need]":
+    def add_needs(self, kind: NeedKind, names: Sequence[str], *, type: str = "") -> list[Need]:
         """Give the nodes Debian packages, system users or Puppet classes.  Returns the new ones."""
         return self._do(f"{_GROUPS.get(kind)}.add", flows.software.needs.add, kind, names, type)
 
-    def remove_needs(
-        self, kind: "NeedKind", names: Sequence[str], *, type: str | None = None
-    ) -> "list[Need]":
+    def remove_needs(self, kind: NeedKind, names: Sequence[str], *, type: str | None = None) -> list[Need]:
         """The reverse of add_needs(); without `type`, for all types.  Only packages leave the nodes."""
         return self._do(f"{_GROUPS.get(kind)}.remove", flows.software.needs.remove, kind, names, type)
 
-    def keep_file(self, source: str, path: str, *, sudo: bool = False, type: str = "") -> "dict[str, Moved]":
+    def keep_file(self, source: str, path: str, *, sudo: bool = False, type: str = "") -> dict[str, Moved]:
         """Like put(), and Puppet keeps the copy on every node, also on later ones."""
         return self._do(
             "cluster.nodes.put", flows.software.files.keep, source, path, sudo=sudo, node_type=type

@@ -1,18 +1,15 @@
 """Read the specification and the status of a cluster."""
 
 from collections.abc import Iterator
-from typing import TYPE_CHECKING
 
 from ... import flows
 from ...core.preview import summary
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from .access import Access
-
-if TYPE_CHECKING:
-    from ...flows.inventory import Inventory
-    from ...flows.status import Status
-    from ...flows.watch import Event
+lazy from ...flows.inventory import Inventory
+lazy from ...flows.status import Status
+lazy from ...flows.watch import Event
 
 
 class StatusMethods(Access):
@@ -20,14 +17,14 @@ class StatusMethods(Access):
         """The specification."""
         return self._look().spec
 
-    def show(self) -> "Inventory":
+    def show(self) -> Inventory:
         """The specification and the machines.
 
         If the provider does not respond: no machines, and a warning.
         """
         return flows.inventory.known(self._look())
 
-    def status(self, *, wait: float | None = None) -> "Status":
+    def status(self, *, wait: float | None = None) -> Status:
         """The status of nodes, quorum, coordinator and services, with failures.
 
         `wait`: return once nothing is `missing`, or after that many seconds.
@@ -37,13 +34,13 @@ class StatusMethods(Access):
             return flows.status.status(session)
         return flows.status.wait_ready(session, wait)
 
-    def watch(self) -> "Iterator[Status]":
+    def watch(self) -> Iterator[Status]:
         """The status, queried again for each item; never ends."""
         session = self._look()
         for _ in session.rounds():
             yield flows.status.status(session)
 
-    def events(self, *, repair: bool = False, every: float = 10.0) -> "Iterator[Event]":
+    def events(self, *, repair: bool = False, every: float = 10.0) -> Iterator[Event]:
         """The initial state, then each change of a node, a service or the quorum; never ends.
 
         It is checked every `every` seconds.  With `repair`, up() is called when machines
@@ -66,6 +63,6 @@ class StatusMethods(Access):
         """The same, as members of Corosync.  Raises ClusterError if there is none."""
         return flows.inventory.membership(self._look())
 
-    def machines(self) -> "Inventory":
+    def machines(self) -> Inventory:
         """The present machines, including the Puppet master."""
         return flows.inventory.present(self._look())

@@ -1,11 +1,4 @@
 """Command-line options as values."""
 
-from typing import TYPE_CHECKING
-
-from ...core.lazy import loader
-
-if TYPE_CHECKING:
-    from . import defaults as defaults
-    from . import parse as parse
-
-__getattr__ = loader(__name__)
+lazy from . import defaults as defaults
+lazy from . import parse as parse

@@ -2,16 +2,14 @@
 
 from collections.abc import Mapping
 from functools import partial
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from ...core.errors import shown
 from ...core.spec.database import DATABASE_OPTIONS, Database, is_script_path
 from ...core.spec.options import Option
 from ...core.spec.service_checks import AUTO
 from ...effects.files import text
-
-if TYPE_CHECKING:
-    from .parse import Typed
+lazy from .parse import Typed
 
 # By parameter; the other options have a command of their own.
 _OPTIONS = {option.flag or option.name: option for option in DATABASE_OPTIONS if not option.command}
@@ -33,7 +31,7 @@ def helps() -> dict[str, str]:
     return texts
 
 
-def parse(database_id: str, arguments: Mapping[str, Any], typed: "Typed") -> Database:
+def parse(database_id: str, arguments: Mapping[str, Any], typed: Typed) -> Database:
     """The database that a task's parameters describe; `typed` gets the problems of their form."""
     given: dict[str, Any] = {"address": AUTO}
     for flag, option in _OPTIONS.items():
@@ -42,7 +40,7 @@ def parse(database_id: str, arguments: Mapping[str, Any], typed: "Typed") -> Dat
     return Database(id=database_id, **given)
 
 
-def _value(flag: str, option: Option, argument: Any, typed: "Typed") -> Any:
+def _value(flag: str, option: Option, argument: Any, typed: Typed) -> Any:
     if flag == _FOLDER:
         return _files(argument, typed)
     if option.name == "init" and is_script_path(argument):
@@ -56,14 +54,14 @@ def _value(flag: str, option: Option, argument: Any, typed: "Typed") -> Any:
     return argument
 
 
-def _pair(flag: str, word: str, typed: "Typed") -> tuple[str, str]:
+def _pair(flag: str, word: str, typed: Typed) -> tuple[str, str]:
     name, equals, value = word.partition("=")
     if not equals:
         typed.problem(flag, f"must be NAME=VALUE, got {shown(word)}")
     return name.strip(), value.strip()
 
 
-def _files(folder: str, typed: "Typed") -> tuple[tuple[str, str], ...]:
+def _files(folder: str, typed: Typed) -> tuple[tuple[str, str], ...]:
     paths = sorted(text.expanded(folder).glob("*.conf"))
     if not paths:
         typed.problem(_FOLDER, f"must be a folder with files *.conf, got {shown(folder)}")

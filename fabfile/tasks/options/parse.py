@@ -4,7 +4,7 @@ import os
 from collections.abc import Callable, Iterable, Mapping
 from contextlib import suppress
 from datetime import datetime
-from typing import TYPE_CHECKING, Any, TypeVar
+from typing import Any
 
 from ...core.errors import ClusterError, Problem, UsageError, as_problems, named, shown
 from ...core.pacemaker.rolling import KINDS as KINDS
@@ -18,11 +18,7 @@ from ...core.spec.service import Service
 from ...core.spec.service_options import OPTIONS
 from . import flags
 from .help import parameter, untyped
-
-if TYPE_CHECKING:
-    from ...library import Cluster
-
-T = TypeVar("T")
+lazy from ...library import Cluster
 
 
 class Typed:
@@ -39,7 +35,7 @@ class Typed:
         """An integer; `instead` if the text is not one."""
         return self.value(lambda: number(text, field, least=least), instead=instead)
 
-    def value(self, make: Callable[[], T], *, instead: T) -> T:
+    def value[T](self, make: Callable[[], T], *, instead: T) -> T:
         """The result of `make`; `instead` if it raises UsageError."""
         try:
             return make()
@@ -75,7 +71,7 @@ def number(text: str, field: str, *, least: int | None = None) -> int:
     return found
 
 
-def number_for(cluster: "Cluster", text: str, field: str, *, least: int | None = None) -> int:
+def number_for(cluster: Cluster, text: str, field: str, *, least: int | None = None) -> int:
     """The same for a command on a cluster: raises also the cluster's problem if it does not exist."""
     typed = Typed()
     found = typed.number(text, field, least=least)
@@ -83,7 +79,7 @@ def number_for(cluster: "Cluster", text: str, field: str, *, least: int | None =
     return found
 
 
-def index_or_any(cluster: "Cluster", text: str) -> int | None:
+def index_or_any(cluster: Cluster, text: str) -> int | None:
     """A node's index, or None for any.  Raises UsageError as number_for() does."""
     return None if text in ("", "any") else number_for(cluster, text, "on")
 

@@ -5,25 +5,22 @@ import time
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import asdict
-from typing import TYPE_CHECKING
 
 from ...console import streams
 from ...core.errors import ClusterError
 from ...core.printable import plural, printable_line
 from .output import document, line, present, table
-
-if TYPE_CHECKING:
-    from ...core.alerts.timeline import TimelineEvent
-    from ...flows.alerts.views import ReceiverView, Trial
-    from ...flows.checkup import Checked
+lazy from ...core.alerts.timeline import TimelineEvent
+lazy from ...flows.alerts.views import ReceiverView, Trial
+lazy from ...flows.checkup import Checked
 
 
-def _event(event: "TimelineEvent") -> None:
+def _event(event: TimelineEvent) -> None:
     moment = time.strftime("%Y-%m-%d %H:%M:%S", time.localtime(event.time))
     streams.out(f"{moment}   {event.severity:<8}   {printable_line(event.text)}\n")
 
 
-def timeline(events: "Sequence[TimelineEvent]", *, as_json: bool) -> None:
+def timeline(events: Sequence[TimelineEvent], *, as_json: bool) -> None:
     """One event on each line, in the time zone of this host."""
     if as_json:
         document(events)
@@ -34,7 +31,7 @@ def timeline(events: "Sequence[TimelineEvent]", *, as_json: bool) -> None:
         line("no events")
 
 
-def follow(events: "Iterator[TimelineEvent]", *, as_json: bool) -> None:
+def follow(events: Iterator[TimelineEvent], *, as_json: bool) -> None:
     """The same until interrupted; JSON has one object on each line."""
     with suppress(KeyboardInterrupt):
         for event in events:
@@ -45,7 +42,7 @@ def follow(events: "Iterator[TimelineEvent]", *, as_json: bool) -> None:
             streams.flush()
 
 
-def receivers(name: str, views: "Sequence[ReceiverView]", *, as_json: bool) -> None:
+def receivers(name: str, views: Sequence[ReceiverView], *, as_json: bool) -> None:
     if as_json:
         document(views)
     elif views:
@@ -57,7 +54,7 @@ def receivers(name: str, views: "Sequence[ReceiverView]", *, as_json: bool) -> N
         line(f"no receivers yet. To add one: fab alerts.add {name} --webhook=URL")
 
 
-def trials(results: "Sequence[Trial]") -> None:
+def trials(results: Sequence[Trial]) -> None:
     """The receivers that work.  Raises ClusterError with the others."""
     failures = []
     for trial in results:
@@ -68,7 +65,7 @@ def trials(results: "Sequence[Trial]") -> None:
         raise ClusterError("\n".join(failures))
 
 
-def verdict(checked: "Checked") -> None:
+def verdict(checked: Checked) -> None:
     """Raise ClusterError with the problems, if there are any."""
     if checked.problems:
         head = f"{checked.status.name} has {plural(len(checked.problems), 'problem')}:"

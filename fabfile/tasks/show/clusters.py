@@ -6,7 +6,10 @@ from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import asdict
 from datetime import UTC, datetime
-from typing import TYPE_CHECKING, Any
+from typing import Any
+
+lazy from rich.console import Group, RenderableType
+lazy from rich.live import Live
 
 from ...console import streams
 from ...core.ec2.lifetime import left
@@ -23,23 +26,19 @@ from . import output, storage
 from .corosync import device_text
 from .output import document, line, present, table
 from .services import listed
-
-if TYPE_CHECKING:
-    from rich.console import RenderableType
-
-    from ...core.spec.cluster import ClusterSpec
-    from ...core.spec.node import Node
-    from ...flows.inventory import Inventory
-    from ...flows.status import Status
+lazy from ...core.spec.cluster import ClusterSpec
+lazy from ...core.spec.node import Node
+lazy from ...flows.inventory import Inventory
+lazy from ...flows.status import Status
 
 
-def created(spec: "ClusterSpec") -> None:
+def created(spec: ClusterSpec) -> None:
     """A saved specification, with the next step."""
     nodes = f"{plural(spec.size, 'node')} on {spec.provider}"
     line(f"{spec.name}: {nodes}. Next: fab cluster.nodes.boot {spec.name}")
 
 
-def described(found: "Inventory", *, as_json: bool = False) -> None:
+def described(found: Inventory, *, as_json: bool = False) -> None:
     """A specification and the machines of its cluster."""
     spec, machines = found.spec, found.machines
     if as_json:
@@ -56,7 +55,7 @@ def described(found: "Inventory", *, as_json: bool = False) -> None:
         nodes(found)
 
 
-def _options(spec: "ClusterSpec") -> list[tuple[str, str]]:
+def _options(spec: ClusterSpec) -> list[tuple[str, str]]:
     """A row for each option that has a label or is set."""
     rows = []
     for option in CLUSTER_OPTIONS.values():
@@ -66,7 +65,7 @@ def _options(spec: "ClusterSpec") -> list[tuple[str, str]]:
     return rows
 
 
-def _machines(found: "Inventory") -> list[dict[str, Any]]:
+def _machines(found: Inventory) -> list[dict[str, Any]]:
     """Machines for JSON: their state, type and capabilities."""
     return [
         asdict(n)
@@ -75,7 +74,7 @@ def _machines(found: "Inventory") -> list[dict[str, Any]]:
     ]
 
 
-def nodes(found: "Inventory", *, as_json: bool = False) -> None:
+def nodes(found: Inventory, *, as_json: bool = False) -> None:
     """The machines of a cluster, one per row.
 
     JSON also has the `price` in US dollars per hour; null: unknown; `price_at_most`: it may be less.
@@ -104,7 +103,7 @@ def nodes(found: "Inventory", *, as_json: bool = False) -> None:
         present(table(("machine", "index", "address", "role", "state"), cells, more))
 
 
-def terminated(name: str, machines: "Sequence[Node]") -> None:
+def terminated(name: str, machines: Sequence[Node]) -> None:
     """The machines that were removed; duplicates of a node are named with their ids."""
     names = [node.name for node in machines]
     gone = ", ".join(
@@ -114,7 +113,7 @@ def terminated(name: str, machines: "Sequence[Node]") -> None:
     line(f"{name}: terminated {gone}" if gone else f"{name}: no machines were running")
 
 
-def status(found: "Status", *, as_json: bool = False, verdict: bool = False) -> None:
+def status(found: Status, *, as_json: bool = False, verdict: bool = False) -> None:
     """The whole cluster.  With `verdict`, raises ClusterError if anything is missing."""
     if as_json:
         document(found)
@@ -125,7 +124,7 @@ def status(found: "Status", *, as_json: bool = False, verdict: bool = False) -> 
         raise ClusterError("\n".join([said, *found.holds]))
 
 
-def brought_up(found: "Status", applications: Collection[str] = ()) -> None:
+def brought_up(found: Status, applications: Collection[str] = ()) -> None:
     """The status after `up`, the URL of each service with a domain, and the next command.
 
     `applications`: those that the command was about; empty: the whole cluster.
@@ -155,7 +154,7 @@ def brought_up(found: "Status", applications: Collection[str] = ()) -> None:
         streams.err(f"To run a service: fab service.add {found.name} ID COMMAND")
 
 
-def status_parts(found: "Status", *, is_brief: bool = False) -> "list[RenderableType]":
+def status_parts(found: Status, *, is_brief: bool = False) -> list[RenderableType]:
     """A cluster's status as lines and tables."""
     parts: list[RenderableType] = [
         f"{found.name}: {_summary(found)}",
@@ -190,7 +189,7 @@ def status_parts(found: "Status", *, is_brief: bool = False) -> "list[Renderable
     return [*parts, *_remarks(found)]
 
 
-def _entry_parts(found: "Status", *, is_brief: bool) -> "list[RenderableType]":
+def _entry_parts(found: Status, *, is_brief: bool) -> list[RenderableType]:
     """Its services, volumes, Redis and data folders."""
     parts: list[RenderableType] = []
     if found.services:
@@ -206,7 +205,7 @@ def _entry_parts(found: "Status", *, is_brief: bool) -> "list[RenderableType]":
     return parts
 
 
-def _remarks(found: "Status") -> list[str]:
+def _remarks(found: Status) -> list[str]:
     lines = [f"held: {hold}" for hold in found.holds]
     lines += [f"created by other tools: {each}" for each in found.foreign]
     lines += [f"warning: {warning}" for warning in found.warnings]
@@ -215,7 +214,7 @@ def _remarks(found: "Status") -> list[str]:
     return lines
 
 
-def _updates(found: "Status") -> list[str]:
+def _updates(found: Status) -> list[str]:
     """A line for each thing that waits for a rolling upgrade."""
     roll = f"fab cluster.roll {found.name} --upgrade"
     lines = []
@@ -245,7 +244,7 @@ def _expiry(ends: str) -> str:
     return f"expires at {ends}, in {hours} h {minutes} min"
 
 
-def _summary(found: "Status") -> str:
+def _summary(found: Status) -> str:
     """A cluster's quorum, coordinator, nodes and fencing in one line."""
     if found.quorate is None:
         return "unknown: no node responds"
@@ -266,11 +265,8 @@ def price_text(*prices: Price) -> str:
     return f"{price} USD per hour ({known})"
 
 
-def watch(looks: "Iterator[Status]") -> None:
+def watch(looks: Iterator[Status]) -> None:
     """Redraw the status each second until interrupted; in a pipe, print it again."""
-    from rich.console import Group
-    from rich.live import Live
-
     if not sys.stdout.isatty():
         for found in looks:
             present(*status_parts(found), "")

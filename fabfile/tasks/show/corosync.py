@@ -1,18 +1,15 @@
 """The output about Corosync: distributed changes, and the membership as each node sees it."""
 
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING
 
 from ...core.errors import NodeFailures
 from ...core.report import listed
 from .output import document, line, present, results, table
-
-if TYPE_CHECKING:
-    from ...core.corosync.device import DeviceView
-    from ...flows.corosync.distribute import Distribution, MemberView
+lazy from ...core.corosync.device import DeviceView
+lazy from ...flows.corosync.distribute import Distribution, MemberView
 
 
-def distributed(result: "Distribution", deed: str = "corosync.distribute") -> None:
+def distributed(result: Distribution, deed: str = "corosync.distribute") -> None:
     """The corosync.conf that is now active, and its differences from the one before.
 
     Raises NodeFailures if nodes that should run do not.
@@ -24,7 +21,7 @@ def distributed(result: "Distribution", deed: str = "corosync.distribute") -> No
         raise NodeFailures(deed, result.absent, result.nodes)
 
 
-def views(look: "Callable[[], Sequence[MemberView]]", *, as_json: bool = False) -> None:
+def views(look: Callable[[], Sequence[MemberView]], *, as_json: bool = False) -> None:
     """Each node's view of the membership; raises NodeFailures afterwards if nodes are missing."""
     found, error = results(look)
     rows = [*found.values()] if error else found
@@ -40,7 +37,7 @@ def views(look: "Callable[[], Sequence[MemberView]]", *, as_json: bool = False) 
         raise error
 
 
-def device_text(found: "DeviceView") -> str:
+def device_text(found: DeviceView) -> str:
     """An active quorum device, and the nodes that have its vote."""
     votes = f"votes for {listed(found.voting)}" if found.voting else "does not vote"
     return f"the quorum device at {found.address} {votes}"

@@ -3,16 +3,14 @@
 import threading
 from collections.abc import Callable, Iterator, Mapping
 from contextlib import contextmanager
-from typing import TYPE_CHECKING, Any
+from typing import Any
 
 from rich.filesize import decimal
 
 from ...console import streams
 from ...core.errors import NodeFailures
 from .output import document, line, results
-
-if TYPE_CHECKING:
-    from ...core.files.transfer import Moved
+lazy from ...core.files.transfer import Moved
 
 # For this many seconds the lines are buffered and then printed node by node; and so many characters.
 HOLD, _MOST = 1.5, 1_000_000
@@ -92,7 +90,7 @@ def answers(found: Mapping[str, Any], error: NodeFailures | None) -> None:
     document(found)
 
 
-def moved(move: "Callable[[], Mapping[str, Moved]]", *, as_json: bool) -> None:
+def moved(move: Callable[[], Mapping[str, Moved]], *, as_json: bool) -> None:
     """The files and directories that were copied, also if some nodes fail."""
     found, error = results(move)
     if as_json:

@@ -4,14 +4,16 @@ import json
 import sys
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import asdict, is_dataclass
-from typing import TYPE_CHECKING, Any
+from typing import Any
+
+lazy from rich import box
+lazy from rich.console import Console, RenderableType
+lazy from rich.table import Table
+lazy from rich.text import Text
 
 from ...console import streams
 from ...core.errors import NodeFailures
 from ...core.printable import printable, printable_line
-
-if TYPE_CHECKING:
-    from rich.console import Console, RenderableType
 
 # Columns whose cells people copy.
 _NEVER_FOLDED = ("address", "public address")
@@ -55,15 +57,11 @@ def table(
     columns: Sequence[str],
     rows: Sequence[Sequence[object]],
     more: Mapping[str, Sequence[str]] | None = None,
-) -> "RenderableType":
+) -> RenderableType:
     """A table in the common style: folded on a terminal, one line per row elsewhere.
 
     `more`: additional columns with their cells, shown unless they are empty.
     """
-    from rich import box
-    from rich.table import Table
-    from rich.text import Text
-
     some = {column: cells for column, cells in (more or {}).items() if any(cells)}
     drawn = Table(box=box.SIMPLE_HEAD, pad_edge=False, show_edge=False, header_style="bold")
     for column in (*columns, *some):
@@ -75,14 +73,14 @@ def table(
     return drawn
 
 
-def fits(part: "RenderableType", columns: int = _UNLIMITED) -> bool:
+def fits(part: RenderableType, columns: int = _UNLIMITED) -> bool:
     """Whether a table is narrow enough for stdout, and for that many columns, without folding a cell."""
     drawn = console()
     unlimited = drawn.options.update_width(_UNLIMITED)
     return drawn.measure(part, options=unlimited).maximum <= min(drawn.width, columns)
 
 
-def present(*parts: "RenderableType") -> None:
+def present(*parts: RenderableType) -> None:
     """Print tables and lines: as wide as the terminal, elsewhere as wide as needed."""
     drawn = console()
     with drawn.capture() as captured:
@@ -91,17 +89,13 @@ def present(*parts: "RenderableType") -> None:
     streams.out(captured.get(), drawn=True)
 
 
-def shown(parts: "Sequence[RenderableType]") -> "list[RenderableType]":
+def shown(parts: Sequence[RenderableType]) -> list[RenderableType]:
     """Lines and tables, with markup and control characters escaped in the lines."""
-    from rich.text import Text
-
     return [Text(printable(streams.named(part))) if isinstance(part, str) else part for part in parts]
 
 
-def console() -> "Console":
+def console() -> Console:
     """The rich console for stdout."""
-    from rich.console import Console
-
     if sys.stdout.isatty():
         return Console(highlight=False)
     # No cell is folded.  Both are given, since rich otherwise looks for a size, for example in COLUMNS.

@@ -2,17 +2,14 @@
 
 from collections.abc import Mapping
 from datetime import datetime
-from typing import TYPE_CHECKING
 
 from ...core.pacemaker.addresses import bracketed
 from .output import document, line, present, table
-
-if TYPE_CHECKING:
-    from ...core.postgresql.repository import BackupCheck, Repository
-    from ...core.postgresql.status import CopyView, DatabaseView
+lazy from ...core.postgresql.repository import BackupCheck, Repository
+lazy from ...core.postgresql.status import CopyView, DatabaseView
 
 
-def added(found: "DatabaseView", passwords: Mapping[str, str]) -> None:
+def added(found: DatabaseView, passwords: Mapping[str, str]) -> None:
     """A database, and how to connect with the passwords that were made now."""
     copies = f"{sum(each.current for each in found.copies)} of {len(found.copies)} copies"
     line(f"{found.id} is {found.state} on {found.primary}, with {copies} current")
@@ -29,7 +26,7 @@ def added(found: "DatabaseView", passwords: Mapping[str, str]) -> None:
         line(f"  {url}")
 
 
-def status(found: "DatabaseView", *, as_json: bool = False) -> None:
+def status(found: DatabaseView, *, as_json: bool = False) -> None:
     """The database, each copy, and what a loss would cost."""
     if as_json:
         document(found)
@@ -50,7 +47,7 @@ def status(found: "DatabaseView", *, as_json: bool = False) -> None:
     _warnings(found)
 
 
-def _row(copy: "CopyView") -> tuple[str, ...]:
+def _row(copy: CopyView) -> tuple[str, ...]:
     free = "-" if copy.free is None else _bytes(copy.free)
     if copy.behind is None or copy.state == "primary":
         return (copy.node, copy.state, "-", "-", free)
@@ -58,14 +55,14 @@ def _row(copy: "CopyView") -> tuple[str, ...]:
     return (copy.node, copy.state, behind, _bytes(copy.replay or 0), free)
 
 
-def _warnings(database: "DatabaseView") -> None:
+def _warnings(database: DatabaseView) -> None:
     if database.restart:
         line(f"after a restart (postgresql.restart) these settings apply: {', '.join(database.restart)}")
     for warning in database.warnings:
         line(f"warning: {warning}")
 
 
-def checked(check: "BackupCheck", *, as_json: bool = False) -> None:
+def checked(check: BackupCheck, *, as_json: bool = False) -> None:
     """The result of a backup check."""
     if as_json:
         document(check)
@@ -74,7 +71,7 @@ def checked(check: "BackupCheck", *, as_json: bool = False) -> None:
     line(f"no corruption in the tables and B-tree indexes of: {', '.join(check.databases)}")
 
 
-def backups(found: "Repository", *, as_json: bool = False) -> None:
+def backups(found: Repository, *, as_json: bool = False) -> None:
     """The backups of a database."""
     if as_json:
         document(found)

@@ -7,15 +7,14 @@ import time
 from collections import deque
 from collections.abc import Iterator
 from contextlib import contextmanager
-from typing import TYPE_CHECKING
+
+lazy from rich.console import Console
+lazy from rich.progress import Progress, SpinnerColumn, TaskID, TextColumn, TimeElapsedColumn
+lazy from rich.text import Text
 
 from ...console import streams
 from ...core.printable import PROBLEM, PROGRESS, bounded, printable, printable_line
 from ...core.report import Report
-
-if TYPE_CHECKING:
-    from rich.console import Console
-    from rich.progress import Progress, TaskID
 
 VERBOSE = "SIRIKATA_CLUSTER_VERBOSE"
 # Seconds after which a step is announced, so that a log shows what a long command waits for.
@@ -51,7 +50,7 @@ class PlainReport:
             self._open_steps += 1
         try:
             yield
-        except (Exception, KeyboardInterrupt):
+        except Exception, KeyboardInterrupt:
             with self._lock:
                 while self._held:
                     self.note(self._held.popleft())
@@ -96,7 +95,7 @@ class PlainReport:
 class LiveReport:
     """The current steps and the activity of each node, redrawn in place; finished steps leave a line."""
 
-    def __init__(self, console: "Console") -> None:
+    def __init__(self, console: Console) -> None:
         self._console = console
         self._is_unicode = console.encoding.startswith("utf")
         self._done = "✓" if self._is_unicode else "done:"
@@ -105,9 +104,7 @@ class LiveReport:
         self._steps: list[TaskID] = []
         self._nodes: dict[str, TaskID] = {}
 
-    def _new_display(self) -> "Progress":
-        from rich.progress import Progress, SpinnerColumn, TextColumn, TimeElapsedColumn
-
+    def _new_display(self) -> Progress:
         spinner = SpinnerColumn("dots" if self._is_unicode else "line")
         columns = (spinner, TextColumn("{task.description}", markup=False), TimeElapsedColumn())
         # Results that are printed beside a step appear above it, unless they go to a file.
@@ -115,8 +112,6 @@ class LiveReport:
 
     @contextmanager
     def step(self, title: str) -> Iterator[None]:
-        from rich.text import Text
-
         title = _fit(title)
         started = time.monotonic()
         with self._lock:  # several threads may run steps at once
@@ -155,8 +150,6 @@ class LiveReport:
         self._say(f"warning: {text}", "yellow")
 
     def _say(self, text: str, style: str = "") -> None:
-        from rich.text import Text
-
         self._console.print(Text(printable(bounded(streams.named(text), PROBLEM)), style=style))
 
 
@@ -171,7 +164,5 @@ def reporter() -> Report:
         return PlainReport(verbose=True)
     if not sys.stderr.isatty():
         return PlainReport()
-    from rich.console import Console  # `fab --list` does not need a table library
-
     # The terminal wraps long lines, so that commands and URLs can be copied.
     return LiveReport(Console(stderr=True, soft_wrap=True))

@@ -1,22 +1,19 @@
 """The output about Puppet masters and agents."""
 
 from collections.abc import Callable, Mapping
-from typing import TYPE_CHECKING
 
 from .output import line, results
-
-if TYPE_CHECKING:
-    from ...core.puppet.runs import AgentRun
-    from ...flows.puppet.master import MasterResult
+lazy from ...core.puppet.runs import AgentRun
+lazy from ...flows.puppet.master import MasterResult
 
 
-def master(result: "MasterResult") -> None:
+def master(result: MasterResult) -> None:
     """The changed files of a Puppet master."""
     changed = ", ".join(result.changed) or "nothing"
     line(f"Puppet master {result.certname}: changed {changed}" + (", restarted" if result.restarted else ""))
 
 
-def agents(run: "Callable[[], Mapping[str, AgentRun]]") -> None:
+def agents(run: Callable[[], Mapping[str, AgentRun]]) -> None:
     """Each node's agent run, with its changed resources, also if some nodes fail."""
     runs, error = results(run)
     for name, each in runs.items():

@@ -2,32 +2,26 @@
 
 import time
 from collections.abc import Callable, Sequence
-from typing import TYPE_CHECKING
 
 from invoke.exceptions import Exit
+lazy from rich.console import Group, RenderableType
 
 from ...console import streams
 from ...core.printable import printable_line
 from ...core.services.logs import merged
 from .output import document, fits, line, results, shown, table
-
-if TYPE_CHECKING:
-    from rich.console import RenderableType
-
-    from ...core.pacemaker.views import ServiceView
-    from ...core.services.logs import LogLine
-    from ...flows.services.deploy import Deployed, ReleaseView
+lazy from ...core.pacemaker.views import ServiceView
+lazy from ...core.services.logs import LogLine
+lazy from ...flows.services.deploy import Deployed, ReleaseView
 
 _LOG_COLUMNS = 80
 
 
-def listed(found: "Sequence[ServiceView]", *, is_brief: bool = False) -> "RenderableType":
+def listed(found: Sequence[ServiceView], *, is_brief: bool = False) -> RenderableType:
     """A table of services.  If it is wider than the terminal, their commands stand below it.
 
     `is_brief`: they are left out instead, also where the table would be too wide for a log.
     """
-    from rich.console import Group
-
     columns = ("service", "state", "node")
     rows = [(view.id, view.condition, view.node or "-") for view in found]
     addresses = {"address": [view.addresses for view in found]}
@@ -41,7 +35,7 @@ def listed(found: "Sequence[ServiceView]", *, is_brief: bool = False) -> "Render
     return Group(table(columns, rows, addresses), *shown(["", *commands]))
 
 
-def service(found: "ServiceView", *, as_json: bool = False, verdict: bool = False) -> None:
+def service(found: ServiceView, *, as_json: bool = False, verdict: bool = False) -> None:
     """One service; with `verdict`, exits with 1 unless it runs."""
     if as_json:
         document(found)
@@ -61,14 +55,14 @@ def service(found: "ServiceView", *, as_json: bool = False, verdict: bool = Fals
         raise Exit(code=1)
 
 
-def deployed(result: "Deployed") -> None:
+def deployed(result: Deployed) -> None:
     """A service after a deployment or a rollback."""
     outcome = "has" if result.changed else "is unchanged, with"
     line(f"{result.service.id} {outcome} release {result.number}")
     service(result.service)
 
 
-def releases(found: "Sequence[ReleaseView]") -> "RenderableType":
+def releases(found: Sequence[ReleaseView]) -> RenderableType:
     """A table of releases."""
     rows = [
         (
@@ -85,7 +79,7 @@ def releases(found: "Sequence[ReleaseView]") -> "RenderableType":
     return table(("release", "id", "status", "went live (UTC)", "commit", "by", "source"), rows)
 
 
-def logged(read: "Callable[[], Sequence[LogLine]]") -> None:
+def logged(read: Callable[[], Sequence[LogLine]]) -> None:
     """The last lines of a log; raises NodeFailures afterwards if nodes are missing."""
     found, error = results(read)
     log(merged([line for lines in found.values() for line in lines]) if error else found)
@@ -93,7 +87,7 @@ def logged(read: "Callable[[], Sequence[LogLine]]") -> None:
         raise error
 
 
-def log(lines: "Sequence[LogLine]") -> None:
+def log(lines: Sequence[LogLine]) -> None:
     """Lines of a log, each with its node and, if it has one, its time in the local time zone."""
     for each in lines:
         when = time.strftime("%Y-%m-%d %H:%M:%S ", time.localtime(each.when)) if each.dated else ""

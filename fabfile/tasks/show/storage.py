@@ -1,21 +1,19 @@
 """The output about volumes, Redis and data folders."""
 
 from collections.abc import Sequence
-from typing import TYPE_CHECKING
+
+lazy from rich.console import RenderableType
+lazy from rich.filesize import decimal
 
 from ...core.printable import plural
 from .output import document, present, table
-
-if TYPE_CHECKING:
-    from rich.console import RenderableType
-
-    from ...core.backups.folders import DataView
-    from ...core.redis.state import RedisView
-    from ...core.volumes.backups import VolumeBackup
-    from ...core.volumes.state import VolumeView
+lazy from ...core.backups.folders import DataView
+lazy from ...core.redis.state import RedisView
+lazy from ...core.volumes.backups import VolumeBackup
+lazy from ...core.volumes.state import VolumeView
 
 
-def volumes(views: "Sequence[VolumeView]") -> "RenderableType":
+def volumes(views: Sequence[VolumeView]) -> RenderableType:
     rows = []
     for view in views:
         # Files that are being written are in the index, too.
@@ -32,7 +30,7 @@ def volumes(views: "Sequence[VolumeView]") -> "RenderableType":
     return table(("volume", "state", "size", "free", "replicas"), rows, optional)
 
 
-def redis(views: "Sequence[RedisView]") -> "RenderableType":
+def redis(views: Sequence[RedisView]) -> RenderableType:
     rows = []
     for view in views:
         others = {node: role for node, role in view.roles.items() if role != "primary"}
@@ -43,13 +41,13 @@ def redis(views: "Sequence[RedisView]") -> "RenderableType":
     return table(("redis", "state", "primary", "replicas", "lag", "memory"), rows)
 
 
-def data(views: "Sequence[DataView]") -> "RenderableType":
+def data(views: Sequence[DataView]) -> RenderableType:
     rows = [(view.service, view.node, view.path, view.backed_up[:16] or "none yet") for view in views]
     pauses = [f"{view.pause:.2f} s" if view.pause else "" for view in views]
     return table(("data of", "node", "folder", "backup (UTC)"), rows, {"pause": pauses})
 
 
-def backups(listed: "Sequence[VolumeBackup]", *, as_json: bool = False) -> None:
+def backups(listed: Sequence[VolumeBackup], *, as_json: bool = False) -> None:
     if as_json:
         document(listed)
         return
@@ -58,6 +56,4 @@ def backups(listed: "Sequence[VolumeBackup]", *, as_json: bool = False) -> None:
 
 
 def _size(count: int | None) -> str:
-    from rich.filesize import decimal
-
     return "unknown" if count is None else decimal(count)

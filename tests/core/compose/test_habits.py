@@ -163,7 +163,7 @@ def test_a_token_from_a_variable_is_not_taken_for_a_program() -> None:
 def with_build_argument(url: str, recipe: str = "", **keys: Any) -> dict[str, str]:
     web = {"build": {"context": ".", "args": {"DATABASE_URL": url}}, "ports": ["80:80"]} | keys
     files = compose(web=web, db={"image": "postgres:17", "environment": LOGIN})
-    return files | {"Dockerfile": f"FROM node:22\nARG DATABASE_URL\n{recipe}\n"}
+    return files | {"Dockerfile": f"FROM node:26\nARG DATABASE_URL\n{recipe}\n"}
 
 
 OWN_URL = "postgres://web:quince77@db:5432/web?schema=public"

@@ -11,7 +11,7 @@ from fabfile.core.templates import script
 EVENT = '<fence_event action="reboot" target="{}" client="pacemaker-controld.7" origin="node0" status="{}"/>'
 
 
-def run(folder: Path, *events: str, patience: int) -> "subprocess.CompletedProcess[str]":
+def run(folder: Path, *events: str, patience: int) -> subprocess.CompletedProcess[str]:
     """Run the script for node2; crm_mon fails at first, then prints one of these at each call."""
     for number, event in enumerate(events, start=1):
         (folder / str(number)).write_text(event)

@@ -42,7 +42,7 @@ class Pacemaker:
         self.folder = folder
         (folder / "cib").write_text(f"{FIRST}\n")
 
-    def change(self, busy: int = 0) -> "CompletedProcess[str]":
+    def change(self, busy: int = 0) -> CompletedProcess[str]:
         (self.folder / "busy").write_text(f"{busy}\n")
         programs = {"cibadmin": CIBADMIN.replace("FOLDER", str(self.folder)), "crm_diff": CRM_DIFF}
         programs |= {"crm_mon": "echo status", "crmadmin": SETTLED}

@@ -31,7 +31,7 @@ def conf(tmp_path: Path) -> Path:
     return tmp_path / "puppet" / "puppet.conf"
 
 
-def set_up(conf: Path, **values: str) -> "subprocess.CompletedProcess[str]":
+def set_up(conf: Path, **values: str) -> subprocess.CompletedProcess[str]:
     """Run the part that writes files."""
     facter = str(conf.with_name("facter.conf"))
     files = ("sh/enable.sh", "puppet/agent-proof.sh", "puppet/agent-setup.sh")

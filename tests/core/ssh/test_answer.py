@@ -90,7 +90,7 @@ def test_a_script_that_takes_too_long_is_ended_with_what_it_started() -> None:
     assert not (command.exists() and command.read_bytes())  # a zombie has none
 
 
-def started(login: "subprocess.Popen[bytes]", call: Call) -> int:
+def started(login: subprocess.Popen[bytes], call: Call) -> int:
     """Start a bound call over a connection that stays open; the number that its script prints first."""
     assert login.stdin and login.stdout
     login.stdin.write(call.head)

@@ -18,7 +18,7 @@ RECORD = Record(revision=5, author="alice", files={"spec.json": b"{}"})
 class Caller:
     """A command that asks for the lock."""
 
-    def __init__(self, process: "subprocess.Popen[bytes]") -> None:
+    def __init__(self, process: subprocess.Popen[bytes]) -> None:
         self.process = process
         self.reply = lock.parse(self.line())
 

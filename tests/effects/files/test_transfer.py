@@ -57,7 +57,7 @@ def packed(source: Path) -> bytes:
     return b"".join(pieces)
 
 
-def put(path: Path, kind: str, stream: bytes, home: str = "/root") -> "subprocess.CompletedProcess[bytes]":
+def put(path: Path, kind: str, stream: bytes, home: str = "/root") -> subprocess.CompletedProcess[bytes]:
     script = put_script(str(path), kind)  # type: ignore[arg-type]
     return subprocess.run(
         ["sh", "-c", script], input=stream, capture_output=True, env={**os.environ, "HOME": home}

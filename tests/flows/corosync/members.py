@@ -117,7 +117,7 @@ class Cluster(simulated.Cluster):
         ids = "".join(f"member={each.node_id}\n" for each in self.machines if each.name in members)
         return f"active=yes\nversion={config.config_version(self.loaded[name])}\nquorate={quorate}\n{ids}"
 
-    def formed(self) -> "Cluster":
+    def formed(self) -> Cluster:
         """Let all nodes run with the corosync.conf of the first version."""
         text = config.render(self.spec, self.machines, config_version=1)
         self.files = {node.name: text for node in self.machines}

@@ -11,7 +11,7 @@ from fabfile.core.templates import script
 from fabfile.effects.files.saved import damage
 
 
-def run(name: str, path: Path, stdin: bytes = b"") -> "subprocess.CompletedProcess[bytes]":
+def run(name: str, path: Path, stdin: bytes = b"") -> subprocess.CompletedProcess[bytes]:
     names = [name, "data-place"] if name == "data-restore" else [name]
     text = script(*(f"services/{part}.sh" for part in names), path=str(path))
     return subprocess.run(["sh", "-c", text], input=stdin, capture_output=True, timeout=60)

@@ -80,7 +80,7 @@ def release(api: Api, spec: ClusterSpec, addresses: Collection[str]) -> None:
             api.ec2.delete_route(RouteTableId=table["RouteTableId"], DestinationCidrBlock=destination)
 
 
-def _routes(api: Api, vpc: str = "") -> "Iterator[tuple[RouteTableTypeDef, RouteTypeDef]]":
+def _routes(api: Api, vpc: str = "") -> Iterator[tuple[RouteTableTypeDef, RouteTypeDef]]:
     """The routes in all route tables of a VPC, or of the region, each with its table."""
     for table in api.find("describe_route_tables", {"vpc-id": vpc}):
         for route in table["Routes"]:

@@ -14,7 +14,20 @@ from dataclasses import dataclass
 from functools import lru_cache, partial
 from getpass import getpass
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, TypeVar, cast
+from typing import TYPE_CHECKING, Any, cast
+
+lazy import boto3
+lazy import botocore.session
+lazy from boto3 import Session
+lazy from botocore.config import Config
+lazy from botocore.exceptions import (
+    BotoCoreError,
+    ClientError,
+    HTTPClientError,
+    NoCredentialsError,
+    UnknownRegionError,
+)
+lazy from botocore.exceptions import ConnectionError as NoConnection
 
 from ....core.errors import Preflight, Problem
 from ....core.spec.ec2 import zone_text
@@ -24,10 +37,7 @@ from . import errors
 from .errors import ApiError, Source, source
 
 if TYPE_CHECKING:
-    from boto3 import Session
     from types_boto3_ec2 import EC2Client
-
-T = TypeVar("T")
 
 
 class Api:
@@ -39,7 +49,7 @@ class Api:
         self.without_prices = False  # whether the price list refused, or did not answer
 
     @property
-    def ec2(self) -> "EC2Client":
+    def ec2(self) -> EC2Client:
         """EC2's calls; boto3 repeats those that are throttled or fail inside EC2.
 
         These and those of other services, by `call`, raise ApiError, or Preflight when boto3 is not set up.
@@ -47,7 +57,7 @@ class Api:
         return cast("EC2Client", _Calls(self))
 
     @property
-    def once(self) -> "Api":
+    def once(self) -> Api:
         """The same, but each call is made once.
 
         To boto3 an error that says that a zone has no room is one of the server's, which it would repeat for
@@ -69,8 +79,6 @@ class Api:
     @property
     def has_region(self) -> bool:
         """Whether boto3 finds the name of a region, be it one or not."""
-        from botocore.exceptions import BotoCoreError
-
         try:
             return bool(self._region or _session().region_name)
         except BotoCoreError:
@@ -88,8 +96,6 @@ class Api:
     @property
     def credentials_source(self) -> Source:
         """Where the credentials came from.  Raises Preflight when there are none."""
-        from botocore.exceptions import BotoCoreError, NoCredentialsError
-
         try:
             session = _session()
             found = session.get_credentials()
@@ -123,7 +129,7 @@ class Api:
 
         return self._guarded(operation, collect)
 
-    def cached(self, key: tuple[str, ...], ask: Callable[[], T]) -> T:
+    def cached[T](self, key: tuple[str, ...], ask: Callable[[], T]) -> T:
         """The result of `ask`, or the Preflight that it raised, cached for that key."""
         if key not in self._known:
             try:
@@ -145,10 +151,7 @@ class Api:
         partitions = session.get_available_partitions()
         return sorted({name for each in partitions for name in session.get_available_regions("ec2", each)})
 
-    def _guarded(self, operation: str, ask: Callable[[], T]) -> T:
-        from botocore.exceptions import BotoCoreError, ClientError, HTTPClientError
-        from botocore.exceptions import ConnectionError as NoConnection
-
+    def _guarded[T](self, operation: str, ask: Callable[[], T]) -> T:
         name = "".join(word.capitalize() for word in operation.split("_"))
         try:
             return ask()
@@ -162,8 +165,6 @@ class Api:
             raise Preflight(errors.MFA) from None
 
     def _client(self, service: str) -> Any:
-        from botocore.exceptions import BotoCoreError
-
         try:
             client = _client(service, self._region, self._retried)
         except (BotoCoreError, ValueError) as error:
@@ -208,7 +209,7 @@ class Timeouts:
     longest: float = 1.0
 
 
-def repeat(
+def repeat[T](
     call: Callable[[], T], timeouts: Timeouts, warn: Callable[[str], None], also: Collection[str] = ()
 ) -> T:
     """Make a call again while EC2 throttles it, fails or does not respond; it must be idempotent.
@@ -235,7 +236,7 @@ def repeat(
         longest = min(longest * 2, 10 * timeouts.longest)
 
 
-def poll(condition: Callable[[], T | None], timeouts: Timeouts, seconds: float) -> T | None:
+def poll[T](condition: Callable[[], T | None], timeouts: Timeouts, seconds: float) -> T | None:
     """Evaluate the condition, ever less often, until its value is true; None when `seconds` have passed."""
     return wait_until(condition, timeout=seconds, poll=timeouts.shortest, longest=timeouts.longest)
 
@@ -271,11 +272,9 @@ def usual_region() -> str:
 
 def partition(region: str = "") -> str:
     """The partition of that region or of the usual one, as names of resources begin: `aws`, `aws-cn`."""
-    from botocore.exceptions import UnknownRegionError
-
     try:
         return _session().get_partition_for_region(region or usual_region())
-    except (UnknownRegionError, ValueError):
+    except UnknownRegionError, ValueError:
         return "aws"
 
 
@@ -291,10 +290,7 @@ def forget_sessions() -> None:
 
 
 @lru_cache(maxsize=1)
-def _session() -> "Session":
-    import boto3  # 0.3 s that `fab --list` need not pay
-    import botocore.session
-
+def _session() -> Session:
     session = botocore.session.get_session()
     with suppress(AttributeError, ValueError):  # botocore may change: then it prompts in its own way
         credentials = session.get_component("credential_provider")
@@ -345,8 +341,6 @@ def _on_attempt(
 
 @lru_cache(maxsize=16)
 def _client(service: str, region: str, retried: bool) -> Any:
-    from botocore.config import Config
-
     # What the user set in the environment or in ~/.aws/config takes precedence over what is best here.
     chosen = "AWS_MAX_ATTEMPTS" in os.environ or "AWS_RETRY_MODE" in os.environ
     retries: dict[str, Any] = {"mode": "standard", "total_max_attempts": 8 if retried else 1}

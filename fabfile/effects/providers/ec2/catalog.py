@@ -43,10 +43,10 @@ class Subnet:
     public: bool
 
 
-def instance_type(api: Api, name: str) -> "InstanceTypeInfoTypeDef":
+def instance_type(api: Api, name: str) -> InstanceTypeInfoTypeDef:
     """The instance type of that name."""
 
-    def ask() -> "InstanceTypeInfoTypeDef":
+    def ask() -> InstanceTypeInfoTypeDef:
         found: list[InstanceTypeInfoTypeDef] = api.find("describe_instance_types", {"instance-type": name})
         if found:
             return found[0]
@@ -251,7 +251,7 @@ def _newest_debian(api: Api, suite: str, architecture: str) -> Image:
     return _as_image(max(found, key=lambda image: image.get("CreationDate", "")))
 
 
-def _as_image(found: "ImageTypeDef") -> Image:
+def _as_image(found: ImageTypeDef) -> Image:
     root = found.get("RootDeviceName") or "/dev/xvda"
     volumes = {each.get("DeviceName"): each.get("Ebs", {}) for each in found.get("BlockDeviceMappings", [])}
     return Image(

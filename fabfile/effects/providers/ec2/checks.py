@@ -259,7 +259,7 @@ def _quota(
     try:
         quota = {"ServiceCode": "ec2", "QuotaCode": _QUOTAS[spot]}
         found = api.call("get_service_quota", service="service-quotas", **quota)
-    except (ApiError, Preflight):
+    except ApiError, Preflight:
         # Not every caller may see it: a launch beyond it is refused all the same, with its own message.
         return
     running = Counter(

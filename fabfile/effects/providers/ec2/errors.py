@@ -112,7 +112,7 @@ class ApiError(ClusterError):
         return self.kind in ("expired", "unknown caller")
 
 
-def refused(operation: str, response: "ClientErrorResponseTypeDef", source: Source) -> ApiError:
+def refused(operation: str, response: ClientErrorResponseTypeDef, source: Source) -> ApiError:
     """EC2's refusal of a call; `source` is where the credentials came from."""
     error = response.get("Error", {})
     code, said = str(error.get("Code", "")), str(error.get("Message", "")).strip()

@@ -89,7 +89,7 @@ def release_instance(api: Api, spec: ClusterSpec, instance_id: str) -> None:
 
 
 def _instance_texts(
-    spec: ClusterSpec, instance: "InstanceTypeDef", index: int, network: "Sequence[InstanceTypeDef]"
+    spec: ClusterSpec, instance: InstanceTypeDef, index: int, network: Sequence[InstanceTypeDef]
 ) -> list[str]:
     """Why this instance cannot be that node; `network`: instances in whose VPC it must be."""
     state, owner, vpc = state_of(instance), tags_of(instance).get(TAG_ID, ""), instance.get("VpcId")
@@ -115,14 +115,14 @@ def _instance_texts(
 
 
 def _unreachable_texts(
-    instance: "InstanceTypeDef", ours: "Mapping[Slot, InstanceTypeDef]", rules: Mapping[str, Sequence[Rule]]
+    instance: InstanceTypeDef, ours: Mapping[Slot, InstanceTypeDef], rules: Mapping[str, Sequence[Rule]]
 ) -> list[str]:
     """The traffic between this instance and the cluster's machines that security groups block."""
 
-    def groups_of(instance: "InstanceTypeDef") -> set[str]:
+    def groups_of(instance: InstanceTypeDef) -> set[str]:
         return {group["GroupId"] for group in instance.get("SecurityGroups", ())}
 
-    def side_of(instance: "InstanceTypeDef") -> Side:
+    def side_of(instance: InstanceTypeDef) -> Side:
         groups, address = groups_of(instance), instance.get("PrivateIpAddress")
         sources = [*groups, *([f"{address}/32"] if address else [])]
         return sources, [rule for group in groups for rule in rules.get(group, ())]

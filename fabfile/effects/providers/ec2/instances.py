@@ -27,12 +27,12 @@ _FILE = "instances.json"
 _NO_LATEST = ("UnsupportedOperation", "InvalidParameterCombination", "InvalidParameterValue")
 
 
-def of_cluster(api: Api, spec: ClusterSpec) -> "list[InstanceTypeDef]":
+def of_cluster(api: Api, spec: ClusterSpec) -> list[InstanceTypeDef]:
     """All instances of a cluster that EC2 finds by their tags, which terminated ones keep for a while."""
     return matching(api, {f"tag:{TAG_ID}": spec.id})
 
 
-def by_id(api: Api, ids: Collection[str]) -> "list[InstanceTypeDef]":
+def by_id(api: Api, ids: Collection[str]) -> list[InstanceTypeDef]:
     """Those instances that EC2 shows.
 
     It does so by id also while another zone is disrupted, by a filter if it does not show one of them yet.
@@ -49,13 +49,13 @@ def by_id(api: Api, ids: Collection[str]) -> "list[InstanceTypeDef]":
 
 def matching(
     api: Api, wanted: Mapping[str, str | Sequence[str]], **parameters: object
-) -> "list[InstanceTypeDef]":
+) -> list[InstanceTypeDef]:
     """All instances that match filters, by name."""
     reservations = api.find("describe_instances", wanted, **parameters)
     return [instance for reservation in reservations for instance in reservation["Instances"]]
 
 
-def ids_of(instances: "Iterable[InstanceTypeDef]") -> list[str]:
+def ids_of(instances: Iterable[InstanceTypeDef]) -> list[str]:
     """Their ids."""
     return [instance["InstanceId"] for instance in instances]
 
@@ -65,7 +65,7 @@ def found_clusters(api: Api, name: str = "") -> list[FoundCluster]:
     return clusters(matching(api, {f"tag:{TAG_NAME}": name} if name else {"tag-key": TAG_ID}))
 
 
-def spot_requests(api: Api, spec: ClusterSpec) -> "list[SpotInstanceRequestTypeDef]":
+def spot_requests(api: Api, spec: ClusterSpec) -> list[SpotInstanceRequestTypeDef]:
     """The cluster's spot requests."""
     return api.find("describe_spot_instance_requests", {f"tag:{TAG_ID}": spec.id})
 
@@ -114,7 +114,7 @@ def tag(api: Api, spec: ClusterSpec, ids: Collection[str], tags: Mapping[str, st
     api.ec2.create_tags(Resources=list(ids), Tags=wanted)
 
 
-def look(api: Api, spec: ClusterSpec, store: Store) -> "tuple[list[InstanceTypeDef], dict[str, str]]":
+def look(api: Api, spec: ClusterSpec, store: Store) -> tuple[list[InstanceTypeDef], dict[str, str]]:
     """The cluster's instances, and by id why the state of some is unknown.
 
     EC2 takes the tags from what is terminated after a short while (EC2 User Guide, "Terminate EC2
@@ -125,7 +125,7 @@ def look(api: Api, spec: ClusterSpec, store: Store) -> "tuple[list[InstanceTypeD
     with suppress(ValueError, TypeError, KeyError):
         seen = {each["InstanceId"]: each for each in json.loads(store.text(_FILE) or "[]")}
 
-    def again(api: Api, ids: Collection[str]) -> "list[InstanceTypeDef]":
+    def again(api: Api, ids: Collection[str]) -> list[InstanceTypeDef]:
         """Instances that were seen before as they are now, without those that have been released."""
         now = by_id(api, ids)
         gone: list[InstanceTypeDef] = [

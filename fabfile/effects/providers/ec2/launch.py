@@ -54,7 +54,7 @@ class Pending:
 
     role: Role
     zone: str
-    request: "RunInstancesRequestTypeDef"
+    request: RunInstancesRequestTypeDef
     at: float
 
 
@@ -68,7 +68,7 @@ class Launches:
     report: Report
     timeouts: Timeouts
 
-    def begin(self, role: Role, zone: str, wanted: "RunInstancesRequestTypeDef") -> list[str]:
+    def begin(self, role: Role, zone: str, wanted: RunInstancesRequestTypeDef) -> list[str]:
         """Save the request, then make it; the ids.  It stays saved until `save` replaces it.
 
         Raises ApiError.  The saved request is removed then, unless the launch may have happened all the same.
@@ -114,10 +114,10 @@ class Launches:
             raise errors[0]
         return [ids for ids in settled if ids]
 
-    def _launched(self, pending: Pending) -> "list[InstanceTypeDef]":
+    def _launched(self, pending: Pending) -> list[InstanceTypeDef]:
         return instances.matching(self.api, {"client-token": pending.request["ClientToken"]})
 
-    def shown(self, launches: Collection[Sequence[str]], *, all_of_them: bool) -> "list[InstanceTypeDef]":
+    def shown(self, launches: Collection[Sequence[str]], *, all_of_them: bool) -> list[InstanceTypeDef]:
         """Wait until EC2 shows what was launched, by ids; all instances of the cluster.
 
         Without `all_of_them` one instance of each launch suffices: EC2 no longer shows what was terminated an
@@ -182,7 +182,7 @@ class Launches:
         """
         doubts = [doubtful]
 
-        def launch() -> "ReservationResponseTypeDef":
+        def launch() -> ReservationResponseTypeDef:
             try:
                 return self.api.once.ec2.run_instances(**pending.request)
             except ApiError as error:
@@ -262,14 +262,14 @@ class Launcher:
 
     def _shown(
         self, roles: Collection[Role], launches: Sequence[Sequence[str]], *, all_of_them: bool
-    ) -> "list[InstanceTypeDef]":
+    ) -> list[InstanceTypeDef]:
         """All instances of the cluster, once EC2 shows what was launched; removes the saved launches."""
         found = self._launches.shown(launches, all_of_them=all_of_them)
         for role in roles:
             self._launches.save(role)
         return without_surplus(self._launches, found)
 
-    def _launch(self, role: Role, found: "list[InstanceTypeDef]") -> list[list[str]]:
+    def _launch(self, role: Role, found: list[InstanceTypeDef]) -> list[list[str]]:
         """Launch the missing machines of that role, one launch for each market and zone; the ids of each.
 
         What EC2 has no room for is launched as what stands in for it.
@@ -296,7 +296,7 @@ class Launcher:
         offer: Offer,
         role: Role,
         left: list[int],
-        found: "list[InstanceTypeDef]",
+        found: list[InstanceTypeDef],
         taken: Counter[str],
         failed: dict[tuple[Offer, str], ApiError],
     ) -> tuple[list[list[str]], list[int]]:
@@ -366,7 +366,7 @@ class Launcher:
         )
 
 
-def without_surplus(launches: Launches, found: "list[InstanceTypeDef]") -> "list[InstanceTypeDef]":
+def without_surplus(launches: Launches, found: list[InstanceTypeDef]) -> list[InstanceTypeDef]:
     """Terminate what has an older instance's slot: two homes booted at once, or an accident."""
     counted, api, report = census(found), launches.api, launches.report
     for stray in counted.strays:

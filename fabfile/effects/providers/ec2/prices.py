@@ -66,7 +66,7 @@ def _rates(api: Api, types: Iterable[str]) -> Mapping[str, float | None]:
                 nearest = Api(listed, retried=False)
                 found = nearest.call("get_products", service="pricing", ServiceCode=service, Filters=wanted)
                 return hourly(found["PriceList"], usage)
-            except (ClusterError, ValueError, KeyError, TypeError):
+            except ClusterError, ValueError, KeyError, TypeError:
                 api.without_prices = True
                 return None
 
@@ -88,7 +88,7 @@ def remembered(name: str, key: str, seconds: float, ask: Callable[[], float | No
     try:
         known: dict[str, tuple[float, float]] = json.loads(path.read_text(encoding="utf-8"))
         when, value = known.get(key, (0.0, 0.0))
-    except (OSError, ValueError, AttributeError, TypeError):
+    except OSError, ValueError, AttributeError, TypeError:
         known, when, value = {}, 0.0, 0.0
     if 0 <= time.time() - when < seconds:
         return value

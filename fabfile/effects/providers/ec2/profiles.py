@@ -7,7 +7,7 @@ once, whatever the path, so a role of the right name with another path was not c
 import json
 from collections.abc import Callable
 from dataclasses import replace
-from typing import Any, TypeVar
+from typing import Any
 
 from ....core.errors import ClusterError
 from ....core.preview import Step
@@ -16,8 +16,6 @@ from ... import changes, notices
 from . import instances
 from .api import Api, Timeouts, repeat
 from .errors import ApiError
-
-T = TypeVar("T")
 
 # The path of the roles that 'fab ec2.policy' lets nodes be given.
 PATH = "/sirikata-cluster/"
@@ -63,7 +61,7 @@ def has_policy(api: Api, name: str, policy: str) -> bool:
     return bool(present.get("PolicyDocument") == json.loads(policy))
 
 
-def repeated(call: Callable[[], T], profile: str, timeouts: Timeouts) -> T:
+def repeated[T](call: Callable[[], T], profile: str, timeouts: Timeouts) -> T:
     """Make a call to EC2 that names an instance profile, again while EC2 does not know that yet."""
 
     def say(line: str) -> None:

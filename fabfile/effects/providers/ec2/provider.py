@@ -102,7 +102,7 @@ class Ec2Provider:
     def preflight(self, roles: Collection[Role] = ROLES) -> list[Problem]:
         """If no machine is missing, this takes one call, and nothing else is checked."""
 
-        def launching(found: "Sequence[InstanceTypeDef]") -> dict[Role, list[int]]:
+        def launching(found: Sequence[InstanceTypeDef]) -> dict[Role, list[int]]:
             return {role: missing(self.spec, found, role) for role in ROLES if role in roles}
 
         try:
@@ -217,7 +217,7 @@ class Ec2Provider:
             for node in machines
         ]
 
-    def _living(self) -> "dict[str, InstanceTypeDef]":
+    def _living(self) -> dict[str, InstanceTypeDef]:
         """The living instances of nodes, by the nodes' names, in their order."""
         living = census(instances.of_cluster(self.api, self.spec)).living(["node"])
         return {machine_name(index): living["node", index] for _, index in sorted(living)}
@@ -325,7 +325,7 @@ class Ec2Provider:
         while_off()
         self.power_on(node)
 
-    def _instance(self, node: Node) -> "InstanceTypeDef":
+    def _instance(self, node: Node) -> InstanceTypeDef:
         found = instances.by_id(self.api, [node.id])
         if not found:
             raise ClusterError(f"{node.name}: {node.id} no longer exists")

@@ -86,8 +86,8 @@ def terminate(launches: Launches, nodes: Collection[Node] | None = None) -> list
 
 
 def _all_of_them(
-    launches: Launches, found: "list[InstanceTypeDef]", unsettled: list[ClusterError]
-) -> "list[InstanceTypeDef]":
+    launches: Launches, found: list[InstanceTypeDef], unsettled: list[ClusterError]
+) -> list[InstanceTypeDef]:
     """The cluster's instances, also those of interrupted launches, once EC2 shows them.
 
     `unsettled` receives what fails: the known instances are terminated all the same.

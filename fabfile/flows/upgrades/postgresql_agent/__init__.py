@@ -6,12 +6,4 @@ first, both servers restart under Patroni, and then the other standbys are re-cr
 `up` takes phase.py.  The commands that change a database come here through flows/postgresql/guard.py.
 """
 
-from typing import TYPE_CHECKING
-
-from ....core.lazy import loader
-
-if TYPE_CHECKING:
-    from . import steps as steps
-
-
-__getattr__ = loader(__name__)
+lazy from . import steps as steps

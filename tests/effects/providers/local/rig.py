@@ -56,8 +56,8 @@ class Rig:
 
     folder: Path
     port: int = 0
-    _process: "subprocess.Popen[bytes] | None" = field(default=None, repr=False)
-    _connections: "list[Connection]" = field(default_factory=list, repr=False)
+    _process: subprocess.Popen[bytes] | None = field(default=None, repr=False)
+    _connections: list[Connection] = field(default_factory=list, repr=False)
 
     @property
     def home(self) -> Path:
@@ -149,7 +149,7 @@ class Rig:
         )
         return Answer(done.returncode, done.stdout, done.stderr)
 
-    def connect(self, address: str = "127.0.0.1") -> "Connection":
+    def connect(self, address: str = "127.0.0.1") -> Connection:
         """A connection from that address, past the agent, as any account can make it."""
         source = socket.create_connection(("127.0.0.1", self.port), 60, source_address=(address, 0))
         self._connections.append(Connection(source))
