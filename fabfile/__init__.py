@@ -8,12 +8,10 @@ import sys
 
 # An older Python would end with a SyntaxError in the first module, so this file keeps to its syntax.
 if sys.version_info < (3, 15):
-    print(
+    sys.exit(
         f"sirikata-cluster needs Python 3.15 or later, and this is {sys.version.split()[0]}. "
-        "Install it again with that: python3.15 -m venv --clear .venv",
-        file=sys.stderr,
+        "Install it again with that: python3.15 -m venv --clear .venv"
     )
-    raise SystemExit(2)
 
 # Loaded on first use (PEP 810), which keeps the start of a command fast.
 __lazy_modules__ = [

@@ -174,9 +174,15 @@ def test_each_effect_has_one_door(effect: str) -> None:
 
 def test_tasks_know_flows_by_their_types_only() -> None:
     for path in [each for each in MODULES if layer(each) == "tasks"]:
-        for node in ast.parse(path.read_text()).body:
-            if isinstance(node, (ast.Import, ast.ImportFrom)):
-                assert "flows" not in ast.unparse(node), f"{name(path)}:{node.lineno} imports flows"
+        of_flows = [node for node, module in imports(path) if module.startswith("fabfile.flows")]
+        assert all(node.is_lazy for node in of_flows), f"{name(path)} imports flows at its start"
+
+        names = {alias.asname or alias.name for node in of_flows for alias in node.names}
+        annotations = [getattr(node, key, None) for node in nodes(path) for key in ("annotation", "returns")]
+        in_types = {part for annotation in annotations if annotation for part in ast.walk(annotation)}
+        for node in nodes(path):
+            if isinstance(node, ast.Name) and node.id in names:
+                assert node in in_types, f"{name(path)}:{node.lineno} uses {node.id} of flows"
 
 
 def calls(path: Path) -> Iterator[tuple[ast.Call, str]]:

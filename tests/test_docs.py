@@ -12,7 +12,6 @@ from collections.abc import Iterator
 from functools import cache
 from itertools import takewhile
 from pathlib import Path
-from unittest.mock import patch
 
 import pytest
 import yaml
@@ -45,7 +44,8 @@ FILES = {
 @cache
 def examples() -> Collection:
     """The namespace of the example's fabfile: its own tasks, and ours under the name that it gives them."""
-    with patch.dict(sys.modules, {"sirikata_cluster": fabfile}):
+    with pytest.MonkeyPatch.context() as patch:
+        patch.setitem(sys.modules, "sirikata_cluster", fabfile)
         found: Collection = runpy.run_path(str(DOCS / "examples" / "fabfile.py"))["ns"]
     return found
 

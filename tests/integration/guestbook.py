@@ -10,6 +10,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass, field
 from pathlib import Path
 from typing import Any
+from urllib.error import HTTPError
 from urllib.request import ProxyHandler, build_opener
 
 from tests.pages import DOCS
@@ -33,6 +34,9 @@ def ask(url: str, body: bytes | None = None, timeout: float = 10) -> Any:
     try:
         with build_opener(ProxyHandler({})).open(url, body, timeout) as response:
             return json.load(response)
+    except HTTPError as refusal:
+        refusal.close()
+        return None
     except (OSError, ValueError):
         return None
 

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import pytest
 
-from fabfile import Cluster, ClusterError, Consent, Step, ns
+from fabfile import Cluster, ClusterError, Consent, Step, flows, ns
 from fabfile.core.errors import UsageError
 from fabfile.core.services import file
 from fabfile.core.spec.database import Database
@@ -258,7 +258,7 @@ def test_up_needs_no_file_for_the_consent_to_go_on_without_lost_data(
         consent.require([Step("node0", "copy the last replica", consent="delete_data")])
         raise ClusterError("it goes on")
 
-    monkeypatch.setattr("fabfile.flows.up.prepare", prepare)
-    monkeypatch.setattr("fabfile.flows.machines.boot.require_room", lambda *arguments: None)
+    monkeypatch.setattr(flows.up, "prepare", prepare)
+    monkeypatch.setattr(flows.machines.boot, "require_room", lambda *arguments: None)
     fab("local.create", "demo", "2")
     assert ("it goes on" if flags else "add --delete-data") in fab("up", "demo", *flags).stderr
