@@ -2,6 +2,7 @@
 
 import contextlib
 import io
+import sys
 from collections.abc import Iterator
 from pathlib import Path
 from subprocess import CompletedProcess
@@ -197,11 +198,15 @@ def prepare(folder: Path) -> None:
 def fab(*arguments: str) -> CompletedProcess[str]:
     """Run `fab` in this process, to its end, whatever its exit code."""
     out, err, code = io.StringIO(), io.StringIO(), 0
+    package = sys.modules["fabfile"]
     with contextlib.redirect_stdout(out), contextlib.redirect_stderr(err), invocation():
         try:
             make_program().run(["fab", *arguments])
         except SystemExit as end:
             code = int(end.code or 0)
+        finally:
+            # Invoke runs the package's file again, as a module that lacks the subpackages as attributes.
+            sys.modules["fabfile"] = package
     return CompletedProcess(arguments, code, out.getvalue(), err.getvalue())
 
 

@@ -2,12 +2,13 @@
 
 import atexit
 import shutil
-import sys
 import tempfile
 from pathlib import Path
 
 from tests.paths import ROOT
 
+# That of Debian, as on nodes.
+PYTHON = "/usr/bin/python3"
 # It has the package under the name that nodes know, without the rest of the tool.
 FOLDER = Path(tempfile.mkdtemp(prefix="sirikata-node-"))
 FOLDER.chmod(0o755)
@@ -25,4 +26,4 @@ def command(program: str, constants: dict[str, object] | None = None) -> list[st
         lines.append(f"sirikata_node.{name}")  # fails if there is no such constant
         lines.append(f"sirikata_node.{name} = {value!r}")
     lines.append(f"sys.exit(sirikata_node.{program}.main(sys.argv[1:]))")
-    return [sys.executable, "-IS", "-c", "\n".join(lines)]
+    return [PYTHON, "-IS", "-c", "\n".join(lines)]

@@ -106,6 +106,14 @@ def test_documents_for_programs_have_every_key(saved: Path, fab: Fab) -> None:
         assert fields | set(more.split()) <= set(found), command
 
 
+@pytest.mark.parametrize("saved", [path for path in CLUSTERS if path.name == "guestbook"], indirect=True)
+def test_a_home_of_format_2_keeps_the_account_and_the_release_of_its_service(saved: Path) -> None:
+    spec = Cluster(saved.name).spec()
+    [release] = spec.releases
+    assert spec.services[0].user == written(saved, "spec.json")["services"][0]["user"] != ""
+    assert [bool(Store(saved.name).archive(sha256)) for sha256, _ in release.content.archives] == [True]
+
+
 def test_its_services_are_exported_and_read_again(saved: Path) -> None:
     spec = Cluster(saved.name).spec()
     # A services file has none of an application's services.

@@ -2,11 +2,12 @@
 
 import hashlib
 from collections.abc import Callable
+from dataclasses import replace
 from pathlib import Path
 
 from rich.filesize import decimal
 
-from ...core.releases import exposure, index
+from ...core.releases import exposure, history, index
 from ...core.spec.release import Content
 from ...effects import changes
 from ...effects.files import archive, objects, source
@@ -41,6 +42,12 @@ def pack_source(session: Session, location: str, subject: str) -> Content:
             (scratch / "index").write_bytes(listing)
         paths[index_name] = f"{scratch}/index"
         sizes[index_name] = len(listing)
+
+        saved = [release.content for release in history.stored(session.spec)]
+        same = [content for content in saved if content.index == index_name]
+        if same and changes.active():
+            # A dry run downloads no archives of a colleague, and would take these files for new ones.
+            return replace(same[-1], commit="")
 
         known = session.store.listings()
         chosen, missing = index.choose_archives(sizes, known)

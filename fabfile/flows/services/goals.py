@@ -19,7 +19,7 @@ from ...core.spec.service_checks import is_url, variable_of
 from ...effects import changes, keys, time_zones
 from ...effects.files import git
 from ...effects.files.text import whole
-from ..releases import configs, images, secrets, sources, staging
+from ..releases import archives, configs, images, secrets, sources, staging
 from ..releases.acquire import acquire
 from ..session import Session
 
@@ -216,7 +216,8 @@ def _read_commit(session: Session, service: Service) -> str:
 
 
 def is_stored(session: Session, content: Content) -> bool:
-    """Whether the home has all archives of a release."""
+    """Whether the home has all archives of a release; in a dry run, also if it would download them."""
     if content.image:
         return images.is_kept(session, content)
-    return all(session.store.archive(sha256) for sha256, _ in content.archives)
+    lacking = {sha256 for sha256, _ in content.archives if not session.store.archive(sha256)}
+    return not lacking or (changes.active() and archives.locate(session, lacking).keys() == lacking)

@@ -10,14 +10,14 @@ from pathlib import Path
 import pytest
 
 from fabfile.core.errors import UsageError
-from fabfile.core.spec.release import Content
+from fabfile.core.spec.release import Content, Release
 from fabfile.effects.files.unpack import zstd
 from fabfile.flows.releases import sources
 from fabfile.flows.session import Session
 from fabfile.library.previews import preview
 from fabfile.node.releases import archives, tree
 from fabfile.node.shared.releases import layout
-from tests.builders import nodes, spec
+from tests.builders import nodes, service, spec
 from tests.flows.scripted import scripted
 
 
@@ -53,6 +53,17 @@ def test_a_dry_run_finds_the_same_release_without_packing_it(session: Session, a
     assert session.store.listings() == {}
     packed = sources.pack_source(session, str(app), "web")
     assert (foreseen[0].index, foreseen[0].bytes) == (packed.index, packed.bytes)
+
+
+def test_a_dry_run_knows_the_files_of_a_release_that_another_home_has_packed(app: Path) -> None:
+    packer = scripted(spec(), nodes())[0]
+    content = sources.pack_source(packer, str(app), "web")
+    packer.store.prune_archives([])
+    saved = spec(releases=(Release(number=1, time="", status="current", service=service(), content=content),))
+
+    foreseen = []
+    preview(lambda: foreseen.append(sources.pack_source(scripted(saved, nodes())[0], str(app), "web")))
+    assert foreseen == [content]
 
 
 def assembled(session: Session, content: Content, root: Path, monkeypatch: pytest.MonkeyPatch) -> Path:

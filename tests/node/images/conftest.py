@@ -5,7 +5,6 @@ import json
 import os
 import ssl
 import subprocess
-import sys
 import threading
 import time
 from collections.abc import Iterator
@@ -26,7 +25,7 @@ from tests.integration.minio import make_certificates
 from tests.integration.programs import require
 from tests.integration.registry import layer, save
 
-from ..launch import FOLDER
+from ..launch import FOLDER, PYTHON
 
 LOGIN = "shipper:right"
 _ADDRESS = "127.0.0.1"
@@ -60,7 +59,7 @@ class Node:
     def evaluate(self, code: str, stdin: bytes = b"") -> Any:
         """The JSON that some lines of Python print."""
         done = call(
-            [sys.executable, "-IS", "-c", _PRELUDE + code, str(FOLDER), str(self.folder)],
+            [PYTHON, "-IS", "-c", _PRELUDE + code, str(FOLDER), str(self.folder)],
             stdin=stdin,
             env={"PATH": os.environ["PATH"], "HOME": str(self.folder)},
         )
