@@ -12,7 +12,7 @@ from typing import Any
 
 import pytest
 
-from fabfile import Cluster
+from fabfile import Cluster, Service
 from fabfile.core.clusterfile.read import read_services
 from fabfile.core.clusterfile.surroundings import Surroundings
 from fabfile.core.services import file as service_file
@@ -114,6 +114,12 @@ def test_a_home_of_format_2_keeps_the_account_and_the_release_of_its_service(sav
     assert [bool(Store(saved.name).archive(sha256)) for sha256, _ in release.content.archives] == [True]
 
 
+def as_written(service: Service) -> Service:
+    """Without what the tool adds to a file's service, such as an account of its own."""
+    user = "" if service.user == f"service-{service.id}" else service.user
+    return replace(service, release="", secrets_version="", config_versions=(), user=user)
+
+
 def test_its_services_are_exported_and_read_again(saved: Path) -> None:
     spec = Cluster(saved.name).spec()
     # A services file has none of an application's services.
@@ -122,8 +128,7 @@ def test_its_services_are_exported_and_read_again(saved: Path) -> None:
         text = service_file.write(exported)
         again = read_services("services.yaml", text, Surroundings(), spec).spec.services
         assert {service.id: service for service in again} == {
-            service.id: replace(service, release="", secrets_version="", config_versions=())
-            for service in exported
+            service.id: as_written(service) for service in exported
         }
 
 
