@@ -24,6 +24,7 @@ markdown_extensions:
 
 nav:
   - Overview: README.md
+  - contents.md
   - Guides:
       - guides/tour.md
       - guides/cluster-file.md
@@ -65,6 +66,7 @@ nav:
       - operations/ec2-account.md
   - Reference:
       - reference/glossary.md
+      - reference/limits.md
       - reference/file-format.md
       - reference/services.md
       - reference/service-health.md

@@ -3,6 +3,7 @@
 from pathlib import Path
 
 from mkdocs.structure.files import File, Files
+from mkdocs.structure.pages import Page
 
 ROOT = Path(__file__).resolve().parent.parent
 TOP_PAGES = ("README.md", "CHANGELOG.md", "CONTRIBUTING.md")
@@ -14,7 +15,8 @@ def on_files(files: Files, **event) -> Files:
     return files
 
 
-def on_page_markdown(markdown: str, **_event) -> str:
+def on_page_markdown(markdown: str, page: Page, **_event) -> str:
     """Adapt the links into and out of docs/, which is the top folder of the site."""
     markdown = markdown.replace("](docs/", "](")
-    return markdown.replace("](../../", "](../")
+    to_docs = "../" * page.file.src_uri.count("/")
+    return markdown.replace(f"]({to_docs}../", f"]({to_docs}")

@@ -172,9 +172,17 @@ def test_every_path_that_a_page_names_exists(page: str, path: str) -> None:
     assert (ROOT / path).exists() or (ROOT / f"{path}.py").exists(), f"{page}: {path}"
 
 
-def test_the_readme_leads_to_every_page() -> None:
-    text = README.read_text()
-    assert [page.name for page in PAGES if page != README and f"({relative(page)})" not in text] == []
+def test_the_readme_leads_to_the_contents_and_they_to_every_page() -> None:
+    contents = DOCS / "contents.md"
+    assert f"({relative(contents)})" in README.read_text()
+
+    text = contents.read_text()
+    others = [page for page in PAGES if page not in (README, contents)]
+    assert [page.name for page in others if f"({page.relative_to(DOCS, walk_up=True)})" not in text] == []
+
+
+def test_the_readme_is_short() -> None:
+    assert len(README.read_text().split()) <= 1200
 
 
 def test_the_picture_shows_the_tour_of_today() -> None:
