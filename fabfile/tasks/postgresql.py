@@ -3,9 +3,9 @@
 from collections.abc import Callable
 from typing import Any
 
-from ..core.errors import Unfinished
+from ..core.errors import Unfinished, named
 from ..core.spec.database import PORT, Database
-from . import accepts, cluster_named, node_named, options, show, task
+from . import accepts, cluster_named, clusterfile, node_named, options, show, task
 from .options import database as flags
 from .show.output import line
 lazy from ..core.postgresql.status import DatabaseView
@@ -126,12 +126,14 @@ def check_backup(c: Any, name: str, id: str, time: str = "", json: bool = False)
 @task(
     changes=True,
     help={
-        **_ID,
-        "time": "the moment to return to: '2026-12-24 18:30' (default: the last one in the backups)",
+        "id": "the database's id; with --into also ID/NAME",
+        "time": "the moment to return to: '2026-12-24 18:30' (default: the latest)",
+        "into": "only load a copy: into a new database NAME beside it, or into another ID or ID/NAME",
         "source": "the repository from which to create a new database, in the format of --to",
         "address": "the address of a database that is created: an unused one, or auto (default)",
         "port": f"its port (default {PORT})",
-        "delete_data": "restore it even if it does not run, so that its latest writes cannot be stored",
+        "delete_data": "restore it even if it does not run, so that its latest writes cannot be stored;"
+        " with --into, replace an existing database without a question",
     },
 )
 def restore(
@@ -143,13 +145,28 @@ def restore(
     address: str = "auto",
     port: str = str(PORT),
     delete_data: bool = False,
+    into: str | None = None,
+    json: bool = False,
 ) -> None:
-    """Return a database to its state at an earlier moment.
+    """Return a database to its state at an earlier moment, or copy that state.
 
     Its current state stays in the backups, so another restore can undo this restore.
     """
     typed, cluster = options.parse.Typed(), cluster_named(c, name)
     moment = options.parse.moment(typed, time)
+    if into is not None:
+        of_new_server = {"source": source, "address": address != "auto", "port": port != str(PORT)}
+        for flag in filter(of_new_server.get, of_new_server):
+            typed.problem(flag, f"is for a new server, and {named('into')} for a running one: leave one out")
+        if not into:  # as from a variable that is not set, which must not rewind the original
+            typed.problem("into", "needs a name")
+        typed.refuse(cluster.spec)
+        confirm = clusterfile.confirm if clusterfile.has_terminal() else None
+        copy = cluster.copy_database(id, into, moment, delete_data=delete_data, confirm=confirm)
+        show.postgresql.copied(copy, as_json=json)
+        return
+    if json:
+        typed.problem("json", f"needs {named('into')}")
     wanted = Database(
         id=id, address=address, port=typed.number(port, "port", instead=PORT), backup=source.rstrip("/")
     )

@@ -106,6 +106,49 @@ def test_a_check_restores_the_backups_beside_the_running_database(db: Running, f
     assert Writer(db.url).query("select pg_postmaster_start_time()", patience=30) == started
 
 
+def other_databases(db: Running) -> list[str]:
+    query = "select datname from pg_database where not datistemplate and datname not in ('db', 'postgres')"
+    return Writer(db.url).query(query, patience=30)
+
+
+def test_an_earlier_moment_appears_beside_the_database_which_keeps_its_writes(db: Running) -> None:
+    writer = Writer(db.url)
+    writer.query("insert into counter values (1), (2)")
+    moment = now()
+    writer.query("delete from counter where n = 1; insert into counter values (3)")
+    command = ("postgresql.restore", "db", f"--time={moment}", "--into=earlier")
+    assert (
+        "db/earlier: create it" in db.cluster.home.ok("--dry", command[0], db.cluster.name, *command[1:]).out
+    )
+    assert other_databases(db) == []
+
+    copy = json.loads(db.cluster.ok(*command, "--json").out)
+    assert (copy["name"], copy["owner"], copy["replaced"]) == ("earlier", "db", False)
+    earlier = Writer(f"{db.url.rpartition('/')[0]}/earlier")
+    assert (earlier.query("select n from counter order by n"), numbers(db)) == (["1", "2"], ["2", "3"])
+
+    # The present state includes a write whose WAL is not archived yet.
+    writer.query("insert into counter values (4)")
+    refused = db.cluster.fab("postgresql.restore", "db", "--into=earlier")
+    assert (refused.exit, "--delete-data" in refused.err) == (2, True), refused
+    db.cluster.ok("postgresql.restore", "db", "--into=earlier", "--delete-data")
+    assert earlier.query("select n from counter order by n") == ["2", "3", "4"]
+    writer.query("drop database earlier")
+
+
+def test_a_copy_whose_command_is_killed_leaves_nothing(db: Running) -> None:
+    primary = db.cluster.machine(db.primary)
+    Writer(db.url).query("insert into counter select generate_series(1, 1000000)", patience=60)
+    with db.cluster.home.start("postgresql.restore", db.cluster.name, "db", "--into=earlier") as command:
+        eventually(lambda: other_databases(db), within=90, what="the copy is being loaded")
+        command.kill()
+
+    def is_clean() -> bool:
+        return other_databases(db) == [] and primary.said("ls /var/lib/postgresql/*") == "db"
+
+    eventually(is_clean, within=60, what="the node has cleaned up")
+
+
 def test_with_damaged_or_missing_wal_the_present_data_stays(db: Running, folder: Path) -> None:
     db.cluster.ok("service.add", "app", "/usr/bin/sleep infinity", "--after=db")
     archived_row(db, folder, 6)

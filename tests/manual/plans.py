@@ -181,6 +181,10 @@ BACKUPS_PAGES = (
             "Rehearse a restore": _BACK_UP_ORDERS,
             "Recover one table": f"{_SHOP_SQL} <<<'delete from orders where id = 1; {_NEW_ORDER}'",
             "Remove the copy": _CHECK_ORDERS,
+            "Get deleted rows back": "fab service.add shop web '/usr/bin/sleep infinity' --database=db",
+            "Copy production into staging": f"{_SHOP_SQL} <<<'select count(*) from orders' | grep -x 5 &&"
+            " fab postgresql.add shop staging-db --port=5500",
+            "Point-in-time recovery": "fab postgresql.remove shop staging-db --delete-data",
         },
     ),
 )

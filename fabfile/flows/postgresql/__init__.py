@@ -3,6 +3,7 @@
 lazy from . import backups as backups
 lazy from . import commands as commands
 lazy from . import copies as copies
+lazy from . import copying as copying
 lazy from . import password as password
 lazy from . import phase as phase
 lazy from . import restart as restart

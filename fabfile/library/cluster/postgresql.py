@@ -1,13 +1,15 @@
 """Run, back up and restore PostgreSQL, with a replica on every node."""
 
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 lazy from datetime import datetime
 
 from ... import flows
 from ...core.spec.database import Database
 from .access import Access
+lazy from ...core.postgresql.copying import DatabaseCopy
 lazy from ...core.postgresql.repository import BackupCheck, Repository
 lazy from ...core.postgresql.status import DatabaseView
+lazy from ...core.preview import Step
 
 
 class PostgresqlMethods(Access):
@@ -75,6 +77,25 @@ class PostgresqlMethods(Access):
         wanted = Database(id=database, address="auto") if isinstance(database, str) else database
         restore = flows.postgresql.restore.restore
         return self._do_with_passwords("postgresql.restore", restore, wanted, moment, delete_data=delete_data)
+
+    def copy_database(
+        self,
+        database: str,
+        into: str,
+        moment: datetime | None = None,
+        *,
+        delete_data: bool = False,
+        confirm: Callable[[Sequence[Step]], bool] | None = None,
+    ) -> DatabaseCopy:
+        """Load a database from its backups into another one, as it was at a moment or is now.
+
+        Each is ID, or ID/NAME; `into` may also be a name beside the original, which keeps taking writes.
+        An existing one is replaced only with `delete_data`, or if `confirm` agrees to the steps.
+        """
+        copy = flows.postgresql.copying.copy
+        return self._do(
+            "postgresql.restore", copy, database, into, moment, delete_data=delete_data, confirm=confirm
+        )
 
     def remove_database(self, database_id: str, *, delete_data: bool = False) -> None:
         """Stop a database, and delete its copies.  Raises UsageError without `delete_data`."""

@@ -8,20 +8,15 @@ import json
 import os
 import sys
 from collections.abc import Callable
-from contextlib import AbstractContextManager, ExitStack
+from contextlib import ExitStack
 from dataclasses import replace
 from datetime import datetime
 from typing import Any
 
-from .. import locks
 from ..shared.messages import Target
-from . import dumps, extensions, repository, restore, scratch, trial
+from . import dumps, extensions, extraction, repository, restore, scratch, trial
 from .repository import Repository
 from .server import Failure, Server, installed, write_file
-
-
-def _lock(server: Server) -> AbstractContextManager[None]:
-    return locks.held(f"/run/sirikata-backups-{server.id}.lock")
 
 
 def _nightly(backups: Repository) -> None:
@@ -30,7 +25,7 @@ def _nightly(backups: Repository) -> None:
     # Without the lock at first, since the node's monitor takes a held lock for a backup.
     if not repository.is_due(backups, now):
         return
-    with _lock(backups.server):
+    with backups.server.lock():
         if repository.is_due(backups, now):
             repository.back_up(backups)
 
@@ -38,6 +33,7 @@ def _nightly(backups: Repository) -> None:
 _ACTIONS: dict[str, Callable[..., object]] = {
     "try-settings": lambda backups, **options: trial.rejected(backups.server, **options),
     "extensions": lambda backups: extensions.missing(replace(backups.server, patience=5)),
+    "databases": lambda backups: extraction.databases(backups.server),
     "inventory": repository.inventory,
     "create": repository.create,
     "upgrade": repository.upgrade,
@@ -53,13 +49,13 @@ _ACTIONS: dict[str, Callable[..., object]] = {
     "clean": lambda backups: restore.clean(backups.server),
 }
 # The others wait for each other, also for one whose command was interrupted.
-_CONCURRENT = ("try-settings", "extensions", "inventory", "nightly")
+_CONCURRENT = ("try-settings", "extensions", "databases", "inventory", "nightly")
 
 
 def _perform(action: str, server: Server, options: dict[str, Any]) -> object:
     with ExitStack() as stack:
         if action not in _CONCURRENT:
-            stack.enter_context(_lock(server))
+            stack.enter_context(server.lock())
 
         configuration = server.etc / "pgbackrest.conf"
         if "configuration" in options:

@@ -8,12 +8,15 @@ import shutil
 from collections.abc import Callable, Iterable, Mapping
 from dataclasses import replace
 from pathlib import Path
+from typing import TypeVar
 
 from ..files import read_text
 from ..shared.messages import Target
 from . import scratch
 from .repository import Repository
 from .server import Failure, Server, make_folder, output, remove_folder, write_file
+
+T = TypeVar("T")
 
 _MIB = 1 << 20
 _SEGMENT = 16 * _MIB
@@ -51,19 +54,28 @@ def prepare(repository: Repository, target: Target, settings: Mapping[str, str],
 
 def check(repository: Repository, target: Target, settings: Mapping[str, str]) -> dict[str, object]:
     """Restore, verify all tables and B-tree indexes, and delete the result.  Raises Failure."""
-    result: dict[str, object] = {}
 
-    def inspect(server: Server) -> None:
+    def inspect(server: Server) -> dict[str, object]:
+        result: dict[str, object] = {}
         names = server.query("select datname from pg_database where not datistemplate order by 1")
         result["databases"] = names.splitlines()
         result["size"] = int(server.query("select sum(pg_database_size(oid)) from pg_database"))
         result["time"] = server.query("select to_json(pg_last_xact_replay_timestamp())").strip('"')
         place = (f"--host={server.sockets}", f"--port={server.port}")
         output(*server.client(server.program("pg_amcheck"), "--all", "--install-missing", *place))
+        return result
 
-    _restore(repository, target, settings, False, inspect)
+    return examine(repository, target, settings, inspect)
+
+
+def examine(
+    repository: Repository, target: Target, settings: Mapping[str, str], inspect: Callable[[Server], T]
+) -> T:
+    """Restore, return what `inspect` makes of the running scratch server, and delete it.  Raises Failure."""
+    results: list[T] = []
+    _restore(repository, target, settings, False, lambda server: results.append(inspect(server)))
     clean(repository.server)
-    return result
+    return results[0]
 
 
 def install(live: Server) -> None:

@@ -3,9 +3,11 @@
 import os
 import shutil
 import subprocess
+from contextlib import AbstractContextManager
 from dataclasses import dataclass
 from pathlib import Path
 
+from .. import locks
 from . import sessions
 
 # The child gets SIGQUIT, PostgreSQL's immediate shutdown, if this program is killed: setpriv(1).
@@ -34,16 +36,27 @@ class Server:
     def program(self, name: str) -> str:
         return f"/usr/lib/postgresql/{self.version}/bin/{name}"
 
+    @property
+    def session_options(self) -> str:
+        return sessions.options(self.version)
+
+    def lock(self) -> AbstractContextManager[None]:
+        """Wait for the backup, the restore or the copy that runs on this node, and keep others waiting."""
+        return locks.held(f"/run/sirikata-backups-{self.id}.lock")
+
+    def connection(self, database: str) -> str:
+        """libpq's connection string."""
+        name = database.replace("\\", "\\\\").replace("'", "\\'")
+        return f"host={self.sockets} port={self.port} dbname='{name}' connect_timeout=10"
+
     def client(self, *command: str) -> tuple[str, ...]:
         """The command line for a program that connects to this server."""
         limit = ("timeout", str(self.patience)) if self.patience else ()
-        return (*limit, "env", f"PGOPTIONS={sessions.options(self.version)}", *command)
+        return (*limit, "env", f"PGOPTIONS={self.session_options}", *command)
 
     def query(self, sql: str, database: str = "postgres") -> str:
         """The rows of a query, one on each line.  Raises Failure."""
-        name = database.replace("\\", "\\\\").replace("'", "\\'")
-        connection = f"host={self.sockets} port={self.port} dbname='{name}' connect_timeout=10"
-        return output(*self.client(self.program("psql"), "-XAtqc", sql, connection)).strip()
+        return output(*self.client(self.program("psql"), "-XAtqc", sql, self.connection(database))).strip()
 
     def control_data(self) -> dict[str, str]:
         """The fields of pg_controldata(1), by their labels."""

@@ -11,6 +11,22 @@ from .contract import VOLUMES_FOLDER
 # Local nodes have no power of their own, and a replica in memory returns empty, like a new disk.
 NEVER_BEHIND = ("overlay", "tmpfs")
 
+# Bytes that a node must have free beside a copy of a database, for its WAL.
+COPY_RESERVE = 1 << 30
+
+
+@dataclass(frozen=True)
+class CopyOrder:
+    """The database `source` is to become `name`, and all of it the `owner`'s.
+
+    `standby_room`: the free bytes of the nodes that follow the primary.
+    """
+
+    source: str
+    name: str
+    owner: str
+    standby_room: dict[str, int]
+
 
 @dataclass(frozen=True)
 class Danger:

@@ -5,6 +5,7 @@ from datetime import datetime
 
 from ...core.pacemaker.addresses import bracketed
 from .output import document, line, present, table
+lazy from ...core.postgresql.copying import DatabaseCopy
 lazy from ...core.postgresql.repository import BackupCheck, Repository
 lazy from ...core.postgresql.status import CopyView, DatabaseView
 
@@ -69,6 +70,15 @@ def checked(check: BackupCheck, *, as_json: bool = False) -> None:
         return
     line(f"restored the state of {_local(check.time)} on {check.node}, {_bytes(check.size)}")
     line(f"no corruption in the tables and B-tree indexes of: {', '.join(check.databases)}")
+
+
+def copied(copy: DatabaseCopy, *, as_json: bool = False) -> None:
+    """A database that was loaded from the backups."""
+    if as_json:
+        document(copy)
+        return
+    line(f"{copy.server}/{copy.name} is a copy of {copy.source}, and belongs to the role {copy.owner}")
+    line(f"it has {_bytes(copy.size)}, with the commits up to {_local(copy.time)}")
 
 
 def backups(found: Repository, *, as_json: bool = False) -> None:
