@@ -155,6 +155,8 @@ presets:
     map: "{{ 'servermap %s %s %s' % (n, internal, external) if servermap == 'tabular' else '' }}"
     # Its commander knows this command only once the space listens for object hosts.
     health: "http://ADDRESS:{{ commander }}/space.server.objects.count"
+    # Its own shutdown takes 5 s, but it often hangs then.  It has nothing to save, and its object hosts stop first.
+    stop_timeout: 6
     log: "{{ log_file }}"
 
   oh:

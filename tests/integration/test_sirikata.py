@@ -148,7 +148,7 @@ def test_a_new_world_has_its_objects_and_raises_no_alert(cluster: Cluster, serve
 def test_the_objects_return_after_a_process_is_killed_which_is_no_critical_alert(
     world: World, service: str, table: list[Row]
 ) -> None:
-    """Before pinto starts again, the host and then the spaces take 5 s to stop."""
+    """Before pinto starts again, the host takes 5 s to stop, and then the spaces 6 s."""
 
     def incident() -> Any:
         return world.monitor_state()["incidents"].get(f"failure {service}")

@@ -157,3 +157,11 @@ def test_objects_find_their_spaces_by_the_server_map(processes: Processes, pacem
     ports = [start_space(processes, number, *servermap)[1] for number in (1, 2)]
     start(processes, "cppoh", *servermap)
     soon(lambda: [active(port) for port in ports] == [2, 2], what="all objects have entered")
+
+
+def test_a_space_hangs_in_its_shutdown(processes: Processes) -> None:
+    write_map_and_scene(processes)
+    space, _ = start_space(processes, 1, *TABULAR)
+    space.terminate()
+    with pytest.raises(subprocess.TimeoutExpired):
+        space.wait(6)

@@ -4,6 +4,7 @@ from collections.abc import Iterator, Mapping
 
 from ..report import listed
 from ..services.capacity import crowds
+from ..sirikata import pinning
 from ..spec.capabilities import may_run
 from ..spec.cluster import ClusterSpec
 from ..spec.node import node_name
@@ -90,7 +91,8 @@ def _confined(spec: ClusterSpec, service: Service) -> Gap:
         holder = f"only {nodes[0]}" if nodes else "no node"
         text = f"{service.id} needs the capability {capability}, which {holder} has"
         return Gap("service", subjects, text, "Give that type or capability to two nodes")
-    return Gap("service", subjects, f"{service.id} is bound to {listed(nodes)}", "Remove 'failover: false'")
+    remedy = pinning.remedy(spec.name, service) or "Remove 'failover: false'"
+    return Gap("service", subjects, f"{service.id} is bound to {listed(nodes)}", remedy)
 
 
 def _lost_data(spec: ClusterSpec, service: Service) -> str:
@@ -108,4 +110,6 @@ def _followers(spec: ClusterSpec, direct: list[Gap]) -> Iterator[Gap]:
                 continue
             stopping.append(service.id)
             remedy = "Remove 'with'" if leader in service.beside else "Write 'depends-on' instead of 'after'"
+            if pinning.is_preset(service):
+                remedy = f"Sirikata needs that order, so let {leader} move"
             yield Gap("service", (service.id,), f"{service.id} stops whenever {leader} does", remedy)

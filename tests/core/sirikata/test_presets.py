@@ -1,6 +1,7 @@
 """Presets: the table, and the services that it makes."""
 
 import shlex
+from dataclasses import replace
 from pathlib import Path
 
 import pytest
@@ -21,7 +22,9 @@ from fabfile.core.sirikata.presets import (
 )
 from fabfile.core.spec.relations import set_problems
 from fabfile.core.spec.service import Service, validate
+from fabfile.core.survival import placement
 from fabfile.tasks.sirikata import outline
+from tests.core.clusterfile.files import parsed
 from tests.paths import ROOT
 
 FILE = ROOT / "data" / "sirikata" / "presets.yaml"
@@ -418,3 +421,35 @@ def test_a_damaged_template_in_the_table_is_a_sentence() -> None:
     )
     with pytest.raises(UsageError, match="the preset pinto cannot be rendered: 'roof' is undefined"):
         plan(table, "pinto", {}, EMPTY)
+
+
+@pytest.mark.parametrize(
+    ("given", "remedies"),
+    [
+        ({}, {"oh1": "--storage=cassandra"}),
+        ({"storage": "cassandra"}, {}),
+        (
+            {"storage": "cassandra", "servermap": "tabular", "spaces": "1"},
+            {"space1": "--servermap=http", "oh1": "let space1 move"},
+        ),
+        (
+            {"storage": "cassandra", "cseg": "client", "spaces": "1"},
+            {"cseg": "--cseg=uniform", "space1": "let cseg move", "oh1": "let space1 move"},
+        ),
+    ],
+)
+def test_a_world_that_would_not_survive_is_told_its_own_options(
+    given: dict[str, str], remedies: dict[str, str]
+) -> None:
+    services = tuple(planned.service for planned in world(EMPTY, **given).values())
+    gaps = placement.gaps(replace(parsed({"name": "demo"}).spec, services=services))
+    assert [gap.subjects[0] for gap in gaps] == list(remedies)
+    for gap in gaps:
+        assert remedies[gap.subjects[0]] in gap.remedy
+
+
+def test_a_space_is_killed_just_after_its_own_shutdown_but_a_host_has_time_to_save() -> None:
+    planned = world()
+    assert planned["space1"].service.stop_timeout == 6
+    assert planned["oh1"].service.stop_timeout is None
+    assert "space1" in planned["oh1"].service.after

@@ -166,14 +166,16 @@ class Program:
         self.ending.set()
         return {}
 
-    def wait(self):
-        """Run until a signal or a command ends it."""
+    def wait(self, *, hangs=False):
+        """Run until a signal or a command ends it.  If it `hangs`, only a further signal does."""
         if FAULTS.get(self.name) == "aborts once ready":
             time.sleep(1)
             self._abort()
         self.ending.wait()
         self.log("shuts down")
         time.sleep(SHUTDOWN)
+        if hangs:
+            threading.Event().wait()
         if self["pid-file"] and os.path.exists(self["pid-file"]):
             os.unlink(self["pid-file"])
         os._exit(0)
