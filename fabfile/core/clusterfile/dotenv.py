@@ -10,7 +10,7 @@ from dataclasses import dataclass, field
 
 from .. import limits
 from ..errors import Problem, UsageError
-from .variables import Unset, expand
+from .variables import TOO_LARGE, Unset, expand
 
 _NAME = re.compile(r"[\w.\[\]-]+")
 _BLANK = r"[^\S\n]"
@@ -38,6 +38,7 @@ class Dotenv:
 
     problems  of the lines that cannot be read, by the variables that these may have meant to set
     allows_unset  whether a variable that is not set is empty, as in Compose
+    unset         the place and a sentence for each such variable
     has_secrets   whether its values are secrets, in which nobody would see a mistake
     """
 
@@ -45,6 +46,7 @@ class Dotenv:
     problems: dict[str, Problem] = field(default_factory=dict)
     allows_unset: bool = False
     has_secrets: bool = False
+    unset: list[tuple[str, str]] = field(default_factory=list)
 
     def get(self, name: str) -> str | None:
         """The value of a variable; None if it has none.  Raises UsageError if its line cannot be read."""
@@ -63,11 +65,12 @@ def parse(
 ) -> Dotenv:
     """The variables of a text with Unix line ends; `path` is what problems call it.  They show no value.
 
-    Values may refer to `environment`, and else to earlier lines.
+    Values may refer to `environment`, and else to earlier lines.  Raises UsageError if they grow too large.
     """
     dotenv = Dotenv(allows_unset=allows_unset, has_secrets=has_secrets)
     position = 0
     line = 1
+    length = 0
     while True:
         start = _end_of(_NEXT, text, position)
         if start == len(text):
@@ -78,6 +81,9 @@ def parse(
         if entry := _ENTRY.match(text, start):
             position = entry.end()
             _add(dotenv, place, entry, environment)
+            length += len(dotenv.values.get(entry["name"], ""))
+            if length > limits.FILE:
+                raise UsageError(Problem(place, "", TOO_LARGE))
         else:
             position = _end_of(_LINE, text, start)
             problem = Problem(place, "", "expected NAME=VALUE, with a name that has no spaces")
@@ -114,6 +120,7 @@ def _add(dotenv: Dotenv, place: str, entry: re.Match[str], environment: Mapping[
         return
 
     if dotenv.allows_unset:
+        dotenv.unset += [(place, f"{name}: {error}") for error in errors if isinstance(error, Unset)]
         errors = [error for error in errors if not isinstance(error, Unset)]
     if dotenv.has_secrets and value is not None:
         errors += _secret_errors(entry, value)

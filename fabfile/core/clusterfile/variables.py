@@ -18,6 +18,8 @@ _DEEPEST = 10  # defaults within defaults
 # Anything else after a dollar sign may be the end of a password, so messages do not show it.
 _MEANT_AS_VARIABLE = re.compile(r"""(?<![^\s=:/"'])\$[A-Z_][A-Z0-9_]*\b""")
 
+TOO_LARGE = f"with its variables, the file exceeds the limit of {limits.FILE >> 20} MiB"
+
 # Returns the value of a variable, or None if it is not set.
 Lookup = Callable[[str], str | None]
 
@@ -29,16 +31,21 @@ class Unset(str):
 def substitute(document: Document, lookup: Lookup) -> list[tuple[int, str]]:
     """Replace the variables in all values of a document, once.  Returns the errors, each with its line."""
     located: list[tuple[int, str]] = []
+    length = 0
 
     def walk(value: Any, path: Path) -> Any:
+        nonlocal length
         if isinstance(value, dict):
             return {key: walk(item, (*path, key)) for key, item in value.items()}
         if isinstance(value, list):
             return [walk(item, (*path, index)) for index, item in enumerate(value)]
-        if not isinstance(value, str):
+        if not isinstance(value, str) or length > limits.FILE:
             return value
         errors: list[str] = []
         text = expand(value, lookup, errors)
+        length += len(text)
+        if length > limits.FILE:
+            errors.append(TOO_LARGE)
         located.extend((document.line(path), error) for error in errors)
         if text != value:
             document.substituted.add(text.strip())

@@ -4,7 +4,7 @@ import re
 from typing import Any
 
 from ...node.shared import words
-from . import secrets, syntax
+from . import syntax, values
 from .draft import Draft
 
 _SHELLS = ("sh", "bash", "ash", "dash")
@@ -16,17 +16,16 @@ _PLAIN = re.compile(r"[\w.,:@%+=/-]+")
 def remove_passwords(draft: Draft, name: str) -> None:
     """Let a service's scripts read their passwords from variables, and refuse other commands with one."""
     entry = draft.entries[name]
-    passwords = secrets.passwords(draft)
     for key in ("command", "entrypoint", "ready"):
         command = words.split(entry[key]) if isinstance(entry.get(key), str) else syntax.texts(entry.get(key))
         if _is_script(command, entry if key == "command" else {}):
-            script = _with_variables(draft, name, command[-1], passwords)
+            script = _with_variables(draft, name, command[-1])
             if script != command[-1]:
                 command[-1] = script
                 entry[key] = command
 
         line = " ".join(command)
-        if not (secrets.has_any(line, passwords) or _URL_WITH_PASSWORD.search(line)):
+        if not (draft.passwords.occur_in(line) or _URL_WITH_PASSWORD.search(line)):
             continue
         if key == "ready":
             del entry[key]
@@ -45,15 +44,15 @@ def _is_script(command: list[str], entry: dict[str, Any]) -> bool:
     return whole[0].rpartition("/")[2] in _SHELLS and whole[1].endswith("c")
 
 
-def _with_variables(draft: Draft, name: str, script: str, passwords: set[str]) -> str:
+def _with_variables(draft: Draft, name: str, script: str) -> str:
     """A shell replaces no variable within single quotes, so such a password stays."""
     entry = draft.entries[name]
+    passwords = draft.passwords.within(script)
     for password in sorted(filter(_PLAIN.fullmatch, passwords), key=lambda text: (-len(text), text)):
-        parts = re.split(secrets.pattern(password), script)
+        parts = re.split(values.as_word(password), script)
         if len(parts) == 1 or any(part.count("'") % 2 for part in parts) or "<<" in script:
             continue
-        known = [secret for secret, value in draft.secrets.items() if value == password]
-        own = [secret for secret in known if secret in entry.get("secret", ())]
+        own = [secret for secret in entry.get("secret", ()) if draft.secrets[secret] == password]
         secret = own[0] if own else draft.add_secret(name, "script.password", password)
         entry["secret"] = list(dict.fromkeys([*entry.get("secret", ()), secret]))
         script = f"${{{secret}}}".join(parts)

@@ -34,13 +34,12 @@ def is_internal(project: Project, name: str) -> bool:
 
 def _reached(draft: Draft, name: str) -> list[str]:
     """The ids of the services with which it shares a network; empty if that is true of all."""
-    others = [other for other in draft.project.services if other != name]
-    neighbours = [other for other in others if relations.share_a_network(draft.project, name, other)]
+    members = relations.members(draft.project, relations.networks_of(draft.project, name))
     # The file of an application may be allowed to use the services of other files.
     is_cut_off = bool(draft.app) and is_internal(draft.project, name)
-    if neighbours == others and not is_cut_off:
+    if len(members) == len(draft.project.services) and not is_cut_off:
         return []
-    return [draft.ids[other] for other in neighbours] or [NOTHING]
+    return [draft.ids[other] for other in members if other != name] or [NOTHING]
 
 
 def _forbids_new_privileges(project: Project, name: str) -> bool:

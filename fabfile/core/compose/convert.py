@@ -14,10 +14,12 @@ from ..files.yaml import dump
 from ..services.file import with_plain_on
 from ..spec.database import NO_PASSWORD
 from . import (
+    browsers,
     commands,
     disks,
     images,
     names,
+    nesting,
     ports,
     proxies,
     reading,
@@ -81,6 +83,9 @@ def convert(
     name = name or names.cluster(project)
     draft = Draft(project, name, app, folder, names.ids(project), servers.replace_all(project))
     draft.clients = {server: relations.clients(draft, server) for server in draft.servers}
+    draft.passwords = secrets.passwords(draft)
+    draft.private = secrets.private_values(draft)
+    nesting.share_inner_folders(draft)
     disks.choose(draft)
     main = ports.main_service(draft, routes)
     for container in project.services:
@@ -90,6 +95,8 @@ def convert(
             own_ports = ports.convert(draft, container, routes, main)
             draft.entries[container] = service.convert(draft, container, own_ports)
             commands.remove_passwords(draft, container)
+    for container in draft.containers:
+        browsers.advise(draft, container)
     _advise(draft)
 
     text = _text(draft)
@@ -120,7 +127,7 @@ def _server_entry(draft: Draft, name: str) -> dict[str, Any]:
     if server.logins:
         options["container-logins"] = {user: _login_secret(draft, name, user) for user in server.logins}
     if server.script:
-        is_secret = secrets.has_any(server.script, secrets.private_values(draft))
+        is_secret = draft.private.occur_in(server.script)
         options["init"] = draft.add_file(f"{server.id}-init.sql", server.script, is_secret=is_secret)
         draft.project.note("replaced", f"{name}: its init scripts by {options['init']}")
     return {server.kind: options}
@@ -150,12 +157,16 @@ def _review_top(project: Project, path: str) -> None:
 def _advise(draft: Draft) -> None:
     project = draft.project
     lasting = [name for name in draft.containers if "run-once" not in draft.entries[name]]
-    restarted = [name for name in lasting if roles.is_restarted(project, name)]
+    restarted = {name for name in lasting if roles.is_restarted(project, name)}
     for name in lasting:
         is_exception = restarted or "restart" in project.services[name]
         if name not in restarted and is_exception and not project.services[name].get("ports"):
             text = f"{name} is started again whenever it ends. If it is to run once, add 'run-once: true'"
             project.note("to-do", text)
+
+    if any(server.kind == "postgresql" for server in draft.servers.values()):
+        for name in draft.containers:
+            servers.note_older_client(project, name)
 
     domains = str([entry["domain"] for entry in draft.entries.values() if "domain" in entry])
     if f"{draft.name}.example.org" in domains:

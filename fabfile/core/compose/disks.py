@@ -28,11 +28,11 @@ def has_disk(draft: Draft, name: str) -> bool:
 def partners(draft: Draft, name: str, mount: Mount) -> list[str]:
     """The id of the first service with the same disk, unless it is that one."""
     sharers = sources.sharers(draft.project, name, mount)
-    earlier = [other for other in sharers if other in draft.entries and other not in draft.servers]
-    if not earlier:
+    first = next((other for other in sharers if other in draft.entries and other not in draft.servers), "")
+    if not first:
         return []
-    draft.project.note("replaced", f"{name} runs on the node of {earlier[0]}, whose disk it shares")
-    return [draft.ids[earlier[0]]]
+    draft.project.note("replaced", f"{name} runs on the node of {first}, whose disk it shares")
+    return [draft.ids[first]]
 
 
 def options(draft: Draft, source: str) -> dict[str, str]:

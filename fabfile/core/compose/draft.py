@@ -2,7 +2,9 @@
 
 import posixpath
 import re
+from collections.abc import Collection
 from dataclasses import dataclass, field
+from functools import cached_property
 from typing import Any
 
 from ..clusterfile.keys import SECRETS_FOLDER
@@ -10,6 +12,7 @@ from ..spec.application import Application
 from . import names
 from .project import Project
 from .servers import Server
+from .values import Values
 
 
 @dataclass
@@ -23,6 +26,8 @@ class Draft:
     clients    the containers that may use each server
     volumes    the name of each volume, by what it replaces
     disks      the content of those that need a replicated disk, likewise
+    passwords  the secret values of the project
+    private    those, and what else it has taken from `.env` and the environment
     files      the texts of new files, by their absolute paths
     """
 
@@ -35,8 +40,11 @@ class Draft:
     entries: dict[str, dict[str, Any]] = field(default_factory=dict)
     clients: dict[str, set[str]] = field(default_factory=dict)
     volumes: dict[str, str] = field(default_factory=dict)
+    volume_names: set[str] = field(default_factory=set)
     disks: dict[str, str] = field(default_factory=dict)
     secrets: dict[str, str] = field(default_factory=dict, repr=False)
+    passwords: Values = field(default_factory=Values, repr=False)
+    private: Values = field(default_factory=Values, repr=False)
     files: dict[str, str] = field(default_factory=dict, repr=False)
 
     @property
@@ -49,10 +57,14 @@ class Draft:
         """The start of its ids in the cluster."""
         return Application(name=self.app).prefix if self.app else ""
 
-    @property
-    def containers(self) -> list[str]:
-        """The names of the services that remain containers."""
-        return [name for name in self.project.services if name not in self.servers]
+    @cached_property
+    def containers(self) -> Collection[str]:
+        """The names of the services that remain containers, in their order."""
+        return dict.fromkeys(name for name in self.project.services if name not in self.servers)
+
+    @cached_property
+    def taken_ids(self) -> set[str]:
+        return set(self.ids.values())
 
     def path(self, in_compose: str) -> str:
         """A path of the project as the cluster file has it."""
@@ -64,8 +76,8 @@ class Draft:
         prefixed = re.sub(r"\W", "_", f"{self.ids[service]}_{variable}", flags=re.ASCII).upper()
         name = variable if variable.isascii() and variable.isidentifier() else prefixed
         # `up` prefers the variables of this computer to the secrets file.
-        taken = {**self.project.surroundings.environment, **self.secrets}
-        while taken.get(name, value) != value:
+        environment = self.project.surroundings.environment
+        while self.secrets.get(name, environment.get(name, value)) != value:
             name = f"{name}_" if name.startswith(prefixed) else prefixed
         self.secrets[name] = value
         return name

@@ -5,7 +5,7 @@ import re
 from typing import Any
 
 from ..spec.mounts import contains
-from .project import Project
+from .project import Project, remembered
 
 
 def is_pulled(service: dict[str, Any]) -> bool:
@@ -18,13 +18,20 @@ def is_pulled(service: dict[str, Any]) -> bool:
 def build_of(project: Project, name: str) -> dict[str, Any] | None:
     """The build that makes the image of a service, which may be another service's; None if it is pulled."""
     service = project.services[name]
-    builders = [service] if "build" in service else project.services.values()
-    for builder in builders:
-        if not is_pulled(builder) and builder.get("image") == service.get("image"):
-            return {"context": ".", "dockerfile": "Dockerfile", **builder["build"]}
-    return None
+    builder = service if "build" in service else _builders(project).get(service.get("image"))
+    if builder is None or is_pulled(builder):
+        return None
+    return {"context": ".", "dockerfile": "Dockerfile", **builder["build"]}
 
 
+@remembered
+def _builders(project: Project) -> dict[str | None, dict[str, Any]]:
+    """The first service that builds each image."""
+    builders = [service for service in project.services.values() if not is_pulled(service)]
+    return {builder.get("image"): builder for builder in reversed(builders)}
+
+
+@remembered
 def stage(project: Project, name: str) -> list[tuple[str, list[str]]]:
     """The instructions of the stage that is built, and of those that it starts from, each with its words."""
     build = build_of(project, name)
@@ -52,6 +59,15 @@ def origin(project: Project, name: str) -> str:
 def program(project: Project, name: str) -> str:
     """The last part of the name of that image, without the tag."""
     return origin(project, name).partition("@")[0].rpartition("/")[2].partition(":")[0]
+
+
+def command_line(project: Project, name: str) -> list[str]:
+    """The words of its entrypoint and its command, as far as the project states them."""
+    service = project.services[name]
+    own = dict(stage(project, name))
+    if "entrypoint" in service:
+        return [*service["entrypoint"], *service.get("command", ())]
+    return [*own.get("ENTRYPOINT", ()), *service.get("command", own.get("CMD", ()))]
 
 
 def declared_volumes(project: Project, name: str) -> list[str]:

@@ -5,8 +5,9 @@ import re
 from typing import Any
 
 from ..clusterfile.compose import is_idle_in_volume
+from ..services import sqlite_files
 from ..spec.mounts import contains
-from . import contents, disks, names, roles, sources
+from . import contents, disks, names, roles, settings, sources
 from .draft import Draft
 from .syntax import Mount
 
@@ -45,6 +46,10 @@ def convert(draft: Draft, name: str) -> dict[str, Any]:
                 other for other in find_partners(draft, name, mount) if other not in keys["with"]
             ]
 
+    kept = [mount.target for mount in contents.all_mounts(project, name)]
+    for variable in sqlite_files.unkept(settings.variables(project, name).items(), kept):
+        text = f"the SQLite database in {variable} of {name}, unless you move it into a volume with 'disk'"
+        project.note("does not survive a machine", text)
     if roles.is_store(project, name) and not disks.has_disk(draft, name):
         project.note(
             "does not survive a machine", f"the data of {name}, unless you give it a volume with 'disk'"
@@ -54,9 +59,8 @@ def convert(draft: Draft, name: str) -> dict[str, Any]:
 
 def _replaced_server(draft: Draft, name: str, mount: Mount) -> str:
     """The server that the cluster replaces, and that had its data in the files of a mount; else empty."""
-    for server in sources.sharers(draft.project, name, mount):
-        if server not in draft.servers:
-            continue
+    users = sources.users(draft.project).get(sources.identity(draft.project, name, mount), {})
+    for server in sorted(users.keys() & draft.servers.keys()):
         for own in draft.project.services[server]["volumes"].values():
             if own.source == mount.source and contains("/var/lib/postgresql", own.target):
                 return server
@@ -91,14 +95,9 @@ def _volume(draft: Draft, name: str, mount: Mount) -> str:
     if source in draft.volumes:
         return draft.volumes[source]
 
-    volume = names.identifier(posixpath.basename(source), draft.volumes.values())
-    for other, other_volume in draft.volumes.items():
-        if mount.kind == "bind" and (contains(other, source) or contains(source, other)):
-            text = (
-                f"the volumes {other_volume} and {volume} share no files, although their folders were nested"
-            )
-            project.note("to-do", f"{text}. If they must, mount the outer volume in both places")
+    volume = names.identifier(posixpath.basename(source), draft.volume_names)
     draft.volumes[source] = volume
+    draft.volume_names.add(volume)
 
     if mount.kind == "bind":
         project.note("replaced", f"{name}: {mount.source} by the volume {volume}")

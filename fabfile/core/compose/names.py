@@ -4,7 +4,7 @@ import posixpath
 import re
 from collections.abc import Collection
 
-from .project import Project
+from .project import Project, remembered
 
 _LONGEST = 28  # of 31 characters, which leaves room for a number
 
@@ -24,8 +24,10 @@ def identifier(name: str, taken: Collection[str] = ()) -> str:
 def ids(project: Project) -> dict[str, str]:
     """The id of each service, by its name in Compose."""
     chosen: dict[str, str] = {}
+    taken: set[str] = set()
     for name in project.services:
-        chosen[name] = identifier(name, chosen.values())
+        chosen[name] = identifier(name, taken)
+        taken.add(chosen[name])
     return chosen
 
 
@@ -35,10 +37,25 @@ def host_names(project: Project, name: str) -> list[str]:
     names = [name, service.get("container_name"), service.get("hostname")]
     for network in service.get("networks", {}).values():
         names += map(str, network.get("aliases") or ())
-    for other in project.services.values():
-        names += [link.partition(":")[2] for link in other.get("links", ()) if link.startswith(f"{name}:")]
+    names += _link_names(project).get(name, ())
     names += _names_with_network(project, name)
     return list(dict.fromkeys(filter(None, names)))
+
+
+@remembered
+def _link_names(project: Project) -> dict[str, list[str]]:
+    aliases: dict[str, list[str]] = {}
+    for service in project.services.values():
+        for link in service.get("links", ()):
+            target, _, alias = link.partition(":")
+            aliases.setdefault(target, []).append(alias)
+    return aliases
+
+
+@remembered
+def _words_of_variables(project: Project) -> set[str]:
+    values = [value for service in project.services.values() for value in service["environment"].values()]
+    return set(re.findall(r"[\w.-]+", "\n".join(values)))
 
 
 def _names_with_network(project: Project, name: str) -> list[str]:
@@ -47,14 +64,19 @@ def _names_with_network(project: Project, name: str) -> list[str]:
     for key in project.services[name].get("networks") or ["default"]:
         if network := project.declaration("networks", key).get("name"):
             host = f"{name}.{network}"
-            if any(host in str(service["environment"]) for service in project.services.values()):
+            if host in _words_of_variables(project):
                 used.append(host)
     return used
 
 
 def owner(project: Project, host: str) -> str:
     """The first service that has that host name; empty if none has."""
-    return next((name for name in project.services if host in host_names(project, name)), "")
+    return _owners(project).get(host, "")
+
+
+@remembered
+def _owners(project: Project) -> dict[str, str]:
+    return {host: name for name in reversed(project.services) for host in host_names(project, name)}
 
 
 def mentions(text: str, host: str) -> bool:

@@ -4,7 +4,7 @@ import re
 from collections.abc import Sequence
 from typing import Any
 
-from . import confinement, images, proxies, roles
+from . import browsers, confinement, images, proxies, roles
 from .draft import Draft
 from .routes import Route
 from .syntax import Port
@@ -32,11 +32,19 @@ def main_service(draft: Draft, routes: Sequence[Route]) -> str:
     applications = [name for name in applications if not confinement.is_internal(project, name)]
     sites = {name: ports for name in applications if (ports := _web_ports(draft, name))}
 
-    def precedence(name: str) -> tuple[bool, bool, bool, bool]:
+    awaited = {other for name in sites for other in project.services[name].get("depends_on", ())}
+
+    def precedence(name: str) -> tuple[bool, bool, bool, bool, bool]:
         has_usual_port = any(port.public in (80, 443) for port in sites[name])
-        is_behind = any(name in project.services[other].get("depends_on", ()) for other in sites)
+        is_api = any(reference.is_called_by_pages for reference in browsers.references_to(project, name))
         may_be_debugger = sites[name][0].target in _DEBUGGERS
-        return not has_usual_port, may_be_debugger, not proxies.is_proxy(project, name), is_behind
+        return (
+            not has_usual_port,
+            may_be_debugger,
+            not proxies.is_proxy(project, name),
+            name in awaited,
+            is_api,
+        )
 
     with_ports = [name for name in applications if project.services[name].get("ports")]
     return min(sites, key=precedence) if sites else next(iter(with_ports), "")
@@ -68,6 +76,8 @@ def convert(draft: Draft, name: str, routes: Sequence[Route], main: str) -> dict
     elif (own_routes or name == main) and _web_ports(draft, name):
         domains = [_domain(draft, route.domain) for route in own_routes] or [f"{draft.name}.example.org"]
         keys = {"domain": domains, **_site_port(draft, name)}
+    elif needed := _port_for_browsers(draft, name):
+        keys = {"domain": [_own_domain(draft, name)], "port": needed.target}
     if keys:
         urls = ", ".join(f"https://{domain}" for domain in keys["domain"])
         project.note("replaced", f"{name}: port {keys['port']} by {urls}, for everybody")
@@ -80,6 +90,11 @@ def convert(draft: Draft, name: str, routes: Sequence[Route], main: str) -> dict
             project.note("left out", f"{subject}/{port.protocol}. The proxy carries only TCP")
         elif port.target == keys.get("port") or ("port" in keys and port.public in (80, 443)):
             continue
+        elif name != main and (reason := _reason_to_open(draft, name, port)):
+            lines = f"'domain: {_own_domain(draft, name)}' and 'port: {port.target}'"
+            if "port" in keys:
+                lines = f"'publish: {port.public}:{port.target}'"
+            project.note("to-do", f"{subject} stays closed{reason}, add {lines}; or reach it by: {tunnel}")
         elif name != main or port.ip or port.public in (0, 80, 443) or confinement.is_internal(project, name):
             project.note("left out", f"{subject}. Open it by 'domain' or 'publish', or reach it by: {tunnel}")
         elif port.target not in _FOR_CLIENTS:
@@ -90,6 +105,37 @@ def convert(draft: Draft, name: str, routes: Sequence[Route], main: str) -> dict
             keys.setdefault("publish", []).append(f"{public}:{port.target}")
             project.note("replaced", f"{subject} by port {public} of every node, for everybody")
     return keys
+
+
+def _may_be_site(draft: Draft, name: str, port: Port) -> bool:
+    """Whether Compose has offered a port of an application to everybody, and it may serve plain HTTP."""
+    project = draft.project
+    is_offered = (
+        port.public and port in _web_ports(draft, name) and not confinement.is_internal(project, name)
+    )
+    return bool(is_offered) and roles.is_application(project, name)
+
+
+def _port_for_browsers(draft: Draft, name: str) -> Port | None:
+    """The port of a second site or an API, if a setting shows that browsers use it."""
+    for reference in browsers.references_to(draft.project, name):
+        port = reference.port
+        if reference.is_for_browsers and _may_be_site(draft, name, port) and not _is_https(port):
+            return port
+    return None
+
+
+def _reason_to_open(draft: Draft, name: str, port: Port) -> str:
+    """Why browsers may need a port that stays closed, as the middle of a to-do; empty if nothing says so."""
+    references = [each for each in browsers.references_to(draft.project, name) if each.port == port]
+    for reference in sorted(references, key=lambda reference: not reference.is_for_browsers):
+        if reference.is_for_browsers or reference.user != name:
+            return f", although {reference.variable} of {reference.user} names it. If browsers need it"
+    return ". If browsers need it" if _may_be_site(draft, name, port) else ""
+
+
+def _own_domain(draft: Draft, name: str) -> str:
+    return f"{draft.ids[name].replace('_', '-').rstrip('-')}.{draft.name}.example.org"
 
 
 def _routed(draft: Draft, name: str, routes: Sequence[Route]) -> dict[str, Any]:

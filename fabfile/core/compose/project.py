@@ -1,7 +1,9 @@
 """A Compose project, and what the conversion finds out about it."""
 
 import posixpath
+from collections.abc import Callable, Hashable
 from dataclasses import dataclass, field
+from functools import wraps
 from typing import Any, Literal
 
 from ..clusterfile.surroundings import Surroundings
@@ -19,6 +21,8 @@ class Project:
     places       the file and the line of each key
     substituted  the names and values of the variables that were taken from the environment or from `.env`
     readings     how often a Compose file has been read
+    notes        as an ordered set
+    answers      those of the functions that are `remembered`.  Whoever changes `services` clears them
     """
 
     surroundings: Surroundings
@@ -28,12 +32,12 @@ class Project:
     places: dict[Path, str] = field(default_factory=dict)
     substituted: set[tuple[str, str]] = field(default_factory=set, repr=False)
     readings: int = 0
-    notes: list[tuple[Heading, str]] = field(default_factory=list)
+    notes: dict[tuple[Heading, str], None] = field(default_factory=dict)
     problems: list[Problem] = field(default_factory=list)
+    answers: dict[Hashable, Any] = field(default_factory=dict, repr=False)
 
     def note(self, heading: Heading, text: str) -> None:
-        if (heading, text) not in self.notes:
-            self.notes.append((heading, text))
+        self.notes[heading, text] = None
 
     def refuse(self, service: str, key: str, text: str) -> None:
         place = self.places.get(("services", service, key)) or self.places["services", service]
@@ -41,11 +45,11 @@ class Project:
 
     def has_file(self, path: str) -> bool:
         absolute = self.surroundings.absolute(path)
-        return self.surroundings.exists(absolute) and self.surroundings.files(absolute) is None
+        return self.surroundings.exists(absolute) and _files(self, absolute) is None
 
     def files_in(self, folder: str) -> list[str]:
         """The paths of the files below a folder, relative to it."""
-        return self.surroundings.files(self.surroundings.absolute(folder)) or []
+        return _files(self, self.surroundings.absolute(folder)) or []
 
     def text(self, path: str) -> str | None:
         """The text of a file; None if it is missing, or is no text."""
@@ -92,3 +96,27 @@ class Project:
                 values[name] = self.environment[name]
                 self.substituted.add((name, values[name]))
         return values
+
+
+def remembered[*Arguments, Answer](
+    function: Callable[[Project, *Arguments], Answer],
+) -> Callable[[Project, *Arguments], Answer]:
+    """Call a function once for a project and its further arguments.  Nobody may change its answer.
+
+    A look at all services, for each service, would take quadratic time.
+    """
+
+    @wraps(function)
+    def answer(project: Project, *arguments: *Arguments) -> Answer:
+        key = (function, *arguments)
+        if key not in project.answers:
+            project.answers[key] = function(project, *arguments)
+        result: Answer = project.answers[key]
+        return result
+
+    return answer
+
+
+@remembered
+def _files(project: Project, folder: str) -> list[str] | None:
+    return project.surroundings.files(folder)

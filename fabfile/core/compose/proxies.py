@@ -83,6 +83,7 @@ def _close_loopback_ports(project: Project) -> None:
                     "left out", f"{name}: port {port.public or port.target}, which was behind a proxy"
                 )
         service["ports"] = [port for port in ports if not port.ip]
+    project.answers.clear()
 
 
 def _with_port(project: Project, route: Route) -> Route:
@@ -100,6 +101,7 @@ def _with_port(project: Project, route: Route) -> Route:
 def remove(project: Project, name: str) -> None:
     """Take a service out of the project, with the dependencies on it."""
     del project.services[name]
+    project.answers.clear()
     for service in project.services.values():
         service["depends_on"] = {
             key: value for key, value in service.get("depends_on", {}).items() if key != name

@@ -6,7 +6,7 @@ Compose's own library is in Go, and those for Python fail on common files.
 import posixpath
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, field, replace
 from typing import Any
 
 from ..clusterfile import dotenv, variables
@@ -14,7 +14,7 @@ from ..clusterfile.surroundings import Surroundings
 from ..errors import Problem, UsageError
 from ..files.yaml import Document, Path, load
 from . import syntax
-from .project import Project
+from .project import Project, remembered
 
 # In the order in which Compose looks for them.
 NAMES = ("compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml")
@@ -25,6 +25,7 @@ _RESET = "!reset"
 _OVERRIDE = "!override"
 # Files that include or extend each other; more must be a circle.
 _DEEPEST = 10
+_MOST_SERVICES = 1000
 _MOST_READINGS = 1000
 
 
@@ -36,7 +37,7 @@ class _Origin:
     depth   the number of files that lead to it
     """
 
-    environment: Mapping[str, str]
+    environment: Mapping[str, str] = field(hash=False)
     folder: str = ""
     depth: int = 0
 
@@ -53,6 +54,9 @@ def read(files: Sequence[tuple[str, str]], surroundings: Surroundings) -> Projec
     if project.has_file(".env"):
         project.environment = read_variables(project, ".env") | project.environment
     project.top = _merged_files(project, files, _Origin(project.environment))
+    if len(project.top["services"]) > _MOST_SERVICES:
+        reason = f"the project exceeds the limit of {_MOST_SERVICES:,} services. Convert it in parts"
+        raise UsageError(Problem(f"{files[0][0]}:1", "", reason))
 
     active = {name.strip() for name in project.environment.get("COMPOSE_PROFILES", "").split(",")}
     for name, service in project.top["services"].items():
@@ -64,6 +68,7 @@ def read(files: Sequence[tuple[str, str]], surroundings: Surroundings) -> Projec
         project.services[name] = service | {"environment": project.resolved(stated)}
     for name in project.services:
         _take_volumes(project, name)
+    project.answers.clear()
     return project
 
 
@@ -72,6 +77,8 @@ def read_variables(project: Project, path: str) -> dict[str, str]:
     text = project.surroundings.read(project.surroundings.absolute(path))
     parsed = dotenv.parse(path, text, project.environment, allows_unset=True)
     project.problems += parsed.problems.values()
+    for place, error in parsed.unset:
+        project.note("to-do", f"{place}: {error.partition('. ')[0]}, so it counts as empty")
     return parsed.values
 
 
@@ -96,7 +103,7 @@ def _merged_files(project: Project, files: Sequence[tuple[str, str]], origin: _O
 
 def _document(project: Project, path: str, text: str, origin: _Origin) -> Document:
     """The file with the values of its variables."""
-    document = load(text, tags=(_RESET, _OVERRIDE), deepest=8)
+    document = load(text, tags=(_RESET, _OVERRIDE))
     if document.problems:
         raise UsageError(Problem(f"{path}:{line}", "", text) for line, text in document.problems)
     if not isinstance(document.value, dict) or not isinstance(document.value.get("services") or {}, dict):
@@ -175,18 +182,23 @@ def _extended(project: Project, name: str, content: dict[str, Any], origin: _Ori
     origin = replace(origin, depth=origin.depth + 1)
     if base["file"]:
         path = origin.path(base["file"])
-        text = project.text(path)
-        if text is None:
+        if project.text(path) is None:
             project.refuse(name, "extends", f"there is no file {path}")
             return service
         origin = replace(origin, folder=posixpath.dirname(path))
-        content = _content(project, _document(project, path, text, origin), origin)
+        content = _base_content(project, path, origin)
 
     if base["service"] not in content["services"] or origin.depth > _DEEPEST:
         project.refuse(name, "extends", f"{base['service']} is no service, or extends this one")
         return service
     merged: dict[str, Any] = _merged(_extended(project, base["service"], content, origin), service)
     return merged
+
+
+@remembered
+def _base_content(project: Project, path: str, origin: _Origin) -> dict[str, Any]:
+    """Many services may extend those of one file."""
+    return _content(project, _document(project, path, project.text(path) or "", origin), origin)
 
 
 def _includes(project: Project, stated: Any, origin: _Origin) -> list[dict[str, Any]]:
@@ -227,7 +239,8 @@ def _merged(earlier: Any, later: Any, key: str = "") -> Any:
     if isinstance(earlier, dict) and isinstance(later, dict):
         return earlier | {name: _merged(earlier.get(name), value, name) for name, value in later.items()}
     if isinstance(earlier, list) and isinstance(later, list) and key not in _REPLACED:
-        return earlier + [item for item in later if item not in earlier]
+        known = set(map(repr, earlier))
+        return earlier + [item for item in later if repr(item) not in known]
     return later
 
 

@@ -1,10 +1,11 @@
 """How a container depends on the other services, and by which names it finds them."""
 
+import json
 from typing import Any
 
 from . import images, names, roles, settings, syntax
 from .draft import Draft
-from .project import Project
+from .project import Project, remembered
 
 
 def convert(draft: Draft, name: str) -> dict[str, Any]:
@@ -32,7 +33,7 @@ def _links(draft: Draft, target: str, hosts: list[str]) -> list[str]:
     """A name that several services have leads to the first of them."""
     links = []
     for host in hosts:
-        if draft.ids[names.owner(draft.project, host)] == target and host not in draft.ids.values():
+        if draft.ids[names.owner(draft.project, host)] == target and host not in draft.taken_ids:
             links.append(f"{target}:{host}")
     return links
 
@@ -45,18 +46,34 @@ def clients(draft: Draft, server: str) -> set[str]:
     if not naming:
         return {name for name in neighbours if roles.is_application(project, name)}
 
-    def image(name: str) -> Any:
-        return images.build_of(project, name) or project.services[name].get("image")
+    def image(name: str) -> str:
+        return json.dumps(
+            images.build_of(project, name) or project.services[name].get("image"), sort_keys=True
+        )
 
-    return {name for name in neighbours if image(name) in map(image, naming)}
+    naming_images = set(map(image, naming))
+    return {name for name in neighbours if image(name) in naming_images}
 
 
 def share_a_network(project: Project, name: str, server: str) -> bool:
     """With `network_mode`, a container has the networks of its host or of another one, so it may."""
-    container, target = project.services[name], project.services[server]
-    if container.get("network_mode") or target.get("network_mode"):
-        return True
-    return not set(container.get("networks") or ["default"]).isdisjoint(target.get("networks") or ["default"])
+    return _overlap(networks_of(project, name), networks_of(project, server))
+
+
+def networks_of(project: Project, name: str) -> frozenset[str]:
+    """Empty with a `network_mode`."""
+    service = project.services[name]
+    return frozenset(() if service.get("network_mode") else service.get("networks") or ["default"])
+
+
+def _overlap(networks: frozenset[str], others: frozenset[str]) -> bool:
+    return not (networks and others and networks.isdisjoint(others))
+
+
+@remembered
+def members(project: Project, networks: frozenset[str]) -> list[str]:
+    """The services in any of those networks."""
+    return [name for name in project.services if _overlap(networks, networks_of(project, name))]
 
 
 def _names(draft: Draft, name: str, server: str) -> bool:
@@ -66,12 +83,19 @@ def _names(draft: Draft, name: str, server: str) -> bool:
     if server in (*service.get("depends_on", ()), *linked):
         return True
 
+    text = _all_settings(project, name)
+    return any(host in text and names.mentions(text, host) for host in draft.servers[server].hosts)
+
+
+@remembered
+def _all_settings(project: Project, name: str) -> str:
+    service = project.services[name]
     values = settings.variables(project, name)
     texts = [f"{variable}={value}" for variable, value in values.items()]
     texts += [" ".join(service.get(key, ())) for key in ("entrypoint", "command")]
     texts += [project.text(mount.source) or "" for mount in service.get("volumes", {}).values()]
     texts += map(project.granted_text, project.grants(name).values())
-    return any(names.mentions("\n".join(texts), host) for host in draft.servers[server].hosts)
+    return "\n".join(texts)
 
 
 def _earlier_services(draft: Draft, name: str) -> list[str]:

@@ -4,7 +4,7 @@ import re
 
 from ..spec.mounts import contains
 from . import images, syntax
-from .project import Project
+from .project import Project, remembered
 
 # The key by which a server stays the container that it is.
 KEEP = "x-keep-container"
@@ -32,7 +32,12 @@ _FURTHER_DATA_FOLDERS = (
 )
 # Servers that many projects run without a mount, since they can do without their files.
 _STORES = ("rabbitmq", "minio", "meilisearch", "typesense", "solr", "qdrant", "nats", "kafka", "redpanda")
-_STORE_FOLDERS = ("/var/lib/rabbitmq", "/meili_data", "/var/solr", "/qdrant/storage")
+_STORE_FOLDERS = {
+    "rabbitmq": "/var/lib/rabbitmq",
+    "meilisearch": "/meili_data",
+    "solr": "/var/solr",
+    "qdrant": "/qdrant/storage",
+}
 _DASHBOARD_FOLDERS = ("/var/lib/grafana", "/prometheus")
 _STORE_VARIABLES = ("MINIO_ROOT_USER", "TYPESENSE_DATA_DIR")
 # For developers and administrators, often without a login.
@@ -77,14 +82,14 @@ def _is_kept(project: Project, name: str) -> bool:
 
 def _runs(project: Project, name: str, server: str) -> bool:
     """Whether a container runs the server of its image, and not one of the clients in it."""
-    service = project.services[name]
-    words = [*service.get("entrypoint", ()), *service.get("command", ())]
-    if not words or words[0].startswith("-") or "entrypoint.sh -" in " ".join(words):
+    words = images.command_line(project, name)
+    if not words or words[0].startswith("-") or re.search(r"entrypoint\.sh( -|$)", " ".join(words)):
         return True
     start_of_command = r"(^|[\n;&]|\bexec|-\w*c|entrypoint\.sh)\s*(\S*/)?"
     return bool(re.search(rf"{start_of_command}({server}|run\.sh)(\s|$)", " ".join(words)))
 
 
+@remembered
 def data_folder(project: Project, name: str) -> str:
     """Where a database that the cluster does not replace has its files; empty for any other container."""
     service = project.services[name]
@@ -129,19 +134,28 @@ def is_store(project: Project, name: str) -> bool:
     has_variable = not set(_STORE_VARIABLES).isdisjoint(service["environment"])
     return (
         images.program(project, name) in _STORES
-        or bool(_written_folder(project, name, _STORE_FOLDERS))
+        or bool(_written_folder(project, name, (*_STORE_FOLDERS.values(),)))
         or (has_variable and service.get("command", [])[:1] == ["server"])
     )
 
 
 def store_folder(project: Project, name: str) -> str:
     """The mount in which a queue, an index or the like keeps its files; empty if it has none."""
-    if mounted := _written_folder(project, name, (*_STORE_FOLDERS, *_DASHBOARD_FOLDERS)):
+    if mounted := _written_folder(project, name, (*_STORE_FOLDERS.values(), *_DASHBOARD_FOLDERS)):
         return mounted
     usual = ("/data", "/export", "/storage", "/bitnami", "/var/lib")
     stated = [*project.services[name].get("command", ()), *project.services[name]["environment"].values()]
     folders = (*usual, *re.findall(r"(?<![^\s=])/[\w./-]+", " ".join(stated)))
     return _written_folder(project, name, folders) if is_store(project, name) else ""
+
+
+def usual_store_folder(project: Project, name: str) -> str:
+    """Where a store without a mount has its files; empty if that is unknown."""
+    program = images.program(project, name)
+    if program == "minio":
+        stated = re.search(r"\bserver\s(?:.*\s)?(/[\w./-]+)", " ".join(images.command_line(project, name)))
+        return stated[1] if stated else ""
+    return _STORE_FOLDERS.get(program, "")
 
 
 def is_application(project: Project, name: str) -> bool:
@@ -155,10 +169,17 @@ def is_caretaker(project: Project, name: str) -> bool:
 
 
 def is_awaited_to_complete(project: Project, name: str) -> bool:
-    conditions = [
-        other.get("depends_on", {}).get(name, {}).get("condition") for other in project.services.values()
-    ]
-    return "service_completed_successfully" in conditions
+    return name in _awaited_to_complete(project)
+
+
+@remembered
+def _awaited_to_complete(project: Project) -> set[str]:
+    awaited = set()
+    for service in project.services.values():
+        for name, options in service.get("depends_on", {}).items():
+            if options.get("condition") == "service_completed_successfully":
+                awaited.add(name)
+    return awaited
 
 
 def seems_to_run_once(project: Project, name: str) -> bool:

@@ -8,6 +8,7 @@ from typing import Any
 from ..services.typed import TRUTH
 from . import images
 from .draft import Draft
+from .values import SHORTEST, Values
 
 _SECRET_NAME = re.compile(
     r"pass(w|phrase|$|_)|pwd|_sk$|_pw$|secret|token|key(s?$|_)|salt|pepper|credential|dsn|auth$|webhook", re.I
@@ -47,7 +48,6 @@ _INNER_SETTING = re.compile(
 _SWITCHES = (*TRUTH, "null")
 # Their arguments are a user, and then a program.
 _USER_SWITCHERS = ("gosu", "su-exec", "setuidgid", "s6-setuidgid")
-_SHORTEST = 4  # a shorter value would be found in any text
 
 
 def is_secret(name: str, value: str) -> bool:
@@ -72,13 +72,11 @@ def _is_like_a_key(name: str, value: str) -> bool:
 
 def may_be_private(name: str, value: str) -> bool:
     """Whether a value from a file that git may ignore is anything but an ordinary setting."""
-    is_trivial = (
-        len(value) < _SHORTEST or value.lower() in _SWITCHES or (value.isdecimal() and len(value) < 6)
-    )
+    is_trivial = len(value) < SHORTEST or value.lower() in _SWITCHES or (value.isdecimal() and len(value) < 6)
     return is_secret(name, value) or not (is_trivial or _PLAIN_NAME.search(name))
 
 
-def passwords(draft: Draft) -> set[str]:
+def passwords(draft: Draft) -> Values:
     """The secret values of a project.  One that is also a name in it cannot be told from that name."""
     project = draft.project
     variables = set(project.substituted)
@@ -95,7 +93,7 @@ def passwords(draft: Draft) -> set[str]:
     for server in draft.servers.values():
         values |= server.passwords
         public.update(server.logins, server.options.get("databases", ()))
-    return {value for value in values - public if len(value) >= _SHORTEST}
+    return Values(values - public)
 
 
 def _programs_and_users(service: Mapping[str, Any]) -> list[str]:
@@ -115,16 +113,7 @@ def without_password(url: str, hosts: Collection[str]) -> str:
     return f"{parts['start']}@{parts['host']}{parts['rest']}"
 
 
-def private_values(draft: Draft) -> set[str]:
+def private_values(draft: Draft) -> Values:
     """The passwords, and what else the project has taken from `.env` and the environment."""
     substituted = {value for name, value in draft.project.substituted if may_be_private(name, value)}
-    return passwords(draft) | {value for value in substituted if len(value) >= _SHORTEST}
-
-
-def pattern(value: str) -> str:
-    """For a value as a word of its own or after -p, but not as a folder in a path."""
-    return rf"(?:(?<![\w/.-])|(?<=-p)){re.escape(value)}(?![\w/-])"
-
-
-def has_any(text: str, values: Collection[str]) -> bool:
-    return any(value in text and (len(value) >= 12 or re.search(pattern(value), text)) for value in values)
+    return Values(draft.passwords.all | substituted)

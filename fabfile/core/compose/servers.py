@@ -4,7 +4,8 @@ import re
 from dataclasses import dataclass, field
 from typing import Any
 
-from ..spec.database import PORT, STAND_IN, SUPERUSER, VERSIONS, is_name
+from ..postgresql import settings as postgresql_settings
+from ..spec.database import PORT, STAND_IN, SUPERUSER, VERSIONS, Database, is_name
 from ..spec.redis import Redis
 from . import images, init_scripts, names, roles, syntax
 from .project import Project
@@ -12,6 +13,12 @@ from .project import Project
 _VERSION = max(VERSIONS.values())
 # For a word in the name of an image, the extension and its package.
 _EXTENSIONS = {"vector": f"postgresql-{_VERSION}-pgvector", "postgis": f"postgresql-{_VERSION}-postgis-3"}
+# Among the words of a command, one on each line.
+_OPTION = re.compile(r"^(?:-c[\n ]?|--)([\w.-]+)=(.*)$", re.MULTILINE)
+# They name its files, its addresses or its libraries.
+_OF_THE_CONTAINER = re.compile(
+    r"ssl.*|listen_addresses|logging_collector|log_destination|.*_(file|filename|director(y|ies)|command|libraries)"
+)
 _REDIS_KEYS = {"maxmemory": "memory", "maxmemory-policy": "eviction"}
 # The cluster decides on these itself.
 _REDIS_IDLE = ("appendonly", "save", "loglevel", "bind", "protected-mode")
@@ -75,11 +82,36 @@ def _postgresql(project: Project, name: str, server_id: str) -> Server:
     if extensions:
         server.options["extensions"] = list(dict.fromkeys(extensions))
     server.packages = [package for word, package in _EXTENSIONS.items() if word in extensions]
+    if stated := _settings_in_command(project, name):
+        server.options["settings"] = stated
 
     text = f"{name}: {image or 'its image'} by PostgreSQL {_VERSION} with standbys."
     project.note("replaced", f"{text} The login {user} works only from containers, and is no superuser")
     _note_losses(project, name)
     return server
+
+
+def _settings_in_command(project: Project, name: str) -> dict[str, str]:
+    """Those that the cluster's PostgreSQL can take.  The rest of the command is noted."""
+    words = project.services[name].get("command", [])
+    line = "\n".join(words[1:] if words[:1] == ["postgres"] else words)
+    if _OPTION.sub("", line).strip():
+        project.note("left out", f"{name}: its command, apart from -c NAME=VALUE. Its entry has 'settings'")
+
+    kept = {}
+    for option, value in _OPTION.findall(line):
+        setting = option.lower().replace("-", "_")
+        is_refused = any(
+            postgresql_settings.problems(Database(id=name, address="", settings=((setting, value),)))
+        )
+        if is_refused or _OF_THE_CONTAINER.fullmatch(setting):
+            project.note("left out", f"{name}: its setting {setting}")
+        else:
+            kept[setting] = value
+    if kept.get("wal_level") == "logical":
+        text = f"{name}: its login may not replicate. If it has to, give it '{roles.KEEP}: true'"
+        project.note("to-do", f"{text} and convert again")
+    return kept
 
 
 def _add_databases(server: Server, wanted: list[str], script: str) -> None:
@@ -104,14 +136,22 @@ def _note_losses(project: Project, name: str) -> None:
     for mount in service.get("volumes", {}).values():
         if not mount.target.startswith(("/var/lib/postgresql", "/bitnami", init_scripts.FOLDER)):
             project.note("left out", f"{name}: its mount at {mount.target}")
-    if service.get("command") or service["environment"].get("POSTGRES_INITDB_ARGS"):
-        project.note("left out", f"{name}: its command and arguments. Its entry has 'settings' and 'locale'")
+    if service["environment"].get("POSTGRES_INITDB_ARGS"):
+        project.note("left out", f"{name}: POSTGRES_INITDB_ARGS. Its entry has 'locale'")
     if images.build_of(project, name) or images.program(project, name) not in roles.POSTGRESQL:
         project.note(
             "to-do", f"{name}: if its image adds extensions to PostgreSQL, list them in 'extensions'"
         )
     remedy = f"give it '{roles.KEEP}: true' and convert again"
     project.note("to-do", f"if you need a superuser or the very image of {name}, {remedy}")
+
+
+def note_older_client(project: Project, name: str) -> None:
+    """For a container with the programs of PostgreSQL, but not its server, as a job for backups has."""
+    version = re.search(r"(?:^|/)postgres:([0-9]+)", images.origin(project, name))
+    if version and int(version[1]) < _VERSION and not roles.data_folder(project, name):
+        text = f"{name}: its pg_dump {version[1]} would refuse the cluster's PostgreSQL"
+        project.note("to-do", f"{text}. If it uses that program, give it the image postgres:{_VERSION}")
 
 
 def _settings(project: Project, name: str) -> dict[str, str]:

@@ -1,5 +1,6 @@
 """One container of Compose as a service.  Each of its keys is converted, noted or refused."""
 
+import posixpath
 import re
 from collections.abc import Mapping
 from typing import Any
@@ -7,7 +8,7 @@ from typing import Any
 from ...node.shared import words
 from ..errors import shown
 from ..spec import placeholders
-from . import confinement, disks, images, mounts, relations, roles, secrets, settings, syntax
+from . import confinement, disks, images, mounts, names, relations, roles, secrets, settings, sources, syntax
 from .draft import Draft
 from .project import Project
 
@@ -119,9 +120,19 @@ def _review_keys(project: Project, name: str) -> None:
     if left_out:
         project.note("left out", f"{name}: {', '.join(left_out)}")
     if "extra_hosts" in left_out:
-        project.note(
-            "to-do", f"{name}: its extra_hosts are left out. Write their addresses where it uses them"
-        )
+        project.note("to-do", f"{name}: its extra_hosts are left out. {_hosts_remedy(project, name)}")
+
+
+def _hosts_remedy(project: Project, name: str) -> str:
+    stated = project.services[name]["extra_hosts"]
+    lines = [f"{host}={address}" for host, address in stated.items()] if isinstance(stated, dict) else stated
+    for host in names.host_names(project, name):
+        if re.search(rf"(?<![\w.-]){re.escape(host)}[:=](127\.0\.0\.1|\[?::1)", str(lines)):
+            return (
+                f"{host} leads to the container's own address, not to its loopback. Write localhost where it"
+                " connects to itself while it listens only there, as in the scripts of its first start"
+            )
+    return "Write their addresses where it uses them"
 
 
 def _remedy(key: str, value: str) -> str:
@@ -139,6 +150,8 @@ def _image(draft: Draft, name: str) -> dict[str, Any]:
     project = draft.project
     service = project.services[name]
     build = images.build_of(project, name)
+    if code := sources.served_code(project, name):
+        return _image_with_code(draft, name, code)
     if build is None:
         if not service.get("image"):
             project.refuse(name, "image", "has no image: add 'image' or 'build'")
@@ -165,6 +178,16 @@ def _image(draft: Draft, name: str) -> dict[str, Any]:
     }
 
 
+def _image_with_code(draft: Draft, name: str, code: syntax.Mount) -> dict[str, Any]:
+    """In a volume, the code would stay as it is, while the other service gets new releases."""
+    project = draft.project
+    dockerfile = f"{draft.ids[name]}.Dockerfile"
+    path = posixpath.join(sources.identity(project, name, code), dockerfile)
+    draft.files[path] = f"FROM {project.services[name]['image']}\nCOPY . {code.target}\n"
+    project.note("replaced", f"{name}: {code.source} by a copy in its image, which {dockerfile} builds")
+    return {"image": {"build": draft.path(code.source)}, "dockerfile": dockerfile}
+
+
 def _build_arguments(draft: Draft, name: str, given: Mapping[str, str]) -> dict[str, str]:
     """No build reaches a service, so a URL of one needs no password, unless the image keeps it."""
     project = draft.project
@@ -174,7 +197,7 @@ def _build_arguments(draft: Draft, name: str, given: Mapping[str, str]) -> dict[
             value = secrets.without_password(value, project.services)
         if value != given[argument]:
             project.note("left out", f"{name}: the password in the build argument {argument}")
-        if secrets.is_secret(argument, value) or secrets.has_any(value, secrets.passwords(draft)):
+        if secrets.is_secret(argument, value) or draft.passwords.occur_in(value):
             text = f"{argument} would be readable in the cluster file. Build the image elsewhere and name it"
             project.refuse(name, "build", text)
         arguments[argument] = value

@@ -9,13 +9,13 @@ from ..clusterfile import dotenv
 from ..files import dockerignore
 from . import images, secrets
 from .draft import Draft
-from .project import Project
+from .project import Project, remembered
 from .reading import read_variables
 
-_ABOUT_THE_SITE = re.compile("url|uri|endpoint|domain|origin|root|hosts|frontend", re.IGNORECASE)
 _TRUSTED_PROXIES = re.compile("trust(ed)?_?prox|forwarded_allow_ips|real_ip_from", re.IGNORECASE)
 
 
+@remembered
 def variables(project: Project, name: str) -> dict[str, str]:
     """All variables of a service."""
     values: dict[str, str] = {}
@@ -33,23 +33,18 @@ def convert(draft: Draft, name: str) -> dict[str, Any]:
     has_raw_file = any(file.is_raw for file in env_files.values())
     filed = {} if has_raw_file else _as_cluster_file_reads(project, files)
     stated = project.top["services"][name].get("environment", {})
-    passwords = secrets.passwords(draft)
-    private = secrets.private_values(draft)
 
     keys: dict[str, Any] = {"env-file": list(dict.fromkeys(map(draft.path, files))) if filed else []}
     keys |= {"env": {}, "secret": [], "env-from": {}}
     for variable, value in variables(project, name).items():
-        if _ABOUT_THE_SITE.search(variable) and "localhost" in value:
-            text = f"{name}: {variable} names localhost. If it means the site, set your domain"
-            project.note("to-do", text)
         if _TRUSTED_PROXIES.search(variable) and "." in value and CONTAINERS_GATEWAY not in value:
             project.note("to-do", f"{name}: requests come from {CONTAINERS_GATEWAY}. Add that to {variable}")
 
         # In an env-file, the URL of a Redis would give way to the cluster's own.
         stays_in_file = filed.get(variable) == value and not value.startswith("redis")
-        is_private = secrets.is_secret(variable, value) or secrets.has_any(value, passwords)
+        is_private = secrets.is_secret(variable, value) or draft.passwords.occur_in(value)
         if not (is_private or stays_in_file):
-            is_private = secrets.has_any(value, private)
+            is_private = draft.private.occur_in(value)
             is_private |= variable not in stated and not filed and secrets.may_be_private(variable, value)
         if is_private:
             _add_secret(draft, name, keys, variable, value)
@@ -79,7 +74,7 @@ def _granted_files(draft: Draft, name: str, keys: dict[str, Any]) -> dict[str, A
                 project.refuse(name, "secrets", f"{declaration['file']} is missing, or is no text")
             configs[path] = draft.path(declaration["file"])
         elif "content" in declaration:
-            is_secret = secrets.has_any(text, secrets.private_values(draft))
+            is_secret = draft.private.occur_in(text)
             configs[path] = draft.add_file(f"{file_name}.txt", text, is_secret=is_secret)
         elif text:
             variable = declaration["environment"]

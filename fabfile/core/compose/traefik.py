@@ -19,7 +19,7 @@ def routing(project: Project, proxy: str) -> Routing:
     settings: dict[str, str] = {}
     for path in images.own_files(project, proxy, "/").values() if proxy else ():
         if path.endswith((".yml", ".yaml")):
-            settings |= _flattened(load(project.text(path) or "", deepest=10).value)
+            settings |= _flattened(load(project.text(path) or "").value)
     for word in project.services[proxy].get("command", ()) if proxy else ():
         key, _, value = word.lstrip("-").partition("=")
         settings[key.lower()] = value

@@ -9,6 +9,12 @@ from collections.abc import Sequence
 from contextlib import suppress
 from dataclasses import dataclass
 
+from ..errors import Problem, UsageError
+
+# Each path is compared with each pattern.
+MOST_PATTERNS = 2000
+_LONGEST_PATTERN = 1000  # characters
+_STAR = "[^/]*"
 # The start of the expression of a pattern that applies at any depth.
 ANY_FOLDERS = "(?:.*/)?"
 _TOKEN = re.compile(
@@ -66,6 +72,30 @@ def parse(text: str, folder: str = "") -> tuple[list[Rule], list[int]]:
     return rules, unfinished
 
 
+def require_within_limits(path: str, text: str) -> None:
+    """Raise UsageError if an ignore file has too many patterns, or one that is too long."""
+    count = 0
+    for number, line in enumerate(text.split("\n"), start=1):
+        if not line.strip() or line.startswith("#"):
+            continue
+        count += 1
+        if len(line) > _LONGEST_PATTERN:
+            reason = (
+                f"this pattern exceeds the limit of {_LONGEST_PATTERN:,} characters. Write one on each line"
+            )
+            raise UsageError(Problem(f"{path}:{number}", "", reason))
+    require_few(path, count)
+
+
+def require_few(path: str, count: int) -> None:
+    """Raise UsageError if too many patterns apply in the folder of an ignore file."""
+    if count > MOST_PATTERNS:
+        reason = (
+            f"{count:,} patterns apply here, and the limit is {MOST_PATTERNS:,}. Name whole folders instead"
+        )
+        raise UsageError(Problem(path, "", reason))
+
+
 def deciding(rules: Sequence[Rule], path: str, *, is_folder: bool) -> Rule | None:
     """The last rule that matches a path itself.  Those of deeper ignore files must come later."""
     path = _as_bytes(path)
@@ -96,9 +126,40 @@ def _rule(line: str, folder: str) -> Rule:
     expression = re.escape(_as_bytes(folder))
     if "/" not in pattern:
         expression += ANY_FOLDERS
-    expression += "".join(map(_expression, _TOKEN.finditer(pattern.removeprefix("/"))))
+    expression += _path_expression([*map(_expression, _TOKEN.finditer(pattern.removeprefix("/")))])
     paths = re.compile(expression, re.DOTALL)
     return Rule(paths=paths, keeps=line.startswith("!"), only_folders=line.endswith("/"))
+
+
+def _path_expression(tokens: list[str]) -> str:
+    """Join the expressions of a pattern's tokens."""
+    runs = ["/".join(map(_name_expression, _split(run, "/"))) for run in _split(tokens, ANY_FOLDERS)]
+    return _with_gaps(runs, ANY_FOLDERS, "(?:[^/]*/)*?")
+
+
+def _name_expression(tokens: list[str]) -> str:
+    return _with_gaps(["".join(run) for run in _split(tokens, _STAR)], _STAR, f"{_STAR}?")
+
+
+def _with_gaps(runs: list[str], gap: str, shortest_gap: str) -> str:
+    """A run between two gaps is matched at its first place, and never again.
+
+    A later place can only leave less for the rest.  Trying all would take exponential time.
+    """
+    if len(runs) == 1:
+        return runs[0]
+    first, *middle, last = runs
+    return first + "".join(f"(?>{shortest_gap}{run})" for run in middle) + gap + last
+
+
+def _split(tokens: list[str], separator: str) -> list[list[str]]:
+    runs: list[list[str]] = [[]]
+    for token in tokens:
+        if token == separator:
+            runs.append([])
+        else:
+            runs[-1].append(token)
+    return runs
 
 
 def _expression(token: re.Match[str]) -> str:
@@ -109,7 +170,7 @@ def _expression(token: re.Match[str]) -> str:
     if token["rest"]:
         return ".*"
     if token["star"]:
-        return "[^/]*"
+        return _STAR
     if token["members"]:
         members = "".join(map(_member, _MEMBER.finditer(token["members"])))
         return f"(?!/)[{'^' if token['negated'] else ''}{members}]"

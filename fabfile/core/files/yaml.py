@@ -20,12 +20,12 @@ import yaml
 from .. import limits
 from ..errors import shown
 
-# Lists and mappings inside of each other, the outermost counted: a Compose file has six.
-DEEPEST = 6
+# Lists and mappings inside of each other, the outermost counted.  A reservation of GPUs in Compose has
+# nine.  PyYAML builds its nodes by recursion in C, which ends the process when the stack is full.
+DEEPEST = 32
+_TOO_DEEP = f"nested too deeply: the limit is {DEEPEST} levels"
 # The lines of a file; also its keys and values, with every alias counted as the value that it stands for.
 MOST_ITEMS = 200_000
-# PyYAML builds its nodes by recursion in C, which ends the process when the stack is full.
-_DEEPEST_PARSED = 100
 
 # What YAML calls the kinds of value that everything here is made of.
 _KINDS = {f"tag:yaml.org,2002:{kind}" for kind in ("str", "map", "seq", "int", "float", "bool", "null")}
@@ -88,9 +88,8 @@ class _TooLarge(Exception):
 class _Budget:
     """Counts the items and characters of a document while it is read, and knows what else it may have."""
 
-    def __init__(self, tags: Collection[str] = (), deepest: int = DEEPEST) -> None:
+    def __init__(self, tags: Collection[str] = ()) -> None:
         self.tags = tags
-        self.deepest = deepest
         self._items = 0
         self._characters = 0
 
@@ -107,7 +106,7 @@ class _Budget:
         raise _TooLarge(line, f"the file exceeds the limit of {limit}, counting every use of an alias")
 
 
-def load(text: str, *, tags: Collection[str] = (), deepest: int = DEEPEST) -> Document:
+def load(text: str, *, tags: Collection[str] = ()) -> Document:
     """Read a YAML document; never raises, its problems are in what it returns."""
     if text.count("\n") > MOST_ITEMS:
         return Document(problems=[(MOST_ITEMS + 1, f"the file exceeds the limit of {MOST_ITEMS:,} lines")])
@@ -124,7 +123,7 @@ def load(text: str, *, tags: Collection[str] = (), deepest: int = DEEPEST) -> Do
             line = documents[1].start_mark.line + 1
             return Document(problems=[(line, "another document starts here. Delete the --- above it")])
         if documents:
-            found.value = _plain(documents[0], (), found, _Budget(tags, deepest))
+            found.value = _plain(documents[0], (), found, _Budget(tags))
     except _TooLarge as error:
         return Document(problems=[error.args])
     except yaml.MarkedYAMLError as error:
@@ -132,8 +131,6 @@ def load(text: str, *, tags: Collection[str] = (), deepest: int = DEEPEST) -> Do
     except yaml.reader.ReaderError as error:
         line = text.count("\n", 0, error.position) + 1
         found.problems.append((line, f"not valid YAML: it contains the character U+{error.character:04X}"))
-    except RecursionError:
-        found.problems.append((1, "nested too deeply"))
     return found
 
 
@@ -149,8 +146,8 @@ def _check_size(text: str) -> None:
             depth += 1
         elif isinstance(event, yaml.CollectionEndEvent):
             depth -= 1
-        if depth > _DEEPEST_PARSED:
-            raise _TooLarge(line, "nested too deeply")
+        if depth > DEEPEST:
+            raise _TooLarge(line, _TOO_DEEP)
 
 
 def inside(field: str, key: str) -> str:
@@ -185,7 +182,7 @@ def _sentence(error: yaml.MarkedYAMLError, text: str) -> tuple[int, str]:
         return number + 1, "not valid YAML: a tab indents this line. Indent it with spaces"
     said, before = error.problem or error.context or "", line[: mark.column].strip()
     if "depth" in said:
-        return number + 1, "nested too deeply"
+        return number + 1, _TOO_DEEP
     if "cannot start any token" in said:
         said = f"a value that starts with {line[mark.column : mark.column + 1]} needs quotes"
     elif "mapping values are not allowed" in said and ":" in before:
@@ -216,9 +213,8 @@ def _plain(node: yaml.Node, path: Path, found: Document, budget: _Budget) -> Any
         if style := _style(node):
             found.styles[path] = style
         return None if not node.style and node.value in _NULL else node.value
-    if len(path) >= budget.deepest:  # an alias may even hold itself
-        found.problems.append((line, "this value is nested too deeply"))
-        return ""
+    if len(path) >= DEEPEST:  # an alias may even hold itself
+        raise _TooLarge(line, _TOO_DEEP)
     if isinstance(node, yaml.SequenceNode):
         budget.spend(line, items=len(node.value))
         for index, item in enumerate(node.value):

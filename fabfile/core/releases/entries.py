@@ -1,7 +1,7 @@
 """The entries of a folder or an archive, checked.  Linux manual pages: path_resolution(7)."""
 
 from collections.abc import Iterable, Iterator, Mapping
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Literal
 
 from ..errors import Problem
@@ -20,6 +20,7 @@ class Entry:
     path    from its top, without a slash at either end
     target  of a link: as it is written; of a hard link: a path from the top
     what    of an entry of kind `other`: what it is, for example `a socket`
+    size    of a file, in bytes
     """
 
     path: str
@@ -27,6 +28,7 @@ class Entry:
     executable: bool = False
     target: str = ""
     what: str = ""
+    size: int = field(default=0, compare=False)
 
 
 def by_path(entries: Iterable[Entry]) -> dict[str, Entry]:

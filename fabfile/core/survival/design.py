@@ -4,11 +4,11 @@ from ..backups import folders
 from ..fencing.configuration import can_fence
 from ..releases import history
 from ..report import listed
-from ..services import image_volumes
+from ..services import image_volumes, sqlite_files
 from ..spec.cluster import ClusterSpec
 from ..spec.proxy import NONE
 from ..spec.routes import names_of, routes_of
-from ..spec.service import Service, ip_of, release_owner
+from ..spec.service import Service, ip_of, release_owner, writable_paths
 from ..spec.service_checks import AUTO
 from ..verdict import Gap, Survival, answer_of
 from . import placement
@@ -31,12 +31,13 @@ def survival(spec: ClusterSpec) -> Survival:
         gaps += placement.gaps(spec)
         gaps += _dns_gaps(spec)
         gaps += _image_gaps(spec)
+        gaps += _sqlite_gaps(spec)
     gaps += _backup_gaps(spec)
 
     return Survival(
         answer=answer_of(gaps),
         exceptions=tuple(gaps),
-        unchecked=(*_unchecked(spec), *_unchecked_images(spec)),
+        unchecked=tuple(_unchecked(spec)),
         rehearsal=spec.provider == "local",
     )
 
@@ -95,16 +96,27 @@ def _image_gaps(spec: ClusterSpec) -> list[Gap]:
         fate = "are on one node, and in no backup" if service.local_volumes else "end with its container"
         text = f"the files of {service.id} in {listed(paths)} {fate}"
         gaps.append(Gap("data", (service.id,), text, image_volumes.remedy(service, paths)))
+    for service in spec.services:
+        # Only a node can tell whether a new image has a VOLUME, but this key has no other purpose.
+        if service.local_volumes and not history.with_status(spec, release_owner(service), "current"):
+            text = f"'local-volumes' keeps files of {service.id} on one node"
+            gaps.append(
+                Gap("data", (service.id,), text, "Mount a volume at each VOLUME of its image instead")
+            )
     return gaps
 
 
-def _unchecked_images(spec: ClusterSpec) -> list[str]:
-    """Only a node can tell whether a new image has a VOLUME."""
-    return [
-        f"whether the image of {service.id} has a VOLUME, which 'local-volumes' keeps on one node"
-        for service in spec.services
-        if service.local_volumes and not history.with_status(spec, release_owner(service), "current")
-    ]
+def _sqlite_gaps(spec: ClusterSpec) -> list[Gap]:
+    gaps = []
+    for service in spec.services:
+        # The others have an exception already.
+        if not service.image or service.data or service.local_volumes:
+            continue
+        folders = [path for field, path in writable_paths(service) if field == "volumes"]
+        for variable in sqlite_files.unkept(service.env, folders):
+            text = f"the SQLite database in {variable} of {service.id} ends with its container"
+            gaps.append(Gap("data", (service.id,), text, "Move it into a volume with 'disk'"))
+    return gaps
 
 
 def _backup_gaps(spec: ClusterSpec) -> list[Gap]:

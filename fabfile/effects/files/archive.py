@@ -8,10 +8,12 @@ import stat
 import tarfile
 import zlib
 from collections.abc import Callable, Sequence
+from compression import zstd
 from contextlib import closing, suppress
 from pathlib import Path
 
 from ...core.errors import Problem, UsageError, named
+from ...core.files.tally import Tally
 from ...core.files.transfer import checksum_line
 from ...core.releases.entries import Entry, Kind
 from .text import expanded, path_of, writing
@@ -24,16 +26,17 @@ _KINDS = {
     stat.S_IFIFO: "a pipe",
     stat.S_IFSOCK: "a socket",
 }
-ZSTANDARD = "compressed with Zstandard"
+# What tarfile raises for a damaged archive.
+DAMAGE = (OSError, tarfile.TarError, EOFError, zlib.error, lzma.LZMAError, zstd.ZstdError, ValueError)
 # What a file is that tarfile cannot read, by its first bytes.
 _FOREIGN = {
-    b"\x28\xb5\x2f\xfd": ZSTANDARD,
-    b"\x50\x2a\x4d\x18": ZSTANDARD,  # pzstd starts with a skippable frame
     b"\x04\x22\x4d\x18": "compressed with LZ4",
     b"7z\xbc\xaf": "a 7z archive",
     b"Rar!": "a RAR archive",
     b"<!DOCTYPE": "a web page",
     b"<!doctype": "a web page",
+    b"<html": "a web page",
+    b"version https://": "a pointer of Git LFS",
 }
 
 
@@ -58,13 +61,14 @@ def scan(folder: str, names: Sequence[str]) -> list[Entry]:
 
 def entry_at(path: str, name: str) -> Entry:
     """What is at a path of this host, as an entry of that name.  Raises OSError."""
-    mode = os.lstat(path).st_mode
+    status = os.lstat(path)
+    mode = status.st_mode
     if stat.S_ISLNK(mode):
         return Entry(path=name, kind="link", target=os.readlink(path))
     if stat.S_ISDIR(mode):
         return Entry(path=name, kind="folder")
     if stat.S_ISREG(mode):
-        return Entry(path=name, kind="file", executable=bool(mode & 0o111))
+        return Entry(path=name, kind="file", executable=bool(mode & 0o111), size=status.st_size)
     return Entry(path=name, kind="other", what=_KINDS.get(stat.S_IFMT(mode), "something else"))
 
 
@@ -123,19 +127,27 @@ def write(folder: str, entries: Sequence[Entry], output: str) -> tuple[str, int]
     return sha256, path.stat().st_size
 
 
-def read(path: str, remedy: str = "Make one: fab sirikata.package", *, name: str = "") -> list[Entry]:
-    """The entries of an archive, of any compression that nodes can unpack.
+def read(
+    path: str, remedy: str = "Make one: fab sirikata.package", *, name: str = "", is_for_nodes: bool = True
+) -> list[Entry]:
+    """The entries of an archive.  One that nodes unpack must have a compression that their Python knows.
 
     Raises UsageError, which calls it `name`, by default its path.
     """
+    tally = Tally(name or path, "", "Pack fewer files")
     try:
         with tarfile.open(path_of(path, "archive", "the archive"), "r:*") as tar:
-            found = [_entry(member) for member in tar]
+            if is_for_nodes and isinstance(tar.fileobj, zstd.ZstdFile):
+                raise UsageError(f"{name or path} is compressed with Zstandard. {remedy}")
+            entries = []
+            for member in tar:
+                entries.append(_entry(member))
+                tally.add(entries[-1].path, member.size)
             # To the very end, where a compressed file has its checksum.
             while tar.fileobj is not None and tar.fileobj.read(_CHUNK):
-                pass
-            return found
-    except (OSError, tarfile.TarError, EOFError, zlib.error, lzma.LZMAError, ValueError) as error:
+                tally.add_bytes("", _CHUNK)
+            return entries
+    except DAMAGE as error:
         if isinstance(error, OSError) and error.errno is not None:
             raise UsageError(f"cannot read {path}: {error.strerror}") from error
         reason = str(error).partition(":")[0] or type(error).__name__
@@ -164,6 +176,7 @@ def _entry(member: tarfile.TarInfo) -> Entry:
         kind=kind,
         executable=bool(member.mode & 0o111),
         target=member.linkname.removeprefix("./") if kind == "hard link" else member.linkname,
+        size=member.size,
         what="a pipe" if member.isfifo() else "a device" if member.isdev() else "something else",
     )
 

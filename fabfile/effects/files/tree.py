@@ -12,6 +12,7 @@ from types import SimpleNamespace
 
 from ...core.errors import ClusterError, Problem, UsageError
 from ...core.files import transfer
+from ...core.files.tally import Tally
 from ...core.files.transfer import CHECKSUMS, PAYLOAD, Kind, checksum_line
 from .text import path_of, reading
 
@@ -55,12 +56,21 @@ def look(path: str, field: str) -> Tree:
     return Tree(top, "folder" if top.is_dir() else "file", entries, files, size)
 
 
-def below(folder: Path) -> Iterator[Path]:
-    """Everything in a folder, each folder before its content, without following symbolic links."""
-    if folder.is_dir() and not folder.is_symlink():
-        for entry in sorted(folder.iterdir()):
-            yield entry
-            yield from below(entry)
+def below(top: Path) -> Iterator[Path]:
+    """Everything in a folder, each folder before its content, without following symbolic links.
+
+    Raises UsageError if it is too much.
+    """
+    tally = Tally(str(top), "", "Name a smaller folder")
+
+    def walk(folder: Path, prefix: str) -> Iterator[Path]:
+        if folder.is_dir() and not folder.is_symlink():
+            for entry in sorted(folder.iterdir()):
+                tally.add(prefix + entry.name)
+                yield entry
+                yield from walk(entry, f"{prefix}{entry.name}/")
+
+    return walk(top, "")
 
 
 def pack(tree: Tree, write: Callable[[bytes], object], progress: Callable[[int], None]) -> None:

@@ -6,13 +6,13 @@ import stat
 import tarfile
 import zipfile
 import zlib
-from compression import zstd
 from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import IO
 
 from ...core.errors import Problem, UsageError
+from ...core.files.tally import Tally
 from ...core.releases.entries import Entry, as_problems, by_path, faults
 from . import archive
 from .text import writing
@@ -31,9 +31,7 @@ def unpack(source: str, path: Path, scratch: Path) -> Path:
     """
     folder = scratch / "unpacked"
     folder.mkdir()
-    if archive.foreign_format(path) == archive.ZSTANDARD:
-        _unpack_tar(source, _decompressed(source, path, scratch / "decompressed"), folder)
-    elif zipfile.is_zipfile(path) and not tarfile.is_tarfile(path):
+    if zipfile.is_zipfile(path) and not tarfile.is_tarfile(path):
         _unpack_zip(source, path, folder)
     else:
         _unpack_tar(source, path, folder)
@@ -45,27 +43,23 @@ def unpack(source: str, path: Path, scratch: Path) -> Path:
     return folder
 
 
-def _decompressed(source: str, path: Path, output: Path) -> Path:
-    try:
-        with zstd.open(path) as packed, writing(output), output.open("wb") as file:
-            shutil.copyfileobj(packed, file, _CHUNK)
-    except (zstd.ZstdError, EOFError) as error:
-        raise UsageError(Problem("", "source", f"cannot unpack {source}: {error}")) from error
-    return output
-
-
 def _unpack_tar(source: str, path: Path, folder: Path) -> None:
-    entries = archive.read(str(path), _REMEDY, name=source)
+    entries = archive.read(str(path), _REMEDY, name=source, is_for_nodes=False)
+    _require_safe(source, entries, folder)
+    unpacked = set()
     with tarfile.open(path, "r:*") as tar:
-        members = tar.getmembers()
-        _require_safe(source, entries, sum(member.size for member in members), folder)
-        for entry, member in zip(entries, members, strict=True):
+        for entry, member in zip(entries, tar.getmembers(), strict=True):
+            is_repeated = entry.kind == "hard link" and entry.target in unpacked
             if entry.kind == "hard link":
-                content = tar.extractfile(member)
-                entry = Entry(path=entry.path, kind="file", executable=entry.executable)
+                entry = replace(entry, kind="file")
+            if is_repeated:
+                # tarfile would decompress the archive from its start for each hard link.
+                with (folder / entry.target).open("rb") as content:
+                    _create(folder, entry, content)
             else:
-                content = tar.extractfile(member) if entry.kind == "file" else None
-            _create(folder, entry, content)
+                _create(folder, entry, tar.extractfile(member) if entry.kind == "file" else None)
+            if entry.kind == "file" and not _is_of_macos(entry.path):
+                unpacked.add(entry.path)
 
 
 def _unpack_zip(source: str, path: Path, folder: Path) -> None:
@@ -74,7 +68,7 @@ def _unpack_zip(source: str, path: Path, folder: Path) -> None:
             members = packed.infolist()
             has_slashes = any("/" in member.filename for member in members)
             entries = [_zip_entry(packed, member, _zip_name(member, has_slashes)) for member in members]
-            _require_safe(source, entries, sum(member.file_size for member in members), folder)
+            _require_safe(source, entries, folder)
             for entry, member in zip(entries, members, strict=True):
                 _create(folder, entry, packed.open(member) if entry.kind == "file" else None)
     except (zipfile.BadZipFile, zlib.error, lzma.LZMAError, EOFError, RuntimeError) as error:
@@ -101,7 +95,7 @@ def _zip_entry(packed: zipfile.ZipFile, member: zipfile.ZipInfo, name: str) -> E
         return entry
     if stat.S_ISLNK(mode):
         return replace(entry, kind="link", target=packed.open(member).read(4096).decode(errors="replace"))
-    return replace(entry, kind="file", executable=bool(mode & 0o111))
+    return replace(entry, kind="file", executable=bool(mode & 0o111), size=member.file_size)
 
 
 def _is_of_macos(path: str) -> bool:
@@ -110,8 +104,14 @@ def _is_of_macos(path: str) -> bool:
     return "__MACOSX" in parts or parts[-1].startswith("._")
 
 
-def _require_safe(source: str, entries: list[Entry], size: int, folder: Path) -> None:
+def _require_safe(source: str, entries: list[Entry], folder: Path) -> None:
     """Raise UsageError unless all entries stay in the folder, and fit there."""
+    tally = Tally(source, "source", "Pack fewer files")
+    sizes: dict[str, int] = {}
+    for entry in entries:
+        sizes[entry.path] = sizes.get(entry.target, 0) if entry.kind == "hard link" else entry.size
+        tally.add(entry.path, sizes[entry.path])
+
     texts = list(faults(by_path(entries)))
     # A later entry would hide an earlier link from the check above.
     kinds: dict[str, str] = {}
@@ -119,8 +119,10 @@ def _require_safe(source: str, entries: list[Entry], size: int, folder: Path) ->
         if kinds.setdefault(entry.path, entry.kind) != entry.kind or "/./" in f"/{entry.path}/":
             texts.append(f"{entry.path!r} is ambiguous: pack the archive again")
     free = shutil.disk_usage(folder).free
-    if 2 * size > free:
-        texts.append(f"it needs {2 * size >> 20} MiB in {folder.parent}, but {free >> 20} MiB are free")
+    if 2 * tally.bytes > free:
+        texts.append(
+            f"it needs {2 * tally.bytes >> 20} MiB in {folder.parent}, but {free >> 20} MiB are free"
+        )
     if texts:
         raise UsageError(as_problems(source, texts))
 

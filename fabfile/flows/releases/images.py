@@ -106,6 +106,7 @@ def _origin(
         if getattr(service, name):
             text = f"{named(name)} is for a folder, not an archive: leave it out"
             raise UsageError(Problem(service.id, name, text))
+    image_archive.require_image(path, service.id)
     return _origin_of_archive(path, current), ""
 
 

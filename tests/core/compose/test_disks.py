@@ -16,6 +16,11 @@ FILES = {"site/index.php": "<?php", "state/app.sqlite3": "", "pictures/a.svg": "
         ({"image": "wordpress"}, "/var/www/html"),
         ({"image": "a", "volumes": ["themes:/www/wp-content/themes"]}, "/www/wp-content/themes"),
         ({"image": "mongo:7"}, "/data/db"),
+        ({"image": "a", "volumes": ["a:/data"]}, "/data"),
+        ({"image": "a", "volumes": ["cache:/cache"]}, "/cache"),
+        ({"image": "rabbitmq"}, "/var/lib/rabbitmq"),
+        ({"image": "minio/minio", "command": "server /objects --console-address :9001"}, "/objects"),
+        ({"image": "a", "environment": {"URL": "sqlite:////app/data/a.db"}}, "/app/data"),
         ({"image": "a", "volumes": ["code:/var/www/html"]}, "/var/www/html"),
         ({"image": "a", "volumes": ["./site:/app"]}, "/app"),
         ({"image": "a", "volumes": ["./state:/state"]}, "/state"),
@@ -39,8 +44,7 @@ def test_code_or_a_database_gets_a_disk_and_fails_over(app: dict[str, Any], path
 @pytest.mark.parametrize(
     "services",
     [
-        {"app": {"image": "a", "volumes": ["a:/data"]}, "db": POSTGRESQL},
-        {"app": {"image": "a", "volumes": ["a:/data"], "environment": {"DB_HOST": "db.example.org"}}},
+        {"app": {"image": "a", "volumes": ["a:/data"], "deploy": {"replicas": 2}}, "db": POSTGRESQL},
         {"app": {"image": "a", "volumes": ["uploads:/data"]}},
         {"app": {"image": "a", "volumes": ["./pictures:/pictures"], "environment": {"CACHE": "/tmp/a.db"}}},
         {"app": {"image": "nginx", "volumes": ["pages:/var/www/html"]}},
@@ -77,5 +81,5 @@ def test_the_libraries_below_a_mounted_source_come_from_the_image() -> None:
 
 
 def test_a_queue_without_a_mount_is_named() -> None:
-    file, notes = converted(compose(queue={"image": "rabbitmq"}))
+    file, notes = converted(compose(queue={"image": "nats"}))
     assert (file.spec.volumes, "the data of queue" in notes["does not survive a machine"]) == ((), True)

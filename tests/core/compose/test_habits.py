@@ -1,10 +1,14 @@
 """What public projects commonly write, and what has to become of it."""
 
+import cProfile
+import os
 from typing import Any
 
 import pytest
 
+from fabfile.core.compose.convert import convert
 from fabfile.core.errors import UsageError
+from fabfile.effects.files import surroundings
 
 from .conversion import compose, converted
 
@@ -25,7 +29,7 @@ CERTIFICATES = {"volumes": ["certs:/etc/letsencrypt"]}
             {"web": WEB | {"environment": {"TRUSTED_PROXIES": "172.16.0.0/12"}}},
             "web: requests come from 10.253.0.1. Add that to TRUSTED_PROXIES",
         ),
-        ({"web": WEB | {"extra_hosts": ["web:127.0.0.1"]}}, "web: its extra_hosts are left out"),
+        ({"web": WEB | {"extra_hosts": ["web:127.0.0.1"]}}, "web leads to the container's own address"),
         (
             {"web": WEB, "db": {"image": "example/search:14", "environment": LOGIN, "volumes": ROWS}},
             "x-keep-container: true",
@@ -192,3 +196,59 @@ def test_a_build_gets_the_url_of_a_service_without_its_password(files: dict[str,
 def test_a_password_that_a_build_or_its_image_may_need_is_refused(files: dict[str, str]) -> None:
     with pytest.raises(UsageError, match="web: DATABASE_URL would be readable"):
         converted(files)
+
+
+def test_a_job_that_is_built_from_the_image_of_postgresql_stays_a_container() -> None:
+    files = compose(db={"image": "postgres:15", "environment": LOGIN}, dumper={"build": "."})
+    file, notes = converted(files | {"Dockerfile": "FROM postgres:15\nCMD pg_dump >/dumps/last.sql\n"})
+    assert (list(file.spec.database_ids), [service.id for service in file.spec.services]) == (
+        ["db"],
+        ["dumper"],
+    )
+    assert "dumper: its pg_dump 15 would refuse" in notes["to-do"]
+
+
+def test_the_settings_in_the_command_of_postgresql_are_kept_if_they_are_safe() -> None:
+    command = "postgres -c wal_level=logical --max-connections=300 -c fsync=off -c hba_file=/etc/a"
+    file, notes = converted(compose(db={"image": "postgres", "environment": LOGIN, "command": command}))
+    assert dict(file.spec.databases[0].settings) == {"wal_level": "logical", "max_connections": "300"}
+    assert notes["left out"] == "db: its setting fsync\ndb: its setting hba_file"
+    assert "its login may not replicate" in notes["to-do"]
+
+
+def test_a_dollar_sign_that_cuts_a_secret_short_gets_a_to_do() -> None:
+    files = compose(web=WEB | {"environment": {"SECRET_KEY": "${SECRET_KEY}"}})
+    _, notes = converted(files | {".env": "SECRET_KEY=pear$plum\n"})
+    assert ".env:1: SECRET_KEY: a $ in this value starts a variable that is not set" in notes["to-do"]
+    assert "plum" not in notes["to-do"]
+
+
+def test_a_reservation_of_gpus_is_not_nested_too_deeply() -> None:
+    deploy = {"resources": {"reservations": {"devices": [{"capabilities": ["gpu"]}]}}}
+    file, _ = converted(compose(web=WEB, model={"image": "a", "profiles": ["gpu"], "deploy": deploy}))
+    assert [service.id for service in file.spec.services] == ["web"]
+
+
+def test_too_many_services_are_refused() -> None:
+    with pytest.raises(UsageError, match="limit of 1,000 services"):
+        converted(compose(**{f"s{number}": {"image": "a"} for number in range(1001)}))
+
+
+def test_the_work_grows_with_the_number_of_services_and_no_faster() -> None:
+    def calls(count: int) -> int:
+        services: dict[str, Any] = {"db": {"image": "postgres", "environment": LOGIN}}
+        for number in range(count):
+            services[f"s{number}"] = {
+                "image": f"example/a{number}",
+                "container_name": f"c{number}",
+                "ports": [f"{2000 + number}:80"],
+                "volumes": [f"./d{number}:/data", "uploads:/uploads"],
+                "environment": {"SECRET_KEY": f"pear{number}", "DB_HOST": "db"},
+            }
+        files = [("compose.yaml", compose(**services)["compose.yaml"])]
+        with cProfile.Profile() as profile:
+            convert(files, surroundings.of_file("compose.yaml"), "shop", os.getcwd())
+        return sum(entry.callcount for entry in profile.getstats())
+
+    calls(1)  # imports
+    assert calls(80) < 4.5 * calls(20)

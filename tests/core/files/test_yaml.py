@@ -46,9 +46,11 @@ def test_what_is_not_a_mapping_cannot_be_merged(value: str) -> None:
     assert document.problems == [(2, "'<<' must name a mapping, such as *base, or a list of mappings")]
 
 
-@pytest.mark.parametrize("text", ["a: &a {<<: *a, x: 1}", "a: &a {b: &b {<<: *a}, <<: *b}"])
-def test_a_mapping_that_merges_itself_comes_to_an_end(text: str) -> None:
-    assert load(text).value is not None
+def test_a_mapping_that_merges_itself_comes_to_an_end() -> None:
+    assert load("a: &a {<<: *a, x: 1}").value == {"a": {"x": "1"}}
+    assert load("a: &a {b: &b {<<: *a}, <<: *b}").problems == [
+        (1, "nested too deeply: the limit is 32 levels")
+    ]
 
 
 def test_merges_of_merges_take_no_longer_than_their_keys() -> None:

@@ -62,5 +62,5 @@ def test_its_files_do_not_survive_and_keep_the_machines_from_being_removed(servi
 
 
 def test_the_plan_for_an_unknown_image_does_not_vouch_for_its_local_volumes() -> None:
-    [unchecked] = design.survival(spec(services=(replace(SQL, local_volumes=True),))).unchecked
-    assert "whether the image of sql has a VOLUME" in unchecked
+    survival = design.survival(spec(services=(replace(SQL, local_volumes=True),)))
+    assert (survival.answer, survival.exceptions[0].subjects) == ("partly", ("sql",))

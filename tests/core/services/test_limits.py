@@ -44,7 +44,7 @@ def nested_aliases() -> str:
     ("text", "limit"),
     [
         (nested_aliases, "200,000 keys and values"),
-        (lambda: f"x-a: &a [{'*a,' * 99}]", "200,000 keys and values"),
+        (lambda: f"x-a: &a [{'*a,' * 99}]", "the limit is 32 levels"),
         (lambda: f"x-a: [{'x,' * 2_000_000}]", "200,000 keys and values"),
         (lambda: f"x-a: [&a {'x' * 100_000}, {'*a,' * 50}]", "4 MiB"),
         (lambda: "\n" * 4_000_000, "200,000 lines"),

@@ -56,7 +56,9 @@ def test_patterns_mean_what_they_mean_to_git(folder: Path, patterns: str) -> Non
     assert_like_git(folder, patterns)
 
 
-_PARTS = st.sampled_from(["a", "b", "ab", "*", "**", "*.py", "a*", "?", "[ab]", "[!a]*", "*b"])
+_PARTS = st.sampled_from(
+    ["a", "b", "ab", "*", "**", "*.py", "a*", "?", "[ab]", "[!a]*", "*b", "*a*", "*a*b", "*?*y"]
+)
 _LINES = st.tuples(
     st.sampled_from(["", "!"]),
     st.sampled_from(["", "/"]),

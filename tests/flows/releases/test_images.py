@@ -84,3 +84,9 @@ def test_an_archive_is_imported_again_only_for_another_layer_or_setting(tmp_path
     assert read(str(path), {}, deployed=deployed) == deployed
     assert read(written(b"2", "web"), {}, deployed=deployed).is_awaited
     assert read(written(b"1", "root"), {}, deployed=deployed).is_awaited
+
+
+def test_a_web_page_is_refused_as_an_image_archive(tmp_path: Path) -> None:
+    (tmp_path / "wiki.tar").write_text("<!doctype html>")
+    with pytest.raises(UsageError, match="it is a web page"):
+        read(f"{tmp_path}/wiki.tar", {})

@@ -5,13 +5,13 @@ import os
 import re
 import tarfile
 import zipfile
+from compression import zstd
 from pathlib import Path
 
 import pytest
 
 from fabfile.core.errors import UsageError
 from fabfile.core.spec.release import Content, Release
-from fabfile.effects.files.unpack import zstd
 from fabfile.flows.releases import sources
 from fabfile.flows.session import Session
 from fabfile.library.previews import preview
@@ -200,7 +200,7 @@ def test_a_tar_archive_of_macos_is_entered_also_with_zstandard(
 @pytest.mark.parametrize(
     ("content", "problem"),
     [
-        (zstd.compress(tar_of("a"))[:-3], "cannot unpack APP"),
+        (zstd.compress(tar_of("a"))[:-3], "APP is not a tar archive, or is damaged"),
         (zstd.compress(b"text"), "APP is not a tar archive"),
         (b"7z\xbc\xaf\x27\x1c", "APP is a 7z archive. Name a folder"),
     ],
