@@ -22,7 +22,6 @@ from .files.contents import Files
 from .look import Question
 from .metrics import exporters
 from .pacemaker.addresses import endpoint
-from .releases import manifest
 from .result import Result
 from .sirikata import clients as sirikata_clients
 from .spec import direct_ports, published, routes
@@ -111,9 +110,7 @@ def certificate_ports(spec: ClusterSpec) -> list[int]:
         ports.append(routes.PEERS)
     if spec.proxies_tcp:
         ports.append(routes.DATABASE_PEERS)
-    if routes.PEERS in ports or manifest.is_needed(spec):
-        ports.append(routes.DEPOT)
-    return ports
+    return [*ports, routes.DEPOT]
 
 
 def opened_ports(spec: ClusterSpec) -> list[Range]:

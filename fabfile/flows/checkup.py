@@ -61,6 +61,7 @@ def danger_problems(
 ) -> list[str]:
     """The dangers that the nodes find; only `active` nodes are expected to have a standby."""
     problems = []
+    failing = {}  # every node reports a service that fails
     for name, answer in dangers.items():
         if isinstance(answer, ClusterError):
             problems.append(f"the disks and databases of {name} cannot be checked: {answer}")
@@ -72,12 +73,15 @@ def danger_problems(
                 continue
             elif danger.kind == "redis-failover":
                 continue  # it is over
+            elif danger.kind == "errors":
+                command = f"fab service.logs {spec.name} {danger.subject} --status=5xx"
+                failing[danger.subject] = f"{danger.text}. To list them: {command}"
             elif danger.kind == "master":
                 problems.append(f"{danger.text}. If it has stopped, start it: fab up {spec.name}")
             elif danger.kind != "standby" or danger.node in active:
                 database = danger.subject.split()[0]
                 problems.append(f"{danger.text}. To see why: fab postgresql.status {spec.name} {database}")
-    return problems
+    return [*problems, *failing.values()]
 
 
 def monitor_problems(spec: ClusterSpec, monitors: Mapping[str, Monitor]) -> list[str]:

@@ -165,10 +165,10 @@ def list_services(c: Any, name: str, json: bool = False) -> None:
 
 @task(help={**_ID, "wait": "wait up to this many seconds until it runs"})
 def status(c: Any, name: str, id: str, wait: str = "0", json: bool = False) -> None:
-    """Show a service; exits with 0 only if it runs."""
+    """Show a service with its requests, errors and load; exits with 0 only if it runs."""
     cluster = cluster_named(c, name)
     found = cluster.service(id, wait=options.parse.number_for(cluster, wait, "wait", least=0))
-    show.services.service(found, as_json=json, verdict=True)
+    show.services.status(found, cluster.service_usage(id), as_json=json)
 
 
 @task(

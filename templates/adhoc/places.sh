@@ -2,7 +2,7 @@
 # Where this tool, Puppet or the packages put something on a host.  What was there before is copied and comes back; what was
 # not goes, apart from files of packages that stay.  Patterns of the shell, without spaces.
 units='puppet corosync pacemaker corosync-notifyd corosync-qdevice corosync-qnetd pacemaker_remote puppetserver puppet-master
-  pxp-agent redis-server nginx sirikata-dns sirikata-events sirikata-guard sirikata-hosts sirikata-names
+  pxp-agent redis-server nginx sirikata-dns sirikata-events sirikata-guard sirikata-logs sirikata-hosts sirikata-names
   sirikata-membership sirikata-quorum sirikata-interruption'
 places='
   /etc/sirikata-cluster /usr/lib/sirikata-cluster /usr/local/lib/sirikata-cluster /usr/lib/ocf/resource.d/sirikata

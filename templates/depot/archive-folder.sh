@@ -6,4 +6,3 @@ flock -s 9
 folder=/opt/sirikata-cluster/images/blobs
 group=root
 install -d -m 700 "${folder%/*}" "$folder"
-systemctl enable --quiet --no-reload --now sirikata-depot.socket

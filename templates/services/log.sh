@@ -4,21 +4,22 @@
 #   unit          the service's unit, to which those of its numbered copies are added; empty: the proxy's lines of that `tag` are read
 #   log           the log file, or empty
 #   lines         prints the last so many of each; empty: everything after what has been read
-#   cursor        has been read of the journal; empty: nothing
+#   cursor        has been read of the journal, and is printed again; empty: nothing
 #   inode, past   have been read of the file: so many bytes, where it still is the file of that inode
 #   since, before   optional: the times between which the journal is read; `upto`: the byte at which the file ends
 #   pattern       optional: the PCRE that the lines match
 if [ "$unit" ]; then set -- --unit="$unit" --unit="${unit%.service}:*.service"; else set -- --identifier="${tag:-}" _SYSTEMD_UNIT=sirikata-proxy.service; fi
 set -- "$@" --output=json --all --no-pager --quiet --output-fields=MESSAGE,SYSLOG_IDENTIFIER
-[ -z "$cursor" ] || set -- "$@" --after-cursor="$cursor"
+# With --after-cursor, Debian 12 would skip an entry if that of the cursor is not among those that match.
+[ -z "$cursor" ] || set -- "$@" --cursor="$cursor"
 [ -z "${pattern:-}" ] || set -- "$@" --grep="$pattern"
-[ -z "${since:-}" ] || set -- "$@" --since="@$since"
+[ -z "${since:-}" ] || [ "$cursor" ] || set -- "$@" --since="@$since"
 [ -z "${before:-}" ] || set -- "$@" --until="@$before"
-if [ "$lines" ]; then
+if [ "$lines" ] && [ -z "$cursor" ]; then
   # Forwards, Debian 12 would count the lines before it searches them.
   journalctl "$@" --lines="$lines" --reverse 2>/dev/null | tac
 else
-  journalctl "$@" 2>/dev/null || :
+  journalctl "$@" 2>/dev/null | tail -n "${lines:-+1}"
 fi
 [ "$log" ] || exit 0
 # Until it starts anew, a service writes on to a file that was moved, as logrotate(8) does.

@@ -44,7 +44,7 @@ def test_an_upgrade_interrupts_no_service(home: Home, tmp_path: Path, commit: st
         ):
             done = call([str(FAB), *command], cwd=tmp_path, env=environment)
             assert done.exit == 0, done
-        node = cluster.machine(cluster.ok("service.status", "count").out.split()[-1])
+        node = cluster.machine(cluster.ok("service.status", "count").out.splitlines()[0].split()[-1])
         process = "systemctl show --property=MainPID,NRestarts sirikata-service-count"
         before = node.said(process)
         assert "2 of 2 nodes online" in cluster.ok("up").out

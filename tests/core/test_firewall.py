@@ -24,8 +24,8 @@ SUBNETS = ["10.0.0.0/24"]
     ("changes", "clients"),
     [
         ({}, {}),
-        ({"services": (service(port=8000, domains=("a.org",)),)}, {12443: [], 12445: []}),
-        ({"redis": (Redis(id="queue"),)}, {12443: [], 12444: [], 12445: [], 12450: [], 12460: []}),
+        ({"services": (service(port=8000, domains=("a.org",)),)}, {12443: []}),
+        ({"redis": (Redis(id="queue"),)}, {12443: [], 12444: [], 12450: [], 12460: []}),
         ({"metrics": True}, {9100: [], 9101: [], 9664: []}),
         (
             {"metrics": True, "metrics_clients": ("192.0.2.7/32",)},
@@ -37,7 +37,7 @@ SUBNETS = ["10.0.0.0/24"]
         ),
         (
             {"databases": (Database(id="db", address="none"),)},
-            {5432: [], 12379: [], 12380: [], 12443: [], 12444: [], 12445: [], 25432: []},
+            {5432: [], 12379: [], 12380: [], 12443: [], 12444: [], 25432: []},
         ),
     ],
 )
@@ -45,7 +45,7 @@ def test_only_ports_that_the_cluster_uses_are_closed(
     changes: dict[str, Any], clients: dict[int, Any]
 ) -> None:
     cluster = replace(OWN, **changes)
-    assert firewall.tcp_clients(cluster, SUBNETS) == clients
+    assert firewall.tcp_clients(cluster, SUBNETS) == {12445: [], **clients}
     assert firewall.rules_differ(OWN, cluster) == bool(clients)
 
 
@@ -55,8 +55,8 @@ def rules(host: str, *members: str) -> str:
 
 
 def test_the_port_of_puppet_is_closed_only_on_the_host_of_the_master() -> None:
-    assert "tcp dport { 8140 } reject" in rules("db0", "192.0.2.1")
-    assert "tcp dport" not in rules("db1", "192.0.2.1")
+    assert "tcp dport { 8140, 12445 } reject" in rules("db0", "192.0.2.1")
+    assert "tcp dport { 12445 } reject" in rules("db1", "192.0.2.1")
 
 
 def test_members_are_listed_by_family_without_overlaps() -> None:

@@ -3,14 +3,18 @@
 import http.client
 import json
 import os
+import re
 import shutil
 import threading
+import time
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
+import psycopg
 import pytest
 
 from tests.campaign.faults import Victim
@@ -86,9 +90,9 @@ class Team:
             for done in pool.map(lambda app: self.homes[app].ok(*self.arguments(app, version)), apps):
                 print(done)
 
-    def site(self, app: str) -> Site:
+    def site(self, app: str, host: str = "one") -> Site:
         authority = own_authority(self.cluster(app))
-        return Site(f"{app}.example.org", self.hosts.hosts["one"].address, authority, patience=90)
+        return Site(f"{app}.example.org", self.hosts.hosts[host].address, authority, patience=90)
 
     def versions(self) -> list[str]:
         return [self.site(app).json()["version"] for app in APPS]
@@ -234,6 +238,74 @@ def test_psql_reaches_a_database_from_this_computer_and_in_a_service(team: Team)
             tunnel.terminate()
     there = team.cluster("staging").ok("service.run", "staging-web", f'psql "$DATABASE_URL" -Atc "{query}"')
     assert [here.out, there.out, there.err] == ["staging|C|UTF8\n", "staging|C|UTF8\n", ""]
+
+
+def usage(team: Team, service: str) -> dict[str, Any]:
+    return json.loads(team.cluster("staging").ok("service.status", service, "--json").out)["usage"]
+
+
+def test_the_status_counts_each_request_once(team: Team) -> None:
+    def counts() -> tuple[int, int]:
+        minutes = [minute for minute in usage(team, "production-web")["minutes"] if minute["start"] >= start]
+        return sum(minute["requests"] for minute in minutes), sum(minute["errors"] for minute in minutes)
+
+    start = (time.time() // 60 + 1) * 60
+    eventually(lambda: time.time() > start + 3, within=70, what="a minute without visitors begins")
+    for host in HOSTS:
+        site = team.site("production", host)
+        assert [site.request(path)[0] for path in ("/", "/", "/fail")] == [200, 200, 500]
+    eventually(lambda: counts() == (9, 3), within=30, what="the requests are counted")
+    hour = usage(team, "production-web")["last_hour"]
+    assert 0 < hour["median_ms"] <= hour["p95_ms"]
+    assert (hour["cores"] > 0, hour["starts"] >= 2) == (True, True)
+
+
+def test_lasting_errors_and_a_full_database_raise_alerts(team: Team) -> None:
+    site, cluster = team.site("staging"), team.cluster("staging")
+
+    def has_both() -> bool:
+        assert site.request("/fail")[0] == 500
+        timeline = cluster.ok("cluster.timeline").out
+        errors = r"staging-web has answered \d+ of \d+ requests with an error.*last deployment.*: release \d"
+        return bool(re.search(errors, timeline)) and "main is running out of connections" in timeline
+
+    with (
+        team.homes["staging"].start("service.open", "shared", "main/staging") as tunnel,
+        ExitStack() as stack,
+    ):
+        stack.callback(tunnel.terminate)
+        url = tunnel.stdout.readline().strip()
+        for _ in range(90):
+            stack.enter_context(psycopg.connect(url, autocommit=True))
+        eventually(has_both, within=330, what="both alerts are raised")
+
+
+@pytest.mark.last
+def test_a_lost_host_leaves_its_last_lines_behind_beside_a_flood(team: Team) -> None:
+    lost = next(host for host in HOSTS[1:] if team.processes("production-web")[host])
+    cluster = team.cluster("production")
+    # As a program in its unit would write them.
+    flood = "systemd-run --unit=sirikata-service-flood --property=LogRateLimitBurst=50000 yes " + "x" * 200
+    team.hosts[lost].said(flood)
+    answers = [team.site("production", lost).request("/fail") for _ in range(3)]
+    time.sleep(2)  # the lines of these two seconds may be lost
+    victim = Victim(team.hosts.hosts[lost].cluster, lost, ())
+    assert FAULTS["power cut"].make(victim)
+    try:
+        assert [status for status, *_ in answers] == [500] * 3
+        requests = cluster.ok("service.logs", "production-web", "--status=500", "--lines=3")
+        assert "Other nodes have its lines" in requests.err
+        assert len(set(requests.out.splitlines())) == 3
+        for request in requests.out.splitlines():
+            found = cluster.ok("service.logs", "production-web", f"--grep={request.split()[-1]}")
+            written, logged = found.out.splitlines()
+            # The host that has received the request has also served it.
+            assert written.split()[0] == logged.split()[0] == f"node{HOSTS.index(lost)}:"
+            assert (written.endswith("divides by zero"), logged) == (True, request)
+    finally:
+        FAULTS["power cut"].lift(victim)
+    eventually(lambda: cluster.fab("cluster.status", "--check").exit == 0, within=300, what="it is back")
+    assert cluster.ok("service.logs", "production-web", "--status=500", "--lines=3").out == requests.out
 
 
 @pytest.mark.last

@@ -80,7 +80,7 @@ LOOKS = """
 dashboard export operators metrics_config metrics_targets
 agents check_launch check_service connection connections corosync_conf corosync_status database
 export_services fencing fencing_history follow_log get machines members nodes open_service plan_preset put run
-forward_port
+forward_port service_usage
 needs releases secrets service service_log service_url services show spec ssh status watch zone_loss
 alerts check follow_timeline run_as_service test_alerts timeline volume_backups
 """

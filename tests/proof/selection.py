@@ -46,6 +46,7 @@ SUBJECTS = {
     "guard": ("small-hosts",),
     "images": ("images", "images-hosts"),
     "local": ("lifecycle", "node-programs"),
+    "logs": ("everyday",),
     "machines": ("lifecycle", "rented-hosts", "own-hosts"),
     "membership": ("lifecycle", "postgresql-membership", "lost-hosts", "storage-nodes"),
     "metrics": ("metrics", "debian-12"),

@@ -131,6 +131,7 @@ def test_a_row_survives_a_power_cut_of_the_primary_and_an_alert_arrives(
         eventually(lambda: ask(url, b"after the power cut"), within=30, what="the application writes again")
         assert "before the power cut" in ask(url)["entries"]
         eventually(lambda: is_reported("firing"), within=20, what=f"an alert about {lost}")
+        assert f"{lost}: " in alice.cluster.ok("service.logs", "web", "--grep=Listening at").out
     finally:
         alice.up()
     eventually(lambda: is_reported("resolved"), within=30, what=f"the alert about {lost} is resolved")

@@ -1,13 +1,17 @@
 """The logs of a service, from every node that ever ran it: the script that reads them, and its output.
 
-The journal of the service's unit has a time for every entry.  The lines of a log file take the time of its
-last change, so that the latest node comes last.  Man pages: journalctl(1), systemd.journal-fields(7).
+Each node keeps the entries of its journal in files, and copies of those of two other nodes.  The lines of a
+service's own log file are on its node alone.  They take the time of the file's last change, so that the
+latest node comes last.  Man pages: journalctl(1), systemd.journal-fields(7).
 """
 
 import json
 import re
+from collections.abc import Sequence
 from dataclasses import dataclass, replace
+from typing import Any
 
+from ...node.shared import logs as kept
 from ...node.shared.contract import SERVICE_UNIT_PREFIX
 from ..errors import Problem, named, shown
 from ..printable import is_printable
@@ -15,6 +19,9 @@ from ..templates import script
 
 # Between the journal's entries and the log file; no entry starts with it, as they are JSON objects.
 _FILE = "=== file "
+_KEPT = "=== kept "
+# The time and the source that stand before the text of a kept line.
+_FIELDS = r"(?:[0-9]{16}\x1f[^\x1f]*\x1f)?+"
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -24,6 +31,7 @@ class LogLine:
     when    seconds since 1970; `dated` says whether it is the line's own time, or that of its file
     owner   the id of its service, database or Redis, among the lines of several
     source  who wrote it, as the journal has it, for example python3 or systemd; empty for a file
+    part    its number among the lines of one entry of the journal
     """
 
     node: str
@@ -32,6 +40,7 @@ class LogLine:
     source: str = ""
     dated: bool = True
     owner: str = ""
+    part: int = 0
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -67,7 +76,7 @@ class Selection:
             conditions.append(f"(?=.*{re.escape(self.grep)})")
         if self.status:
             conditions.append(f"(?=.* {self.status.replace('x', '[0-9]')} [0-9]+ bytes )")
-        return f"(?i)^{''.join(conditions)}" if conditions else ""
+        return f"(?i)^{_FIELDS}{''.join(conditions)}" if conditions else ""
 
     def covers(self, when: float) -> bool:
         return self.since <= when <= (self.until or when)
@@ -97,28 +106,34 @@ def database_units(database_id: str) -> str:
 
 
 def log_script(units: str, log: str, selection: Selection, place: Place | None = None) -> str:
-    """Print the selected lines of the journal of `units` and of the file `log`, or those after a `place`."""
-    return script("services/log.sh", unit=units, log=log, **_variables(selection, place))
+    """Print the selected lines of `units` and of the file `log`, or this node's own after a `place`."""
+    return _script(selection, place, unit=units, tag="", log=log)
 
 
 def access_script(service_id: str, selection: Selection, place: Place | None = None) -> str:
-    """Like log_script(), for the requests to a service that a node's proxy has received."""
-    tag = f"sirikata-access-{service_id}"
-    return script("services/log.sh", unit="", tag=tag, log="", **_variables(selection, place))
+    """Like log_script(), for the requests to a service that the proxies have received."""
+    return _script(selection, place, unit="", tag=f"{kept.ACCESS_TAG}{service_id}", log="")
 
 
-def _variables(selection: Selection, place: Place | None) -> dict[str, str | int]:
+def _script(selection: Selection, place: Place | None, **source: str) -> str:
+    files = ["services/log.sh"] if place else ["services/kept-log.sh", "services/log.sh"]
     read = place or Place()
-    return {
-        "mark": _FILE,
-        "lines": selection.lines if place is None else "",
-        "cursor": read.cursor,
-        "inode": read.inode,
-        "past": read.size,
-        "since": "" if read.cursor else selection.since or "",
-        "before": selection.until or "",
-        "pattern": selection.pattern,
-    }
+    return script(
+        *files,
+        **source,
+        mark=_FILE,
+        kept_mark=_KEPT,
+        folder=kept.FOLDER,
+        saved=kept.CURSOR,
+        lines="" if place else selection.lines,
+        cursor=read.cursor,
+        inode=read.inode,
+        past=read.size,
+        since=selection.since or "",
+        before=selection.until or "",
+        text=selection.grep,
+        pattern=selection.pattern,
+    )
 
 
 def last_run_script(service_id: str, log: str, lines: int, *, has_failed: bool) -> str:
@@ -141,22 +156,19 @@ def last_run_script(service_id: str, log: str, lines: int, *, has_failed: bool) 
 def parse_log(node: str, text: str, place: Place | None = None) -> tuple[list[LogLine], Place]:
     """The lines in the output of log_script(), and the new position; anything else is ignored."""
     place = place or Place()
-    journal, marker, file = f"\n{text}".partition(f"\n{_FILE}")
+    entries, marker, file = f"\n{text}".partition(f"\n{_FILE}")
     lines = []
-    for line in journal.splitlines():
-        try:
-            entry = json.loads(line)
-        except ValueError:
-            continue
-        if not (entry and isinstance(entry, dict)):
-            continue
-        place = replace(place, cursor=entry.get("__CURSOR", place.cursor))
-        when, message = int(entry.get("__REALTIME_TIMESTAMP", "0")) / 1e6, entry.get("MESSAGE")
-        if isinstance(message, list):  # bytes that are not UTF-8, as numbers
-            message = bytes(byte for byte in message if isinstance(byte, int)).decode(errors="replace")
-        source = str(entry.get("SYSLOG_IDENTIFIER", ""))
-        parts = message.splitlines() if isinstance(message, str) else []
-        lines += [LogLine(node=node, when=when, text=part, source=source) for part in parts]
+    origin = node
+    repeated = place.cursor
+    for line in entries.split("\n"):
+        if line.startswith(_KEPT):
+            origin = line.split()[-2]
+        elif fields := kept.from_line(line):
+            lines += _lines(origin, *fields)
+        elif (entry := _journal_entry(line)) and entry.get("__CURSOR") != repeated:
+            place = replace(place, cursor=entry.get("__CURSOR", place.cursor))
+            source, message = str(entry.get("SYSLOG_IDENTIFIER", "")), kept.message_text(entry.get("MESSAGE"))
+            lines += _lines(node, int(entry.get("__REALTIME_TIMESTAMP", "0")), source, message)
     if marker:
         head, _, body = file.partition("\n")
         inode, size, changed = head.split()
@@ -167,7 +179,30 @@ def parse_log(node: str, text: str, place: Place | None = None) -> tuple[list[Lo
     return lines, place
 
 
-def merged(lines: list[LogLine], last: int | None = None) -> list[LogLine]:
-    """Lines of several nodes by time, each node's in their own order; only the `last` ones, if given."""
-    ordered = sorted(lines, key=lambda line: line.when)
+def _journal_entry(line: str) -> dict[str, Any]:
+    try:
+        entry = json.loads(line)
+    except ValueError:
+        return {}
+    return entry if isinstance(entry, dict) else {}
+
+
+def _lines(node: str, microseconds: int, source: str, message: str) -> list[LogLine]:
+    texts = message.replace(kept.SEPARATOR, " ").splitlines()
+    return [
+        LogLine(node=node, when=microseconds / 1e6, text=text, source=source, part=part)
+        for part, text in enumerate(texts)
+    ]
+
+
+def copy_ages(text: str) -> dict[str, int]:
+    """The seconds since each node's last line has arrived, by the output of log_script()."""
+    entries = f"\n{text}".partition(f"\n{_FILE}")[0]
+    return {node: int(age) for node, age in re.findall(rf"\n{_KEPT}(\S+) (-?\d+)(?=\n|$)", entries)}
+
+
+def merged(lines: Sequence[LogLine], last: int | None = None) -> list[LogLine]:
+    """Lines of several nodes by time, each once and each node's in their own order; or only the `last`."""
+    dated = dict.fromkeys(line for line in lines if line.dated)
+    ordered = sorted([*dated, *(line for line in lines if not line.dated)], key=lambda line: line.when)
     return ordered if last is None else ordered[max(0, len(ordered) - last) :]

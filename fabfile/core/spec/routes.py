@@ -15,7 +15,7 @@ HTTPS: Final = 443
 PEERS: Final = PROXY_PEERS_PORT
 DATABASE_PEERS: Final = DATABASE_PEERS_PORT
 METRICS: Final = 9101
-# Where nodes fetch releases, routes and certificates from each other.
+# Where nodes fetch releases, routes and certificates from each other, and send their logs.
 DEPOT: Final = DEPOT_PORT
 
 GUARDS: Final = ("password", "allow_from", "rate_limit")

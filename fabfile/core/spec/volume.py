@@ -147,10 +147,11 @@ def disk_problems(services: Sequence[Service], volumes: Sequence[Volume]) -> Ite
             continue
         rule = f"the disk {volume.name} is on one node at a time"
         sharing = users(volume.name, services)
+        together = _on_same_node(sharing[0], services) if len(sharing) > 1 else set()
         for service in sharing:
             if service.copies:
                 yield Problem(service.id, "copies", f"{rule}: remove {named('copies')}")
-            elif service.id not in _on_same_node(sharing[0], services):
+            elif service is not sharing[0] and service.id not in together:
                 remedy = f"To share it with {sharing[0].id}, name that service in {named('beside')}"
                 yield Problem(service.id, "volumes", f"{rule}. {remedy}")
 

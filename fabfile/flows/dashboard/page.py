@@ -13,6 +13,7 @@ from ...core.pacemaker.addresses import bracketed
 from ...core.printable import plural, printable
 from ...core.templates import ROOT
 from ...effects.feed import Reading
+from . import charts
 from .sources import Snapshot
 
 # Each is a template, and the element with that id.
@@ -26,6 +27,7 @@ _SECTIONS = (
     "storage",
     "releases",
     "timeline",
+    "usage",
     "logs",
     "log",
 )
@@ -82,6 +84,7 @@ def update(snapshot: Snapshot, now: float) -> dict[str, object]:
         "verdict": _verdict(snapshot),
         "staleness": lambda reading: staleness(reading, now),
         "backups_staleness": staleness(snapshot.backups, now, _BACKUPS_STALE_AFTER),
+        "usages": _usages(snapshot),
         "now": now,
     }
     sections = {name: _environment().get_template(f"{name}.html").render(values) for name in _SECTIONS}
@@ -100,6 +103,31 @@ def staleness(reading: Reading[Any], now: float, limit: float = STALE_AFTER) -> 
     if not reading.error and now - reading.time <= limit:
         return ""
     return f"Stale since {_moment(reading.time, now)}: {reading.error or 'waiting for an answer'}"
+
+
+def _usages(snapshot: Snapshot) -> list[dict[str, object]]:
+    """The charts of each service, with the numbers and the positions of its deployments."""
+    spec = snapshot.spec
+    usages: list[dict[str, object]] = []
+    for service in spec.services:
+        usage = (snapshot.usage.value or {}).get(service.id)
+        if usage is None:
+            continue
+        now = usage.minutes[-1].start
+        deployments = [
+            (release.number, charts.position(_seconds(release.live), now))
+            for release in spec.releases
+            if release.live and release.service.id in (service.id, service.extends)
+        ]
+        usages.append(
+            {
+                "id": service.id,
+                "starts": usage.last_hour.starts,
+                "charts": charts.of(usage, now),
+                "deployments": [(number, position) for number, position in deployments if position >= 0],
+            }
+        )
+    return usages
 
 
 def _verdict(snapshot: Snapshot) -> str:

@@ -10,7 +10,8 @@ from ...core.alerts.timeline import TimelineEvent
 from ...core.corosync.status import MemberStatus
 from ...core.postgresql.status import DatabaseView
 from ...core.printable import bounded
-from ...core.services.logs import LogLine, merged
+from ...core.services.logs import LogLine
+from ...core.services.usage import Usage
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node, members
 from ...effects.feed import Feed, Reading
@@ -29,6 +30,7 @@ from . import membership
 _MEMBERSHIP_EVERY = 0.5
 _STATUS_EVERY = 2.0
 _DETAILS_EVERY = 3.0
+_USAGE_EVERY = 5.0
 _CHECKS_EVERY = 30.0
 
 _MEMBERSHIP_TIMEOUT = 5.0  # seconds
@@ -45,6 +47,7 @@ class Snapshot:
     databases  their servers, by id
     backups    the same with their backups and all warnings, which take longer to read
     dangers    what `cluster.status --check` finds beyond the status, such as a nearly full disk
+    usage      the figures of the last hour, by service
     log_id     the service or database whose `log` this is; empty: the cluster has none
     """
 
@@ -55,6 +58,7 @@ class Snapshot:
     dangers: Reading[Sequence[str]] = field(default_factory=Reading)
     incidents: Reading[Sequence[Incident]] = field(default_factory=Reading)
     timeline: Reading[Sequence[TimelineEvent]] = field(default_factory=Reading)
+    usage: Reading[Mapping[str, Usage]] = field(default_factory=Reading)
     log_id: str = ""
     log: Reading[Sequence[LogLine]] = field(default_factory=Reading)
 
@@ -87,6 +91,7 @@ class Sources:
         self._dangers = self._feed(self._query_dangers, every=_CHECKS_EVERY)
         self._incidents = self._feed(self._query_incidents, every=_DETAILS_EVERY)
         self._timeline = self._feed(self._query_timeline, every=_DETAILS_EVERY)
+        self._usage = self._feed(self._query_usage, every=_USAGE_EVERY)
         self._memberships: dict[Node, Feed[MemberStatus]] = {}
         self._logs: dict[str, Feed[Sequence[LogLine]]] = {}
         self._members: tuple[int, ...] = ()
@@ -108,6 +113,7 @@ class Sources:
             dangers=self._dangers.read(),
             incidents=self._incidents.read(),
             timeline=self._timeline.read(),
+            usage=self._usage.read(),
         )
 
         known = log_ids(spec)
@@ -185,16 +191,15 @@ class Sources:
     def _query_timeline(self) -> Sequence[TimelineEvent]:
         return timeline.latest(self._fresh_session(), _EVENTS)
 
+    def _query_usage(self) -> Mapping[str, Usage]:
+        session = self._fresh_session()
+        measured = views.measurements(session)
+        return {service.id: measured.of(service.id) for service in session.spec.services if measured.periods}
+
     def _query_log(self, log_id: str) -> Sequence[LogLine]:
         session = self._fresh_session()
         lines = logs.read(session, views.service_or_database(session, log_id), _LOG_LINES)
-        lines = _masked(session, lines)
-
-        # The last lines of a lost node are those that matter most.
-        heard = {line.node for line in lines}
-        earlier = self._logs[log_id].read().value or ()
-        kept = [line for line in earlier if line.node not in heard]
-        return merged([*kept, *lines], _LOG_LINES)
+        return _masked(session, lines)
 
 
 def _masked(session: Session, lines: Sequence[LogLine]) -> list[LogLine]:

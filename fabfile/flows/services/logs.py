@@ -1,8 +1,10 @@
 """The logs of a service, collected from all nodes."""
 
-from collections.abc import Collection, Iterable, Iterator, Sequence
-from dataclasses import dataclass, replace
+from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from datetime import timedelta
 
+from ...core.backups.times import age_text
 from ...core.errors import ClusterError, NodeFailures, Problem, UsageError, named
 from ...core.look import Question
 from ...core.redis.files import journal_units
@@ -12,6 +14,7 @@ from ...core.services.logs import (
     Place,
     Selection,
     access_script,
+    copy_ages,
     database_units,
     last_run_script,
     log_script,
@@ -44,6 +47,23 @@ class Requests:
 Source = Service | Database | Redis | Requests
 
 
+@dataclass
+class _Fetched:
+    """The lines that nodes have given, by the node that was asked.
+
+    silent  why nodes do not respond
+    ages    the seconds since other nodes last got a line, by the node that it came from
+    """
+
+    by_node: dict[str, list[LogLine]] = field(default_factory=dict)
+    silent: dict[str, ClusterError] = field(default_factory=dict)
+    ages: dict[str, int] = field(default_factory=dict)
+
+    @property
+    def lines(self) -> list[LogLine]:
+        return [line for lines in self.by_node.values() for line in lines]
+
+
 def sources(
     owners: Sequence[Service | Database | Redis], selection: Selection, *, access: bool
 ) -> list[Source]:
@@ -56,9 +76,9 @@ def sources(
     if not requests:
         subject = owners[0].id if len(owners) == 1 else ""
         lack = "it has no domain" if subject else "no service has a domain"
-        field = "access" if access else "status"
+        flag = "access" if access else "status"
         raise UsageError(
-            Problem(subject, field, f"{named(field)} shows requests through the proxy, but {lack}")
+            Problem(subject, flag, f"{named(flag)} shows requests through the proxy, but {lack}")
         )
     return list(requests)
 
@@ -69,9 +89,9 @@ def read(session: Session, service: Source, lines: int) -> list[LogLine]:
     Warns of nodes that do not respond.  Raises ClusterError if no node runs.
     """
     session.running()
-    entries, silent = _fetch(session, [service], Selection(lines=lines), {})
-    _warn(session, silent.values())
-    return merged(entries, lines)
+    fetched = _fetch(session, [service], Selection(lines=lines), {})
+    _warn(session, _not_copied(session, [service], fetched, fetched.silent).values())
+    return merged(fetched.lines, lines)
 
 
 def of_last_run(
@@ -103,17 +123,15 @@ def of_last_run(
 def complete(session: Session, sources: Sequence[Source], selection: Selection) -> list[LogLine]:
     """The selected lines of those logs, from all nodes, by time.
 
-    Raises NodeFailures with each node that should run and does not respond, and the lines of the others as
-    its results; ClusterError if no node runs.
+    Raises NodeFailures with each node that should run, does not respond, and has no copies on others; its
+    results are the lines that there are.  Raises ClusterError if no node runs.
     """
     chosen = commands.choose(session)
-    entries, silent = _fetch(session, sources, selection, {})
-    last_lines = merged(entries, selection.lines)
-    if failures := {**chosen.absent, **silent}:
-        by_node = {}
-        for node in chosen.nodes:
-            if node.name not in failures:
-                by_node[node.name] = [line for line in last_lines if line.node == node.name]
+    fetched = _fetch(session, sources, selection, {})
+    last_lines = merged(fetched.lines, selection.lines)
+    if failures := _not_copied(session, sources, fetched, {**chosen.absent, **fetched.silent}):
+        names = {*fetched.by_node, *(line.node for line in last_lines)}
+        by_node = {name: [line for line in last_lines if line.node == name] for name in sorted(names)}
         raise NodeFailures("service.logs", failures, by_node)
     return last_lines
 
@@ -124,15 +142,32 @@ def follow(session: Session, sources: Sequence[Source], selection: Selection) ->
     A silent node is skipped, with one warning, until it responds again; then all its lines follow.
     """
     places: dict[tuple[str, Source], Place] = {}
-    _warn(session, commands.choose(session).absent.values())
-    warned: set[str] = set()
-    last: int | None = selection.lines
+    absent = commands.choose(session).absent
+    fetched = _fetch(session, sources, selection, places)
+    _warn(session, _not_copied(session, sources, fetched, {**absent, **fetched.silent}).values())
+    yield merged(fetched.lines, selection.lines)
+
+    # A copy may have had lines that their own node gives only later.
+    shown = {line for line in fetched.lines if line.dated}
     for _ in session.rounds():
-        entries, silent = _fetch(session, sources, selection, places)
-        _warn(session, [error for name, error in silent.items() if name not in warned])
-        warned = set(silent)
-        yield merged(entries, last)
-        last = None
+        warned = fetched.silent
+        fetched = _fetch(session, sources, selection, places)
+        _warn(session, [error for name, error in fetched.silent.items() if name not in warned])
+        own = [line for name, lines in fetched.by_node.items() for line in lines if line.node == name]
+        yield merged([line for line in own if line not in shown])
+
+
+def _not_copied(
+    session: Session, sources: Sequence[Source], fetched: _Fetched, missing: Mapping[str, ClusterError]
+) -> dict[str, ClusterError]:
+    """Those of the missing nodes whose lines no other node has.  The others are reported."""
+    if any(isinstance(source, Service) and source.log for source in sources):
+        return dict(missing)
+    for name in sorted(missing.keys() & fetched.ages.keys()):
+        seconds = max(0, fetched.ages[name])
+        age = age_text(timedelta(seconds=seconds)) if seconds >= 120 else f"{seconds} s"
+        session.report.warn(f"{name} does not respond. Other nodes have its lines, the latest from {age} ago")
+    return {name: error for name, error in missing.items() if name not in fetched.ages}
 
 
 def _log_file(session: Session, service: Service, node: Node) -> str:
@@ -159,11 +194,8 @@ def _script(session: Session, source: Source, node: Node, selection: Selection, 
 
 def _fetch(
     session: Session, sources: Sequence[Source], selection: Selection, places: dict[tuple[str, Source], Place]
-) -> tuple[list[LogLine], dict[str, ClusterError]]:
-    """The new lines from every running node, and why nodes do not respond.
-
-    `places` has how far each log was read, by the node and the source.
-    """
+) -> _Fetched:
+    """The new lines from every running node.  `places` has how far each log was read, by node and source."""
 
     def read(node: Node) -> list[Result]:
         scripts = [
@@ -173,15 +205,20 @@ def _fetch(
 
     answers = session.remote.ask([node for node in session.members() if node.running], read)
 
-    entries: list[LogLine] = []
-    silent = {}
+    fetched = _Fetched()
     has_several_owners = len({source.id for source in sources}) > 1
     for name, answer in answers.items():
         if isinstance(answer, ClusterError):
-            silent[name] = answer
+            fetched.silent[name] = answer
             continue
+        lines = []
         for source, result in zip(sources, answer, strict=True):
             new_lines, places[name, source] = parse_log(name, result.out, places.get((name, source)))
-            entries += [replace(line, owner=source.id if has_several_owners else "") for line in new_lines]
-    # The lines of a file have the time of its last change.
-    return [line for line in entries if selection.covers(line.when)], silent
+            lines += (
+                [replace(line, owner=source.id) for line in new_lines] if has_several_owners else new_lines
+            )
+            for origin, age in copy_ages(result.out).items():
+                fetched.ages[origin] = min(age, fetched.ages.get(origin, age))
+        # The lines of a file have the time of its last change.
+        fetched.by_node[name] = [line for line in lines if selection.covers(line.when)]
+    return fetched

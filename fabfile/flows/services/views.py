@@ -6,6 +6,7 @@ from dataclasses import replace
 from ...core.clusterfile import ownership
 from ...core.errors import NotFound
 from ...core.pacemaker.views import ServiceView
+from ...core.services import usage
 from ...core.services.logs import Selection
 from ...core.spec.database import Database
 from ...core.spec.redis import Redis
@@ -24,6 +25,21 @@ def overview(session: Session) -> list[ServiceView]:
     """Every service and the node that runs it."""
     nodes = session.members()
     return pacemaker.service_views(session, nodes, pacemaker.checked_look(session, nodes))
+
+
+def measurements(session: Session) -> usage.Measurements:
+    """The figures of all services in the last hour, from the nodes that respond."""
+    running = [node for node in session.members() if node.running]
+    return usage.measurements(session.poll(running, usage.QUESTION).values())
+
+
+def usage_of(session: Session, service_id: str) -> usage.Usage | None:
+    """The figures of a service in the last hour; None for other ids, and if no node has measured any."""
+    if session.spec.service(service_id) is None:
+        return None
+    measured = measurements(session)
+    is_measured = any(service_id in period.services for period in measured.periods)
+    return measured.of(service_id) if is_measured else None
 
 
 def find(session: Session, service_id: str, *, wait: float = 0) -> ServiceView:

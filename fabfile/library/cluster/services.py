@@ -15,6 +15,7 @@ lazy from ...core.pacemaker.views import ServiceView
 lazy from ...core.postgresql.status import DatabaseView
 lazy from ...core.services.difference import Plan
 lazy from ...core.services.logs import LogLine
+lazy from ...core.services.usage import Usage
 
 
 class LogOptions(TypedDict, total=False):
@@ -36,6 +37,13 @@ class ServiceMethods(Access):
         `wait`: the time in seconds that it has to start.  Raises NotFound for an unknown id.
         """
         return flows.services.views.find(self._look(), service_id, wait=wait)
+
+    def service_usage(self, service_id: str) -> Usage | None:
+        """A service's requests, errors, response times, memory, processor time and starts in the last hour.
+
+        None if no node that responds has measured it.
+        """
+        return flows.services.views.usage_of(self._look(), service_id)
 
     @takes(Service)
     def add_service(self, service: Service) -> ServiceView:
@@ -152,7 +160,7 @@ class ServiceMethods(Access):
         `since`, `until`: the earliest and the latest time, in seconds since 1970.
         `access`: the requests that the proxies have received for it instead.  `status`: only such requests.
         `grep`: only the lines and the requests that contain this text.
-        Raises NodeFailures if a node should run and does not, with the lines of the others as `results`.
+        Raises NodeFailures if a node is lost and no other has its lines, with all other lines as `results`.
         """
         session, selection = self._look(), _selection(**selected)
         sources = flows.services.views.log_sources(session, service_id, selection, access=access, app=app)

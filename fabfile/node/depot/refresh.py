@@ -3,7 +3,6 @@
 from collections.abc import Callable, Sequence
 
 from .. import master
-from ..commands import run
 from . import store, suppliers
 from .suppliers import Supplier
 
@@ -40,9 +39,3 @@ def refresh(
 def _may_be_newer(supplier: Supplier, offered: int, present: int) -> bool:
     # A colleague's earlier version of the tool replaces the master's document, but not its serial.
     return offered > present if supplier.node else offered >= present
-
-
-def start_serving() -> None:
-    """Offer the depot to the other nodes, also after a boot.  Without it, they still have the master."""
-    if not run("systemctl", "is-active", "--quiet", store.SOCKET_UNIT).ok:
-        run("systemctl", "enable", "--quiet", "--no-reload", "--now", store.SOCKET_UNIT)

@@ -1,6 +1,7 @@
 """depot.server: answers one connection of another node, which systemd passes as standard input.
 
 It serves the depot at the URLs of the Puppet master's file server, with the Puppet agent's certificate.
+It also takes the copies of that node's logs.
 """
 
 import ipaddress
@@ -15,6 +16,8 @@ from http.server import BaseHTTPRequestHandler
 from typing import Any
 
 from .. import corosync, master
+from ..logs import copies
+from ..logs.store import Store
 from ..quorum import standing
 from ..shared.contract import QUORUM_FOLDER
 from ..shared.releases import layout
@@ -53,6 +56,11 @@ class Handler(BaseHTTPRequestHandler):
     timeout = 120  # seconds without a byte
     disable_nagle_algorithm = True
 
+    def __init__(self, connection: ssl.SSLSocket, node: str) -> None:
+        self._node = node
+        self._logs: Store | None = None
+        super().__init__(connection, connection.getpeername(), None)  # type: ignore[arg-type]  # systemd serves
+
     def do_GET(self) -> None:
         path = file_at(self.path)
         if not os.path.isfile(path):
@@ -61,6 +69,16 @@ class Handler(BaseHTTPRequestHandler):
         with open(path, "rb") as file:
             self._begin(HTTPStatus.OK, os.fstat(file.fileno()).st_size)
             shutil.copyfileobj(file, self.wfile)
+
+    def do_POST(self) -> None:
+        request = self.rfile.read(int(self.headers.get("Content-Length", 0)))
+        if self.path != copies.URL:
+            self._begin(HTTPStatus.NOT_FOUND, 0)
+            return
+        self._logs = self._logs or Store(self._node)
+        answer = copies.receive(self._logs, request)
+        self._begin(HTTPStatus.OK, len(answer))
+        self.wfile.write(answer)
 
     def _begin(self, status: HTTPStatus, length: int) -> None:
         self.send_response_only(status)
@@ -75,14 +93,14 @@ def serve(plain: socket.socket, settings: dict[str, str]) -> None:
     with context.wrap_socket(plain, server_side=True) as connection:
         certificate: Any = connection.getpeercert()
         subject = dict(field[0] for field in certificate["subject"])
-        client = connection.getpeername()
-        if is_member(subject.get("commonName", ""), client[0], settings["certname"].partition(".")[2]):
-            Handler(connection, client, None)  # type: ignore[arg-type]  # systemd is the server
+        certname = subject.get("commonName", "")
+        if is_member(certname, connection.getpeername()[0], settings["certname"].partition(".")[2]):
+            Handler(connection, certname.partition(".")[0])
 
 
 def main(_arguments: list[str]) -> int:
     settings = master.agent_settings()
     if settings:
-        with suppress(OSError):  # the client reports it
+        with suppress(OSError, ValueError):  # the client reports it
             serve(socket.socket(fileno=0), settings)
     return 0

@@ -12,7 +12,6 @@ from .. import files, locks
 from ..shared.contract import DEPOT_FOLDER
 
 FOLDER = DEPOT_FOLDER
-SOCKET_UNIT = "sirikata-depot.socket"
 
 
 def path(name: str) -> str:

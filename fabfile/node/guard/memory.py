@@ -63,17 +63,18 @@ def _pressure(name: str) -> float:
     return float(match[1]) if match else 0
 
 
-def _size(unit: str, pids: list[str]) -> int:
-    """The memory that the kernel cannot take back from a unit."""
-    if counts := _numbers(units.read(unit, "memory.stat")):
-        return counts["anon"] + counts["shmem"] + int(units.read(unit, "memory.swap.current") or 0)
+def size(group: str) -> int:
+    """The memory that the kernel cannot take back from a control group, given as its folder."""
+    if counts := _numbers(read_text(f"{group}/memory.stat")):
+        return counts["anon"] + counts["shmem"] + int(read_text(f"{group}/memory.swap.current") or 0)
 
     # The host of a local node may have the memory controller in cgroup v1.
+    pids = read_text(f"{group}/cgroup.procs").split()
     return 1024 * sum(_numbers(read_text(f"/proc/{pid}/status")).get("RssAnon", 0) for pid in pids)
 
 
 def sample() -> Sample:
-    sizes = {unit: _size(unit, pids) for unit, pids in units.processes().items()}
+    sizes = {unit: size(group) for unit, group in units.groups().items()}
     return Sample(time.monotonic(), supply(read_text("/proc/meminfo")), _pressure("total") / 1e6, sizes)
 
 

@@ -27,24 +27,25 @@ def is_build(unit: str) -> bool:
 
 def read(unit: str, name: str) -> str:
     """A file of a unit's control group; empty if there is none."""
-    groups = slices.groups(unit)
-    return read_text(f"{groups[0]}/{name}") if groups else ""
+    found = slices.groups(unit)
+    return read_text(f"{found[0]}/{name}") if found else ""
+
+
+def groups() -> dict[str, str]:
+    """The folders of their control groups, by unit; none without cgroup v2."""
+    found = {os.path.basename(group): group for group in slices.groups("sirikata-*.service")}
+    return {unit: group for unit, group in found.items() if _NAME.fullmatch(unit)}
 
 
 def processes() -> dict[str, list[str]]:
-    """The ids of their processes, by unit; none without cgroup v2."""
-    groups = {os.path.basename(group): group for group in slices.groups("sirikata-*.service")}
-    return {
-        unit: read_text(f"{group}/cgroup.procs").split()
-        for unit, group in groups.items()
-        if _NAME.fullmatch(unit)
-    }
+    """The ids of their processes, by unit."""
+    return {unit: read_text(f"{group}/cgroup.procs").split() for unit, group in groups().items()}
 
 
 def kill(unit: str) -> None:
     """Without systemd, which may itself be waiting for memory.  Raises OSError."""
-    groups = slices.groups(unit)
-    if not groups:
+    found = slices.groups(unit)
+    if not found:
         raise FileNotFoundError(f"{unit} has no control group")
-    with open(f"{groups[0]}/cgroup.kill", "w", encoding="ascii") as file:
+    with open(f"{found[0]}/cgroup.kill", "w", encoding="ascii") as file:
         file.write("1")

@@ -94,7 +94,6 @@ def _synchronize(settings: dict[str, str], offers: Offers) -> None:
     # Read under the lock, so that an older bundle never replaces a newer one.
     with locks.held(LOCK):
         if text := store.read(layout.BUNDLE):
-            refresh.start_serving()
             _apply(settings, text, offers)
 
 

@@ -57,7 +57,6 @@ def main(arguments: list[str]) -> int:
         text = store.read(MANIFEST)
         if not text:
             return _report({})
-        refresh.start_serving()
         # Without a new manifest, an archive that it lacks may belong to a deployment that has just begun.
         may_prune = (is_delivered or text != former) and "--keep" not in arguments
         return _report(synchronize(json.loads(text), node, may_prune=may_prune))

@@ -36,8 +36,9 @@ def execution_properties() -> dict[str, str]:
         "KillMode": "control-group",
         "TimeoutStopSec": parameter("stop_timeout"),
         "Environment": environment.DEFAULTS,
-        # By default, the journal drops all but about 10,000 lines in 30 s.  Older systemds take 0 for unset.
-        "LogRateLimitBurst": "100000000",
+        # Lines in 30 s, times 3 to 4 by the size of the disk: journald.conf(5).  The default is a fifth of
+        # that.  Without a limit, a flood would delay the lines of other services on their way to other nodes.
+        "LogRateLimitBurst": "50000",
         "OOMScoreAdjust": OOM_SCORE,
     }
     if int(parameter("open_files") or 0):

@@ -2,16 +2,19 @@
 
 import time
 from collections.abc import Callable, Sequence
+from dataclasses import asdict
 
 from invoke.exceptions import Exit
 lazy from rich.console import Group, RenderableType
+lazy from rich.filesize import decimal
 
 from ...console import streams
-from ...core.printable import printable_line
+from ...core.printable import plural, printable_line
 from ...core.services.logs import merged
 from .output import document, fits, line, results, shown, table
 lazy from ...core.pacemaker.views import ServiceView
 lazy from ...core.services.logs import LogLine
+lazy from ...core.services.usage import Totals, Usage, time_text
 lazy from ...flows.services.deploy import Deployed, ReleaseView
 
 _LOG_COLUMNS = 80
@@ -35,24 +38,43 @@ def listed(found: Sequence[ServiceView], *, is_brief: bool = False) -> Renderabl
     return Group(table(columns, rows, addresses), *shown(["", *commands]))
 
 
-def service(found: ServiceView, *, as_json: bool = False, verdict: bool = False) -> None:
-    """One service; with `verdict`, exits with 1 unless it runs."""
+def service(found: ServiceView) -> None:
+    """One service."""
+    where = f" on {found.node}" if found.node else ""
+    state = found.state
+    if found.running and (found.schedule or found.run_once):
+        state = "scheduled" if found.schedule else "completed"
+    line(f"{found.id} is {state}{where}{found.address and f': {found.addresses}'}")
+    if found.runs:
+        line(f"  {found.runs}")
+    if found.preview:
+        line(f"  on this host, without DNS: {found.preview}")
+    for reason in found.reasons:
+        line(f"  {reason}")
+
+
+def status(found: ServiceView, usage: Usage | None, *, as_json: bool) -> None:
+    """One service with its figures; exits with 1 unless it runs."""
     if as_json:
-        document(found)
+        document(asdict(found) | {"usage": usage})
     else:
-        where = f" on {found.node}" if found.node else ""
-        state = found.state
-        if found.running and (found.schedule or found.run_once):
-            state = "scheduled" if found.schedule else "completed"
-        line(f"{found.id} is {state}{where}{found.address and f': {found.addresses}'}")
-        if found.runs:
-            line(f"  {found.runs}")
-        if found.preview:
-            line(f"  on this host, without DNS: {found.preview}")
-        for reason in found.reasons:
-            line(f"  {reason}")
-    if verdict and not found.running:
+        service(found)
+    if usage and not as_json:
+        line(f"  last 5 minutes: {_totals(usage.last_5_minutes)}")
+        line(f"  last hour: {_totals(usage.last_hour)}")
+        if usage.memory:
+            line(f"  memory: {decimal(usage.memory)}")
+    if not found.running:
         raise Exit(code=1)
+
+
+def _totals(totals: Totals) -> str:
+    parts = []
+    if totals.requests:
+        parts += [plural(totals.requests, "request"), plural(totals.errors, "error")]
+    if totals.median_ms and totals.p95_ms:
+        parts += [f"median {time_text(totals.median_ms)}", f"95th percentile {time_text(totals.p95_ms)}"]
+    return ", ".join([*parts, f"{totals.cores:.2f} cores", plural(totals.starts, "start")])
 
 
 def deployed(result: Deployed) -> None:

@@ -1,14 +1,18 @@
 """Logs of several nodes as one."""
 
 import json
+import os
 import re
 import subprocess
+import time
 from pathlib import Path
 from typing import Any
 
 import pytest
 
-from fabfile.core.services.logs import LogLine, Place, Selection, log_script, merged, parse_log
+from fabfile.core.services.logs import LogLine, Place, Selection, copy_ages, log_script, merged, parse_log
+from fabfile.node.logs.store import OwnStore
+from fabfile.node.shared import logs as kept
 
 
 def entry(when: int, text: Any, cursor: str = "c", source: str = "sh") -> str:
@@ -28,7 +32,7 @@ def test_entries_of_the_journal_are_lines_with_their_time() -> None:
     assert lines == [
         LogLine(node="node1", when=1.5, text="one", source="sh"),
         LogLine(node="node1", when=2, text="two", source="systemd"),
-        LogLine(node="node1", when=2, text="three", source="systemd"),
+        LogLine(node="node1", when=2, text="three", source="systemd", part=1),
     ]
     assert place == Place(cursor="b")
 
@@ -114,3 +118,60 @@ def test_a_status_is_that_of_the_request_and_no_other_number(status: str, is_fou
 def test_each_bad_choice_of_lines_is_a_problem() -> None:
     selection = Selection(lines=1, since=2, until=1, grep="a\nb", status="error")
     assert [problem.field for problem in selection.problems()] == ["status", "grep", "until"]
+
+
+NOW = int(time.time())
+
+
+@pytest.fixture
+def files(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
+    """The files of a node that has its own lines, and copies of those of node1."""
+    monkeypatch.setattr(kept, "FOLDER", str(tmp_path))
+    texts = {"node0": ["GET /a 500 9 bytes x", "two\nlines of Ä"], "node1": ["GET /b 200 9 bytes x", "last"]}
+    for index, (node, (first, second)) in enumerate(texts.items()):
+        for unit, seconds, text in (
+            ("web", index, first),
+            ("web:1", 2 + index, second),
+            ("webs", 0, "other"),
+        ):
+            line = kept.as_line((NOW + seconds) * 10**6, "python3", text)
+            OwnStore(node, str(tmp_path)).append(f"sirikata-service-{unit}.service", line)
+    return tmp_path
+
+
+def output(**selected: Any) -> str:
+    script = log_script("sirikata-service-web.service", "", Selection(**{"lines": 50} | selected))
+    return subprocess.run(["sh"], input=script, text=True, capture_output=True, check=True).stdout
+
+
+@pytest.mark.parametrize(
+    ("selected", "texts"),
+    [
+        ({}, ["GET /a 500 9 bytes x", "GET /b 200 9 bytes x", "two", "lines of Ä", "last"]),
+        ({"grep": "LINES OF Ä"}, ["two", "lines of Ä"]),
+        ({"grep": "python"}, []),
+        ({"grep": str(NOW)}, []),
+        ({"status": "5xx"}, ["GET /a 500 9 bytes x"]),
+        ({"since": NOW + 1, "until": NOW + 1}, ["GET /b 200 9 bytes x"]),
+    ],
+)
+def test_kept_lines_are_selected_and_shown_once(
+    files: Path, selected: dict[str, Any], texts: list[str]
+) -> None:
+    answers = [parse_log(node, output(**selected))[0] for node in ("node0", "node2")]
+    assert [line.text for line in merged(answers[0] + answers[1])] == texts
+
+
+def test_a_copy_has_the_name_of_its_node_and_its_age(files: Path) -> None:
+    for path in files.glob("node1/*/*"):
+        os.utime(path, (NOW - 500, NOW - 500))
+    assert merged(parse_log("node0", output())[0])[-1].node == "node1"
+    assert 500 <= copy_ages(output())["node1"] < 900
+
+
+def test_a_line_that_a_power_cut_has_torn_is_not_shown(files: Path) -> None:
+    [segment] = files.glob("node1/sirikata-service-web.service/*")
+    whole = segment.read_text()
+    segment.write_text(whole * 2 + whole[:-5])
+    texts = [line.text for line in merged(parse_log("node0", output(grep="/b"))[0])]
+    assert texts == ["GET /b 200 9 bytes x"]

@@ -1,5 +1,6 @@
 """What the dashboard says of a snapshot."""
 
+import re
 from dataclasses import replace
 from typing import Any
 
@@ -11,12 +12,14 @@ from fabfile.core.postgresql.repository import Backup
 from fabfile.core.postgresql.status import CopyView, DatabaseView
 from fabfile.core.redis.state import RedisView
 from fabfile.core.services.logs import LogLine
+from fabfile.core.services.usage import Measurements
 from fabfile.core.spec.database import Database
 from fabfile.core.spec.release import Content, Release
 from fabfile.core.volumes.state import VolumeView
 from fabfile.effects.feed import Reading
 from fabfile.flows.dashboard.page import update
 from fabfile.flows.dashboard.sources import Snapshot
+from fabfile.node.shared.usage import Figures, Period
 from tests import builders
 from tests.flows.test_status import WHOLE, node, service
 
@@ -138,7 +141,8 @@ def test_every_text_from_a_node_stays_text() -> None:
     snapshot = with_database(replace(DATABASE, copies=(copy,), risk=text, warnings=(text,)))
     snapshot = replace(
         snapshot,
-        spec=replace(snapshot.spec, releases=(release,)),
+        spec=replace(snapshot.spec, releases=(release,), services=(release.service,)),
+        usage=Reading({text: Measurements(NOW, [Period(text, NOW, NOW)]).of(text)}, NOW),
         status=Reading(status, NOW),
         dangers=Reading([text], NOW),
         timeline=Reading([TimelineEvent(id="1", time=NOW, kind="alert", subject=text, detail=text)], NOW),
@@ -154,3 +158,20 @@ def test_every_text_from_a_node_stays_text() -> None:
 def test_the_card_of_a_replicated_disk_names_its_node() -> None:
     volume = VolumeView(name="rows", state="protected", disk=1 << 30, node="node2")
     assert "<dt>Disk on</dt><dd>node2</dd>" in shown(with_status(volumes=[volume]))["sections"]["storage"]
+
+
+def test_the_last_hour_is_drawn_with_its_errors_and_deployments() -> None:
+    web = builders.service()
+    figures = Figures(requests=200, errors=50, times={"20": 200}, memory=10**8, cpu=30)
+    usage = Measurements(NOW, [Period("node0", NOW - 60, NOW, {web.id: figures})]).of(web.id)
+    content = Content(index="", archives=(), files=1, bytes=1)
+    releases = [
+        Release(number=number, time=live, status="current", service=web, content=content, live=live)
+        for number, live in ((1, "2027-01-15 06:00:00"), (2, "2027-01-15 07:30:00"))
+    ]
+    spec = builders.spec(services=(web,), releases=tuple(releases))
+
+    html = shown(replace(HEALTHY, spec=spec, usage=Reading({web.id: usage}, NOW)))["sections"]["usage"]
+    assert re.findall("<b>(.*)</b>", html) == ["200 / 50", "20 ms / 20 ms", "100.0 MB", "0.50 cores"]
+    assert '<rect class="part" x="59.0" y="75.0"' in html
+    assert set(re.findall(r'<line x1="([\d.]+)".*>(release \d)', html)) == {("30.0", "release 2")}

@@ -1,5 +1,6 @@
 """What a service wrote: of the nodes that answer, with those named that should and do not."""
 
+import itertools
 import json
 from typing import Any
 
@@ -11,24 +12,28 @@ from fabfile.core.services.logs import Selection
 from fabfile.core.spec.node import Node
 from fabfile.flows.services import logs
 from fabfile.flows.session import Session
+from fabfile.node.shared.logs import as_line
 from fabfile.tasks.show import services as show
 from tests.builders import node, nodes, service, spec
 from tests.flows.fakes import FakeRemote, opened
 
 
 class Writing(FakeRemote):
-    """Nodes with a line of journal each, some of which do not respond."""
+    """Nodes with a new line of journal at each look, some of which do not respond."""
 
     def __init__(self, *silent: str) -> None:
         super().__init__()
         self.silent = set(silent)
+        self.written = itertools.count()
+        self.copies = ""
 
     def sudo(self, node: Node, script: str, **options: Any) -> Result:
         if node.name in self.silent:
             raise NodeError(node.name, "cannot be reached")
         when = 3 - node.index
-        entry = {"__REALTIME_TIMESTAMP": str(when * 1_000_000), "__CURSOR": "c", "MESSAGE": f"word {when}"}
-        return Result(0, json.dumps({**entry, "SYSLOG_IDENTIFIER": "sh"}) + "\n", "")
+        time = str(when * 1_000_000 + next(self.written))
+        entry = {"__REALTIME_TIMESTAMP": time, "__CURSOR": time, "MESSAGE": f"word {when}"}
+        return Result(0, self.copies + json.dumps({**entry, "SYSLOG_IDENTIFIER": "sh"}) + "\n", "")
 
 
 def written(machines: list[Node], *silent: str) -> Session:
@@ -64,3 +69,15 @@ def test_a_log_that_is_followed_names_a_silent_node_once() -> None:
     assert gone.startswith("node2: does not exist") and silent.startswith("node1: cannot be reached")
     session.remote.silent = set()
     assert [line.node for line in next(looks)] == ["node1", "node0"]
+
+
+def test_a_lost_node_has_its_lines_on_the_others_unless_they_are_in_a_log_file() -> None:
+    session: Any = written(nodes(), "node1")
+    session.remote.copies = f"=== kept node1 7\n{as_line(2_000_000, 'sh', 'last words')}"
+    found = logs.complete(session, [service()], Selection(lines=50))
+    assert [(line.node, line.text) for line in found][1:] == [("node1", "last words"), ("node0", "word 3")]
+    assert session.report.warnings == [
+        "node1 does not respond. Other nodes have its lines, the latest from 7 s ago"
+    ]
+    with pytest.raises(NodeFailures):
+        logs.complete(session, [service(log="/var/log/web")], Selection(lines=50))

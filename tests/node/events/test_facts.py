@@ -64,12 +64,14 @@ def test_a_command_gets_its_time_from_the_clock_of_the_node() -> None:
         ({"standbys": ["node1"]}, ["standby db node2"]),
         ({"standbys": ["node1"], "copying": True}, []),
         ({"standbys": ["node1", "node2"], "unarchived": True}, ["archive db"]),
+        ({"standbys": ["node1", "node2"], "connections": {"shop": 80, "blog": 7}}, []),
+        ({"standbys": ["node1", "node2"], "connections": {"shop": 80, "blog": 8}}, ["connections db"]),
     ],
 )
 def test_a_primary_reports_missing_standbys_and_archives(
     server: dict[str, object], subjects: list[str]
 ) -> None:
-    server = {"copying": False, "unarchived": None, **server}
+    server = {"copying": False, "unarchived": None, "room": 97, "connections": {}, **server}
     dangers = probes.server_dangers("db", "node0", ["node0", "node1", "node2"], server)
     assert [f"{danger.kind} {danger.subject}" for danger in dangers] == subjects
 

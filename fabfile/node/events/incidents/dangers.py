@@ -13,6 +13,8 @@ _GRACE = {
     "certificate": 0,
     "dns": 30,  # a request is repeated
     "job": 0,
+    "errors": 0,  # they have lasted for minutes
+    "connections": 15,  # two checks
     "backup": 120,  # a new repository is empty until its first backup begins
     "standby": 120,  # standbys reconnect after a switchover
     "archive": 120,  # archives are retried
@@ -25,7 +27,7 @@ _GRACE = {
     "redis": 30,  # an election takes seconds
     "suspended": 60,  # a node may start it
 }
-# The other kinds are those of a resource: a database or a job.
+# The other kinds are those of a resource: a database, a service or a job.
 _OF_A_NODE = (
     "disk",
     "out-of-disk",
@@ -58,6 +60,8 @@ _RESOLUTIONS = {
     "certificate": "{0} has no expiring certificate any more",
     "dns": "the DNS records are updated again",
     "job": "the last run of {0} has succeeded",
+    "errors": "{0} no longer keeps answering with errors",
+    "connections": "{0} has free connections again",
     "backup": "{0} has a recent backup again",
     "standby": "the standby of {0} on {1} streams again",
     "archive": "{0} archives its WAL again",
@@ -126,8 +130,10 @@ def _counts(review: Review, danger: Danger) -> bool:
         return False
     if danger.kind in (*_OF_A_NODE, *_OF_THE_CLUSTER):
         return True
-    database = review.status.resources.get(danger.subject.split()[0])
-    return database is not None and database.wanted and not node.held
+    resource = review.status.resources.get(danger.subject.split()[0])
+    if resource is None or (danger.kind == "errors" and not resource.nodes):  # that is an outage
+        return False
+    return resource.wanted and not node.held
 
 
 def _is_watched(review: Review, incident: Incident) -> bool:

@@ -23,7 +23,7 @@ from ...postgresql.server import Failure, Server, installed
 from ...shared.contract import BACKUP_OVERDUE, DNS_PROBLEM, FULL
 from ...shared.messages import Danger
 from ..review import listed
-from . import filesystems, links, proxy, puppet, storage, suspensions, updates
+from . import errors, filesystems, links, proxy, puppet, storage, suspensions, updates
 from .databases import SlowChecks, etcd_dangers
 from .filesystems import Usage
 from .jobs import Jobs
@@ -40,6 +40,11 @@ _OLD = "the last backup of"
 _QUERY = """select json_build_object(
   'standbys', (select coalesce(json_agg(application_name), '[]') from pg_stat_replication),
   'copying', exists (select from pg_stat_replication where state = 'backup'),
+  'room', current_setting('max_connections')::int - current_setting('superuser_reserved_connections')::int,
+  'connections', (select coalesce(json_object_agg(usename, count), '{}') from (
+    select usename, count(*) from pg_stat_activity
+    where backend_type = 'client backend' and usename is not null and pid <> pg_backend_pid()
+    group by usename) as users),
   'last_archived', coalesce(last_archived_wal, ''),
   'unarchived', last_failed_time > coalesce(last_archived_time, '-infinity') or exists (
     select from pg_ls_archive_statusdir()
@@ -90,6 +95,15 @@ def server_dangers(database: str, node: str, nodes: Sequence[str], server: Mappi
     if server["unarchived"]:
         text = f"{database} cannot archive its WAL, so its backups lack the latest writes"
         dangers.append(Danger("archive", database, node, text))
+
+    by_user = server["connections"]
+    if by_user and sum(by_user.values()) >= FULL * server["room"]:
+        user = max(by_user, key=by_user.get)
+        text = (
+            f"{database} is running out of connections: {sum(by_user.values())} of {server['room']} are in"
+            f" use, {by_user[user]} of them by {user}"
+        )
+        dangers.append(Danger("connections", database, node, text))
     return dangers
 
 
@@ -124,7 +138,7 @@ class Probes:
             if "version" in values and "port" in values:
                 server = installed(database, int(values["version"]), int(values["port"]))
                 dangers += self._of_database(replace(server, patience=_TIMEOUT), node)
-        dangers += proxy.dangers(node) + self._jobs.dangers(node) + storage.dangers()
+        dangers += proxy.dangers(node) + errors.dangers(node) + self._jobs.dangers(node) + storage.dangers()
         dangers += [
             Danger("hourly-backup", subject, node, text) for subject, text in backups.problems().items()
         ]

@@ -1,11 +1,10 @@
 """The dangers of this node's volumes and Redis servers, and their metrics for the node exporter."""
 
-import os
 import time
 from collections.abc import Iterator
 from contextlib import suppress
 
-from ... import files
+from ...exposition import Sample, publish
 from ...redis import member
 from ...shared.messages import Danger
 from ...shared.redis.state import State as RedisState
@@ -13,20 +12,15 @@ from ...shared.volumes.state import State as VolumesState
 from ...volumes import health, settings
 from ...volumes import look as volumes
 
-# The folder of the collector `textfile`, which Debian's package of the exporter makes.
-_COLLECTED = "/var/lib/prometheus/node-exporter"
 _SIZE_INTERVAL = 300  # seconds
 # No danger depends on which replica is behind, and 100,000 pending files would take seconds.
 _SAMPLE = 1000
-
-# A name with its labels, and a value.
-Gauge = tuple[str, float]
 
 
 def dangers() -> list[Danger]:
     """There are none on a node without volumes and Redis."""
     found: list[Danger] = []
-    gauges: list[Gauge] = []
+    gauges: list[Sample] = []
     if known := settings.read():
         with suppress(OSError):  # the mount has just ended, which the next look finds
             state = volumes.state(known, _SIZE_INTERVAL, sample=_SAMPLE)
@@ -39,11 +33,11 @@ def dangers() -> list[Danger]:
         redis_state = look.state(own)
         found += look.dangers(own, redis_state)
         gauges += redis_gauges(redis_id, len(own.hosts), redis_state)
-    _publish(gauges)
+    publish("storage", gauges)
     return found
 
 
-def volume_gauges(replicas: int, state: VolumesState) -> Iterator[Gauge]:
+def volume_gauges(replicas: int, state: VolumesState) -> Iterator[Sample]:
     yield "sirikata_volumes_replicas", replicas
     yield "sirikata_volumes_connected_replicas", len(state.connected)
     if state.is_formatted:
@@ -59,7 +53,7 @@ def volume_gauges(replicas: int, state: VolumesState) -> Iterator[Gauge]:
             yield f'sirikata_volume_backup_timestamp_seconds{{volume="{name}"}}', volume.backed_up
 
 
-def redis_gauges(redis_id: str, replicas: int, state: RedisState) -> Iterator[Gauge]:
+def redis_gauges(redis_id: str, replicas: int, state: RedisState) -> Iterator[Sample]:
     labels = f'{{redis="{redis_id}"}}'
     yield f"sirikata_redis_primary{labels}", state.role == "primary"
     yield f"sirikata_redis_persistence_failing{labels}", state.unsaved
@@ -70,15 +64,3 @@ def redis_gauges(redis_id: str, replicas: int, state: RedisState) -> Iterator[Ga
     if state.role == "primary":
         yield f"sirikata_redis_missing_replicas{labels}", replicas - 1 - len(state.behind)
         yield f"sirikata_redis_lag_bytes{labels}", max(state.behind.values(), default=0)
-
-
-def _publish(gauges: list[Gauge]) -> None:
-    """Prometheus's manual, "Exposition formats": the lines of one name stand together."""
-    path = f"{_COLLECTED}/sirikata-storage.prom"
-    with suppress(OSError):
-        if gauges and os.path.isdir(_COLLECTED):
-            files.replace(
-                path, "".join(f"{name} {float(value)}\n" for name, value in sorted(gauges)).encode()
-            )
-        else:
-            files.remove(path)

@@ -13,6 +13,7 @@ from ..state import State, from_json
 from .timeline import Timeline
 
 FOLDER = "/var/lib/sirikata-cluster/events"
+TIMELINE = "timeline.jsonl"
 
 
 @contextmanager
@@ -29,7 +30,7 @@ class Disk:
     def __init__(self, folder: str = FOLDER) -> None:
         self._state = f"{folder}/state.json"
         self._running = f"{folder}/running"
-        self.timeline = Timeline(f"{folder}/timeline.jsonl")
+        self.timeline = Timeline(f"{folder}/{TIMELINE}")
         self.boot = files.read_text("/proc/sys/kernel/random/boot_id").strip()
         self.crashed = files.read_text(self._running) not in ("", self.boot)
         with tolerating_errors():

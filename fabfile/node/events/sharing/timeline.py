@@ -34,6 +34,14 @@ def from_line(line: str) -> Event | None:
     return event if isinstance(event.time, int | float) else None
 
 
+def read(path: str) -> Iterator[Event]:
+    """The events of a file, in the order of their arrival."""
+    with suppress(FileNotFoundError), open(path, encoding="ascii", errors="replace") as file:
+        for line in file:
+            if event := from_line(line):
+                yield event
+
+
 def _day(time: float) -> str:
     return str(int(time // _DAY))
 
@@ -43,13 +51,7 @@ class Timeline:
 
     def __init__(self, path: str) -> None:
         self._path = path
-        self._times = {event.id: event.time for event in self._events()}
-
-    def _events(self) -> Iterator[Event]:
-        with suppress(FileNotFoundError), open(self._path, encoding="ascii", errors="replace") as file:
-            for line in file:
-                if event := from_line(line):
-                    yield event
+        self._times = {event.id: event.time for event in read(self._path)}
 
     def add(self, events: Iterable[Event]) -> None:
         """Store the events that are new.  Raises OSError."""
@@ -70,7 +72,7 @@ class Timeline:
 
     def _trim(self) -> None:
         kept = dict(sorted(self._times.items(), key=lambda item: item[1])[-KEPT:])
-        lines = [f"{as_line(event)}\n" for event in self._events() if event.id in kept]
+        lines = [f"{as_line(event)}\n" for event in read(self._path) if event.id in kept]
         files.replace(self._path, "".join(lines).encode())
         self._times = kept
 
@@ -86,4 +88,4 @@ class Timeline:
         return {day for day, checksum in self.summary().items() if summary.get(day) != checksum}
 
     def lines_of(self, days: Collection[str]) -> list[str]:
-        return [as_line(event) for event in self._events() if _day(event.time) in days]
+        return [as_line(event) for event in read(self._path) if _day(event.time) in days]

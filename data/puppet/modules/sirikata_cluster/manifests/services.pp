@@ -23,6 +23,7 @@ class sirikata_cluster::services {
     'tools/sirikata-events'     => 'events',
     'tools/sirikata-guard'      => 'launch',
     'tools/sirikata-quorum'     => 'launch',
+    'tools/sirikata-logs'       => 'launch',
     'tools/sirikata-names'      => 'names',
     'tools/sirikata-membership' => 'membership',
   }
@@ -45,6 +46,11 @@ class sirikata_cluster::services {
       enable    => true,
       subscribe => File["/usr/lib/sirikata-cluster/${program}"],
     }
+  }
+
+  service { 'sirikata-depot.socket':
+    ensure => running,
+    enable => true,
   }
 
   if $sirikata_cluster::provider == 'adhoc' {
