@@ -5,7 +5,10 @@ PostgreSQL's manual: "Recovering Using a Continuous Archive Backup".
 
 import os
 import shutil
+import signal
+import time
 from collections.abc import Callable, Iterable, Mapping
+from contextlib import suppress
 from dataclasses import replace
 from pathlib import Path
 from typing import TypeVar
@@ -22,6 +25,7 @@ _MIB = 1 << 20
 _SEGMENT = 16 * _MIB
 # Room for the WAL that is replayed, and for the live server.
 _RESERVE = 512 * _MIB
+_POLL = 0.02  # seconds
 _TARGET_NOT_REACHED = "recovery ended before configured recovery target"
 # Binds the scratch folder inside each tablespace over that tablespace, for the command after `--` only.
 _BIND = 's=$1; shift; while [ "$1" != -- ]; do mount --bind "$1/$s" "$1"; shift; done; shift; exec "$@"'
@@ -93,10 +97,30 @@ def install(live: Server) -> None:
 def clean(live: Server, locations: Iterable[Path] = ()) -> None:
     """Delete the scratch folders."""
     restored = _restored(live)
+    _end_workers(restored.data)
     _receipt(live).unlink(missing_ok=True)
     for location in (*locations, *live.tablespaces(), *restored.tablespaces()):
         remove_folder(location / _name(live))
     remove_folder(restored.data)
+
+
+def _end_workers(scratch_data: Path) -> None:
+    """Kill each pgBackRest that works on the scratch folder.
+
+    A worker outlives its killed parent.  When it misses its folder, it tries again 15 s later, and would then
+    put the files of the base backup over those that the next restore has replayed.
+    """
+    argument = f"--pg1-path={scratch_data}"
+    for process in Path("/proc").glob("[0-9]*"):
+        with suppress(ProcessLookupError):
+            while _is_pgbackrest_with(process, argument):
+                os.kill(int(process.name), signal.SIGKILL)
+                time.sleep(_POLL)
+
+
+def _is_pgbackrest_with(process: Path, argument: str) -> bool:
+    program, *arguments = read_text(str(process / "cmdline")).split("\0")
+    return Path(program).name == "pgbackrest" and argument in arguments
 
 
 def _move_content(source: Path, target: Path) -> None:

@@ -1,6 +1,9 @@
 """Restores with the real PostgreSQL and pgBackRest: they reach their target, or fail and change nothing."""
 
+import os
 import shutil
+import signal
+import subprocess
 from collections.abc import Iterator
 from contextlib import contextmanager
 from dataclasses import asdict, dataclass, replace
@@ -16,7 +19,7 @@ from fabfile.core.postgresql.repository import configuration
 from fabfile.core.spec.database import Database
 from fabfile.node.postgresql import gaps, repository, restore, scratch
 from fabfile.node.postgresql.repository import Repository
-from fabfile.node.postgresql.server import Failure, Server, make_folder, output, write_file
+from fabfile.node.postgresql.server import AS_POSTGRES, Failure, Server, make_folder, output, run, write_file
 from fabfile.node.shared.messages import Target
 
 
@@ -101,6 +104,24 @@ def test_a_check_changes_neither_data_nor_tablespaces_nor_backups(history: Histo
     result = restore.check(history.backups, history.target(after_row=3), {})
     assert history.moments[2] < datetime.fromisoformat(str(result["time"])) < history.moments[3]
     assert snapshot(server) == before
+
+
+def test_no_worker_of_a_killed_restore_outlives_its_folder(history: History, server: Server) -> None:
+    data = server.data.with_name("db.restored")
+    make_folder(data)
+    command = [*AS_POSTGRES, *history.backups.command, f"--pg1-path={data}", "restore"]
+    mapped = f"--tablespace-map-all={data}-spaces"
+    worker = ("pgrep", "-f", f"pg1-path={data} .*restore:local")
+    with subprocess.Popen([*command, mapped], cwd="/") as parent:
+        while not (pid := run(*worker).stdout):
+            assert parent.poll() is None
+        os.kill(int(pid), signal.SIGSTOP)
+        parent.kill()
+    assert run(*worker).stdout == pid
+
+    restore.clean(server)
+    assert (run(*worker).stdout, data.exists()) == ("", False)
+    shutil.rmtree(f"{data}-spaces")
 
 
 def test_a_missing_segment_is_found_before_and_by_the_replay(history: History, server: Server) -> None:
