@@ -84,7 +84,8 @@ def _watched(live: Server) -> Iterator[None]:
     def check(*_: object) -> None:
         actions.require_caller()
         if shutil.disk_usage(live.data).free < _LAST_ROOM:
-            raise Failure(f"the copy was about to fill the disk of {live.data.parent}")
+            # Not the Failure of a query, which the block may handle.
+            raise actions.Failure(f"the copy was about to fill the disk of {live.data.parent}")
         signal.setitimer(signal.ITIMER_REAL, _WATCH)
 
     signal.signal(signal.SIGALRM, check)

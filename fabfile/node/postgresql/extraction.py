@@ -27,6 +27,8 @@ _BACKLOG = 128 * _MIB
 _PATIENCE = 120  # seconds in which the backlog must shrink
 _POLL = 0.2  # seconds
 _RENAME_ATTEMPTS = 3
+# The scratch server need not survive a crash, and its replayed WAL takes the room of the live servers.
+_DISPOSABLE = {"fsync": "off", "max_wal_size": "256MB"}
 
 _DATABASES = """select json_object_agg(datname,
   json_build_object('owner', pg_get_userbyid(datdba), 'size', pg_database_size(oid)))
@@ -144,7 +146,7 @@ def fill(
         _transfer(restored, source, live)
         return restored.query("select to_json(pg_last_xact_replay_timestamp())").strip('"')
 
-    last_commit = restore.examine(repository, target, {**settings, "fsync": "off"}, extract)
+    last_commit = restore.examine(repository, target, {**settings, **_DISPOSABLE}, extract)
     live.query("analyze", UNFINISHED)
     return last_commit
 
