@@ -2,6 +2,7 @@
 
 import io
 import os
+import threading
 import time
 from collections.abc import Iterator
 from dataclasses import replace
@@ -14,12 +15,13 @@ from fabfile.core.backups.places import Access
 from fabfile.core.postgresql import timelines
 from fabfile.core.postgresql.repository import configuration
 from fabfile.core.spec.database import Database
+from fabfile.core.templates import program as program_text
 from fabfile.node import actions
 from fabfile.node.backups import restic
 from fabfile.node.backups.s3 import Bucket
 from fabfile.node.postgresql import program, repository, restore, scratch
 from fabfile.node.postgresql.repository import Repository
-from fabfile.node.postgresql.server import Server, output, write_file
+from fabfile.node.postgresql.server import Server, output, run, write_file
 from fabfile.node.shared.backups import Repository as ResticRepository
 
 from . import programs
@@ -131,6 +133,47 @@ def test_bundles_continue_a_backup_that_has_none(backups: Repository) -> None:
     assert restored_rows(backups) == ["1", "2"]
 
 
+@pytest.mark.parametrize("download", ["backup.info", "/bundle/", "/0000000100000000/"])
+def test_a_throttled_request_fails_neither_a_backup_nor_a_restore(
+    backups: Repository, way: Gateway, download: str
+) -> None:
+    backups.server.query("create table counter as select 1 as n")
+    throttle_once(way, "PUT", "backup.manifest")
+    repository.back_up(backups)
+
+    refused: list[str] = []
+
+    def throttles(method: str, path: str) -> bool:
+        # More often than pgBackRest itself tries the copy of a file, or a job.
+        if method != "GET" or download not in path.partition("?")[0] or len(refused) == 3:
+            return False
+        refused.append(path)
+        return True
+
+    way.throttles = throttles
+    assert restored_rows(backups) == ["1"]
+    assert len(refused) == 3
+
+
+def test_a_silent_bucket_holds_a_former_primary_for_seconds(backups: Repository, way: Gateway) -> None:
+    folder = backups.server.etc
+    script = program_text("postgresql/archive").replace("/etc/postgresql/$version/$id", str(folder))
+    script = script.replace("/etc/sirikata-cluster/postgresql/$id", "/dev/null")
+    write_file(folder / "archive", script.replace("/run/postgresql", str(folder)))
+    segment = backups.server.data / "pg_wal" / backups.server.query("select pg_walfile_name(pg_switch_wal())")
+    as_patroni = ("sh", str(folder / "archive"), "db", str(segment))
+    output(*as_patroni)
+
+    answers = threading.Event()
+    way.throttles = lambda method, path: not answers.wait()
+    started = time.monotonic()
+    try:
+        assert [run(*as_patroni).returncode for _ in range(5)] == [1] * 5
+        assert time.monotonic() - started < 30
+    finally:
+        answers.set()
+
+
 def test_the_next_hour_makes_up_for_a_nightly_backup_that_was_throttled(
     backups: Repository, way: Gateway, clock: pytest.MonkeyPatch
 ) -> None:
@@ -144,8 +187,9 @@ def test_the_next_hour_makes_up_for_a_nightly_backup_that_was_throttled(
     eventually(lambda: time.time() > end + 1, within=5, what="the second after the backup")
     set_zone(clock, zone_where_the_night_begins())
 
-    throttle_once(way, "PUT", "backup.manifest")
+    way.throttles = lambda method, path: method == "PUT" and "backup.manifest" in path
     assert fire_timer() == 1
+    way.throttles = lambda method, path: False
     assert len(backups.info()["backup"]) == 1
 
     for _ in range(2):

@@ -2,6 +2,7 @@
 
 import json
 import re
+import subprocess
 import time
 from collections.abc import Mapping
 from dataclasses import dataclass
@@ -23,6 +24,9 @@ _ABSENT = 1
 # The status of a repository that pgBackRest cannot read.
 _UNREADABLE = 99
 _HALF_CREATED = "archive.info exists but backup.info is missing"
+# Debian's pgBackRest repeats a request after the status 5xx only.  Cloudflare R2 throttles with 429.
+_THROTTLED = "HTTP request failed with 429"
+PAUSES = (1, 2, 4)  # seconds before each further attempt
 
 
 @dataclass(frozen=True)
@@ -36,9 +40,20 @@ class Repository:
     def command(self) -> tuple[str, ...]:
         return ("pgbackrest", f"--config={self.configuration}", f"--stanza={self.server.id}")
 
+    def _run(self, *arguments: str) -> "subprocess.CompletedProcess[str]":
+        """Run pgBackRest, again while its bucket throttles it.  A backup or a restore resumes."""
+        command = self.server.client(*self.command, *arguments)
+        for pause in PAUSES:
+            done = run(*command)
+            # `info` reports an error in its output, and exits with 0.
+            if _THROTTLED not in done.stdout + done.stderr:
+                return done
+            time.sleep(pause)
+        return run(*command)
+
     def call(self, *arguments: str) -> str:
         """The output of pgBackRest.  Raises Failure."""
-        done = run(*self.server.client(*self.command, *arguments))
+        done = self._run(*arguments)
         if done.returncode != 0:
             raise Failure(_error(done.stdout + done.stderr))
         return done.stdout
@@ -63,7 +78,7 @@ class Repository:
 
     def successor(self) -> str:
         """The cluster that has taken it over, if any: see backups/places.py.  Raises Failure."""
-        done = run(*self.server.client(*self.command, "--raw", "--ignore-missing", "repo-get", places.WRITER))
+        done = self._run("--raw", "--ignore-missing", "repo-get", places.WRITER)
         if done.returncode not in (0, _ABSENT):
             raise Failure(_error(done.stdout + done.stderr))
         return done.stdout.strip()
@@ -81,7 +96,7 @@ class Repository:
 
     def push(self, file: Path) -> None:
         """Archive a file of the WAL, however long the queue is."""
-        done = run(*self.command, "--archive-push-queue-max=1PiB", "archive-push", str(file))
+        done = self._run("--archive-push-queue-max=1PiB", "archive-push", str(file))
         if done.returncode not in (0, _DUPLICATE):
             raise Failure(_error(done.stdout + done.stderr))
 

@@ -16,7 +16,7 @@ from typing import TypeVar
 from ..files import read_text
 from ..shared.messages import Target
 from . import scratch
-from .repository import Repository
+from .repository import PAUSES, Repository
 from .server import Failure, Server, make_folder, output, remove_folder, write_file
 
 T = TypeVar("T")
@@ -199,7 +199,7 @@ def _unpack(repository: Repository, label: str, tablespaces: Mapping[str, Path])
     live = repository.server
     data = _restored(live).data
     mapped = [f"--tablespace-map={oid}={location / _name(live)}" for oid, location in tablespaces.items()]
-    repository.call("restore", f"--set={label}", f"--pg1-path={data}", "--type=none", *mapped)
+    repository.call("restore", f"--set={label}", f"--pg1-path={data}", "--type=none", "--delta", *mapped)
     for oid, location in tablespaces.items():
         output("ln", "-sfn", str(location), str(data / "pg_tblspc" / oid))
     # Patroni would fill an empty etcd with the settings that it had saved at the time of the backup.
@@ -246,9 +246,12 @@ def _recovery_settings(repository: Repository, restored: Server, target: Target)
     control = restored.control_data()
     same_timeline = int(control["Latest checkpoint's TimeLineID"]) == target.timeline
     fetch = " ".join((*repository.command, f"--pg1-path={restored.data}", 'archive-get %f "%p"'))
+    # A bucket may throttle, and pgBackRest has no exit code for that.
+    retries = "".join(f"[ $code -le 1 ] || {{ sleep {pause}; fetch; }}; " for pause in PAUSES)
+    attempts = f"fetch() {{ {fetch}; code=$?; }}; fetch; {retries}"
     return {
         # PostgreSQL takes an exit code up to 125 for the end of the WAL.  Only 1 means that a file is absent.
-        "restore_command": f"{fetch} || exit $(($? == 1 ? 1 : 255))",
+        "restore_command": f"{attempts}exit $((code > 1 ? 255 : code))",
         # `current` needs no history file.
         "recovery_target_timeline": "current" if same_timeline else str(target.timeline),
         # A hot standby would need limits, such as max_connections, as high as the primary's ever were.
