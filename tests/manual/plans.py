@@ -78,7 +78,6 @@ _NEW_ORDER = "insert into orders default values"
 _BACK_UP_ORDERS = f"""fab postgresql.switch shop db --index=0 &&
 {_SHOP_SQL} <<<'set role db; create table orders (id serial primary key); {_NEW_ORDER}; {_NEW_ORDER}' &&
 fab postgresql.backup shop db"""
-_CHECK_ORDERS = f"{_SHOP_SQL} <<<'{_NEW_ORDER}; table orders' | sort | xargs | grep -x '1 2 3 4'"
 _BUILD_STAND_IN = f"""{_CLONE_PYTHON} -c '
 from pathlib import Path
 from tests.sirikata.pack import lay_out
@@ -179,11 +178,9 @@ BACKUPS_PAGES = (
         needs="nothing",
         before={
             "Rehearse a restore": _BACK_UP_ORDERS,
-            "Recover one table": f"{_SHOP_SQL} <<<'delete from orders where id = 1; {_NEW_ORDER}'",
-            "Remove the copy": _CHECK_ORDERS,
             "Get deleted rows back": "fab service.add shop web '/usr/bin/sleep infinity' --database=db",
-            "Copy production into staging": f"{_SHOP_SQL} <<<'select count(*) from orders' | grep -x 5 &&"
-            " fab postgresql.add shop staging-db --port=5500",
+            "Copy production into staging": f"{_SHOP_SQL} <<<'table orders' | sort | xargs |"
+            " grep -x '1 2 3' && fab postgresql.add shop staging-db --port=5500",
             "Point-in-time recovery": "fab postgresql.remove shop staging-db --delete-data",
         },
     ),
