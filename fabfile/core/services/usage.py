@@ -5,6 +5,7 @@ from dataclasses import dataclass
 
 from ...node.shared import logs, usage
 from ...node.shared.usage import MINUTE, Figures, Period
+from ..errors import ClusterError
 from ..look import Question
 from ..result import Result
 from ..templates import script
@@ -89,7 +90,11 @@ class Measurements:
 
 
 def _lines(result: Result) -> list[str]:
-    return result.out.split("\n")
+    """The node's time, followed by its periods.  Raises ClusterError."""
+    lines = result.out.split("\n")
+    if not lines[0].isdecimal():
+        raise ClusterError("the figures of the services cannot be read")
+    return lines
 
 
 QUESTION = Question(
