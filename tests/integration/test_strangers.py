@@ -178,7 +178,10 @@ def file_servers_of_pages() -> dict[int, dict]:
     servers = []
     for example in examples_of_pages():
         if example.language == "yaml" and "http.server" in example.text:
-            services = yaml.safe_load(example.text.replace("${PORT:-8000}", "8000")).get("services", {})
+            text = example.text.replace("${PORT:-8000}", "8000").replace("${DOMAIN}", "app.example.org")
+            # To PyYAML, a bare `on` is true.
+            text = re.sub(r"\bon:", '"on":', text.replace("port: auto", "port: 8000"))
+            services = yaml.safe_load(text).get("services", {})
             servers += [entry for entry in services.values() if "http.server" in entry.get("command", "")]
     renumbered = {}
     for port, entry in enumerate(servers, 8200):
