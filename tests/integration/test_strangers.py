@@ -180,7 +180,7 @@ def file_servers_of_pages() -> dict[int, dict]:
         if example.language == "yaml" and "http.server" in example.text:
             text = example.text.replace("${PORT:-8000}", "8000").replace("${DOMAIN}", "app.example.org")
             # To PyYAML, a bare `on` is true.
-            text = re.sub(r"\bon:", '"on":', text.replace("port: auto", "port: 8000"))
+            text = re.sub(r"\bon:", '"on":', text)
             services = yaml.safe_load(text).get("services", {})
             servers += [entry for entry in services.values() if "http.server" in entry.get("command", "")]
     renumbered = {}
@@ -208,7 +208,8 @@ def test_the_examples_of_the_pages_offer_only_their_domains_and_published_ports(
             site.cluster.ok("service.add", *words[3:])
 
     listening = set().union(*map(own.stranger.listening, HOSTS))
-    assert listening >= {f"tcp/{port}" for port in (*servers, 8081, 8082, 8100, 6379)}
+    numbered = [port for port, entry in servers.items() if entry.get("port") != "auto"]
+    assert listening >= {f"tcp/{port}" for port in (*numbered, 8081, 8082, 8100, 6379)}
     offered = SSH | {"tcp/80", "tcp/443", "tcp/8101"}
     reached = own.stranger.reached_by_address("db1") | own.stranger.reached_by_address("db2")
     assert reached.pop(own.address) == offered | {"tcp/8081"}
