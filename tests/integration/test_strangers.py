@@ -212,7 +212,8 @@ def test_the_examples_of_the_pages_offer_only_their_domains_and_published_ports(
     assert listening >= {f"tcp/{port}" for port in (*numbered, 8081, 8082, 8100, 6379)}
     offered = SSH | {"tcp/80", "tcp/443", "tcp/8101"}
     reached = own.stranger.reached_by_address("db1") | own.stranger.reached_by_address("db2")
-    assert reached.pop(own.address) == offered | {"tcp/8081"}
+    # Two examples offer their port at a floating address, and both have got this one.
+    assert reached.pop(own.address) == offered | {"tcp/8080", "tcp/8081"}
     assert reached == dict.fromkeys(reached, offered)
 
     site.document["services"] = before
