@@ -163,6 +163,8 @@ def test_it_shows_every_part_in_both_colour_schemes_and_in_a_narrow_window(
     expect(page.locator("#releases .badge")).to_have_text(["current", "superseded"])
     expect(page.locator("#timeline")).to_contain_text("service.deploy")
     expect(page.locator("#log")).to_contain_text("GET /news.html")
+    expect(page.locator("[data-usage=web] .memory line")).to_have_count(2)  # its deployments
+    expect(page.locator("[data-usage=worker] .memory rect").first).to_be_visible()
 
     backgrounds = set()
     for name, scheme, width in (("light", "light", 1280), ("dark", "dark", 1280), ("narrow", "light", 360)):

@@ -11,6 +11,7 @@ from . import prometheus
 from .lab import Cluster, eventually
 from .prometheus import Prometheus, fetch
 from .rules import metrics_of_the_rules
+from .web import Site, own_authority
 
 PORTS = (9100, 9187, 9664)
 FENCE_AGENT = "/usr/sbin/fence_sirikata_local"
@@ -142,6 +143,26 @@ def test_a_healthy_cluster_has_every_metric_of_the_rules_and_no_alert(
         lambda: server.alerts("pending", "firing").keys() <= own, within=20, what="no alert is pending"
     )
     assert not server.alerts("firing")
+
+
+def test_prometheus_counts_each_request_of_a_service_once(cluster: Cluster, server: Prometheus) -> None:
+    command = "/usr/bin/python3 -m http.server --bind 127.0.0.1 8000"
+    cluster.ok("service.add", "site", command, "--domain=site.example.org", "--port=8000")
+    try:
+        # Two of them pass through a second proxy.  http.server answers a POST with 501.
+        for index in range(3):
+            site = Site("site.example.org", address(cluster, index), own_authority(cluster))
+            assert [site.request()[0], site.request(body=b"")[0]] == [200, 501]
+
+        def figures() -> list[list[float]]:
+            names = ("requests_total", "errors_total", "response_seconds_count", "starts_total")
+            return [server.values(f'sum(sirikata_service_{name}{{service="site"}})') for name in names]
+
+        eventually(lambda: figures() == [[6], [3], [6], [1]], within=45, what="the requests are counted")
+        assert server.values("sum(sirikata_service_memory_bytes)")[0] > 1_000_000
+        assert server.values("node_textfile_scrape_error") == [0] * 3
+    finally:
+        cluster.ok("service.remove", "site")
 
 
 def test_faults_fire_alerts_and_up_repairs_the_exporters(cluster: Cluster, server: Prometheus) -> None:

@@ -2,6 +2,7 @@
 
 import time
 from collections.abc import Iterator
+from datetime import datetime
 
 import pytest
 
@@ -98,6 +99,24 @@ def test_each_store_has_an_encrypted_backup_that_verifies(production: World) -> 
         assert production.bucket.names(f"shop/{repository}/snapshots/"), repository
     production.bucket.require_encrypted("quince77", *(order.id for order in orders))
     production.await_whole()
+
+
+def test_deleted_orders_return_from_the_backups_and_later_ones_stay(production: World) -> None:
+    cluster, customer = production.site.cluster, production.customer
+    primary = production.site.machine(production.database_primary())
+    psql = "runuser -u postgres -- psql -qAt -v ON_ERROR_STOP=1"
+
+    assert customer.place_order("postgresql").is_confirmed
+    before = datetime.now().isoformat()
+    primary.said(f"cd /; {psql} orders -c 'delete from orders'")
+    with customer.ordering():
+        cluster.ok("postgresql.restore", "db/orders", f"--time={before}", "--into=earlier")
+
+    primary.said(
+        f"cd /; {psql} earlier -c 'copy orders to stdout' | {psql} orders -c 'copy orders from stdin'"
+    )
+    primary.said(f"cd /; {psql} orders -c 'set role clerk' -c 'drop database earlier'")
+    customer.require_all_orders()
 
 
 def test_a_confined_container_has_only_what_its_keys_leave_it(production: World) -> None:
