@@ -1,6 +1,7 @@
 """Addresses that follow services, and resource agents, on three real machines, which say what is so."""
 
 import json
+import shlex
 from collections.abc import Iterator
 from urllib.request import urlopen
 
@@ -123,3 +124,31 @@ def test_a_command_line_runs_on_every_node(trixie: Cluster) -> None:
     eventually(lambda: len(trixie.runs_on("all")) == 3, within=20, what="it runs everywhere")
     trixie.ok("service.remove", "all")
     assert trixie.runs_on("all") == []
+
+
+# The machines have no networkd of their own, so it gets an interface in a private network.
+RESTART_NETWORKD = r"""
+mount -t tmpfs none /run && mount -t sysfs -o ro none /sys
+mkdir -p /run/systemd/network && install -d -o systemd-network /run/systemd/netif
+ip link add own type veth peer name other && ip link set other up
+printf '[Match]\nName=own\n' >/run/systemd/network/own.network
+start() {
+  rm -f /run/systemd/netif/links/*
+  /lib/systemd/systemd-networkd 2>/dev/null &
+  until grep -qs ^ADMIN_STATE=configur /run/systemd/netif/links/*; do sleep 0.1; done
+}
+start
+ip address add 192.0.2.100/24 dev own
+export OCF_RESKEY_ip=$1 OCF_RESKEY_CRM_meta_interval=10000
+/usr/lib/ocf/resource.d/sirikata/address monitor >/dev/null 2>&1
+kill $! && wait
+start
+kill $! && wait
+ip -oneline -4 address show own | awk '{ print $4 }'
+"""
+
+
+@pytest.mark.parametrize(("watched", "left"), [("192.0.2.100", "192.0.2.100/24"), ("192.0.2.101", "")])
+def test_an_address_outlasts_a_restart_of_networkd(trixie: Cluster, watched: str, left: str) -> None:
+    command = f"timeout 60 unshare --mount --net sh -c {shlex.quote(RESTART_NETWORKD)} - {watched}"
+    assert trixie.machine(0).said(command) == left
