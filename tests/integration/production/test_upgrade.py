@@ -89,6 +89,7 @@ def former(tmp_path_factory: pytest.TempPathFactory, suite: str) -> Iterator[For
     release = earlier.unpacked(earlier.PREVIOUS_RELEASE, tmp_path_factory.mktemp("release"))
     with empty_world(tmp_path_factory.mktemp("upgrade"), suite) as world:
         site = world.site
+        site.document["services"]["web"]["copies"] = "all"  # as the previous release's `init` wrote it
         witnesses.add_container_options(site)
         witnesses.add_programs(site)
         release.up(site)
