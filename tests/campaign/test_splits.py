@@ -105,6 +105,12 @@ class Field:
         for node in NODES:
             self.shop.machine(node).said("systemctl restart sirikata-quorum")
 
+    def decisions(self, since: float) -> str:
+        """The memberships of each node, and what its monitor of the quorum has done."""
+        options = "--unit=sirikata-quorum --unit=corosync --grep='killed|this node|Members|scheduled'"
+        journal = f"journalctl --quiet --output=short-precise --since=@{since:.0f} {options} || true"
+        return "\n".join(self.shop.machine(node).said(journal) for node in NODES)
+
     def require_all_writes(self) -> str:
         """Assert that no acknowledged write is lost, and no run repeated.  Returns their numbers."""
         return (
@@ -191,7 +197,8 @@ def play(field: Field, number: int) -> str:
     has_woken = fault.name.startswith("machine frozen")
     overlaps = field.single.twice(began) + field.job.twice(began)
     assert all(has_woken and overlap.seconds < AFTER_WAKING for overlap in overlaps), (fault.name, overlaps)
-    assert (field.single.running(), field.job.running()) == successors, f"{fault.name}: a second failover"
+    running = field.single.running(), field.job.running()
+    assert running == successors, f"{fault.name}: a second failover\n{field.decisions(since)}"
     stale = field.db.stale_reads(since)
     assert set(stale) <= ({outside} if has_woken else set()), (fault.name, stale)
 
