@@ -201,7 +201,7 @@ def test_a_service_beyond_its_memory_is_started_again(trixie: Cluster, add: Adde
     # It grows once, and not before it has been looked at.
     wait = "until rm /run/grow 2>/dev/null; do sleep 0.2; done"
     grow = '/usr/bin/python3 -c "import time; x = chr(120) * (200 << 20); time.sleep(1000)"'
-    add("hog", f"/bin/sh -c '{wait}; exec {grow}'", "--memory=100M", "--monitor=1", "--on=1")
+    add("hog", f"/bin/sh -c '{wait}; exec {grow}'", "--memory=100M", "--monitor=1", "--on=1", "--user=root")
     before = started(home(trixie, "hog"), "hog")
     trixie.machine(1).said(": >/run/grow")
 
