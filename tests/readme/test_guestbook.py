@@ -126,15 +126,20 @@ def test_a_row_survives_a_power_cut_of_the_primary_and_an_alert_arrives(
         messages = [request.body for request in receiver.at(HOOK)]
         return any((message["subject"], message["status"]) == (lost, status) for message in messages)
 
+    def starts() -> int:
+        return alice.cluster.ok("service.logs", "web", "--grep=Listening at").out.count(f"{lost}: ")
+
+    before = starts()
     assert machine("off", alice.cluster.id, lost).exit == 0
     try:
         eventually(lambda: ask(url, b"after the power cut"), within=30, what="the application writes again")
         assert "before the power cut" in ask(url)["entries"]
         eventually(lambda: is_reported("firing"), within=20, what=f"an alert about {lost}")
-        assert f"{lost}: " in alice.cluster.ok("service.logs", "web", "--grep=Listening at").out
+        assert starts() == before > 0
     finally:
         alice.up()
     eventually(lambda: is_reported("resolved"), within=30, what=f"the alert about {lost} is resolved")
+    eventually(lambda: starts() > before, within=30, what="its first lines after the boot are kept")
 
 
 @pytest.mark.last

@@ -155,20 +155,22 @@ def last_run_script(service_id: str, log: str, lines: int, *, has_failed: bool) 
 
 def parse_log(node: str, text: str, place: Place | None = None) -> tuple[list[LogLine], Place]:
     """The lines in the output of log_script(), and the new position; anything else is ignored."""
+    repeated = place.cursor if place else None
     place = place or Place()
     entries, marker, file = f"\n{text}".partition(f"\n{_FILE}")
     lines = []
     origin = node
-    repeated = place.cursor
     for line in entries.split("\n"):
         if line.startswith(_KEPT):
             origin = line.split()[-2]
         elif fields := kept.from_line(line):
             lines += _lines(origin, *fields)
-        elif (entry := _journal_entry(line)) and entry.get("__CURSOR") != repeated:
-            place = replace(place, cursor=entry.get("__CURSOR", place.cursor))
-            source, message = str(entry.get("SYSLOG_IDENTIFIER", "")), kept.message_text(entry.get("MESSAGE"))
-            lines += _lines(node, int(entry.get("__REALTIME_TIMESTAMP", "0")), source, message)
+        elif entry := _journal_entry(line):
+            place = replace(place, cursor=kept.by_time(entry.get("__CURSOR", "")))
+            if place.cursor != repeated:
+                source = str(entry.get("SYSLOG_IDENTIFIER", ""))
+                message = kept.message_text(entry.get("MESSAGE"))
+                lines += _lines(node, int(entry.get("__REALTIME_TIMESTAMP", "0")), source, message)
     if marker:
         head, _, body = file.partition("\n")
         inode, size, changed = head.split()

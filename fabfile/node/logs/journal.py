@@ -8,7 +8,7 @@ import subprocess
 from typing import Any, NamedTuple
 
 from ..proxy.layout import UNIT as PROXY_UNIT
-from ..shared.logs import ACCESS_TAG, message_text
+from ..shared.logs import ACCESS_TAG, by_time, message_text
 from .store import KEPT_DAYS
 
 _UNITS = re.compile(r"sirikata-(service-[\w.:-]+|(p|redis-)[\w-]+@[\w.-]+)\.service", re.ASCII)
@@ -53,9 +53,9 @@ class Follower:
     """Reads the journal as it grows.  `cursor` is that of the last entry that was read; empty: none."""
 
     def __init__(self, cursor: str) -> None:
-        self.cursor = cursor
+        self.cursor = by_time(cursor)
         # With --after-cursor, an entry would be skipped if a power cut has taken that of the cursor.
-        start = f"--cursor={cursor}" if cursor else f"--since=-{KEPT_DAYS}d"
+        start = f"--cursor={self.cursor}" if cursor else f"--since=-{KEPT_DAYS}d"
         # A pattern of units would match only those that exist now, so all entries are read.
         options = ["--follow", "--no-tail", "--all", "--quiet", "--output=json", f"--output-fields={_FIELDS}"]
         self._process = subprocess.Popen(["journalctl", *options, start], stdout=subprocess.PIPE)
@@ -74,7 +74,9 @@ class Follower:
         entries = []
         for line in lines:
             fields = json.loads(line.decode(errors="replace"))
-            if fields["__CURSOR"] != self.cursor and (entry := entry_of(fields)):
+            cursor = by_time(fields["__CURSOR"])
+            entry = entry_of(fields)
+            if entry and cursor != self.cursor:
                 entries.append(entry)
-            self.cursor = fields["__CURSOR"]
+            self.cursor = cursor
         return entries

@@ -7,6 +7,8 @@ begun.  A line has three fields: its time in microseconds, the program that wrot
 templates/services/kept-log.sh reads them.
 """
 
+import re
+
 FOLDER = "/var/lib/sirikata-cluster/logs"
 # The journal's cursor of an entry up to which this node's own files are complete.
 CURSOR = f"{FOLDER}/cursor"
@@ -30,6 +32,14 @@ def from_line(line: str) -> tuple[int, str, str] | None:
     if len(fields) != 3 or len(fields[0]) != 16 or not fields[0].isdecimal():
         return None
     return int(fields[0]), fields[1], fields[2]
+
+
+def by_time(cursor: str) -> str:
+    """A cursor of the journal without its sequence number, so that its boot and its time count.
+
+    After a power cut, the journal gives the numbers of lost entries to new ones, which would be skipped.
+    """
+    return re.sub(r"^s=\w+;i=\w+;", "", cursor)
 
 
 def message_text(message: object) -> str:

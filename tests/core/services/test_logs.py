@@ -98,7 +98,8 @@ def test_the_journal_of_either_release_is_read(version: str) -> None:
     assert [(line.source, line.dated) for line in lines] == [("systemd", True)] * len(lines)
     assert lines[-1].text == "Started sirikata-service-web.service - Cluster service web."
     assert lines == sorted(lines, key=lambda line: line.when)
-    assert place.cursor.startswith("s=") and place.inode == ""
+    # Without the sequence number, which a power cut gives to another entry.
+    assert re.fullmatch(r"b=\w+;m=\w+;t=\w+;x=\w+", place.cursor) and place.inode == ""
 
 
 def test_the_last_lines_with_a_text_are_found_whatever_its_characters(tmp_path: Path) -> None:
