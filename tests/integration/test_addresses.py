@@ -135,7 +135,7 @@ printf '[Match]\nName=own\n' >/run/systemd/network/own.network
 start() {
   rm -f /run/systemd/netif/links/*
   /lib/systemd/systemd-networkd 2>/dev/null &
-  until grep -qs ^ADMIN_STATE=configur /run/systemd/netif/links/*; do sleep 0.1; done
+  until grep -qsE '^ADMIN_STATE=(configuring|configured)' /run/systemd/netif/links/*; do sleep 0.1; done
 }
 start
 ip address add 192.0.2.100/24 dev own
