@@ -356,7 +356,7 @@ def test_several_containers_share_a_node_and_one_of_them_answers_while_another_g
         assert cluster.fab("service.run", "crowd", "/busybox true", "--exec").exit == 0
     finally:
         del site.services["crowd"]
-        site.up()
+        site.up("--yes")
 
 
 def test_a_second_home_finds_nothing_to_change(site: Wiki) -> None:
