@@ -9,10 +9,11 @@ import pytest
 
 from ..campaign.servers import Server
 from .lab import Home, eventually
-from .unfenced import FAULTS, Unfenced, post, sql, unfenced
+from .unfenced import FAULTS, Unfenced, await_writes, post, sql, unfenced
 
 LEADER_KEY = json.dumps({"key": base64.b64encode(b"/sirikata/db/leader").decode()})
 RANGE = "12379/v3/kv/range"
+PUT = "12379/v3/kv/put"
 DELETE = "12379/v3/kv/deleterange"
 FROZEN = FAULTS["machine frozen"]
 UNPLUGGED = FAULTS["cable pulled"]
@@ -66,6 +67,29 @@ def test_the_clients_of_a_frozen_node_lose_their_locks(db: Unfenced) -> None:
         eventually(lambda: sql(primary, locks) == ["0"], within=15, what="the lock is free")
     finally:
         FROZEN.lift(frozen.victim)
+
+
+def test_commits_do_not_wait_for_a_standby_that_is_lost_while_it_becomes_synchronous(db: Unfenced) -> None:
+    primary = db.await_whole()
+    lost, other = db.others(primary)
+    member = json.dumps({"key": base64.b64encode(f"/sirikata/db/members/{lost.name}".encode()).decode()})
+    [pair] = json.loads(post(primary, RANGE, member))["kvs"]
+
+    def awaited() -> str:
+        return "".join(sql(primary, "show synchronous_standby_names"))
+
+    with stopped("patroni", lost):
+        post(primary, DELETE, member)  # as when its lease ends
+        eventually(lambda: awaited() == other.name, within=10, what="only the other standby counts")
+        lost.machine.said("pkill -STOP -f 'wal[r]eceiver'")
+        try:
+            post(primary, PUT, json.dumps({"key": pair["key"], "value": pair["value"]}))
+            eventually(lambda: lost.name in awaited(), within=4, what="it is to become synchronous again")
+            eventually(lambda: awaited() == other.name, within=10, what="it is given up")
+            await_writes(primary, count=10)
+        finally:
+            lost.machine.said("pkill -CONT -f 'wal[r]eceiver'")
+    db.require_all_rows()
 
 
 def test_a_primary_that_returns_does_not_overwrite_the_key_of_its_successor(db: Unfenced) -> None:

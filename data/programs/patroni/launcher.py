@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Starts Debian's Patroni without its ways to lose acknowledged writes.
+"""Starts Debian's Patroni without its ways to lose acknowledged writes, or to block them.
 
 No setting closes them, so methods are replaced.  They keep one rule: only a server that etcd's key /sync
 names becomes the leader.  "PostgreSQL" in docs/design/decisions.md lists every write to these keys, and its
@@ -146,6 +146,29 @@ def write_param_without_wildcard(writer: ConfigWriter, name: str, value: object)
     originals["write_param"](writer, name, value)
 
 
+def await_only_listed_standbys(ha: Ha) -> None:
+    """Stop waiting for a standby that was lost on its way to becoming synchronous.
+
+    1. Patroni adds a standby to SETTING, and lists it in /sync once it has caught up.
+    2. The standby is lost before that, so the remaining ones are again those that /sync lists.
+    3. Patroni 3.0 sees nothing to change, and every commit waits for the lost standby.
+    """
+    sync = ha.cluster.sync
+    handler = ha.state_handler.sync_handler
+    if ha.is_synchronous_mode() and not sync.is_empty:
+        config = ha.patroni.config
+        limits = (config["synchronous_node_count"], config["maximum_lag_on_syncnode"])
+        present, _ = handler.current_state(ha.cluster, *limits)
+        awaited = set(handler._ssn_data["members"])
+        if present and set(present) == set(sync.members) < awaited:
+            # The write fails if the cached key is outdated, and the present one lists that standby.
+            if ha.dcs.write_sync_state(ha.state_handler.name, present, index=sync.index):
+                logger.info("commits no longer wait for %s", ", ".join(awaited.difference(present)))
+                handler.set_synchronous_standby_names(present)
+            return
+    originals["process_sync_replication"](ha)
+
+
 REPLACEMENTS: list[tuple[type, str, Callable[..., Any]]] = [
     (Etcd3, "_update_leader", renew_leader_key),
     (Etcd3, "attempt_to_acquire_leader", take_leader_key),
@@ -154,6 +177,8 @@ REPLACEMENTS: list[tuple[type, str, Callable[..., Any]]] = [
     (Ha, "update_failsafe", accept_failsafe_of_last_primary),
     (ConfigWriter, "write_param", write_param_without_wildcard),
 ]
+if __version__.startswith("3."):
+    REPLACEMENTS.append((Ha, "process_sync_replication", await_only_listed_standbys))
 
 
 def refuse(reason: str) -> None:

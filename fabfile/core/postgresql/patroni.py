@@ -34,9 +34,13 @@ _SHARED = (
 )  # fmt: skip
 # As many as a cluster can have nodes, and base backups that run meanwhile.
 _SENDERS = "72"
-# Any text.  With another one, `up` restarts every Patroni and switches every database over, so it changes
-# only with the behaviour of data/programs/patroni/launcher.py.
-LAUNCHER_REVISION = "a1f80072c0d62878ecc97b7dd4073b34bf46f49ae20f1c70d1bd848c8928319c"
+# Any text, by the version of PostgreSQL, and so by Debian's Patroni.  With another one, `up` restarts these
+# Patronis and switches their databases over, so it changes only with what data/programs/patroni/launcher.py
+# does for them.
+LAUNCHER_REVISIONS = {
+    15: "lost-standbys",
+    17: "a1f80072c0d62878ecc97b7dd4073b34bf46f49ae20f1c70d1bd848c8928319c",
+}
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -153,7 +157,7 @@ def files(
         held=held,
     )
     assignments = "".join(f"{name}={value}\n" for name, value in known.items())
-    unit = render("patroni/patroni.service.j2", **values, launcher=LAUNCHER_REVISION)
+    unit = render("patroni/patroni.service.j2", **values, launcher=LAUNCHER_REVISIONS[database.version])
     return {
         f"/etc/sirikata-cluster/postgresql/{database.id}": (assignments, 0o644),
         f"{folder}/patroni/patroni.yml": (configuration, 0o600),
@@ -239,7 +243,7 @@ def question(database: Database) -> Question[Server]:
         version=database.version,
         programs=programs,
         locales=locales(database),
-        launcher=LAUNCHER_REVISION,
+        launcher=LAUNCHER_REVISIONS[database.version],
     )
     return Question(look, _server)
 
