@@ -34,9 +34,9 @@ _SHARED = (
 )  # fmt: skip
 # As many as a cluster can have nodes, and base backups that run meanwhile.
 _SENDERS = "72"
-# Any text, by the version of PostgreSQL, and so by Debian's Patroni.  With another one, `up` restarts these
-# Patronis and switches their databases over, so it changes only with what data/programs/patroni/launcher.py
-# does for them.
+# Any text, by the version of PostgreSQL, and so by Debian's Patroni.  With another one, `up` restarts that
+# Patroni and switches its databases over, so it changes only with what data/programs/patroni/launcher.py
+# does for that version.
 LAUNCHER_REVISIONS = {
     15: "lost-standbys",
     17: "a1f80072c0d62878ecc97b7dd4073b34bf46f49ae20f1c70d1bd848c8928319c",
