@@ -160,7 +160,9 @@ def await_only_listed_standbys(ha: Ha) -> None:
         limits = (config["synchronous_node_count"], config["maximum_lag_on_syncnode"])
         present, _ = handler.current_state(ha.cluster, *limits)
         awaited = set(handler._ssn_data["members"])
-        if present and set(present) == set(sync.members) < awaited:
+        listed = set(sync.members)
+        awaits_others = listed < awaited
+        if listed and set(present) == listed and awaits_others:
             # The write fails if the cached key is outdated, and the present one lists that standby.
             if ha.dcs.write_sync_state(ha.state_handler.name, present, index=sync.index):
                 logger.info("commits no longer wait for %s", ", ".join(awaited.difference(present)))

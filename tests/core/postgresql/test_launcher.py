@@ -8,7 +8,7 @@ from fabfile.core.templates import program
 
 # The checksum of the code for which those revisions were last considered.
 CONSIDERED = (
-    "42e4cfd00b90",
+    "d78dacadb01e",
     ["lost-standbys", "a1f80072c0d62878ecc97b7dd4073b34bf46f49ae20f1c70d1bd848c8928319c"],
 )
 
