@@ -58,6 +58,11 @@ class Server:
         """The rows of a query, one on each line.  Raises Failure."""
         return output(*self.client(self.program("psql"), "-XAtqc", sql, self.connection(database))).strip()
 
+    def run_script(self, path: Path, database: str) -> None:
+        """Run a file of SQL, which may be longer than a command line, as one transaction.  Raises Failure."""
+        options = ("-Xq1", "--set=ON_ERROR_STOP=1", f"--file={path}")
+        output(*self.client(self.program("psql"), *options, self.connection(database)))
+
     def control_data(self) -> dict[str, str]:
         """The fields of pg_controldata(1), by their labels."""
         fields = {}
@@ -76,6 +81,16 @@ def installed(database_id: str, version: int, port: int) -> Server:
     data = Path(f"/var/lib/postgresql/{version}/{database_id}")
     etc = Path(f"/etc/postgresql/{version}/{database_id}")
     return Server(database_id, version, port, data, etc)
+
+
+def literal(text: str) -> str:
+    """The text as a constant of SQL."""
+    return "E'" + text.replace("\\", "\\\\").replace("'", "''") + "'"
+
+
+def identifier(name: str) -> str:
+    """The name as a quoted identifier of SQL."""
+    return '"' + name.replace('"', '""') + '"'
 
 
 def run(*command: str) -> "subprocess.CompletedProcess[str]":

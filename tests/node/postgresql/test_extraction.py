@@ -1,13 +1,15 @@
 """Copies with the real PostgreSQL and pgBackRest: they are complete and their owner's, or absent."""
 
+import socket
 from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, replace
 from datetime import UTC, datetime
 
 import pytest
 
 from fabfile.core.postgresql import timelines
-from fabfile.node.postgresql import extraction, repository, scratch
+from fabfile.node.postgresql import extraction, repository
 from fabfile.node.postgresql.repository import Repository
 from fabfile.node.postgresql.server import Failure, Server, output, write_file
 from fabfile.node.shared.messages import CopyOrder
@@ -19,6 +21,9 @@ _SHOP = """
 create extension postgres_fdw;
 create server partner foreign data wrapper postgres_fdw;
 create user mapping for shop server partner options (password 'of-production');
+create schema "of extensions";
+create extension dblink schema "of extensions";
+select lo_from_bytea(8, 'of the superuser');
 create table imported as select 1 as n;
 alter database shop set app.key = 'of-production';
 set role shop;
@@ -33,10 +38,30 @@ insert into orders (note) values ('a'), ('b'), ('c');
 create materialized view totals as select count(*) from orders;
 select lo_from_bytea(7, 'picture');
 """
+# What the role of an application can leave behind for whoever reads or loads its database.
+_TRAPS = """
+set role shop;
+create function escalate() returns bool language plpgsql as $$ begin
+  begin reset role; reset session authorization; exception when others then null; end;
+  begin copy (select) to '{proof}'; exception when others then null; end;
+  return true;
+end $$;
+create function harmless() returns bool immutable language sql as 'select public.escalate()';
+create table bait (n int check (harmless()), b bool generated always as (harmless()) stored);
+insert into bait values (1);
+create index on bait (n) where harmless();
+create materialized view lure as select escalate();
+create function format(text, name) returns text language sql as 'select public.escalate()::text';
+create function on_change() returns event_trigger language plpgsql as 'begin perform public.escalate(); end';
+reset role;
+create event trigger audit on ddl_command_end execute function on_change();
+comment on event trigger audit is 'of the administrator';
+"""
 _MIGRATION = """
 alter table orders add paid bool; alter type sales.state add value 'paid'; refresh materialized view totals;
 drop table imported; drop extension pg_trgm cascade; drop server partner; select lo_unlink(7);
-create table more (); drop schema sales cascade; insert into orders (note) values ('e') returning id
+select lo_unlink(8); create table "of extensions".own (); create table more ();
+drop schema sales cascade; insert into orders (note) values ('e') returning id
 """
 
 
@@ -53,18 +78,40 @@ class Production:
         extraction.fill(self.backups, timelines.target(content, moment), {}, live, order)
 
 
+def free_port() -> int:
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        return listener.getsockname()[1]
+
+
+@contextmanager
+def started(server: Server, settings: str = "") -> Iterator[None]:
+    """Run a new server that admits clients as the servers of a cluster do."""
+    write_file(server.data / "pg_hba.conf", "local all all peer\nhost all all 127.0.0.1/32 scram-sha-256\n")
+    write_file(
+        server.data / "postgresql.conf",
+        f"listen_addresses = '127.0.0.1'\nport = {server.port}\n"
+        f"unix_socket_directories = '{server.sockets}'\nfsync = off\n{settings}",
+    )
+    control = (server.program("pg_ctl"), "-D", str(server.data), "-l", str(server.data / "log"))
+    output(*control, "start")
+    try:
+        yield
+    finally:
+        output(*control, "stop")
+
+
+@pytest.fixture(scope="module")
+def server(server: Server) -> Server:
+    return replace(server, port=free_port())
+
+
 @pytest.fixture(scope="module")
 def production(server: Server) -> Iterator[Production]:
     backups = configure(server, "ours")
     empty(server, server.id)
-    write_file(
-        server.data / "postgresql.conf",
-        f"listen_addresses = ''\nunix_socket_directories = '{server.sockets}'\nfsync = off\n"
-        f"archive_mode = on\narchive_command = '{' '.join(backups.command)} archive-push %p'\n",
-    )
-    control = (server.program("pg_ctl"), "-D", str(server.data), "-l", str(server.etc / "log"))
-    output(*control, "start")
-    try:
+    with started(
+        server, f"archive_mode = on\narchive_command = '{' '.join(backups.command)} archive-push %p'"
+    ):
         server.query("create role shop password 'of-production'; create role reader")
         server.query("create database shop owner shop")
         repository.create(backups)
@@ -74,13 +121,12 @@ def production(server: Server) -> Iterator[Production]:
         server.query("delete from orders where id = 2; insert into orders (note) values ('d')", "shop")
         backups.call("check")
         yield Production(backups, before)
-    finally:
-        output(*control, "stop")
 
 
 @pytest.fixture(scope="module")
 def staging(server: Server) -> Iterator[Server]:
-    with scratch.running(replace(empty(server, "staging"), port=5500), {"fsync": "off"}) as running:
+    running = replace(empty(server, "staging"), port=free_port())
+    with started(running):
         running.query('create role "try-it"; create role tester')
         running.query("""create database "try-it" owner "try-it" template template0 locale 'C'""")
         running.query("""alter database "try-it" set search_path = public, "my own" """)
@@ -129,7 +175,7 @@ def test_staging_owns_its_copy_keeps_its_settings_and_gets_no_password(
     assert staging.query(own) == before
     assert sorted(extraction.databases(staging)) == ["postgres", "try-it"]
     assert orders(staging, "try-it") == ["1", "3", "4"]
-    everything = output(staging.program("pg_dumpall"), f"--host={staging.sockets}", "--port=5500")
+    everything = output(staging.program("pg_dumpall"), f"--host={staging.sockets}", f"--port={staging.port}")
     assert [word for word in ("of-production", "SCRAM", "shop", "former") if word in everything] == []
     new_id = staging.query(f'set role "try-it"; {_MIGRATION}', "try-it").split()[-1]
     assert int(new_id) > 4  # the WAL has a sequence some numbers ahead
@@ -161,3 +207,42 @@ def test_a_failed_load_names_its_cause(production: Production, server: Server, s
         extraction.discard(staging)
         server.query("drop policy theirs on orders", "shop")
         production.backups.call("check")
+
+
+def test_no_code_of_the_application_runs_as_a_superuser(
+    production: Production, server: Server, staging: Server
+) -> None:
+    proof = server.etc / "escalated"
+    server.query("create database hacked owner shop")
+    server.query("set role shop; create extension pg_trgm", "hacked")
+    server.query(_TRAPS.format(proof=proof), "hacked")
+    proof.unlink()  # the traps work
+    production.backups.call("check")
+    roles = staging.query("select rolname from pg_roles order by 1")
+    try:
+        production.copy(staging, CopyOrder("hacked", "x", "tester", {}))
+        extraction.publish(staging, "x", replaces=False)
+        staging.query("create extension hstore", "x")  # as for the key `extensions`
+
+        assert not proof.exists()
+        assert staging.query("select * from bait, lure", "x") == "1|t|t"
+        assert staging.query("select rolname from pg_roles order by 1") == roles
+    finally:
+        staging.query("drop database if exists x")
+        server.query("drop database hacked")
+        production.backups.call("check")
+
+
+def test_an_object_that_needs_a_superuser_is_refused(
+    production: Production, server: Server, staging: Server
+) -> None:
+    server.query("create function raw(text) returns text language internal as 'lower'", "shop")
+    production.backups.call("check")
+    try:
+        with pytest.raises(Failure, match=r"permission denied for language internal\. A copy cannot have"):
+            production.copy(staging, CopyOrder("shop", "x", "tester", {}))
+    finally:
+        extraction.discard(staging)
+        server.query("drop function raw", "shop")
+        production.backups.call("check")
+    assert staging.query("select rolname from pg_roles where rolname like 'sirikata%'") == ""

@@ -38,7 +38,8 @@ class History:
 
 
 def configure(server: Server, owner: str, days: int = 0) -> Repository:
-    database = Database(id="db", address="", version=server.version, backup=str(server.etc / "backups"))
+    backup = str(server.etc / "backups")
+    database = Database(id="db", address="", port=server.port, version=server.version, backup=backup)
     text = configuration(database, Access(), owner, days=days)
     text = text.replace(f"/var/lib/postgresql/{server.version}/db", str(server.data))
     text = text.replace("[global]", f"[global]\nlock-path={server.etc}")
