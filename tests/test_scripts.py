@@ -32,6 +32,7 @@ from fabfile.core.templates import ROOT
 from fabfile.flows.corosync import transaction
 from fabfile.flows.machines import contact
 from fabfile.flows.nodes import updates
+from fabfile.flows.upgrades import acme_client
 
 SPEC = ClusterSpec(name="demo", uid="3f2a", size=3)
 _WHOLE = Service("web", "/bin/sh -c 'a; b'", user="nobody", cwd="/srv/it's", cpu="1", health="/bin/true NODE")
@@ -96,8 +97,8 @@ SCRIPTS = {
     "look for the proxy's ports": proxy.taken_ports([80, 443]).script,
     "run the ACME client": acme.run_script(),
     "look at the ACME client": acme.CLIENT.script,
-    "look at the master's ACME client": acme.former_client(SPEC).script,
-    "remove the master's ACME client": acme.remove_former_script(SPEC),
+    "look at the master's ACME client": acme_client.question(SPEC).script,
+    "remove the master's ACME client": acme_client.removal_script(SPEC),
     "read the ordered certificates": acme.CERTIFICATES.script,
     "fill a depot": depot.put_script("proxy.json", 7),
     "publish a document": depot.master_script(SPEC, "proxy.json", 700, 7),

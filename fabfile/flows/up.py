@@ -46,7 +46,7 @@ from .session import Session
 from .software import phase as software
 from .storage import KINDS
 from .team import operators
-from .upgrades import cached_mounts, database_addresses
+from .upgrades import acme_client, cached_mounts, database_addresses
 from .upgrades.postgresql_agent import phase as postgresql_agent
 
 SAVED = Wanted()
@@ -103,6 +103,7 @@ def prepare(
         releases.PHASE,
         dns_setup.PHASE,
         routing.PHASE,
+        acme_client.PHASE,
         services.phase(wanted.services),
         services.repairs(wanted.repaired),
         debian_release.RESTORE_STOPS,

@@ -5,3 +5,6 @@ folder=/etc/sirikata-cluster/acme
 grep -qs settings "$document" || exit 0
 echo installed=yes
 if command -v dehydrated >/dev/null; then echo "checksum=$(sha256sum <"$document" | cut -d' ' -f1)"; fi
+for file in "$folder"/*.problem; do
+  [ ! -e "$file" ] || echo "problem=$(basename "$file" .problem) $(head -n 1 "$file")"
+done

@@ -11,7 +11,6 @@ from typing import Final
 from ...node.shared.contract import ACME_DOCUMENT, DEPOT_FOLDER, PROXY_FOLDER
 from ..files import answers
 from ..look import Question
-from ..puppet.master import FOUND
 from ..releases.manifest import installing_script
 from ..result import Result
 from ..spec.cluster import ClusterSpec
@@ -89,12 +88,7 @@ def _read_client(result: Result) -> Client:
     )
 
 
-CLIENT: Final = Question(script("proxy/acme-look.sh", "proxy/acme-problems.sh"), _read_client)
-
-
-def former_client(spec: ClusterSpec) -> Question[Client]:
-    """The client that an earlier version has set up on the Puppet master."""
-    return Question(_on_master(spec, "proxy/acme-former.sh", "proxy/acme-problems.sh"), _read_client)
+CLIENT: Final = Question(script("proxy/acme-look.sh"), _read_client)
 
 
 def combined(clients: Sequence[Client]) -> Client:
@@ -121,11 +115,3 @@ CERTIFICATES: Final = Question(
 def run_script() -> Script:
     """Give a node the published client.  The coordinator orders the certificates that are due."""
     return installing_script("proxy.renewal")
-
-
-def remove_former_script(spec: ClusterSpec) -> Script:
-    return _on_master(spec, "proxy/acme-remove.sh")
-
-
-def _on_master(spec: ClusterSpec, *parts: str) -> Script:
-    return script(*FOUND, *parts, cluster=spec.name, id=spec.id)

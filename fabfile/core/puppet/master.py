@@ -289,4 +289,5 @@ def code_script(spec: ClusterSpec) -> str:
 
 def remove_script(spec: ClusterSpec) -> str:
     """Removes a cluster's files from a master."""
-    return script(*FOUND, "proxy/acme-remove.sh", "puppet/master-remove.sh", cluster=spec.name, id=spec.id)
+    parts = ("upgrades/remove_acme_client.sh", "puppet/master-remove.sh")
+    return script(*FOUND, *parts, cluster=spec.name, id=spec.id)

@@ -7,13 +7,11 @@ import hashlib
 from collections.abc import Mapping, Sequence
 from contextlib import suppress
 
-from ...core.errors import ClusterError
 from ...core.proxy import acme
 from ...core.proxy.acme import Client
 from ...core.spec.node import Node
 from ...core.spec.routes import names_of, routes_of
 from ...effects import web_certificates
-from ..puppet import host
 from ..releases import depot, secrets
 from ..session import Session
 from . import certificates
@@ -21,16 +19,7 @@ from . import certificates
 
 def client(session: Session, nodes: Sequence[Node]) -> Client:
     """The state of the client on the machines that respond."""
-    clients = list(session.answers(nodes, acme.CLIENT).values())
-    former = _former_client(session)
-    return acme.combined([*clients, former] if former.installed else clients)
-
-
-def _former_client(session: Session) -> Client:
-    with suppress(ClusterError):  # the phase of Puppet and the status report a silent master
-        host.require(session)
-        return host.ask(session, acme.former_client(session.spec))
-    return Client()
+    return acme.combined(list(session.answers(nodes, acme.CLIENT).values()))
 
 
 def wanted_checksum(session: Session, names: Sequence[str]) -> str:
@@ -61,8 +50,6 @@ def configure(session: Session, names: Sequence[str]) -> dict[str, bytes]:
     with session.report.step(title):
         nodes = depot.publish(session, acme.FILE, _document(session, ordered))
         session.remote.fan_out(nodes, title, lambda node: session.remote.sudo(node, acme.run_script()))
-        if _former_client(session).installed:
-            host.find(session).sudo(acme.remove_former_script(session.spec))
     return save(session, ordered)
 
 
