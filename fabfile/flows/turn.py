@@ -39,6 +39,9 @@ class Turn:
         """
         return work()
 
+    def admit_rollback(self) -> None:
+        """Step aside for a rollback of another application, if one waits.  Raises like aside()."""
+
     @contextmanager
     def deploying(self) -> Iterator[None]:
         """A block that a rollback of the same application may end by TakenOver."""

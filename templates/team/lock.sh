@@ -13,8 +13,12 @@
 #   REVISION BYTES   before a record, which is answered by `saved` or `failed`
 #   aside            exchanges the lock for that of the application, and is answered by `aside`
 #   stop?            is answered by the rollback that has just asked to take over, or by an empty line
+#   yield?           the same for a rollback of another application, which waits for the lock
 is_member() {
   [ -z "$marker" ] || { [ "$(head -n 1 "$marker" 2>/dev/null)" = "$cluster" ] && [ ! -e "${marker%/*}/leaving" ]; }
+}
+rollback_in() {
+  find "$folder" "$@" -newermt '5 seconds ago' -exec cat {} + 2>/dev/null | { read -r rollback || :; echo "$rollback"; }
 }
 save() {
   { echo "$1" && timeout "$seconds" head -c "$2" 9<&-; } >"$folder/record.new" || return 1
@@ -68,8 +72,9 @@ while line=$(exec timeout "$seconds" sh -c 'read -r line && echo "$line"' 8<&- 9
     exec 9<&-
     echo aside
   elif [ "$line" = 'stop?' ]; then
-    rollback=$(find "$folder" -name "stop.$application" -newermt '5 seconds ago' -exec cat {} + 2>/dev/null || :)
-    echo "$rollback"
+    rollback_in -name "stop.$application"
+  elif [ "$line" = 'yield?' ]; then
+    rollback_in -name 'stop.*' ! -name "stop.$application"
   elif is_member && save "${line% *}" "${line#* }"; then
     echo saved
   else

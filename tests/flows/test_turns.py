@@ -22,6 +22,7 @@ from fabfile.flows import status
 from fabfile.flows.alerts import history as timeline
 from fabfile.flows.clusterfile import text
 from fabfile.flows.puppet import programs
+from fabfile.flows.team.turns import LockedTurn
 from fabfile.library import Cluster
 
 from . import test_file
@@ -234,6 +235,37 @@ def test_a_rollback_takes_over_from_a_switch(team: Team, monkeypatch: pytest.Mon
     assert team.version("production") == "two"
     team.up("production", "three")
     assert team.version("production") == "three"
+
+
+def test_a_switch_pauses_for_the_rollback_of_another_application(
+    team: Team, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    configure = Deployments._configure
+    once = LockedTurn.once
+    releases_meanwhile = set()
+
+    def configure_and_wait(cluster: Deployments, cib: str) -> None:
+        monkeypatch.setattr(Deployments, "_configure", configure)
+        configure(cluster, cib)
+        with pytest.raises(Busy):  # it would wait for the end of this very call
+            Cluster("demo", lock_wait=1).rollback_application("production")
+        monkeypatch.setattr(LockedTurn, "once", roll_back_first)
+        time.sleep(20 * lock.LISTENING)
+
+    def roll_back_first(turn: LockedTurn, *work: Any) -> object:
+        monkeypatch.setattr(LockedTurn, "once", once)
+        Cluster("demo", lock_wait=0).rollback_application("production")
+        releases_meanwhile.update(copy["release"] for copy in team.cluster.running("staging-web"))
+        return once(turn, *work)
+
+    monkeypatch.setattr(Deployments, "_configure", configure_and_wait)
+    team.up("staging", "three", migrate="alter")
+
+    assert len(releases_meanwhile) == 2
+    assert [note for note in team.cluster.report.notes if "pausing for" in note and "of production" in note]
+    assert (team.version("production"), team.version("staging")) == ("one", "three")
+    assert team.cluster.migrations == [("staging-web", "alter")]
+    assert team.statuses("staging") == ["superseded", "current"]
 
 
 @pytest.mark.parametrize("seed", SEEDS)

@@ -190,6 +190,36 @@ def test_production_is_rolled_back_during_the_migration_of_staging(team: Team) -
     assert team.versions() == [former, "migrated"]
 
 
+def test_production_is_rolled_back_while_staging_waits_for_a_slow_start(team: Team) -> None:
+    former = team.versions()[0]
+    team.deploy("bad", "production")
+    for host in HOSTS:
+        team.hosts[host].said("rm -f /run/go")
+    plain = "command: /usr/bin/gunicorn --threads 8 manage"
+    slow = (
+        "command: /bin/sh -c 'until [ -e /run/go ]; do sleep 0.2; done; exec gunicorn --threads 8 manage'\n"
+        "    start-timeout: 600"
+    )
+
+    def is_starting() -> bool:
+        return any(team.hosts[host].said("pgrep -f 'until .* /run/g[o]' || true") for host in HOSTS)
+
+    team.edit("staging", plain, slow)
+    with team.visited(), team.homes["staging"].start(*team.arguments("staging", "slow")) as deployment:
+        try:
+            eventually(is_starting, within=120, what="a copy of staging starts")
+            print(team.cluster("production").ok("service.rollback", "--app=production"))
+            assert team.site("production").json()["version"] == former
+            assert deployment.poll() is None
+        finally:
+            team.edit("staging", slow, plain)
+            for host in HOSTS:
+                team.hosts[host].said("touch /run/go")
+        _, err = deployment.communicate()
+    assert (deployment.returncode, "pausing for" in err) == (0, True), err
+    assert team.versions() == [former, "slow"]
+
+
 def test_a_rollback_takes_over_from_the_deployment_of_its_application(team: Team) -> None:
     former = team.versions()
     with team.visited(), team.waiting_migration("production"):

@@ -90,6 +90,15 @@ def without_deployments(spec: ClusterSpec, applications: Collection[str]) -> Clu
     return replace(spec, releases=tuple(releases))
 
 
+def being_deployed(spec: ClusterSpec, applications: Collection[str]) -> list[Service]:
+    """The services in the pending releases of those applications."""
+    services = []
+    for release in spec.releases:
+        if release.status == "pending" and spec.owner(release.service.id) in applications:
+            services += [release.service, *release.followers]
+    return services
+
+
 def begin(
     spec: ClusterSpec,
     service: Service,

@@ -44,6 +44,8 @@ class Scope:
 
 
 WHOLE: Final = Scope()
+# `postgresql.restore --into` steps aside as a deployment does, under a name that no application can have.
+DATABASE_COPY: Final = Scope(application="database.copy", is_exclusive=False)
 
 
 @dataclass(frozen=True, kw_only=True)

@@ -28,6 +28,7 @@ class _Lease:
     others    the applications whose deployments stood aside there when it was taken
     refused   whether the machine could not save a record
     is_aside  whether it holds only the lock of the application
+    waiting   the rollback of another application that waits for the lock there; empty: none
     """
 
     def __init__(self, conversation: Conversation, revision: int, others: tuple[str, ...]) -> None:
@@ -36,6 +37,7 @@ class _Lease:
         self.others = others
         self.refused = False
         self.is_aside = False
+        self.waiting = ""
         self.wake = threading.Event()
         self._fed = time.time()
 
@@ -206,6 +208,7 @@ class Leases:
                 is_listening = self._is_listening or self.is_aside
                 if is_listening and (rollback := lease.ask("stop?")):
                     self._give_way(printable_line(rollback))
+                lease.waiting = printable_line(lease.ask("yield?")) if is_listening else ""
                 lease.wake.wait(lock.LISTENING if is_listening else lock.HEARTBEAT)
         except ConnectionError:
             pass  # guard() takes the lock again before the next change of this machine
@@ -224,6 +227,12 @@ class Leases:
     def is_held(self) -> bool:
         with self._changed:
             return any(lease.is_held for lease in self._leases.values())
+
+    @property
+    def waiting(self) -> str:
+        """The rollback of another application that waits for the lock, while listen() is on; else empty."""
+        with self._changed:
+            return max((lease.waiting for lease in self._leases.values() if lease.is_held), default="")
 
     def listen(self, is_on: bool) -> None:
         """Say whether a rollback may ask this command to stop."""

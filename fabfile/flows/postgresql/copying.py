@@ -2,7 +2,7 @@
 
 from collections.abc import Callable, Iterator, Sequence
 from contextlib import contextmanager
-from dataclasses import asdict
+from dataclasses import asdict, dataclass
 from datetime import datetime
 from functools import partial
 
@@ -15,7 +15,7 @@ from ...core.preview import Step
 from ...core.report import listed
 from ...core.spec.database import Database
 from ...effects import changes
-from ...node.shared.messages import CopyOrder
+from ...node.shared.messages import CopyOrder, Target
 from ..calls import Program, running_node
 from ..facts import backups
 from ..facts import postgresql as facts
@@ -24,6 +24,17 @@ from ..session import Session
 from . import declared_extensions, guard, views
 
 _PROGRAM = Program("postgresql.copying")
+
+
+@dataclass(frozen=True)
+class _Load:
+    """What the destination's primary, `node`, is to load.  `backup_time`: that of the target's backup."""
+
+    node: str
+    target: Target
+    order: CopyOrder
+    replaces: bool
+    backup_time: str
 
 
 def copy(
@@ -38,9 +49,46 @@ def copy(
     """Load a database, as it was at a moment or is now, into another one.  The original is not touched.
 
     An existing database is replaced only with `delete_data`, or if `confirm` agrees, and only once the copy
-    is complete.  May be interrupted and repeated.
+    is complete.  Applications may deploy while it is loaded.  May be interrupted and repeated.
     """
+
+    def require_consent(steps: Sequence[Step]) -> None:
+        if not (delete_data or changes.active() or (confirm and confirm(steps))):
+            Consent().require(steps)
+
     source, destination = _places(session, database, into)
+    prepare = partial(_prepare, session, source, destination, moment, require_consent)
+    load = session.turn.once("prepare", prepare)
+
+    with _cleaned_after_failure(session, source, destination):
+        fill = partial(_fill, session, source, destination, load)
+        last_commit = session.turn.aside("fill", fill, stop=lambda: None)  # no rollback takes over from it
+
+        clients = copying.clients(session.spec.services, source, destination) if load.replaces else []
+        with suspended(session, clients):
+            options = {"destination": _named(destination.server), "name": destination.name}
+            size = _PROGRAM.call(session, load.node, "publish", replaces=load.replaces, **options)
+            declared_extensions.create(session, destination.server)
+
+    return DatabaseCopy(
+        source=str(source),
+        server=destination.server.id,
+        name=destination.name,
+        owner=load.order.owner,
+        time=last_commit or load.backup_time,
+        size=size,
+        replaced=load.replaces,
+    )
+
+
+def _prepare(
+    session: Session,
+    source: Place,
+    destination: Place,
+    moment: datetime | None,
+    require_consent: Callable[[Sequence[Step]], None],
+) -> _Load:
+    """Check the copy, announce its steps, and bring the source's last commits into its backups."""
     origin = _writable(session, source.server)
     node = _writable(session, destination.server).primary
     originals = _databases(session, source.server, origin.primary)
@@ -56,13 +104,12 @@ def copy(
     changes.do(partial(_clean, session, source, destination))
     standby_room = _require_room(session, source, destination, moment, originals.get(source.name))
 
-    owner = copying.owner(source, destination, existing)
     replaces = destination.name in existing
     clients = copying.clients(session.spec.services, source, destination) if replaces else []
     when = f"of {moment.isoformat(sep=' ', timespec='seconds')}" if moment else "as it is now"
     steps = _steps(destination, f"a copy of {source} {when}", clients, replaces=replaces)
-    if replaces and not (delete_data or changes.active() or (confirm and confirm(steps))):
-        Consent().require(steps)
+    if replaces:
+        require_consent(steps)
     changes.begin(*steps)
 
     with session.report.step(f"complete the backups of {source.server.id}"):
@@ -70,33 +117,26 @@ def copy(
         content = backups.inventory(session, source.server, running_node(session, node))
         target = backups.target(source.server, content, moment)
 
-    with _cleaned_after_failure(session, source, destination):
-        with session.report.step(f"restore {source} into a scratch folder on {node}, and load it"):
-            last_commit = _PROGRAM.call(
-                session,
-                node,
-                "fill",
-                source=_named(source.server),
-                destination=_named(destination.server),
-                target=asdict(target),
-                settings=settings.for_replay(source.server),
-                order=asdict(CopyOrder(source.name, destination.name, owner, standby_room)),
-            )
-        with suspended(session, clients):
-            options = {"name": destination.name, "replaces": replaces}
-            size = _PROGRAM.call(session, node, "publish", destination=_named(destination.server), **options)
-            declared_extensions.create(session, destination.server)
-
+    owner = copying.owner(source, destination, existing)
     times = {backup.label: backup.time for backup in content.repository.backups}
-    return DatabaseCopy(
-        source=str(source),
-        server=destination.server.id,
-        name=destination.name,
-        owner=owner,
-        time=last_commit or times[target.label],
-        size=size,
-        replaced=replaces,
-    )
+    order = CopyOrder(source.name, destination.name, owner, standby_room)
+    return _Load(node, target, order, replaces, times[target.label])
+
+
+def _fill(session: Session, source: Place, destination: Place, load: _Load) -> str:
+    """Load the copy under a temporary name.  Returns the time of its last commit; empty if there was none."""
+    with session.report.step(f"restore {source} into a scratch folder on {load.node}, and load it"):
+        last_commit: str = _PROGRAM.call(
+            session,
+            load.node,
+            "fill",
+            source=_named(source.server),
+            destination=_named(destination.server),
+            target=asdict(load.target),
+            settings=settings.for_replay(source.server),
+            order=asdict(load.order),
+        )
+    return last_commit
 
 
 def _places(session: Session, database: str, into: str) -> tuple[Place, Place]:

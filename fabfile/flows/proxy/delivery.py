@@ -6,6 +6,7 @@ from dataclasses import replace
 
 from ...core.errors import ClusterError, NodeError, Problem, UsageError
 from ...core.proxy import bundle, logins, state
+from ...core.releases import history
 from ...core.report import listed
 from ...core.spec import guards, streams
 from ...core.spec.cluster import ClusterSpec
@@ -23,14 +24,18 @@ from . import acme, certificates
 _SILENCE = 30
 
 
-def with_services(spec: ClusterSpec, coming: Sequence[Service]) -> ClusterSpec:
-    """What the proxy serves during a change: the saved services, and those that are not saved yet."""
-    return replace(spec, services=(*spec.services, *coming))
+def with_services(session: Session, coming: Sequence[Service] = ()) -> ClusterSpec:
+    """What the proxy serves during a change: the saved services, and those that are not saved yet.
+
+    Among these are the services of deployments that stand aside, since their migrations need their streams.
+    """
+    pending = history.being_deployed(session.spec, session.turn.others)
+    return replace(session.spec, services=(*session.spec.services, *coming, *pending))
 
 
 def render(session: Session, routes: Sequence[Route], coming: Sequence[Service] = ()) -> bytes:
     """The bundle for those routes."""
-    spec = with_services(session.spec, coming)
+    spec = with_services(session, coming)
     if not bundle.is_needed(spec, routes):
         return bundle.EMPTY
     nodes = [node for node in session.members() if node.address]
@@ -72,7 +77,7 @@ def checksum(content: bytes) -> str:
 
 def require_ports(session: Session, routes: Sequence[Route], coming: Sequence[Service] = ()) -> None:
     """Raise UsageError for each port of the proxy that another program has."""
-    spec = with_services(session.spec, coming)
+    spec = with_services(session, coming)
     ports = bundle.listening_ports(spec, routes)
     nodes = [node for node in session.members() if node.running]
     if not ports:
@@ -107,7 +112,7 @@ def deliver(session: Session, routes: Sequence[Route], coming: Sequence[Service]
     """Let all running nodes route so; or remove a proxy without a use.  Raises ClusterError."""
     ordered = acme.save(session, certificates.to_order(session, names_of(routes)))
     nodes = depot.publish(session, bundle.FILE, render(session, routes, coming), ordered)
-    is_needed = bundle.is_needed(with_services(session.spec, coming), routes)
+    is_needed = bundle.is_needed(with_services(session, coming), routes)
     with session.report.step("configure the proxy" if is_needed else "remove the proxy"):
         synchronize(session, nodes)
 

@@ -13,6 +13,7 @@ from ...core.proxy import acme as acme_scripts
 from ...core.proxy import address, bundle, state
 from ...core.proxy.acme import Client
 from ...core.puppet.master import published_checksum
+from ...core.releases import history
 from ...core.spec import streams
 from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import MASTER_NAME, Node
@@ -35,7 +36,7 @@ def require_ports(session: Session, routes: Sequence[Route], coming: Sequence[Se
     """Raise UsageError for ports that the proxy cannot have.  The machines need not exist yet."""
     if not session.unused:
         delivery.require_ports(session, routes, coming)
-    spec = delivery.with_services(session.spec, coming)
+    spec = delivery.with_services(session, coming)
     if _has_clients(spec, routes) and is_ec2(session.provider):
         session.provider.require_web_ports(bundle.public_ports(spec, routes))
 
@@ -67,7 +68,7 @@ def route(session: Session, routes: Sequence[Route], coming: Sequence[Service] =
 
     `coming`: the services that are not saved yet.
     """
-    spec = delivery.with_services(session.spec, coming)
+    spec = delivery.with_services(session, coming)
     if _has_clients(spec, routes) and is_ec2(session.provider):
         session.provider.open_web_ports(bundle.public_ports(spec, routes))
     delivery.deliver(session, routes, coming)
@@ -121,6 +122,7 @@ class Facts:
     client         the ACME client; `wanted_client`: the checksum that it is to have, empty for none
     address        the id of the proxy's address resource; empty if it has none
     closed         the rules that the security group lacks
+    is_borrowed    whether a deployment that stands aside needs it
     """
 
     nodes: Mapping[str, State] = field(default_factory=dict)
@@ -130,12 +132,13 @@ class Facts:
     wanted_client: str = ""
     address: str = ""
     closed: Sequence[str] = ()
+    is_borrowed: bool = False
 
 
 def questions(session: Session, node: Node) -> list[Question[Any]]:
     if node.role == "node":
         return [state.STATE, acme_scripts.CLIENT, *pacemaker.questions(session, node)]
-    return [published_checksum(session.spec, bundle.FILE), acme_scripts.former_client(session.spec)]
+    return [published_checksum(session.spec, bundle.FILE)]
 
 
 def gather(session: Session) -> Facts:
@@ -159,6 +162,7 @@ def gather(session: Session) -> Facts:
         wanted_client=acme.wanted_checksum(session, names_of(routes)),
         address=address.configured(pacemaker.cib(session, session.running())),
         closed=closed,
+        is_borrowed=bool(streams.of(history.being_deployed(spec, session.turn.others))),
     )
 
 
@@ -168,8 +172,9 @@ def plan(spec: ClusterSpec, facts: Facts) -> list[Operation]:
     steps = [Step(spec.name, f"let its security group allow {rule}") for rule in facts.closed]
     if facts.published != facts.bundle:
         steps.append(Step(master, "get the proxy's routes and certificates"))
+    is_needed = bundle.is_needed(spec, routes) or facts.is_borrowed
     for name, node in facts.nodes.items():
-        if action := _node_action(node, facts.bundle if bundle.is_needed(spec, routes) else ""):
+        if action := _node_action(node, facts.bundle if is_needed else ""):
             steps.append(Step(name, action))
 
     wanted = address.wanted(spec, routes)

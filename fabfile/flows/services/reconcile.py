@@ -239,11 +239,7 @@ def _stage_and_migrate(session: Session, steps: Sequence[Step]) -> None:
         pending = history.with_status(session.spec, step.subject, "pending")
         deployment = staging.deployment_name(pending) if pending else keys.mark()
         migrate = partial(staging.run_migration, session, nodes, step.service, deployment, unsaved)
-        # Another command would take from the proxy the streams that no saved service has yet.
-        if planning.adds_streams(session, steps):
-            session.turn.once(("migrate", step.subject), migrate)
-        else:
-            staging.aside(session, ("migrate", step.subject), migrate, [step.service])
+        staging.aside(session, ("migrate", step.subject), migrate, [step.service])
 
 
 def _drop_former_routes(session: Session, steps: Sequence[Step], before: Session) -> None:

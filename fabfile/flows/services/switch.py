@@ -76,6 +76,7 @@ class _Rollout:
         unfinished = list(switches)
 
         def advance() -> bool:
+            self.session.turn.admit_rollback()
             self.xml = self.xml or _read_status(self.session)
             for waits in list(unfinished):
                 try:

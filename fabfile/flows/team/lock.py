@@ -34,7 +34,8 @@ _TIMEOUT = 20.0  # seconds for a machine to print its record
 
 def holder(task: str, scope: Scope) -> str:
     """Describe this command for those that have to wait for it."""
-    doing = task if scope.application in ("", CLUSTER) else f"{task} of {scope.application}"
+    is_of_application = scope.application not in ("", CLUSTER, lock.DATABASE_COPY.application)
+    doing = f"{task} of {scope.application}" if is_of_application else task
     return f"{host.process_description()} ({doing}, {datetime.now(UTC):%Y-%m-%d %H:%M:%S} UTC)"
 
 

@@ -4,6 +4,8 @@
 2. Meanwhile the commands of other applications run.  They delete no files, and leave its release pending.
 3. It takes the locks again.  If the shared state has changed, its plan is outdated, so the command starts
    again as after an interruption, but without the work that it has done.
+
+While it restarts its services, it steps aside only for a rollback, since it then has to restart them again.
 """
 
 from collections.abc import Callable, Hashable, Iterator
@@ -27,6 +29,8 @@ from . import lock
 
 # Seconds.  The pipelines of applications know nothing of each other, so they wait without being told to.
 _PATIENCE = 3600
+# Seconds in which a waiting rollback takes a lock that has become free.
+_ADMISSION = 15
 
 
 class LockedTurn(Turn):
@@ -168,6 +172,14 @@ class LockedTurn(Turn):
         self.is_current = True
         self._watch()
         return self.once(key, work)
+
+    def admit_rollback(self) -> None:
+        leases = self._leases
+        if leases is None or not leases.waiting:
+            return
+        self.session.report.note(f"pausing for {leases.waiting}")
+        has_begun = partial(wait_until, lambda: not leases.waiting, timeout=_ADMISSION)
+        self.aside(object(), has_begun, lambda: None)
 
     @property
     def _may_yield(self) -> bool:

@@ -1,10 +1,12 @@
 """Run, back up and restore PostgreSQL, with a replica on every node."""
 
 from collections.abc import Callable, Sequence
+from functools import partial
 lazy from datetime import datetime
 
 from ... import flows
 from ...core.spec.database import Database
+from ...core.team.lock import DATABASE_COPY
 from .access import Access
 lazy from ...core.postgresql.copying import DatabaseCopy
 lazy from ...core.postgresql.repository import BackupCheck, Repository
@@ -92,10 +94,15 @@ class PostgresqlMethods(Access):
         Each is ID, or ID/NAME; `into` may also be a name beside the original, which keeps taking writes.
         An existing one is replaced only with `delete_data`, or if `confirm` agrees to the steps.
         """
-        copy = flows.postgresql.copying.copy
-        return self._do(
-            "postgresql.restore", copy, database, into, moment, delete_data=delete_data, confirm=confirm
+        copy = partial(
+            flows.postgresql.copying.copy,
+            database=database,
+            into=into,
+            moment=moment,
+            delete_data=delete_data,
+            confirm=confirm,
         )
+        return self._do_in(lambda spec: DATABASE_COPY, "postgresql.restore", copy)
 
     def remove_database(self, database_id: str, *, delete_data: bool = False) -> None:
         """Stop a database, and delete its copies.  Raises UsageError without `delete_data`."""
