@@ -6,14 +6,14 @@ from contextlib import contextmanager
 from typing import TYPE_CHECKING
 
 from . import files
+from .shared.contract import DEBIANS_PUPPET, VENDORS_PUPPET
 
 if TYPE_CHECKING:
     import ssl
     from http.client import HTTPResponse, HTTPSConnection
 
-# The folders of the agent's settings, with the default folder of its certificates: as in
-# templates/puppet/agent-find.sh.
-AGENTS = {"/etc/puppetlabs/puppet": "/etc/puppetlabs/puppet/ssl", "/etc/puppet": "/var/lib/puppet/ssl"}
+# The folders of the agent's settings, with the default folder of its certificates.
+AGENTS = {VENDORS_PUPPET: f"{VENDORS_PUPPET}/ssl", DEBIANS_PUPPET: "/var/lib/puppet/ssl"}
 MARK = "# Managed by sirikata-cluster: until"
 PORT = 8140
 CONNECT_TIMEOUT = 2  # seconds

@@ -198,7 +198,9 @@ class Cluster:
         files = sorted(
             (name for name, text in FILES.items() if text in script), key=lambda n: script.find(FILES[n])
         )
-        units = " ".join(name for name, place in self.places.items() if place == node.name)
+        names = [name for name, place in self.places.items() if place == node.name]
+        units = "".join(f"/sys/fs/cgroup/system.slice/sirikata-service-{name}.service\n" for name in names)
+        units += "/run/systemd/transient/sirikata-job@*.timer\n"
         answers = {"services/units": units, "services/lacks": self.lacks.get(node.name, "")}
         if asked_for := answers.keys() & set(files):
             return Result(0, answers[asked_for.pop()], "")

@@ -7,7 +7,7 @@ are those of constraints.py.
 import xml.etree.ElementTree as ET
 from collections.abc import Collection, Sequence
 
-from ..spec.service import Service
+from ..spec.service import Service, outlasts_restart
 from . import edit
 from .cib import AGENT
 from .constraints import CLONE_MAX, DEPENDS, copies_id, follow_promotions, service_of
@@ -48,9 +48,8 @@ def _dependent(constraint: ET.Element) -> str:
 
 
 def spare_clients(cib: ET.Element) -> set[str]:
-    """Keep a single instance running while one of the copies that it starts after restarts: others answer.
+    """Keep services running while one of the copies that they start after restarts, if others answer.
 
-    So do the copies that start after a number of copies, since they have no partner on their own node.
     Returns the ids of the services whose orders have changed.
     """
     proxied = set()
@@ -72,9 +71,13 @@ def spare_clients(cib: ET.Element) -> set[str]:
         service_id, _, first = order.get("id", "").partition(".after.")
         if not first:
             continue
-        is_client = f"{service_id}.with.{first}" not in constraint_ids
-        has_others = copies_id(first) in (proxied | numbered if order.get("then") == service_id else numbered)
-        symmetrical = "false" if is_client and has_others else "true"
+        is_spared = outlasts_restart(
+            has_copies=order.get("then") != service_id,
+            is_beside=f"{service_id}.with.{first}" in constraint_ids,
+            of_numbered=copies_id(first) in numbered,
+            of_proxied=copies_id(first) in proxied,
+        )
+        symmetrical = "false" if is_spared else "true"
         if order.get("symmetrical") != symmetrical:
             order.set("symmetrical", symmetrical)
             changed.add(service_id)

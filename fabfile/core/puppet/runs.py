@@ -11,7 +11,7 @@ from typing import Any, Literal
 
 import yaml
 
-from ...node.shared.contract import PUPPET_FAILURE
+from ...node.shared.contract import DEBIANS_PUPPET, PUPPET_FAILURE, VENDORS_PUPPET
 from ..adhoc.membership import HOME
 from ..look import Question
 from ..spec.cluster import ClusterSpec
@@ -79,6 +79,8 @@ def run_script(spec: ClusterSpec, *, catalog: str = "", environment: str = "", t
         own=HOME,
         environment=environment,
         trial="yes" if trial else "",
+        debians=DEBIANS_PUPPET,
+        vendors=VENDORS_PUPPET,
     )
 
 
@@ -257,6 +259,8 @@ def agent_setup(spec: ClusterSpec, *, server: str, token: str, name: str = "", o
         node=name,
         own=own,
         own_master="yes" if spec.own_master else "",
+        debians=DEBIANS_PUPPET,
+        vendors=VENDORS_PUPPET,
     )
 
 

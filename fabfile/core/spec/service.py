@@ -577,11 +577,25 @@ def is_single(service: Service) -> bool:
 
 
 def restarts_with(service: Service, first: Service) -> bool:
-    """Whether a service restarts with one that it names in `after`.  As in core/pacemaker/orders.py."""
-    if first.copies.isdecimal() and not is_single(first):
-        return first.id in service.beside
-    reaches_any_copy = first.copies == "all" and is_proxied(first)
-    return not reaches_any_copy or bool(service.copies) or first.id in service.beside
+    """Whether a service restarts with one that it names in `after`."""
+    return not outlasts_restart(
+        has_copies=bool(service.copies),
+        is_beside=first.id in service.beside,
+        of_numbered=first.copies.isdecimal() and not is_single(first),
+        of_proxied=first.copies == "all" and is_proxied(first),
+    )
+
+
+def outlasts_restart(*, has_copies: bool, is_beside: bool, of_numbered: bool, of_proxied: bool) -> bool:
+    """Whether a service keeps running while one copy restarts of a service that it starts after.
+
+    It does if other copies answer, unless it has a partner on its own node.
+
+    of_numbered  that other service has a number of copies, two or more
+    of_proxied   it has a copy on every node, which the proxy reaches
+    """
+    has_partner = is_beside or (has_copies and not of_numbered)
+    return (of_numbered or of_proxied) and not has_partner
 
 
 def drain_seconds(service: Service) -> int:

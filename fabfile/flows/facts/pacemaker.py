@@ -15,11 +15,18 @@ from ...core.spec.node import Node
 from ...core.spec.service import Service
 from ...core.templates import script
 from ...effects import changes
+from ...node.shared import units
 from ..session import Session
 
 STATUS = Question(STATUS_COMMAND, status_of, checked=False)
 CIB = Question(QUERY, lambda result: result.out)
-UNITS = Question(script("services/units.sh"), lambda result: result.out.split())
+# The services that have processes on a node, and the jobs that have their timer.
+UNITS = Question(
+    script(
+        "services/units.sh", roots=units.CGROUP_ROOTS, groups=units.SERVICE_GROUPS, timers=units.JOB_TIMERS
+    ),
+    lambda result: units.resource_ids(result.out.split()),
+)
 
 
 @dataclass(frozen=True, kw_only=True)
@@ -72,8 +79,8 @@ def checked_look(session: Session, nodes: Sequence[Node]) -> Look:
     if not doubted:
         return looked
     # Such a node may have answered before the start that the coordinator has reported.
-    units = session.poll([node for node in running if node.name in doubted], UNITS)
-    return replace(looked, found=looked.found.checked(units))
+    present = session.poll([node for node in running if node.name in doubted], UNITS)
+    return replace(looked, found=looked.found.checked(present))
 
 
 def online(session: Session, nodes: Sequence[Node]) -> Collection[str]:

@@ -3,14 +3,13 @@
 import os
 import re
 import time
-from contextlib import suppress
+from glob import glob
 
-from .. import slices
 from ..files import read_text
+from ..shared.crm_mon import without_instance
+from ..shared.units import CGROUP_ROOTS, JOB_TIMERS, SERVICE_GROUPS, resource_ids
 from .state import State
 
-TRANSIENT_UNITS = "/run/systemd/transient"  # systemd.unit(5)
-_CGROUP_ROOTS = ("/sys/fs/cgroup", "/sys/fs/cgroup/unified", "/sys/fs/cgroup/systemd")
 # What a service does in half a second at least, if it is at work: clock ticks, or bytes read and written.
 _BUSY_TICKS = 3
 _BUSY_BYTES = 16_000
@@ -20,25 +19,18 @@ def pids(state: State) -> set[str]:
     """The processes in the unit's control group."""
     members = set()
     if state.control_group:
-        for root in _CGROUP_ROOTS:
+        for root in CGROUP_ROOTS:
             members |= set(read_text(f"{root}{state.control_group}/cgroup.procs").split())
     return members
 
 
 def services_with_units() -> list[str] | None:
-    """The services that have processes on this node, and the jobs that have their timer; None if unknown.
-
-    As in templates/services/units.sh.
-    """
-    roots = [root for root in _CGROUP_ROOTS if os.path.isdir(f"{root}/system.slice")]
-    if not roots:
-        return None
-    groups = "\n".join(slices.groups("sirikata-service-*.service", roots[0]))
-    names = re.findall(r"/sirikata-service-(.+?)(?::[0-9]+)?\.service$", groups, re.MULTILINE)
-    with suppress(FileNotFoundError):
-        timers = "\n".join(os.listdir(TRANSIENT_UNITS))
-        names += re.findall(r"^sirikata-job@(.+)\.timer$", timers, re.MULTILINE)
-    return sorted(set(names))
+    """The services that have processes on this node, and the jobs that have their timer; None if unknown."""
+    for root in CGROUP_ROOTS:
+        if os.path.isdir(f"{root}/system.slice"):
+            resources = resource_ids([*glob(f"{root}/{SERVICE_GROUPS}"), *glob(JOB_TIMERS)])
+            return sorted({without_instance(resource) for resource in resources})
+    return None
 
 
 def is_stale(pidfile: str, state: State) -> bool:
@@ -78,7 +70,7 @@ def _work_done(state: State) -> tuple[int, int]:
 
 
 def kernel_limits_memory(state: State) -> bool:
-    return any(os.path.exists(f"{root}{state.control_group}/memory.max") for root in _CGROUP_ROOTS)
+    return any(os.path.exists(f"{root}{state.control_group}/memory.max") for root in CGROUP_ROOTS)
 
 
 def used_megabytes(state: State) -> int:

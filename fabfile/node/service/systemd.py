@@ -9,8 +9,8 @@ import time
 
 from .. import ocf
 from ..commands import run
+from ..shared.units import TRANSIENT_UNITS
 from . import processes
-from .processes import TRANSIENT_UNITS
 from .state import PROPERTIES, State
 
 POLL_INTERVAL = 0.2

@@ -123,3 +123,7 @@ TAG_ROLE = "sirikata-cluster:role"
 TAG_INDEXES = "sirikata-cluster:indexes"
 TAG_IMPORTED = "sirikata-cluster:imported"
 TAG_POWER = "sirikata-cluster:power"  # "off": the user switched the node off, and fencing leaves it off
+
+# The folder of the Puppet agent's settings, depending on whose packages have installed it.
+DEBIANS_PUPPET = "/etc/puppet"
+VENDORS_PUPPET = "/etc/puppetlabs/puppet"
