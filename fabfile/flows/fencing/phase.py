@@ -3,7 +3,7 @@
 from dataclasses import dataclass
 from functools import partial
 
-from ...core.fencing import configuration
+from ...core.fencing import configuration, unfenced
 from ...core.fencing.configuration import Configured
 from ...core.fencing.device import Fencing
 from ...core.pacemaker.status import ClusterStatus
@@ -61,4 +61,13 @@ def warnings(spec: ClusterSpec, facts: Facts) -> list[str]:
     return setup.warnings(spec, facts.configured, facts.offered.problems)
 
 
-PHASE = Phase(questions=pacemaker.questions, gather=gather, plan=plan, warnings=warnings)
+def shortfalls(spec: ClusterSpec, facts: Facts) -> list[str]:
+    """The saved services that need fencing.  New ones are refused."""
+    if facts.configured.enabled:
+        return []
+    return [str(problem) for problem in unfenced.problems(spec, spec.services)]
+
+
+PHASE = Phase(
+    questions=pacemaker.questions, gather=gather, plan=plan, warnings=warnings, shortfalls=shortfalls
+)

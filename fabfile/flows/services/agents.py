@@ -8,14 +8,12 @@ from collections.abc import Iterator, Mapping, Sequence
 from dataclasses import dataclass
 
 from ...core.errors import Problem, named
-from ...core.fencing.configuration import can_fence
 from ...core.look import Question
 from ...core.pacemaker.cib import MARGIN
 from ...core.pacemaker.metadata import Metadata, parse_metadata, value_problem
 from ...core.result import Result
 from ...core.services.change import chosen_timeouts
 from ...core.spec.agents import agent_of, parameters
-from ...core.spec.cluster import ClusterSpec
 from ...core.spec.node import Node
 from ...core.spec.service import Service
 from ...core.templates import script
@@ -29,9 +27,6 @@ _AGENT = "=== agent "
 _VALID = 0
 _UNIMPLEMENTED = 3
 _NOT_INSTALLED = 5
-# Agents that use a whole disk, and how Filesystem's `device` begins if it names one.
-_VOLUME_MANAGERS = ("ocf:heartbeat:LVM", "ocf:heartbeat:LVM-activate")
-_DISKS = ("/dev/", "-L", "-U", "LABEL=", "UUID=")
 
 
 @dataclass(frozen=True)
@@ -74,14 +69,6 @@ def problems(session: Session, nodes: Sequence[Node], services: Sequence[Service
     Warns of time limits that are below those which an agent recommends.
     """
     for service in of(services):
-        if _may_destroy_a_disk(session.spec, service):
-            text = (
-                "could use its disk on two nodes at once, which destroys the data, because this cluster has"
-                f" no fencing. Set fencing up, bind it to one node with {named('on')} and"
-                f" {named('failover')}, or use a volume with `disk` instead"
-            )
-            yield Problem(service.id, "command", f"{named('command')} {text}")
-
         answers = session.ask(nodes, question(service)).values()
         checks = [answer for answer in answers if isinstance(answer, Checked) and answer.metadata]
         metadata = checks[0].metadata if checks else None
@@ -115,17 +102,6 @@ def problems(session: Session, nodes: Sequence[Node], services: Sequence[Service
                 session.report.warn(
                     f"{service.id}: {agent} recommends {advised} s to {name}: --{name}-timeout={advised}"
                 )
-
-
-def _may_destroy_a_disk(spec: ClusterSpec, service: Service) -> bool:
-    """Unlike a process, a mount cannot be killed on a node that has lost the majority."""
-    saved = spec.service(service.id)
-    is_new = saved is None or saved.command != service.command
-    if not is_new or can_fence(spec) or spec.size == 1 or service.copies or not service.failover:
-        return False
-    if agent_of(service.command) == "ocf:heartbeat:Filesystem":
-        return parameters(service.command).get("device", "").startswith(_DISKS)
-    return agent_of(service.command) in _VOLUME_MANAGERS
 
 
 def advised_timeouts(session: Session, services: Sequence[Service]) -> dict[str, Mapping[str, int]]:

@@ -3,6 +3,8 @@
 from collections.abc import Sequence
 
 from ...core.errors import ClusterError, UsageError
+from ...core.fencing import unfenced
+from ...core.fencing.configuration import configured
 from ...core.preview import Step, of_kind
 from ...core.releases import history
 from ...core.services import change, handover, plan, rolling, trial
@@ -75,6 +77,10 @@ def require_hosts(session: Session, planned: Sequence[Step]) -> None:
         saved = session.spec.service(step.subject)
         if saved is None or _ON_THE_NODE.intersection(differing(saved, step.service)):
             demanding.append(step.service)
+    if problems := unfenced.problems(session.spec, saved_services(planned)):
+        cib = pacemaker.cib_if_formed(session)
+        if not (cib and configured(cib).enabled):  # another tool may have set fencing up
+            raise UsageError(problems)
     if demanding:
         hosts.check_hosts(session, session.running(), demanding)
 

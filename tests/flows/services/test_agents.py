@@ -5,6 +5,9 @@ from typing import Any
 import pytest
 
 from fabfile.core.errors import UsageError
+from fabfile.core.fencing.configuration import Configured
+from fabfile.core.fencing.device import Fencing
+from fabfile.flows.fencing import phase as fencing_phase
 from fabfile.flows.services import add, agents
 from tests.builders import service, spec
 from tests.flows.simulated import Cluster
@@ -48,26 +51,40 @@ def test_a_wrong_parameter_is_refused(command: str, said: str, text: str) -> Non
 
 
 @pytest.mark.parametrize(
-    ("fencing", "device", "options", "is_refused"),
+    ("fencing", "agent", "options", "is_refused"),
     [
-        (False, "/dev/vdb", {}, True),
-        (False, "UUID=1234", {}, True),
-        (False, "/dev/vdb", {"on": 0, "failover": False}, False),
-        (False, "files:/srv", {}, False),
-        (True, "/dev/vdb", {}, False),
+        (False, "Filesystem device=/dev/vdb", {}, True),
+        (False, "Filesystem device=UUID=1234", {}, True),
+        (False, "Filesystem device=/dev/vdb", {"on": 0, "failover": False}, False),
+        (False, "Filesystem device=files:/srv", {}, False),
+        (True, "Filesystem device=/dev/vdb", {}, False),
+        (False, "mysql device=a", {}, True),
+        (False, "mysql device=a", {"copies": "promotable"}, True),
+        (False, "nginx device=a", {"copies": "all"}, False),
+        (False, "IPaddr2 device=a", {}, False),
     ],
 )
-def test_a_disk_moves_between_nodes_only_with_fencing(
-    fencing: bool, device: str, options: dict[str, Any], is_refused: bool
+def test_an_agent_moves_between_nodes_only_with_fencing(
+    fencing: bool, agent: str, options: dict[str, Any], is_refused: bool
 ) -> None:
     metadata = answer().replace('"config"', '"device"')
     cluster = Cluster(spec=spec(fencing=fencing), agent=metadata)
-    disk = service("disk", f"ocf:heartbeat:Filesystem device={device}", **options)
+    wanted = service("disk", f"ocf:heartbeat:{agent}", **options)
     if is_refused:
         with pytest.raises(UsageError, match="on two nodes at once"):
-            add.add(cluster.session, disk)
+            add.add(cluster.session, wanted)
+        assert cluster.spec.services == ()
     else:
-        assert add.add(cluster.session, disk).running
+        assert add.add(cluster.session, wanted).running
+
+
+@pytest.mark.parametrize("is_fenced", [False, True], ids=["without fencing", "with that of another tool"])
+def test_up_falls_short_while_a_saved_agent_can_run_twice(is_fenced: bool) -> None:
+    saved = spec(fencing=False, services=(service("db", "ocf:heartbeat:mysql"),))
+    properties = {"stonith-enabled": str(is_fenced).lower()}
+    configured = Configured(devices={}, others=("sbd",), properties=properties, priority=False)
+    facts = fencing_phase.Facts(configured, Fencing())
+    assert len(fencing_phase.shortfalls(saved, facts)) == (0 if is_fenced else 1)
 
 
 def test_a_longer_time_limit_is_recommended() -> None:
