@@ -209,6 +209,7 @@ def _configuration(
             "https": ports.HTTPS,
             "peers": ports.PEERS,
             "databases": ports.DATABASE_PEERS,
+            "tunnel_end": ports.TUNNEL_END,
         },
         databases=[*tunnelled, *spec.redis],
         local_servers={
@@ -278,7 +279,8 @@ def listening_ports(spec: ClusterSpec, routes: Sequence[Route]) -> list[int]:
     listening = [ports.PEERS]
     if routes:
         listening += [ports.HTTP, ports.HTTPS, *preview_ports(spec, routes).values()]
-    listening += streams.of(spec.services).published
+    if carried := streams.of(spec.services):
+        listening += [ports.TUNNEL_END, *carried.published]
     if spec.proxies_tcp:
         listening += [ports.DATABASE_PEERS, *(server.endpoint[1] for server in spec.proxied_servers)]
     if spec.metrics:

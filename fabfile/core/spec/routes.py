@@ -14,6 +14,7 @@ HTTP: Final = 80
 HTTPS: Final = 443
 PEERS: Final = PROXY_PEERS_PORT
 DATABASE_PEERS: Final = DATABASE_PEERS_PORT
+TUNNEL_END: Final = 12447  # only on the loopback
 METRICS: Final = 9101
 # Where nodes fetch releases, routes and certificates from each other, and send their logs.
 DEPOT: Final = DEPOT_PORT

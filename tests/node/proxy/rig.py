@@ -175,6 +175,8 @@ def _moved(configuration: str, own: Proxy, members: list[Node], everyone: list[P
     text = re.sub(r"(?m)^  (user .*|group .*|bind :::.*)\n", "", text)
     text = text.replace("log /dev/log", f"log {own.folder}/log").replace("limit 50000", "limit 1000")
     text = re.sub(r"bind [0-9.]*:(\d+)", lambda match: f"bind 127.0.0.1:{own.ports[int(match[1])]}", text)
+    text = re.sub(r"published:(\d+)", lambda match: f"published:{own.ports[int(match[1])]}", text)
+    text = text.replace(f"127.0.0.1:{routes.TUNNEL_END}", f"127.0.0.1:{own.ports.get(routes.TUNNEL_END)}")
     for node, proxy in zip(members, everyone, strict=True):
         for port in (routes.PEERS, routes.DATABASE_PEERS):
             text = text.replace(f"{node.address}:{port}", f"127.0.0.1:{proxy.ports.get(port)}")
