@@ -9,10 +9,10 @@ services:
       address: ${DB_ADDRESS:-auto}
   web:
     source: ./guestbook
-    command: /usr/bin/gunicorn --threads 8 --bind 127.0.0.1:8000 app:app
+    command: /usr/bin/gunicorn --threads 8 --bind 127.0.0.1:PORT app:app
     database: db
     migrate: python3 migrate.py
-    ready: http://localhost:8000/health
+    ready: /health
     copies: all
     domain: ${DOMAIN:-guestbook.example.org}
-    port: 8000
+    port: auto

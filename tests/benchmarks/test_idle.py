@@ -14,6 +14,7 @@ from typing import Any, TypeVar
 import yaml
 
 from .. import lanes
+from ..integration.checkout import on_port
 from ..integration.lab import Cluster, Home, machine
 from ..measured import Row
 from ..pages import DOCS
@@ -33,7 +34,7 @@ def document(more_services: int) -> dict[str, Any]:
     services = content["services"]
     services["db"] = {"postgresql": {"address": "none"}}
     services["queue"] = {"redis": {}}
-    services["web"] |= {"redis": "queue", "volumes": ["media:./media"]}
+    services["web"] |= on_port(8000) | {"redis": "queue", "volumes": ["media:./media"]}
     for port in range(8001, 8001 + more_services):
         services[f"site{port}"] = {
             "command": f"/usr/bin/gunicorn --bind 127.0.0.1:{port} wsgiref.simple_server:demo_app",

@@ -7,6 +7,8 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
+import yaml
+
 from tests.pages import DOCS
 
 from .lab import Cluster, Done, Home
@@ -14,6 +16,12 @@ from .lab import Cluster, Done, Home
 # Clusters of one name on this host count as the same.
 NAME = f"file-{os.getpid()}"
 EXAMPLE = (DOCS / "examples/cluster.yaml").read_text().replace("name: guestbook", f"name: {NAME}")
+
+
+def on_port(port: int) -> dict[str, Any]:
+    """The keys that give the example's service a port which a test knows, and earlier releases accept."""
+    command = yaml.safe_load(EXAMPLE)["services"]["web"]["command"].replace("PORT", str(port))
+    return {"command": command, "ready": f"http://localhost:{port}/health", "port": port}
 
 
 @dataclass

@@ -27,7 +27,8 @@ def rented(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Rented]:
         hosts.know(*HOSTS)
         owner = checkout(hosts.owner(folder / "home"), folder, "hosts: [root@one, root@two, root@three]\n")
         owner.edit("size: 3\n", "")
-        owner.edit("--bind 127.0.0.1:8000", "--bind [::]:8000")
+        owner.edit("--bind 127.0.0.1:PORT", "--bind [::]:8000")
+        owner.edit("port: auto", "port: 8000")
         created = owner.up()
         assert "the host node0 is node1" in created.err
         assert "fenc" not in created.err

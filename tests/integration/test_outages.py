@@ -12,6 +12,7 @@ from pathlib import Path
 import pytest
 
 from . import programs
+from .checkout import on_port
 from .lab import SUDO, Done, call, eventually
 from .pebble import pebble
 from .registry import busybox, layer, save
@@ -76,6 +77,7 @@ def rental(suite: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Ren
         home.environment["TOKEN"] = "a-secret"
         site = shop(home, folder, hosts=[f"debian@{host}" for host in HOSTS])
         del site.document["outbound"]
+        site.document["services"]["web"] |= on_port(8000)
         site.machines = {f"node{index}": hosts[host] for index, host in enumerate(HOSTS)}
         site.up()
         del home.environment["TOKEN"]

@@ -15,6 +15,7 @@ from fabfile.core.clusterfile.write import write
 from fabfile.core.errors import UsageError
 from fabfile.core.spec.cluster import Specification
 from fabfile.core.spec.operators import Operator
+from fabfile.core.spec.service import UNCHOSEN
 from fabfile.core.spec.software import Need
 from tests.pages import DOCS
 
@@ -28,7 +29,7 @@ def test_the_example_describes_an_application_and_its_database() -> None:
     spec = parsed(EXAMPLE).spec
     assert (spec.name, spec.provider, spec.size, spec.database_ids) == ("guestbook", "local", 3, ["db"])
     assert Need("package", "gunicorn") in spec.software.needs
-    assert (spec.services[0].source, spec.services[0].port) == ("/repo/guestbook", 8000)
+    assert (spec.services[0].source, spec.services[0].port) == ("/repo/guestbook", UNCHOSEN)
 
 
 def test_every_part_of_a_specification_has_a_key() -> None:

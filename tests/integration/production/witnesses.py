@@ -14,7 +14,7 @@ import yaml
 
 from tests.pages import DOCS
 
-from ..checkout import EXAMPLE
+from ..checkout import EXAMPLE, on_port
 from ..lab import eventually
 from ..stores import FILES, KEYS, LEDGERS, Stores
 from ..wiki import search
@@ -32,7 +32,7 @@ _VOLUMES = ("media", "rows", "index")
 # Those without a user run as root, as they did in the previous release.
 _PROGRAMS = {
     # The README's application, on a port that the containers do not name.
-    "guestbook": yaml.safe_load(EXAMPLE.replace("8000", "8001"))["services"]["web"],
+    "guestbook": yaml.safe_load(EXAMPLE)["services"]["web"] | on_port(8001),
     "files": {**FILES, "env": {"ROUNDS": 20}},
     "keys": KEYS,
     "direct": {"command": _SLEEP, "copies": "all", "volumes": ["media:/srv/in:ro:direct"]},
