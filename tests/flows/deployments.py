@@ -209,7 +209,7 @@ class Deployments(Cluster):
                 [member] = tar.getmembers()
                 self.delivered = cast(Any, tar.extractfile(member)).read()
             return Result(0, "1", "")
-        if "releases/run.sh" in summary or "releases/install.sh" in summary:
+        if "releases/run.sh" in summary:
             self.count_change()
             if not stdin:
                 return self._synchronize(prunes="--keep" not in summary)

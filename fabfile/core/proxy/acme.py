@@ -11,7 +11,7 @@ from typing import Final
 from ...node.shared.contract import ACME_DOCUMENT, DEPOT_FOLDER, PROXY_FOLDER
 from ..files import answers
 from ..look import Question
-from ..releases.manifest import installing_script
+from ..releases.manifest import program_script
 from ..result import Result
 from ..spec.cluster import ClusterSpec
 from ..spec.proxy import acme_directory
@@ -114,4 +114,4 @@ CERTIFICATES: Final = Question(
 
 def run_script() -> Script:
     """Give a node the published client.  The coordinator orders the certificates that are due."""
-    return installing_script("proxy.renewal")
+    return program_script("proxy.renewal")

@@ -5,7 +5,7 @@ from typing import Final
 
 from ...node.shared.proxy import State
 from ..look import Question, json_reader
-from ..releases.manifest import installing_script
+from ..releases.manifest import program_script
 from ..result import Result
 from ..templates import Script, script
 
@@ -29,4 +29,4 @@ def trial_script() -> Script:
 
 def sync_script() -> Script:
     """Give a node the proxy of the published bundle, with its package."""
-    return installing_script("proxy.sync", "--delivered")
+    return program_script("proxy.sync", "--delivered")

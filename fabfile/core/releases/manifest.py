@@ -94,12 +94,12 @@ def secrets_file(service: Service) -> str:
 
 def sync_script(*, prunes: bool) -> Script:
     """Stage what the published manifest lists, and prune the rest.  parse_failures() reads the output."""
-    return installing_script("releases.sync", "--delivered", *(() if prunes else ("--keep",)))
+    return program_script("releases.sync", "--delivered", *(() if prunes else ("--keep",)))
 
 
 def prepare_script() -> Script:
     """Like sync_script(), but only stage the releases of the manifest on standard input."""
-    return installing_script("releases.sync", "--prepare")
+    return program_script("releases.sync", "--prepare")
 
 
 def stop_jobs_command(services: Sequence[Service]) -> str:
@@ -108,19 +108,19 @@ def stop_jobs_command(services: Sequence[Service]) -> str:
     return f"systemctl stop {' '.join(units)} || true"
 
 
-def installing_script(*command: str) -> Script:
-    """Run a program of the nodes that may install packages."""
-    return script("sh/heartbeat.sh", "puppet/applied.sh", "releases/install.sh", command=command, catalog="")
+def program_script(*command: str) -> Script:
+    """Run a module of the nodes' package, with those options."""
+    return script("sh/heartbeat.sh", "releases/run.sh", program=command)
 
 
 def known_layers_script() -> Script:
     """Print the digests of the uncompressed layers that a node can reuse."""
-    return script("sh/heartbeat.sh", "releases/run.sh", program="images.reuse")
+    return program_script("images.reuse")
 
 
 def migrate_script() -> Script:
     """Run the migration that standard input describes.  Prints its output."""
-    return script("sh/heartbeat.sh", "releases/run.sh", program="releases.migrate")
+    return program_script("releases.migrate")
 
 
 def stop_migration_command(service: Service) -> str:

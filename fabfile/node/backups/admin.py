@@ -8,13 +8,14 @@ from .. import actions, files
 from ..actions import must
 from ..commands import run
 from ..shared.backups import SETTINGS_FILE, TIMER, Repository
+from ..shared.contract import INSTALL_OWN_PACKAGES
 from . import documents, places, restic, settings
 from .s3 import Bucket
 
 
 def install_restic() -> None:
     if not os.path.exists(restic.PROGRAM):
-        must("/usr/local/lib/sirikata-cluster/install-packages", "restic")
+        must(*INSTALL_OWN_PACKAGES, "restic")
 
 
 def configure(wanted: Mapping[str, Sequence[Any]]) -> None:

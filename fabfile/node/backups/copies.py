@@ -14,6 +14,7 @@ from dataclasses import dataclass
 from ..actions import Failure, must
 from ..commands import TIMED_OUT, run
 from ..service import pause
+from ..shared.contract import INSTALL_OWN_PACKAGES
 
 RSYNC = "/usr/bin/rsync"
 _OPTIONS = ("--archive", "--hard-links", "--acls", "--xattrs", "--sparse", "--numeric-ids", "--delete")
@@ -62,7 +63,7 @@ def changed(folder: str, since: float) -> list[str]:
 def make(source: str, target: str, services: Sequence[str], limit: int) -> Outcome:
     """Copy a folder, with a pause of its services.  Raises pause.TooLong, NoRoom, Failure, OSError."""
     if not os.path.exists(RSYNC):
-        must("/usr/local/lib/sirikata-cluster/install-packages", "rsync")
+        must(*INSTALL_OWN_PACKAGES, "rsync")
     _require_room(source, os.path.dirname(target))
     first_copy = watch(source)
     _synchronise(source, target)

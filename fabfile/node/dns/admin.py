@@ -12,7 +12,7 @@ from .. import actions, files
 from ..actions import Failure, must
 from ..commands import run
 from ..polling import wait_until
-from ..shared.contract import DNS_ADDRESS_TIMER
+from ..shared.contract import DNS_ADDRESS_TIMER, INSTALL_OWN_PACKAGES
 from ..shared.dns_cib import WITHDRAWN
 from ..shared.dns_providers.provider import DnsError
 from ..shared.dns_providers.zones import AT_ONCE, Zones
@@ -25,7 +25,7 @@ _POLL = 2
 def install(wanted: Mapping[str, Sequence[Any]], packages: Sequence[str]) -> None:
     states = run("dpkg-query", "--show", "--showformat=${db:Status-Status} ", *packages)
     if not states.ok or set(states.out.split()) != {"installed"}:
-        must("/usr/local/lib/sirikata-cluster/install-packages", *packages)
+        must(*INSTALL_OWN_PACKAGES, *packages)
     actions.install(wanted)
     must("systemctl", "daemon-reload")
     if DNS_ADDRESS_TIMER in map(os.path.basename, wanted):

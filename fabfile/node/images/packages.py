@@ -5,6 +5,7 @@ images.packages   installs all of them
 
 from ..commands import run
 from ..releases.archives import Rejected
+from ..shared.contract import INSTALL_OWN_PACKAGES
 
 RUNNING = (
     "podman",
@@ -27,7 +28,7 @@ def install(names: tuple[str, ...]) -> None:
     states = run("dpkg-query", "--show", "--showformat=${db:Status-Status} ", *names)
     if states.ok and set(states.out.split()) == {"installed"}:
         return
-    result = run("/usr/local/lib/sirikata-cluster/install-packages", *names)
+    result = run(*INSTALL_OWN_PACKAGES, *names)
     if not result.ok:
         raise Rejected(result.err.strip())
 

@@ -14,6 +14,7 @@ from .. import files, locks, master
 from ..commands import run
 from ..depot import refresh, store
 from ..depot.suppliers import Supplier
+from ..shared.contract import INSTALL_OWN_PACKAGES
 from . import layout, sync
 
 _TIMEOUT = 1200  # seconds for all orders
@@ -56,7 +57,7 @@ def _install_package() -> str:
     """Returns why dehydrated is missing; empty if it is there."""
     if shutil.which("dehydrated"):
         return ""
-    result = run("/usr/local/lib/sirikata-cluster/install-packages", "dehydrated")
+    result = run(*INSTALL_OWN_PACKAGES, "dehydrated")
     return "" if result.ok else result.reason
 
 

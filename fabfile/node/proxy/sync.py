@@ -20,6 +20,7 @@ from ..commands import one_line, run
 from ..containers import hosts
 from ..depot import refresh, store
 from ..polling import wait_until
+from ..shared.contract import OWN_INSTALLATION
 from . import certificates, control, layout, loaded
 from .loaded import Loaded
 
@@ -189,7 +190,7 @@ def _prune_certificates(kept: list[str]) -> None:
 def _install_package() -> None:
     if os.path.exists(HAPROXY) and run("getent", "passwd", "haproxy").ok:
         return
-    _must("/usr/lib/sirikata-cluster/install-daemon", "haproxy.service", "haproxy")
+    _must(OWN_INSTALLATION, "/usr/lib/sirikata-cluster/install-daemon", "haproxy.service", "haproxy")
 
 
 def _check(contents: dict[str, bytes]) -> None:

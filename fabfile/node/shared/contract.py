@@ -41,6 +41,9 @@ ALL_CAPABILITIES = "ALL"
 
 # Files and folders on a node.
 LAUNCH = "/usr/lib/sirikata-cluster/launch"
+# Programs install the packages that they need by these commands, after which Puppet need not run.
+OWN_INSTALLATION = "/usr/local/lib/sirikata-cluster/own-installation"
+INSTALL_OWN_PACKAGES = (OWN_INSTALLATION, "/usr/local/lib/sirikata-cluster/install-packages")
 DEPOT_FOLDER = "/etc/sirikata-cluster/depot"
 DNS_ACCOUNT = "/etc/sirikata-cluster/dns.json"
 DNS_PROBLEM = "/run/sirikata-dns/problem"  # why the records are not kept; only on the node of the keeper

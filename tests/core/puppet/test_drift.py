@@ -1,6 +1,8 @@
 """What has changed on a machine since the last run of its agent, on programs that stand for its own."""
 
 import os
+import shutil
+import subprocess
 import time
 from pathlib import Path
 
@@ -13,6 +15,7 @@ from tests.builders import spec
 from tests.paths import ROOT
 from tests.programs import run_with
 
+FILES = ROOT / "data/puppet/modules/sirikata_cluster/files"
 SYSTEMCTL = """case $* in
   *--value*) echo "$AGENT" ;;
   *) printf 'Id=redis-server.service\\nActiveState=%s\\n' "$(cat FOLDER/redis-server)" ;;
@@ -36,12 +39,14 @@ class Machine:
             f"file[{self.file}]\nfile[{folder}/absent]\nservice[redis-server]\nexec[x]\n"
         )
 
-    def run(self, catalog: str, then: str = "drift") -> list[str]:
-        text = (ROOT / "templates" / "puppet" / "applied.sh").read_text()
-        script = f"catalog={catalog}\n{text}\n{then}\n"
+    def moved(self, script: str) -> str:
+        """The script with this machine's paths."""
         for path in ("/run/sirikata-cluster", "/var/cache/puppet", "/var/lib/dpkg"):
             script = script.replace(path, str(self.folder))
-        script = script.replace("/etc/", f"{self.folder}/")
+        return script.replace("/etc/", f"{self.folder}/")
+
+    def run(self, catalog: str, then: str = "drift") -> list[str]:
+        script = self.moved(f"catalog={catalog}\n{(FILES / 'applied.sh').read_text()}\n{then}\n")
         done = run_with({"systemctl": SYSTEMCTL.replace("FOLDER", str(self.folder))}, script, self.folder)
         assert done.stderr == ""
         return done.stdout.splitlines()
@@ -87,6 +92,20 @@ def test_an_accepted_installation_hides_no_other_change(machine: Machine) -> Non
     assert machine.run("v1", then="installations") == [str(machine.packages)]
     machine.run("v1", then="remember")
     assert machine.run("v1") == []
+
+
+@pytest.mark.parametrize("by_hand", [False, True], ids=["alone", "after a manual one"])
+def test_the_installation_of_a_program_is_no_drift(machine: Machine, by_hand: bool) -> None:
+    """As that of rsync before the first backup of a disk."""
+    program = machine.folder / "own-installation"
+    shutil.copy(FILES / program.name, program)
+    (machine.folder / "applied.sh").write_text(machine.moved((FILES / "applied.sh").read_text()))
+    time.sleep(0.02)  # the file system's clock
+    if by_hand:
+        machine.packages.write_text("puppet vim")
+
+    subprocess.run([program, "touch", machine.packages], check=True)
+    assert machine.run("v1") == ([str(machine.packages)] if by_hand else [])
 
 
 def test_a_missing_user_is_seen_but_not_the_new_account_of_a_service(machine: Machine) -> None:

@@ -65,7 +65,7 @@ class sirikata_cluster::install {
   file { '/usr/local/lib/sirikata-cluster':
     ensure => directory,
   }
-  ['install-packages', 'run-agent', 'start-corosync'].each |String $name| {
+  ['applied.sh', 'install-packages', 'own-installation', 'run-agent', 'start-corosync'].each |String $name| {
     file { "/usr/local/lib/sirikata-cluster/${name}":
       mode    => '0755',
       content => file("sirikata_cluster/${name}"),
