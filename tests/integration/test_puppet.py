@@ -101,6 +101,13 @@ def test_the_masters_files_are_put_in_place_once(trixie: Cluster) -> None:
     assert trixie.machine("puppet").said("systemctl show -P MainPID puppetserver") == before
 
 
+def test_up_removes_the_acme_client_that_an_earlier_version_had_on_the_master(trixie: Cluster) -> None:
+    folder = f"/etc/puppet/clusters/{trixie.name}/acme"
+    trixie.machine("puppet").said(f"mkdir {folder}")
+    assert "remove its ACME client" in trixie.ok("up").err
+    assert trixie.machine("puppet").ask(f"test -e {folder}").exit == 1
+
+
 def test_the_key_reaches_only_the_nodes_of_its_own_cluster(trixie: Cluster) -> None:
     """A second cluster's files on the same master; a node of the first asks for them by every name there
     is."""

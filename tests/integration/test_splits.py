@@ -1,9 +1,11 @@
 """Without fencing, nothing runs twice in a split, and one broken link stops no visitor of the majority."""
 
+import json
 import os
 import time
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 import pytest
 
@@ -200,6 +202,43 @@ def test_the_primary_leaves_with_its_node_which_returns_when_the_quorum_needs_it
         finally:
             watched.victim("node2").set("cgroup.freeze", 0)
     assert all(overlap.seconds < 2 for overlap in watched.twice(began)), watched.twice(began)
+
+
+def test_the_timeline_has_each_event_once_and_resolves_the_loss_of_the_quorum(
+    shop: Stores, watched: Watched
+) -> None:
+    cluster = shop.cluster
+
+    def events() -> list[dict[str, Any]]:
+        return json.loads(cluster.ok("cluster.timeline", "--json").out)
+
+    def count(kind: str) -> int:
+        return sum(event["kind"] == kind for event in events())
+
+    losses = count("quorum-lost")
+    node = watched.place()
+    assert watched.victim(node).link("down")
+    try:
+        watched.await_successor(node)
+        alert = "grep -c quorum-lost /var/lib/sirikata-cluster/events/timeline.jsonl || :"
+        eventually(lambda: int(shop.machine(node).said(alert)) > losses, within=90, what="it has no quorum")
+    finally:
+        watched.victim(node).link("up")
+    cluster.await_online()
+    try:
+        eventually(
+            lambda: count("quorum-regained") == count("quorum-lost") > losses, within=60, what="it ends"
+        )
+    finally:
+        print(cluster.ok("cluster.timeline").out)
+
+    # A node cannot be lost, and a service cannot move the same way, twice in a row.
+    latest = {}
+    for event in events():
+        if event["kind"] in ("node-lost", "node-joined", "service-moved", "database-failover"):
+            change = (event["kind"], event["node"], event["former"])
+            assert latest.get(event["subject"]) != change, event
+            latest[event["subject"]] = change
 
 
 def test_of_two_nodes_the_second_runs_it_only_if_the_first_is_known_to_be_off(

@@ -103,7 +103,7 @@ def _run(
 
     action = f"{_VERBS[request['kind']]} the image of {service.id}"
     with session.report.step(f"{action} on {node.name}"):
-        program = manifest.installing_script("images.acquire")
+        program = manifest.program_script("images.acquire")
         result = session.remote.watch(node, program, show, timeout=_SILENCE, stdin=send)
         if not result.ok:
             raise NodeError(node.name, f"cannot {action}", result.last_words)

@@ -8,6 +8,7 @@ from ..shared.messages import Danger
 from .state import QUORUM, Incident, Message, State
 from .status import Status
 
+HAS_QUORUM = "the cluster has quorum again"
 _CLOSED = 20
 
 

@@ -167,6 +167,16 @@ def from_json(values: dict[str, Any]) -> State:
     return state
 
 
+def abandoned(first: State, second: State) -> Incident | None:
+    """The loser's incident of the quorum, if the merged state lacks it, so that no review will resolve it."""
+    loser = min(first, second, key=lambda state: state.rank)
+    incident = loser.incidents.get(QUORUM)
+    result = merged(first, second)
+    if incident is None or incident.id in result.closed or QUORUM in result.incidents:
+        return None
+    return incident
+
+
 def merged(first: State, second: State) -> State:
     """The state of two partitions that have found each other.
 

@@ -214,6 +214,8 @@ def test_the_majority_resolves_only_what_a_minority_has_sent(was_sent: bool, mes
     majority = Scene()
     majority.state.version = (6, 0)
 
+    # The timeline has the alert in any case.
+    assert (state.abandoned(minority.state, majority.state) is None) == was_sent
     for _ in range(2):  # the minority may return once more with the same state
         majority.state = state.merged(minority.state, majority.state)
         majority.wait(1)

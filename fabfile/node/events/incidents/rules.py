@@ -5,7 +5,7 @@ from copy import deepcopy
 from dataclasses import replace
 
 from ...shared.alerts import Event
-from ..review import Report, Review, firing, listed
+from ..review import HAS_QUORUM, Report, Review, firing, listed
 from ..state import QUORUM, TO, State
 from ..status import Status
 from . import dangers, nodes, readiness, resources, world
@@ -67,7 +67,7 @@ def _with_quorum(review: Review) -> None:
     if review.is_open("quorum", "cluster"):
         nodes.record_missed(review)
         review.events.append(Event(review.now, "quorum-regained", "cluster"))
-        review.resolve("quorum", "cluster", "the cluster has quorum again")
+        review.resolve("quorum", "cluster", HAS_QUORUM)
     nodes.follow(review)
     resources.follow(review)
     nodes.report(review)

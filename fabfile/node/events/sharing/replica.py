@@ -18,8 +18,9 @@ from collections import deque
 from dataclasses import asdict
 from typing import Any
 
+from ...shared.alerts import Event
 from .. import settings, state
-from ..review import Report
+from ..review import HAS_QUORUM, Report
 from .disk import Disk, tolerating_errors
 from .group import Delivery, Membership
 from .peers import Peers, report_from_json
@@ -91,7 +92,7 @@ class Replica:
             self._adopt(settings.parse(content["settings"]))
 
         if greeting := content.get("greeting"):
-            self._save(state.merged(self.state, state.from_json(greeting["state"])))
+            self._merge(state.from_json(greeting["state"]))
             if self.peers.supplier(member) == own:
                 lines = self.disk.timeline.lines_of(self.disk.timeline.differing_days(greeting["summary"]))
                 self.backlog = list(dict.fromkeys([*self.backlog, *lines]))
@@ -102,6 +103,16 @@ class Replica:
             if proposed.rank > self.state.rank:
                 self._record(change["events"])
                 self._save(proposed)
+
+    def _merge(self, other: state.State) -> None:
+        if incident := state.abandoned(self.state, other):
+            # Every node records them, so their ids follow from the incident.
+            regained = Event(time.time(), "quorum-regained", "cluster", id=f"{incident.id}-regained")
+            resolved = Event(
+                time.time(), "resolved", "cluster", detail=HAS_QUORUM, id=f"{incident.id}-resolved"
+            )
+            self.disk.record([regained, resolved])
+        self._save(state.merged(self.state, other))
 
     def _note(self, notices: dict[str, float]) -> None:
         oldest = time.time() - _NOTICE_AGE
