@@ -1,4 +1,4 @@
-# shellcheck shell=sh
+# shellcheck shell=sh disable=SC2154,SC2016
 # Whether a node is still as the last watched run of its agent has left it, so that another one would change nothing.
 #   catalog   what identifies the files that the master serves
 applied=/run/sirikata-cluster/applied
