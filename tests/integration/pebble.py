@@ -12,7 +12,7 @@ from pathlib import Path
 from urllib.request import HTTPSHandler, ProxyHandler, build_opener
 
 from fabfile.effects import certificates
-from fabfile.effects.host import free_port
+from fabfile.effects.host import free_port, reaches
 
 from .lab import eventually
 
@@ -74,7 +74,10 @@ def pebble(
             process = subprocess.Popen(command, env=environment, stdout=output, stderr=output)
             stack.enter_context(process)
             stack.callback(process.kill)
-        eventually(lambda: "ACME directory available" in log.read_text(), within=10, what="pebble listens")
+        # Its log announces each port before it listens there.
+        eventually(
+            lambda: reaches(host, port) and reaches(host, management), within=10, what="pebble listens"
+        )
 
         root = certificates.public(issuer).decode()
         opener = build_opener(ProxyHandler({}), HTTPSHandler(context=ssl.create_default_context(cadata=root)))
