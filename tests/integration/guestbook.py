@@ -47,6 +47,7 @@ class Guestbook:
 
     cluster: Cluster
     folder: Path
+    port: int = 8000
 
     @property
     def url(self) -> str:
@@ -71,7 +72,8 @@ class Guestbook:
 
     def served(self, index: int) -> str:
         """The release that the copy on a node answers with; empty if it does not answer."""
-        out = self.cluster.machine(index).sudo("curl -fsS --max-time 10 http://localhost:8000/health").out
+        request = f"curl -fsS --max-time 10 http://localhost:{self.port}/health"
+        out = self.cluster.machine(index).sudo(request).out
         return json.loads(out)["release"] if out else ""
 
     def await_current_everywhere(self, within: float = 30) -> None:

@@ -1,5 +1,6 @@
 """The README's application from its file: it is deployed, loses a machine, and its user is told."""
 
+import json
 from collections.abc import Iterator
 from pathlib import Path
 
@@ -55,7 +56,8 @@ def alice(
 
 @pytest.fixture(scope="module")
 def web(alice: Checkout) -> Guestbook:
-    return Guestbook(alice.cluster, alice.folder / "guestbook")
+    [service] = json.loads((alice.home.path / "clusters" / NAME / "spec.json").read_text())["services"]
+    return Guestbook(alice.cluster, alice.folder / "guestbook", service["port"])
 
 
 @pytest.fixture(scope="module")
