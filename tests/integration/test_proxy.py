@@ -101,10 +101,11 @@ def test_a_client_cannot_forge_the_forwarded_headers(shop: Mirrored, sites: list
     }
 
 
-def test_it_carries_http2_event_streams_and_large_uploads(sites: list[Site]) -> None:
+def test_it_carries_http2_event_streams_and_large_uploads(sites: list[Site], suite: str) -> None:
     site = sites[0]
     curl = ["curl", "-sk", "--noproxy", "*", "--resolve", f"{DOMAIN}:443:{site.address}", "-o", "/dev/null"]
-    assert call([*curl, "-w", "%{http_version} %{http_code}", f"https://{DOMAIN}/"]).out == "2 200"
+    answer = call([*curl, "-w", "%{http_version} %{http_code}", f"https://{DOMAIN}/"]).out
+    assert answer == ("1.1 200" if suite == "bookworm" else "2 200")
 
     with closing(site.connect()) as connection:
         connection.request("GET", "/events")

@@ -43,6 +43,11 @@ def until(condition: Callable[[], object], seconds: float = 20) -> None:
         time.sleep(0.02)
 
 
+def require_http2() -> None:
+    if subprocess.check_output([HAPROXY, "-v"]).startswith(b"HAProxy version 2."):
+        pytest.skip("the proxy offers HTTP/2 only with Debian 13's HAProxy")
+
+
 @dataclass
 class Proxy:
     """The proxy of a node.  `ports`: its own for each one of a real node."""
@@ -105,6 +110,7 @@ class Proxy:
         return {server.name for server in self.servers(backend) if server.is_down}
 
     def connect_http2(self, name: str) -> socket.socket:
+        require_http2()
         context = ssl.create_default_context(cadata=certificates.public(AUTHORITY).decode())
         context.set_alpn_protocols(["h2"])
         connection = socket.create_connection(("127.0.0.1", self.ports[routes.HTTPS]), 20)

@@ -10,6 +10,7 @@ import pytest
 
 from fabfile.core.spec import routes
 
+from .rig import require_http2
 from .shop import DOMAIN, Shop
 
 VERSIONS = ["--http1.1", "--http2"]
@@ -46,10 +47,20 @@ def test_larger_headers_get_431(shop: Shop, version: str, kilobytes: int) -> Non
 
 @needs_curl
 def test_an_early_refusal_of_an_upload_reaches_the_client_and_spoils_no_other_request(shop: Shop) -> None:
+    require_http2()
     options = ("--http2", "--data-binary", "@-", "--limit-rate", "600k")
     for _ in range(4):
         assert curl(shop, "/too-large", *options, body=bytes(300_000)) == ["413", "413"]
         assert curl(shop, "/", "--http2") == ["200", "200"]
+
+
+@needs_curl
+@pytest.mark.parametrize("version", VERSIONS)
+@pytest.mark.parametrize("path", ["/short-body", "/no-last-chunk"])
+def test_a_response_that_is_broken_off_never_looks_complete(shop: Shop, version: str, path: str) -> None:
+    exit_codes = curl(shop, path, version, "--write-out", "%{exitcode}\n")
+    assert len(exit_codes) == 2
+    assert "0" not in exit_codes
 
 
 def test_a_large_upload_is_refused_before_its_body_is_sent(shop: Shop) -> None:
