@@ -884,6 +884,21 @@ def test_a_service_that_lives_and_does_not_serve_is_seen(
     assert "probe" not in node.sudo(f"ls /run/resource-agents | grep {sick.name}").out
 
 
+WITHOUT_PYTHON = "exec unshare --mount sh -c 'mount --bind /bin/false /usr/bin/python3 && exec sh -s'"
+
+
+def test_a_probe_needs_no_python_where_the_service_does_not_run(
+    node: Node, service: Callable[..., Service]
+) -> None:
+    """If it timed out on a busy node that joins, Pacemaker would stop the instance on another node."""
+    web = service(CRM_meta_on_node="node2")
+    assert node.sudo(WITHOUT_PYTHON, web.script("monitor").encode()).exit == NOT_RUNNING
+    web.must("start")
+    web.must("monitor")
+    web.must("stop")
+    assert node.sudo(WITHOUT_PYTHON, web.script("monitor").encode()).exit == NOT_RUNNING
+
+
 def test_a_monitor_needs_no_python_while_the_service_is_as_it_was(
     node: Node, service: Callable[..., Service], place: str
 ) -> None:
@@ -894,8 +909,7 @@ def test_a_monitor_needs_no_python_while_the_service_is_as_it_was(
     web.must("start")
     web.must("monitor")
 
-    without_python = "exec unshare --mount sh -c 'mount --bind /bin/false /usr/bin/python3 && exec sh -s'"
-    assert node.sudo(without_python, web.script("monitor").encode()).exit == SUCCESS
+    assert node.sudo(WITHOUT_PYTHON, web.script("monitor").encode()).exit == SUCCESS
 
     write(node, f"{place}/answer", "HTTP/1.1 500 Sorry\r\n\r\n")
     assert "HTTP/1.1 500 Sorry" in reason(web.run("monitor", limit=20))
