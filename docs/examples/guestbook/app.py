@@ -13,7 +13,7 @@ app = Flask(__name__)
 
 def query(sql, *values):
     # A connection for each request, so that the next request finds a new primary.
-    connection = psycopg2.connect(os.environ["DATABASE_URL"], connect_timeout=3)
+    connection = psycopg2.connect(os.environ["DATABASE_URL"], connect_timeout=10)
     with closing(connection), connection, connection.cursor() as cursor:
         cursor.execute(sql, values)
         return cursor.fetchall()
