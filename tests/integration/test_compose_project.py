@@ -25,6 +25,13 @@ from .web import Site, node_addresses, own_authority
 pytestmark = [pytest.mark.usefixtures("real_machines"), pytest.mark.timeout(2400)]
 
 APPLETS = ("sh", "sleep", "httpd", "cat", "hostname", "ls", "touch")
+# It waits for the answer to a request that it never completes.
+READER = """until busybox wget -qO- later:3306/seed >/dev/null; do sleep 0.2; done; python3 -uc '
+import socket
+connection = socket.create_connection(("later", 3306))
+connection.sendall(b"GET /seed")
+print("connected")
+connection.recv(1)'"""
 
 
 @dataclass
@@ -228,10 +235,17 @@ def test_a_release_starts_only_after_its_preparation_has_succeeded(ledger: Ledge
 @pytest.mark.last
 def test_the_rows_outlive_the_node_of_the_primary_and_no_preparation_is_repeated(ledger: Ledger) -> None:
     prepared = ledger.site().json("/entries", b"last")["prepared"]
-    primary = json.loads(ledger.cluster.ok("postgresql.status", "store", "--json").out)["primary"]
+    [primary] = ledger.cluster.runs_on("later")
+    ledger.cluster.ok("postgresql.switch", "store", f"--index={primary.removeprefix('node')}")
     ledger.cluster.ok("service.move", "prepare", primary.removeprefix("node"))
-    site = ledger.site(0 if primary != "node0" else 1)
+    survivor = 0 if primary != "node0" else 1
+    site = ledger.site(survivor)
+    ledger.said("later", "touch /go")
+    reader = ledger.cluster.home.start("service.run", NAME, "app", READER, f"--on={survivor}")
+    assert reader.stdout.readline() == "connected\n"
+
     assert Victim(ledger.cluster.id, primary, ()).cut_power()
+    assert "ConnectionResetError" in reader.communicate(timeout=60)[1]
     eventually(lambda: "last" in page(site, "/entries").get("entries", ()), within=60, what="it is read")
     assert "after" in site.json("/entries", b"after")["entries"]
 

@@ -25,3 +25,5 @@ LOCAL_VOLUMES = f"{STORAGE}/volumes"
 PREFIX = CONTAINERS_PREFIX
 NODE_ADDRESS = CONTAINERS_GATEWAY
 SLOTS = range(2, 255)
+# In the network of a container, where its connections to other services arrive.
+RELAY = "127.0.0.2:12445"

@@ -27,7 +27,6 @@ OUTER_NAME_SERVER = "10.253.1.3"
 NAME_SERVER = "127.0.0.11"
 NAME_SERVER_PORT = 12446
 _OUTBOUND_NETWORK = "10.253.1.0/24"
-_RELAY = "127.0.0.2:12445"
 _POLL_INTERVAL = 0.02  # seconds
 _METADATA = "169.254.169.254"
 _INSIDE = ("nsenter", f"--net={NAMESPACE}")
@@ -66,7 +65,7 @@ global
   fd-hard-limit 20000
 
 listen services
-  bind {_RELAY}
+  bind {layout.RELAY}
   timeout connect 5s
   timeout client 24d
   timeout server 24d
@@ -85,7 +84,7 @@ def create(name: str, *, reaches_metadata: bool) -> int:
     closed = f"{layout.PREFIX}0/24" if reaches_metadata else f"{layout.PREFIX}0/24, {_METADATA}"
     rules = _RULES.format(
         services=SERVICES_NETWORK,
-        relay=_RELAY,
+        relay=layout.RELAY,
         closed=closed,
         node=layout.NODE_ADDRESS,
         name_server=NAME_SERVER,
@@ -147,7 +146,7 @@ def start_relay(service: str) -> "subprocess.Popen[bytes]":
     """Returns when the relay listens, or has ended."""
     path = f"{layout.RUNTIME}/relay.cfg"
     files.replace(path, _RELAY_SETTINGS.format(source=source_address(service)).encode())
-    return start_server(["/usr/sbin/haproxy", "-db", "-f", path], _RELAY)
+    return start_server(["/usr/sbin/haproxy", "-db", "-f", path], layout.RELAY)
 
 
 def start_server(command: list[str], endpoint: str) -> "subprocess.Popen[bytes]":

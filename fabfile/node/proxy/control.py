@@ -6,21 +6,17 @@ After a reload, former workers go on serving the connections that they have.  So
 import os
 import re
 import socket
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterator
 from contextlib import contextmanager
 from operator import itemgetter
 from typing import NamedTuple
 
 from .. import locks
-from ..commands import run
-from . import layout
+from . import layout, resets
 
 TIMEOUT = 3  # seconds
-_RESETS_AT_ONCE = 100  # the kernel limits the size of a filter
 # The states of a session's connection to its server before SC_ST_EST: HAProxy's stconn-t.h.
 _CONNECTING = re.compile(r" scb=\[[0-7],")
-# The client of a published port in a line of `show sess`.  An IPv6 address has no brackets there.
-_PUBLISHED = re.compile(r" src=(?P<address>\S+):(?P<port>\d+) fe=published:(?P<public>\d+) ")
 _COLUMNS = ("pxname", "svname", "scur", "status", "tracked", "check_status")
 
 
@@ -117,7 +113,9 @@ def close_sessions(worker: str, server: Server) -> None:
     """
     listing = (send(f"@!{worker} show sess") or "").splitlines()
     sessions = [line for line in listing if f" be={server.backend} srv={server.name} " in line]
-    _reset_clients(sessions)
+    resets.reset_published(sessions)
+    if any(" fe=containers be=stream:" in line for line in sessions):
+        resets.reset_containers(send(f"@!{worker} show table containers") or "", server.name)
     connected = [line.partition(":")[0] for line in sessions if not _CONNECTING.search(line)]
     if server.is_down and len(connected) == len(sessions):
         refusal = send(f"@!{worker} shutdown sessions server {server.path}") or ""
@@ -126,22 +124,6 @@ def close_sessions(worker: str, server: Server) -> None:
             return
     for session in connected:
         send(f"@!{worker} shutdown session {session}")
-
-
-def _reset_clients(sessions: Iterable[str]) -> None:
-    """Reset the clients of published ports among those lines of `show sess`.
-
-    HAProxy would close their connections normally, so that a part of a download would look complete.
-    """
-    conditions = []
-    for session in sessions:
-        if client := _PUBLISHED.search(session):
-            conditions.append(
-                f"( dst [{client['address']}]:{client['port']} and sport = :{client['public']} )"
-            )
-    for start in range(0, len(conditions), _RESETS_AT_ONCE):
-        batch = conditions[start : start + _RESETS_AT_ONCE]
-        run("ss", "--tcp", "--numeric", "--kill", " or ".join(batch), timeout=TIMEOUT)
 
 
 def responds() -> bool:
