@@ -1,13 +1,12 @@
 """The disks of the tests' machines forget, as real ones do.  Every promise about data rests on that."""
 
 import os
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
-from tests.paths import ROOT
+from tests.node import launch
 
 from .lab import SUDO, Machine, call, machine
 
@@ -58,6 +57,6 @@ def test_a_disk_on_which_a_replica_can_forget_is_named(
         "from sirikata_node.volumes import disk; disk.make_synchronous('/mnt'); print(disk.weakness('/mnt'))"
     )
     script = f'truncate -s 400M "$0"; mkfs.{kind} -q "$0"; mount -o {options} "$0" /mnt; "$@"'
-    command = ["sh", "-ec", script, str(tmp_path / "image"), sys.executable, "-Bc", program]
-    done = call([*SUDO, "unshare", "--mount", *command], cwd=ROOT / "data")
+    command = ["sh", "-ec", script, str(tmp_path / "image"), launch.PYTHON, "-Bc", program]
+    done = call([*SUDO, "unshare", "--mount", *command], cwd=launch.FOLDER)
     assert (done.exit, done.out.strip().partition(".")[0]) == (0, weakness), done
