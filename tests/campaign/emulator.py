@@ -18,11 +18,19 @@ DEBIAN_FRONTEND=noninteractive apt-get -qq install --no-install-recommends \\
   apparmor e2fsprogs linux-image-cloud-amd64 udev
 cd /etc/systemd/system
 rm -f systemd-udev* systemd-networkd* apparmor.service
-printf '[Match]\\nType=ether\\n[Network]\\nAddress={address}/24\\n' >/etc/systemd/network/10-main.network
+printf '[Match]\\nDriver=virtio_net\\n[Network]\\nAddress={address}/24\\n' >../network/10-main.network
 systemctl enable --quiet systemd-networkd apparmor
 echo '/dev/vda / ext4 errors=remount-ro 0 1' >/etc/fstab
 systemctl stop pacemaker
 sync
+"""
+# Without these, each look at the clock reads an emulated device, QEMU translates a program again for each of
+# its processes, and the kernel guards against flaws that this processor lacks.
+_FASTER = "tsc=reliable clocksource=tsc norandmaps mitigations=off init_on_alloc=0"
+# The folder of its containers is mounted only inside the machine.
+_COPY_DISK = """set -e
+mount --bind "$(realpath "$1/upper/..")/containers" "$2/var/lib/containers"
+mkfs.ext4 -q -d "$2" "$3" 8G
 """
 
 
@@ -45,19 +53,32 @@ class Emulated(Machine):
 
     def switch_on(self) -> None:
         command = [*SUDO, "ip", "netns", "exec", f"sirikata-{self.cluster_id}", "qemu-system-x86_64"]
-        command += ["-accel", "tcg", "-smp", "2", "-m", "2048", "-nodefaults", "-display", "none"]
+        command += ["-accel", "tcg,tb-size=2048", "-smp", "2", "-m", "2048"]
+        command += ["-nodefaults", "-display", "none"]
         command += ["-monitor", "stdio", "-serial", "file:console", "-device", "virtio-rng-pci"]
-        command += ["-kernel", "vmlinuz", "-initrd", "initrd.img", "-append", "root=/dev/vda console=ttyS0"]
+        command += ["-append", f"root=/dev/vda console=ttyS0 {_FASTER}"]
+        command += ["-kernel", "vmlinuz", "-initrd", "initrd.img"]
         # All that has reached the image is kept, so a cut loses only the caches of the emulated kernel.
         command += ["-drive", "file=disk.img,format=raw,if=virtio,cache=unsafe"]
         command += [
             "-nic",
             f"tap,ifname=emulated,script=no,downscript=no,model=virtio-net-pci,mac={self.mac}",
         ]
-        self.process = subprocess.Popen(
-            command, cwd=self.folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE
-        )
-        eventually(lambda: self.sudo("true").exit == 0, within=180, what=f"SSH; see {self.folder}/console")
+        process = subprocess.Popen(command, cwd=self.folder, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+        self.process = process
+
+        def accepts_logins() -> bool:
+            assert process.poll() is None, "QEMU has ended"
+            return self.sudo("true").exit == 0
+
+        eventually(accepts_logins, within=180, what=f"SSH; see {self.folder}/console")
+
+    def reboot(self) -> None:
+        """Return when the next boot accepts logins."""
+        which_boot = "cat /proc/sys/kernel/random/boot_id"
+        former = self.said(which_boot)
+        self.sudo("systemctl reboot")
+        eventually(lambda: self.sudo(which_boot).out.strip() not in ("", former), within=240, what="it boots")
 
     def cut_power(self) -> None:
         if self.process:
@@ -83,7 +104,8 @@ def emulated(hosts: Rig, name: str, folder: Path) -> Iterator[Emulated]:
     assert Victim(own.cluster, name, ()).set("cgroup.freeze", 1)
     root = f"/run/sirikata-cluster/root/{own.cluster}/{name}"
     _run("cp", f"{root}/vmlinuz", f"{root}/initrd.img", str(folder))
-    _run("mkfs.ext4", "-q", "-d", root, f"{folder}/disk.img", "8G")
+    state = f"/var/lib/sirikata-cluster/clusters/{own.cluster}/{name}"
+    _run("unshare", "--mount", "sh", "-c", _COPY_DISK, "-", state, root, f"{folder}/disk.img")
     assert machine("off", own.cluster, name).exit == 0
 
     switch = ("ip", "-n", f"sirikata-{own.cluster}")
