@@ -27,8 +27,12 @@ def test_up_repairs_the_files_and_remounts_one_node_at_a_time(home: Home, suite:
 
     began = time.time()
     with home.start("up", f"--file={file}") as command:
-        eventually(lambda: has_ban(site), within=120, what="up takes the services off a node")
-        command.kill()
+        try:
+            eventually(lambda: command.poll() is not None or has_ban(site), within=120, what="a remount")
+        finally:
+            command.kill()
+            print(*command.communicate())
+    assert has_ban(site), "up takes the services off a node"
     assert "interrupted remount" in str(site.steps())
     site.up()
 
