@@ -3,6 +3,7 @@
 import os
 import re
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from tests.paths import ROOT
@@ -45,3 +46,23 @@ def test_an_update_is_reported_until_it_is_installed_also_after_a_point_release(
     variables = {"APT_CONFIG": f"{tmp_path}/apt.conf", "DPKG_ADMINDIR": f"{tmp_path}/dpkg", "LC_ALL": "C"}
     found = subprocess.check_output(["sh", "-c", script], env=os.environ | variables, text=True)
     assert set(found.split()) == {"waiting", "superseded"}
+
+
+def test_questions_that_overlap_share_one_run_of_apt(tmp_path: Path) -> None:
+    slow_apt = tmp_path / "apt-get"
+    slow_apt.write_text(
+        f"#!/bin/sh\necho run >>{tmp_path}/runs; sleep 1; echo 'Inst bash (9 stable-security)'\n"
+    )
+    slow_apt.chmod(0o755)
+    script = SCRIPT.read_text().replace("/run/sirikata-cluster", f"{tmp_path}/run")
+    variables = os.environ | {"PATH": f"{tmp_path}:{os.environ['PATH']}"}
+
+    def ask(_: int) -> str:
+        return subprocess.run(
+            ["sh", "-c", script], env=variables, capture_output=True, text=True, check=False
+        ).stdout
+
+    with ThreadPoolExecutor(3) as pool:
+        assert all(said.startswith("package bash\n") for said in pool.map(ask, range(3)))
+    assert (tmp_path / "runs").read_text() == "run\n"
+    assert (tmp_path / "run/security-updates.lock").stat().st_mode & 0o077 == 0
