@@ -40,7 +40,7 @@ def provide(user: str) -> pwd.struct_passwd:
     if account is None:
         raise Unavailable(f"no such user on this node: {user}")
     if account.pw_uid in _IDS:
-        give_folder(account.pw_dir, account, mode=0o700)
+        give_folder(account.pw_dir, account)
     return account
 
 
@@ -57,22 +57,23 @@ def _create(name: str) -> pwd.struct_passwd | None:
     return find(name)
 
 
-def give_folder(path: str, account: pwd.struct_passwd, mode: int = 0o755) -> None:
+def give_folder(path: str, account: pwd.struct_passwd) -> None:
     """Let a service's own account have a folder that is missing, empty, or that of another such account.
 
-    Other folders keep their owner, since they may be the system's.  Raises OSError.
+    Other folders keep their owner, since they may be the system's.  A new one is closed to other accounts.
+    Raises OSError.
     """
     if account.pw_uid not in _IDS:
         return
     # The account could make such a path lead to any folder.
     if account.pw_uid in _owners_along(path):
         if not os.path.isdir(path):
-            run("mkdir", "--parents", "--", path, account=account)
+            run("mkdir", "--parents", "--mode=700", "--", path, account=account)
         return
 
     umask = os.umask(0o022)
     try:
-        os.makedirs(path, mode, exist_ok=True)
+        os.makedirs(path, 0o700, exist_ok=True)
     finally:
         os.umask(umask)
     status = os.stat(path)

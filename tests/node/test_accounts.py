@@ -75,6 +75,14 @@ def test_a_missing_folder_is_created_below_folders_of_root(top: Path) -> None:
 
 
 @needs_root
+def test_other_services_cannot_read_a_new_folder(top: Path) -> None:
+    folders = [top / "srv/data", top / "srv/data/more"]
+    for folder in folders:
+        accounts.give_folder(str(folder), WEB)
+    assert [folder.stat().st_mode & 0o777 for folder in (top / "srv", *folders)] == [0o755, 0o700, 0o700]
+
+
+@needs_root
 def test_a_link_of_the_account_leads_to_no_folder_of_root(top: Path) -> None:
     accounts.give_folder(f"{top}/home", WEB)
     (top / "cron.d").mkdir()
