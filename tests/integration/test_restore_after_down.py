@@ -64,10 +64,10 @@ def test_up_restores_what_down_kept_whatever_another_cluster_does(
 ) -> None:
     home.ok("up", "kept", f"--suite={suite}")
     cluster = Cluster(home, "kept")
-    bound = ("--on=1", "--no-failover", "--data=/var/lib/notes")
-    cluster.ok("service.add", "notes", "/usr/bin/sleep infinity", *bound)
     link = "mkdir -m 700 /srv/notes && ln -s /srv/notes /var/lib/notes"
     cluster.machine(1).said(f"{link} && echo hello >/var/lib/notes/today && chown -R daemon /srv/notes")
+    bound = ("--on=1", "--no-failover", "--data=/var/lib/notes")
+    cluster.ok("service.add", "notes", "/usr/bin/sleep infinity", *bound)
     options = ("--setting=max_connections=300", "--locale=de_DE.UTF-8")
     database = Running(cluster, url_in(cluster.ok("postgresql.add", "db", *options).out))
     exported = home.path.with_name("kept.yaml")
