@@ -10,14 +10,14 @@ from dataclasses import replace
 from pathlib import Path
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import example, given, settings
 from hypothesis import strategies as st
 
 from fabfile.core.errors import ClusterError, NotFound
 from fabfile.core.pacemaker.cib import parse_services, service_resource, services_xml
 from fabfile.core.pacemaker.constraints import PREFERENCE
 from fabfile.core.pacemaker.formation import RESOURCE_DEFAULTS
-from fabfile.core.spec.service import Service
+from fabfile.core.spec.service import STOP_TIMEOUT, Service, stop_seconds
 from tests.builders import nodes
 
 DATA = Path(__file__).parent / "golden"
@@ -79,8 +79,12 @@ services = st.builds(
 
 @settings(deadline=None)
 @given(service=services)
+@example(service=replace(BAD, stop_timeout=STOP_TIMEOUT))
 def test_a_service_survives_the_way_into_the_configuration_and_back(service: Service) -> None:
     (back,) = parse_services(services_xml([service], NODES), NODES).values()
+    # The configuration cannot tell a stated default from none.
+    if service.stop_timeout == stop_seconds(replace(service, stop_timeout=None)):
+        service = replace(service, stop_timeout=None)
     assert back == replace(service, command=back.command, ready=back.ready, health=back.health)
     for name in ("command", "ready", "health"):
         assert shlex.split(getattr(back, name)) == shlex.split(getattr(service, name))
