@@ -16,12 +16,13 @@ from .lab import Cluster, machine
 REFUSED = {task for task in dry.ROWS if task.startswith(("adhoc.", "postgresql.", "sirikata.", "volume."))}
 REFUSED |= {"fencing.confirm", "quorum.device", "service.rollback"}
 # Of a node: its configuration of the cluster with the number of its changes, but not that of Pacemaker's own
-# notes; and every file that this tool puts there, with times.  The monitor writes its events at any time.
+# notes; and every file that this tool puts there, with times.  Events and logs are written at any time.
 STATE = (
     "cibadmin --query --scope configuration;"
     """ cibadmin --query | head -n 1 | sed 's/ cib-last-written.*//; s/ num_updates="[0-9]*"//';"""
     "find /etc /opt /usr/lib/ocf /usr/lib/sirikata-cluster /var/lib/sirikata-cluster -xdev"
-    " -path /var/lib/sirikata-cluster/events -prune -o -printf '%p %T@ %s\\n' | sort; ls /root /home/*"
+    " -path /var/lib/sirikata-cluster/events -prune -o -path /var/lib/sirikata-cluster/logs -prune"
+    " -o -printf '%p %T@ %s\\n' | sort; ls /root /home/*"
 )
 
 
