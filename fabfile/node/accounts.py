@@ -11,6 +11,9 @@ from .shared.contract import ACCOUNT_PREFIX
 # so many that a name can decide its id: all nodes and all restores agree without asking each other.
 _IDS = range(2_100_000_000, 2_140_000_000)
 _HOMES = "/var/lib"
+# Every own account is in this group, to which data folders are closed: privacy.py.
+_COMMON_GROUP = "sirikata-services"
+COMMON_GROUP_ID = _IDS.stop
 
 
 class Unavailable(Exception):
@@ -39,9 +42,16 @@ def provide(user: str) -> pwd.struct_passwd:
         account = _create(user)
     if account is None:
         raise Unavailable(f"no such user on this node: {user}")
-    if account.pw_uid in _IDS:
+    if is_own(account):
+        if COMMON_GROUP_ID not in os.getgrouplist(account.pw_name, account.pw_gid):
+            name = account.pw_name
+            _declare(name, f"g {_COMMON_GROUP} {COMMON_GROUP_ID}", f"m {name} {_COMMON_GROUP}")
         give_folder(account.pw_dir, account)
     return account
+
+
+def is_own(account: pwd.struct_passwd) -> bool:
+    return account.pw_uid in _IDS
 
 
 def _create(name: str) -> pwd.struct_passwd | None:
@@ -50,11 +60,15 @@ def _create(name: str) -> pwd.struct_passwd | None:
         if holder.pw_name == name:  # another process has just created it
             return holder
         raise Unavailable(f"{holder.pw_name} has the id of {name} on this node: choose another user")
-    line = f'u {name} {number(name)} "Service of the cluster" {_HOMES}/{name}'
-    result = run("systemd-sysusers", "--inline", line)
+    _declare(name, f'u {name} {number(name)} "Service of the cluster" {_HOMES}/{name}')
+    return find(name)
+
+
+def _declare(name: str, *lines: str) -> None:
+    """Apply lines of sysusers.d(5) about an account."""
+    result = run("systemd-sysusers", "--inline", *lines)
     if not result.ok:
         raise Unavailable(f"cannot create the user {name}: {result.reason}")
-    return find(name)
 
 
 def give_folder(path: str, account: pwd.struct_passwd) -> None:
@@ -63,10 +77,10 @@ def give_folder(path: str, account: pwd.struct_passwd) -> None:
     Other folders keep their owner, since they may be the system's.  A new one is closed to other accounts.
     Raises OSError.
     """
-    if account.pw_uid not in _IDS:
+    if not is_own(account):
         return
     # The account could make such a path lead to any folder.
-    if account.pw_uid in _owners_along(path):
+    if account.pw_uid in owners_along(path):
         if not os.path.isdir(path):
             run("mkdir", "--parents", "--mode=700", "--", path, account=account)
         return
@@ -85,7 +99,7 @@ def give_folder(path: str, account: pwd.struct_passwd) -> None:
         run("chown", "-R", "--no-dereference", f"--from={status.st_uid}", owner, "--", os.path.realpath(path))
 
 
-def _owners_along(path: str) -> set[int]:
+def owners_along(path: str) -> set[int]:
     """The owners of a path and of the folders above it, before and after its links are followed."""
     owners = set()
     for part in (os.path.normpath(path), os.path.realpath(path)):

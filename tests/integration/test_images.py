@@ -288,6 +288,9 @@ def test_the_options_of_a_service_replace_the_settings_of_its_image(site: Wiki) 
     site.cluster.ok("service.restart", "own")
     lines = site.machine("node1").said("cat /srv/own/file /var/log/own.log").splitlines()
     assert lines[:5] == ["kept", "uid=7 gid=8 groups=8", "/www", "500", "bye"]
+    site.cluster.ok("service.add", "stranger", "/usr/bin/sleep infinity", "--on=1", "--no-failover")
+    assert "Permission denied" in site.cluster.fab("service.run", "stranger", "cat /srv/own/file").err
+    site.cluster.ok("service.remove", "stranger")
     eventually(
         lambda: "a minute" in site.cluster.ok("service.logs", "tick").out, within=90, what="the job runs"
     )

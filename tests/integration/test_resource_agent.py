@@ -467,6 +467,28 @@ def test_a_service_runs_as_its_user_in_its_directory(
 
 
 @pytest.mark.each_release
+@pytest.mark.parametrize("user", ["root", "service-keeper"])
+def test_another_service_cannot_read_an_existing_data_folder(
+    node: Node, service: Callable[..., Service], user: str
+) -> None:
+    folder = f"/srv/kept-by-{user}"
+    node.said(f"mkdir -m 755 {folder} && echo private >{folder}/rows && chmod 644 {folder}/rows")
+    command = f"/bin/sh -c 'cat {folder}/rows && exec sleep 1000'"
+    recurring = {"CRM_meta_on_node": "node2", "CRM_meta_interval": "10000"}
+    keeper = service(command, user=user, data=folder, ready=f"/bin/cat {folder}/rows", **recurring)
+    stranger = service(command, user="service-stranger")
+    keeper.must("start")
+    assert "Permission denied" in reason(stranger.run("start"))
+
+    # As a folder is while its service still runs from before an upgrade.
+    node.said(f"""python3 -c 'import os; os.removexattr("{folder}", "system.posix_acl_access")'""")
+    stranger.must("start")
+    stranger.must("stop")
+    keeper.must("monitor")
+    assert "Permission denied" in reason(stranger.run("start"))
+
+
+@pytest.mark.each_release
 def test_a_log_where_the_user_may_put_files_is_opened_by_the_users_rights(
     node: Node, service: Callable[..., Service], place: str
 ) -> None:

@@ -2,13 +2,14 @@
 
 import os
 import pwd
+import subprocess
 import tempfile
 from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
 
-from fabfile.node import accounts
+from fabfile.node import accounts, privacy
 from fabfile.node.service import environment
 
 needs_root = pytest.mark.skipif(os.geteuid() != 0, reason="only root can give files away")
@@ -90,6 +91,63 @@ def test_a_link_of_the_account_leads_to_no_folder_of_root(top: Path) -> None:
 
     accounts.give_folder(f"{top}/home/data", WEB)
     assert (top / "cron.d").stat().st_uid == 0
+
+
+def can_read(path: Path, user: int) -> bool:
+    groups = [] if user == DAEMON else [accounts.COMMON_GROUP_ID]
+    command = ["cat", path]
+    return not subprocess.run(command, user=user, group=user, extra_groups=groups, check=False).returncode
+
+
+def data_file(top: Path, owner: int = 0, group: int = 0, mode: int = 0o755) -> Path:
+    rows = top / "data/rows"
+    rows.parent.mkdir()
+    rows.touch()
+    rows.chmod(0o644)
+    os.chown(rows.parent, owner, group)
+    rows.parent.chmod(mode)
+    return rows
+
+
+@needs_root
+@pytest.mark.parametrize(
+    ("owner", "group", "mode", "own_group", "readers"),
+    [
+        (0, 0, 0o755, None, {DAEMON}),
+        (0, 0, 0o705, None, {DAEMON}),
+        (0, 0, 0o755, WEB.pw_gid, {DAEMON, WEB.pw_uid}),
+        (0, 0, 0o700, WEB.pw_gid, set()),
+        (WEB.pw_uid, WEB.pw_gid, 0o755, WEB.pw_gid, {DAEMON, WEB.pw_uid}),
+        (0, FORMER.pw_gid, 0o755, None, {DAEMON, FORMER.pw_uid}),
+        (0, 0, 0o1777, None, {DAEMON, WEB.pw_uid, FORMER.pw_uid}),
+    ],
+)
+def test_a_closed_folder_keeps_only_the_own_accounts_of_other_services_out(
+    top: Path, owner: int, group: int, mode: int, own_group: int | None, readers: set[int]
+) -> None:
+    rows = data_file(top, owner, group, mode)
+    privacy.close(str(rows.parent), own_group)
+    assert {user for user in (DAEMON, WEB.pw_uid, FORMER.pw_uid) if can_read(rows, user)} == readers
+
+
+@needs_root
+def test_only_a_link_of_root_is_followed_to_close_a_folder(top: Path) -> None:
+    rows = data_file(top)
+    accounts.give_folder(f"{top}/home", WEB)
+    for link, is_followed in [(top / "home/link", False), (top / "link", True)]:
+        link.symlink_to(rows.parent)
+        privacy.close(str(link))
+        assert can_read(rows, FORMER.pw_uid) != is_followed
+
+
+@needs_root
+def test_the_copy_of_a_closed_folder_is_open(top: Path) -> None:
+    rows = data_file(top)
+    privacy.close(str(rows.parent))
+    with privacy.opened(str(rows.parent)):
+        subprocess.run(["cp", "--archive", rows.parent, top / "copy"], check=True)
+    assert can_read(top / "copy/rows", WEB.pw_uid)
+    assert not can_read(rows, WEB.pw_uid)
 
 
 @pytest.mark.parametrize(

@@ -141,6 +141,7 @@ def _check_running(service: Service, deadline: Deadline) -> State:
 
     logs.shorten(service)
     folders.check(service, state)
+    folders.close_data(service)
     _check_memory(state)
     return state
 

@@ -164,6 +164,7 @@ def _volume_mounts(service: Service, image: Image, owner: tuple[int, int], patie
         folders.make_mount_point(data)
         if contents.is_empty(data):
             os.chown(data, *owner)
+        folders.close_data(service)
         mounts.append(f"{data}:{data_mount}")
     return mounts
 

@@ -5,6 +5,7 @@ The modules of volumes are loaded only for services that have one.
 
 import os
 import time
+from contextlib import suppress
 from functools import cache
 from typing import NamedTuple
 
@@ -98,6 +99,17 @@ def make_mount_point(path: str) -> None:
         os.makedirs(path, exist_ok=True)
     finally:
         os.umask(umask)
+
+
+def close_data(service: Service) -> None:
+    """Keep other services out of its data folder, if that exists and its file system has ACLs."""
+    if not parameter("data"):
+        return
+    from .. import accounts, privacy
+
+    account = None if service.is_container else service.account
+    with suppress(OSError):
+        privacy.close(parameter("data"), account.pw_gid if account and accounts.is_own(account) else None)
 
 
 def await_volumes(service: Service, seconds: float = PATIENCE) -> None:

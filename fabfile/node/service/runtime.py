@@ -22,6 +22,7 @@ def prepare(
         return container.prepare(service, unit, script, patience)
 
     service.provide_account()
+    folders.close_data(service)
     folders.prepare(service, patience)
     variables = service.variables()
     properties = {"User": service.user, **folders.properties(service), **folders.disk_properties(service)}

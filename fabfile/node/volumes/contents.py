@@ -4,7 +4,7 @@ import os
 import pwd
 from typing import NamedTuple
 
-from .. import files, locks
+from .. import files, locks, privacy
 from ..actions import Failure, must
 from ..shared.volumes import layout
 from . import bulk
@@ -48,7 +48,8 @@ def _fill(target: str, source: str, mark: str) -> None:
 
     files.replace(mark, _STARTED)
     # Without hard links: equal files of a release are one.
-    _run_on(target, "cp", "-RP", "--preserve=mode,ownership,timestamps", "--", f"{source}/.")
+    with privacy.opened(source):
+        _run_on(target, "cp", "-RP", "--preserve=mode,ownership,timestamps", "--", f"{source}/.")
     must("chmod", "-R", "u+w", "--", target)
     sync(target)
     files.replace(mark, _DONE)
