@@ -277,13 +277,14 @@ def test_the_options_of_a_service_replace_the_settings_of_its_image(site: Wiki) 
         "stop-signal": "USR1",
         "open-files": 500,
         "memory": "200M",
-        "scratch": ["/dev/shm", "/run"],
+        "scratch": ["/dev/shm", "/run", "/index"],
         "log": "/var/log/own.log",
         "data": "/srv/own",
         "on": 1,
         "failover": False,
     }
-    site.services["tick"] = {"image": "./oci.tar", "command": "echo a minute", "schedule": "* * * * *"}
+    job = {"command": "echo a minute", "schedule": "* * * * *"}
+    site.services["tick"] = {"image": "./oci.tar", "scratch": ["/index"], **job}
     site.up()
     site.cluster.ok("service.restart", "own")
     lines = site.machine("node1").said("cat /srv/own/file /var/log/own.log").splitlines()
