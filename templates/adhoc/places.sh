@@ -6,12 +6,16 @@ units='puppet corosync pacemaker corosync-notifyd corosync-qdevice corosync-qnet
   sirikata-membership sirikata-quorum sirikata-interruption'
 places='
   /etc/sirikata-cluster /usr/lib/sirikata-cluster /usr/local/lib/sirikata-cluster /usr/lib/ocf/resource.d/sirikata
-  /opt/sirikata /opt/sirikata-cluster /run/sirikata-cluster-releases.lock /var/lib/sirikata /var/log/sirikata /run/sirikata /run/sirikata-cluster/maps /run/sirikata-cluster/applied*
-  /run/sirikata-cluster/accepted /run/sirikata-cluster/agent-failure /run/sirikata-events /run/sirikata-cluster.apt-lists /usr/sbin/fence_sirikata_*
-  /var/cache/sirikata-builds /run/sirikata-jobs /run/sirikata-cluster/migrations /run/systemd/system/*.d/50-sirikata-quorum.conf
-  /var/lib/containers/sirikata-cluster /run/sirikata-units /run/sirikata-container /run/sirikata-proxy
-  /run/sirikata-cluster-run.* /run/sirikata-cluster-puppet.lock /etc/hosts.sirikata
-  /etc/apt/apt.conf.d/52sirikata-cluster /run/sirikata-cluster/security-updates /run/sirikata-cluster/lists-*
+  /opt/sirikata /opt/sirikata-cluster /var/lib/sirikata /var/log/sirikata /usr/sbin/fence_sirikata_* /var/cache/sirikata-builds
+  /var/lib/containers/sirikata-cluster /etc/hosts.sirikata /etc/apt/apt.conf.d/52sirikata-cluster
+  /run/sirikata /run/sirikata-container /run/sirikata-etcd.join /run/sirikata-events /run/sirikata-jobs /run/sirikata-proxy
+  /run/sirikata-patroni-promoted.* /run/sirikata-resolver /run/sirikata-units /run/systemd/system/*.d/50-sirikata-quorum.conf
+  /run/sirikata-cluster.apt-lists /run/sirikata-cluster-manifest.lock /run/sirikata-cluster-migrate-*
+  /run/sirikata-cluster-pacemaker /run/sirikata-cluster-puppet.lock
+  /run/sirikata-cluster-releases.lock /run/sirikata-cluster-run.* /run/sirikata-cluster-running
+  /run/sirikata-cluster/accepted /run/sirikata-cluster/agent-failure /run/sirikata-cluster/applied* /run/sirikata-cluster/lists-*
+  /run/sirikata-cluster/maps /run/sirikata-cluster/migrations /run/sirikata-cluster/request-*
+  /run/sirikata-cluster/security-updates* /run/sirikata-cluster/sirikata-*.service.*
   /var/lib/sirikata-updates /etc/systemd/system/*.wants/sirikata-updates.timer /etc/tmpfiles.d/sirikata-cluster.conf
   /etc/needrestart/conf.d/sirikata-cluster.conf /etc/cloud/cloud.cfg.d/99_sirikata_*.cfg
   /var/lib/cloud/scripts/per-boot/sirikata-*
