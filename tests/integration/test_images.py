@@ -116,10 +116,10 @@ def test_commands_and_jobs_run_in_containers_of_their_own(site: Wiki) -> None:
     assert node.sudo("pgrep -xf 'sleep 4711'").exit == 1
 
 
-def test_a_container_gets_a_direct_mount_of_the_same_files(site: Wiki) -> None:
+def test_the_word_direct_gives_a_container_the_same_mount(site: Wiki) -> None:
     assert site.said("web", "echo both >/direct/note; cat /data/note") == "both"
-    cached, direct = site.said("web", "stat --format=%d /data /direct").split()
-    assert cached != direct
+    plain, direct = site.said("web", "stat --format=%d /data /direct").split()
+    assert plain == direct
 
 
 def test_a_copy_that_fails_the_health_check_of_its_image_gets_no_requests(site: Wiki) -> None:
