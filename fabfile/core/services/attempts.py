@@ -40,6 +40,12 @@ def is_starting(status: ClusterStatus, service_id: str) -> bool:
     return service_id in starting and not nodes_running(status, service_id)
 
 
+def is_inactive(status: ClusterStatus, service_id: str) -> bool:
+    """Whether the cluster has a service, and takes it for active nowhere."""
+    instances = [resource for resource in status.resources if resource.id == service_id]
+    return bool(instances) and not any(instance.active for instance in instances)
+
+
 def failed_to_start(status: ClusterStatus, ids: Sequence[str]) -> list[str]:
     """The ids of those services that run nowhere after a failed start."""
     failed = {failure.resource for failure in status.failures if failure.operation == "start"}

@@ -11,7 +11,7 @@ from ...core.pacemaker.formation import REACHED, TIMEOUT, WAITING, configure_scr
 from ...core.pacemaker.status import ClusterStatus, parse_status
 from ...core.services import change as services
 from ...core.services import suspension
-from ...core.services.attempts import is_starting
+from ...core.services.attempts import is_inactive, is_starting
 from ...effects import keys
 from ..facts import pacemaker
 from ..session import Session
@@ -101,8 +101,11 @@ def wait_for_services(
     deadline = time.monotonic() + seconds
     while True:
         outcome, status = _outcome(output or _run(session, script))
-        # The script takes a long start for a finished one; the status does not.
-        is_premature = outcome == REACHED and any(is_starting(status, name) for name in running)
+        # The script takes a long start for a finished one; the status does not.  And after a cleanup,
+        # Pacemaker may forget a service between the two, until it has probed it again.
+        is_premature = outcome == REACHED and any(
+            is_starting(status, name) or is_inactive(status, name) for name in running
+        )
         is_waiting = outcome == WAITING or is_premature
         if not is_waiting or time.monotonic() >= deadline or watch(status):
             return status

@@ -1,8 +1,12 @@
 """Moving, restarting and trying services again."""
 
+from typing import Any
+
 import pytest
 
 from fabfile.core.errors import ClusterError, NotFound, UsageError
+from fabfile.core.result import Result
+from fabfile.core.spec.node import Node
 from fabfile.flows.services import move, running
 from tests.builders import service
 from tests.flows.simulated import CONFIGURE, Cluster, actions
@@ -73,6 +77,22 @@ def test_a_cleanup_ends_a_start_in_flight_and_waits() -> None:
     cluster = Cluster(broken={"web"}).with_services(WEB)
     assert move.cleanup(cluster.session, "web").running
     assert CONFIGURE not in actions(cluster) and "services/abort" in actions(cluster)
+
+
+def test_a_cleanup_waits_until_pacemaker_has_found_a_running_service_again() -> None:
+    class Forgetful(Cluster):
+        """It forgets the service between the script's last look and the status."""
+
+        def sudo(self, node: Node, script: str, **options: Any) -> Result:
+            result = super().sudo(node, script, **options)
+            if "crm_resource --cleanup" not in script:
+                return result
+            place = self.places.pop("web")
+            result = Result(0, f"reached\n{self._status()}", "")
+            self.places["web"] = place
+            return result
+
+    assert move.cleanup(Forgetful().with_services(WEB).session, "web").running
 
 
 def test_a_restart_that_fails_says_what_to_do() -> None:
