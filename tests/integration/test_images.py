@@ -318,6 +318,7 @@ def add_notes(site: Wiki, step: str) -> None:
     site.services["notes"] = {
         "image": {"build": "./notes"},
         "build-env": {"WORD": "hello"},
+        "scratch": ["/data"],
         "registry-login": site.services["web"]["registry-login"],
     }
 
