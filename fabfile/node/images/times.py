@@ -18,15 +18,15 @@ def keep(context: str, record: str) -> None:
     for folder, subfolders, names in os.walk(context):
         for name in (".", *subfolders, *names):
             path = os.path.normpath(f"{folder}/{name}")
-            key = _checksum(path)
+            key = _checksum(path, context)
             times[key] = former.get(key, os.lstat(path).st_mtime_ns)
             os.utime(path, ns=(times[key], times[key]), follow_symlinks=False)
     files.replace(record, json.dumps(times).encode())
 
 
-def _checksum(path: str) -> str:
-    """Covers the path and, for a file, its content."""
-    digest = hashlib.sha256(os.fsencode(path) + b"\0")
+def _checksum(path: str, context: str) -> str:
+    """Covers the path within the context, which is elsewhere in each build, and the content of a file."""
+    digest = hashlib.sha256(os.fsencode(os.path.relpath(path, context)) + b"\0")
     if os.path.isfile(path) and not os.path.islink(path):
         with open(path, "rb") as file:
             hashlib.file_digest(file, lambda: digest)

@@ -7,11 +7,11 @@ from fabfile.node.images import times
 
 
 def test_a_file_keeps_its_time_for_as_long_as_it_keeps_its_content(tmp_path: Path) -> None:
-    file = tmp_path / "context/lock"
-    file.parent.mkdir()
-    (file.parent / "link").symlink_to("nowhere")
     seen = []
     for now, content in enumerate("aaba", start=1):
+        file = tmp_path / f"context{now}/lock"  # each build has a folder of its own
+        file.parent.mkdir()
+        (file.parent / "link").symlink_to("nowhere")
         file.write_text(content)
         os.utime(file, (now, now))
         times.keep(str(file.parent), str(tmp_path / "record"))
