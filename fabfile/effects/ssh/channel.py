@@ -89,11 +89,15 @@ class Exchange:
 
     def _write(self) -> None:
         def write(piece: bytes) -> None:
-            try:
-                self._channel.sendall(piece)
-            except OSError as error:
-                raise _Broken(error) from error
-            self._active = time.monotonic()
+            sent = 0
+            while sent < len(piece):
+                try:
+                    sent += self._channel.send(piece[sent : sent + _CHUNK])
+                except TimeoutError:
+                    continue  # the command may read later; the outputs tell whether it is silent
+                except OSError as error:
+                    raise _Broken(error) from error
+                self._active = time.monotonic()
 
         stdin = self._call.stdin
         # It may end without reading all of it; its exit code tells whether that matters.

@@ -29,10 +29,11 @@ class Channel:
         if not waits:
             self.done.set()
 
-    def sendall(self, piece: bytes) -> None:
+    def send(self, piece: bytes) -> int:
         if self.error:
             raise self.error
         self.read.append(piece)
+        return len(piece)
 
     def shutdown_write(self) -> None:
         self.done.set()
@@ -95,10 +96,27 @@ def test_a_failure_while_writing_input_ends_the_command() -> None:
 
 def test_a_command_may_end_without_reading_its_input() -> None:
     class Deaf(Channel):
-        def sendall(self, piece: bytes) -> None:
+        def send(self, piece: bytes) -> int:
             raise OSError("closed")
 
     assert run(Deaf(b"done"), b"much").out == "done"
+
+
+def test_a_command_that_reads_later_than_the_time_out_gets_all_of_its_input() -> None:
+    class Busy(Channel):
+        """Its window is full at every other attempt, and small in between."""
+
+        is_full = False
+
+        def send(self, piece: bytes) -> int:
+            self.is_full = not self.is_full
+            if self.is_full:
+                raise TimeoutError
+            return super().send(piece[:1000])
+
+    channel, content = Busy(waits=True), bytes(range(256)) * 300
+    run(channel, content)
+    assert b"".join(channel.read) == replace(CALL, stdin=content).head + content
 
 
 def test_what_a_login_shell_prints_is_not_part_of_the_answer() -> None:
