@@ -19,7 +19,7 @@ state() {
   managed file | while read -r path; do [ -e "$path" ] || printf '%s is absent\n' "$path"; done
 }
 # accounts: a checksum of the users and groups.  Those that services get at their start are none of Puppet's.
-accounts() { grep -hv '^service-' /etc/passwd /etc/group | cksum; }
+accounts() { grep -hv -e '^service-' -e '^sirikata-services:' /etc/passwd /etc/group | cksum; }
 # remember: this run has applied the catalog.
 remember() {
   mkdir -p "${applied%/*}"
