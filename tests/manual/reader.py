@@ -45,8 +45,12 @@ class Reader:
         with tempfile.NamedTemporaryFile("r") as out, tempfile.NamedTemporaryFile("r") as err:
             line = f"eval {shlex.quote(command)} </dev/null >{out.name} 2>{err.name}; echo $?"
             print(line, file=self.shell.stdin, flush=True)
-            finished, _, _ = select.select([self.shell.stdout], [], [], _TIMEOUT)
-            assert finished, f"{command}: still running after {_TIMEOUT} s\n{err.read()}"
+            try:
+                finished, _, _ = select.select([self.shell.stdout], [], [], _TIMEOUT)
+                assert finished, f"still running after {_TIMEOUT} s"
+            except BaseException as ended:  # also the test's own time limit, and Ctrl-C
+                ended.add_note(f"$ {command}\n{out.read()}{err.read()}")
+                raise
             code = int(self.shell.stdout.readline())
             return Done(code, out.read(), err.read(), time.monotonic() - started)
 
