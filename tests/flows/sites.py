@@ -14,7 +14,6 @@ from fabfile.core.services.capacity import wish_problems
 from fabfile.core.spec.cluster import ClusterSpec
 from fabfile.core.spec.routes import Route, routes_of
 from fabfile.core.spec.service import Service
-from fabfile.effects.changes import DryRun
 from fabfile.effects.store.store import Store
 from fabfile.flows import loop
 from fabfile.flows.phase import Operation, Phase
@@ -22,6 +21,7 @@ from fabfile.flows.proxy import routing
 from fabfile.flows.releases import phase as releases
 from fabfile.flows.services import apply, hosts, phase
 from fabfile.flows.session import Session
+from fabfile.library import previews
 from tests.builders import service
 
 from .deployments import Deployments, deployments
@@ -54,7 +54,7 @@ class Site:
         apply.apply(self.cluster.session, wanted)
 
     def plan(self, *wanted: Service) -> Sequence[Step]:
-        return DryRun().preview(lambda: apply.apply(self.cluster.session, wanted)).steps
+        return previews.preview(lambda: apply.apply(self.cluster.session, wanted)).steps
 
     def up(self) -> None:
         loop.take(self.cluster.session, releases.PHASE)

@@ -16,6 +16,7 @@ from fabfile.flows import loop, up
 from fabfile.flows.phase import Operation, Phase
 from fabfile.flows.postgresql import phase as databases
 from fabfile.flows.session import Session
+from fabfile.library import previews
 from tests.builders import nodes, spec
 
 from .fakes import FakeRemote, opened
@@ -102,7 +103,7 @@ def test_a_dry_run_lists_the_steps_of_all_phases_and_applies_none(phases: list[P
     databases = ["db"]
     phases += [adding(databases), adding(["web"])]
     session = opened(spec())
-    assert changes.DryRun().preview(lambda: bring_up(session, phases)).lines() == ["db: add", "web: add"]
+    assert previews.preview(lambda: bring_up(session, phases)).lines() == ["db: add", "web: add"]
     assert databases == ["db"]
 
 

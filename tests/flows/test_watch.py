@@ -13,6 +13,7 @@ from fabfile.effects import changes
 from fabfile.flows import watch
 from fabfile.flows.session import Session
 from fabfile.flows.watch import Event, events
+from fabfile.library import previews
 from tests.builders import node, nodes, service
 
 from .simulated import Cluster
@@ -224,8 +225,6 @@ def test_a_dry_run_plans_the_repair_of_what_is_lost_now(monkeypatch: pytest.Monk
         return []
 
     told: list[Event] = []
-    planned = changes.DryRun().preview(
-        lambda: told.extend(itertools.islice(events(watched.look, repair, 10), 100))
-    )
+    planned = previews.preview(lambda: told.extend(itertools.islice(events(watched.look, repair, 10), 100)))
     assert [step.subject for step in planned.steps] == ["node1"]
     assert not watched.waited

@@ -8,11 +8,11 @@ import pytest
 from fabfile.core.errors import ClusterError
 from fabfile.core.result import Result
 from fabfile.core.spec.node import Node
-from fabfile.effects.changes import DryRun
 from fabfile.flows import session as sessions
 from fabfile.flows.corosync import distribute, key
 from fabfile.flows.puppet import master as puppet_master
 from fabfile.flows.session import Session
+from fabfile.library import previews
 from tests.builders import node, nodes
 
 from .members import Cluster
@@ -195,7 +195,7 @@ def test_without_an_interruption_up_changes_no_key(cluster: Watched) -> None:
 
 
 def test_a_dry_run_names_the_nodes(cluster: Watched) -> None:
-    steps = DryRun().preview(lambda: distribute.rotate_key(cluster.session)).steps
+    steps = previews.preview(lambda: distribute.rotate_key(cluster.session)).steps
     assert [step.subject for step in steps][:3] == NAMES
     assert sum("and a new key" in step.action for step in steps) == len(NAMES)
     assert set(cluster.heard.values()) == {b"first"}

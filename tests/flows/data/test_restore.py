@@ -22,6 +22,7 @@ from fabfile.flows.facts import places
 from fabfile.flows.machines import terminate
 from fabfile.flows.phase import steps_of
 from fabfile.flows.session import Session
+from fabfile.library import previews
 from tests.builders import node, service, spec
 from tests.flows.fakes import SwitchedProvider, opened
 from tests.paths import ROOT
@@ -139,7 +140,7 @@ def test_a_dry_run_of_down_and_up_misses_no_data(session: Session) -> None:
         changes.leave(SPEC.name, ())
         data_restore.require_present(session)
 
-    assert changes.DryRun().preview(down_and_up).empty
+    assert previews.preview(down_and_up).empty
 
 
 def test_a_new_cluster_does_not_take_the_place_of_one_with_saved_data(session: Session) -> None:

@@ -12,11 +12,11 @@ from fabfile.core.errors import ClusterError, NodeError
 from fabfile.core.pacemaker.rolling import Work
 from fabfile.core.result import Result
 from fabfile.core.spec.node import Node
-from fabfile.effects import changes
 from fabfile.flows.facts import corosync as facts
 from fabfile.flows.membership import roll
 from fabfile.flows.nodes import commands, updates
 from fabfile.flows.session import Session
+from fabfile.library import previews
 from tests.builders import node, nodes, service, spec
 from tests.flows import simulated
 from tests.flows.simulated import FILES
@@ -83,7 +83,7 @@ def test_nothing_is_done_that_would_cost_the_quorum() -> None:
 
 def test_a_dry_run_shows_the_order() -> None:
     cluster = Cluster().with_services(service("web"))
-    steps = changes.DryRun().preview(lambda: roll.roll(cluster.session, RESTART)).steps
+    steps = previews.preview(lambda: roll.roll(cluster.session, RESTART)).steps
     assert [step.subject for step in steps] == ["node1", "node2", "node0"]
     assert not cluster.ran
 

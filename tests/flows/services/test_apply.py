@@ -6,10 +6,10 @@ from pathlib import Path
 import pytest
 
 from fabfile.core.errors import ClusterError, UsageError
-from fabfile.effects.changes import DryRun
 from fabfile.effects.store import log
 from fabfile.flows.clusterfile.services_file import apply_file
 from fabfile.flows.services import apply
+from fabfile.library import previews
 from tests.builders import service
 from tests.flows.simulated import CONFIGURE, Cluster, actions
 
@@ -51,7 +51,7 @@ def test_no_log_holds_the_variables_of_a_file(tmp_path: Path, monkeypatch: pytes
 
 def test_a_dry_run_says_what_it_would_do_and_does_nothing() -> None:
     cluster = Cluster().with_services(WEB)
-    found = DryRun().preview(lambda: apply.apply(cluster.session, [NEW]))
+    found = previews.preview(lambda: apply.apply(cluster.session, [NEW]))
     assert [(step.subject, step.action) for step in found.steps] == [
         ("new", "add"),
         ("web", f"stop and remove: {WEB.command}"),
