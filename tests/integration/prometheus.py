@@ -8,6 +8,7 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
+from urllib.error import HTTPError
 from urllib.parse import urlencode
 from urllib.request import ProxyHandler, build_opener
 
@@ -56,6 +57,9 @@ class Prometheus:
     def is_ready(self) -> bool:
         try:
             return bool(fetch(f"{self.url}/-/ready"))
+        except HTTPError as refusal:
+            refusal.close()
+            return False
         except OSError:
             return False
 
