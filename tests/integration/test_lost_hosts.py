@@ -80,6 +80,8 @@ def test_the_last_host_gives_its_data_to_two_new_hosts(rental: Rental) -> None:
     stopped = site.fab("up", "--yes")
     assert stopped.exit == 1 and "postgresql.promote" in stopped.err, stopped
     site.cluster.ok("postgresql.promote", "db", "2")
-    site.up("--yes")
+    refused = site.fab("up", "--yes")
+    assert refused.exit == 2 and "the only one left" in refused.err, refused
+    site.up("--yes", "--delete-data")
 
     rental.require_whole(content)
