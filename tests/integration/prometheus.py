@@ -33,8 +33,12 @@ def install() -> None:
 
 
 def fetch(url: str) -> str:
-    with _DIRECT.open(url, timeout=60) as response:
-        return str(response.read().decode())
+    try:
+        with _DIRECT.open(url, timeout=60) as response:
+            return str(response.read().decode())
+    except HTTPError as refusal:
+        refusal.close()
+        raise
 
 
 @dataclass(frozen=True)
@@ -57,9 +61,6 @@ class Prometheus:
     def is_ready(self) -> bool:
         try:
             return bool(fetch(f"{self.url}/-/ready"))
-        except HTTPError as refusal:
-            refusal.close()
-            return False
         except OSError:
             return False
 
