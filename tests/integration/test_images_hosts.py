@@ -16,7 +16,7 @@ from .test_images import GET, add_notes, answer
 from .test_rented import HOSTS, documented_ports
 from .wiki import search, wiki
 
-pytestmark = [pytest.mark.usefixtures("real_machines"), pytest.mark.timeout(2400)]  # with a new cluster
+pytestmark = [pytest.mark.usefixtures("real_machines"), pytest.mark.timeout(3600)]  # with a new cluster
 
 laboratory = test_ec2.laboratory
 

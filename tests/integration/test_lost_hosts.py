@@ -11,7 +11,7 @@ from .rig import Rig, rig
 from .shop import Shop, shop
 from .test_rented import HOSTS, documented_ports
 
-pytestmark = [pytest.mark.usefixtures("real_machines"), pytest.mark.timeout(2400)]
+pytestmark = [pytest.mark.usefixtures("real_machines"), pytest.mark.timeout(3600)]
 
 SPARES = ("four", "five", "six")
 
