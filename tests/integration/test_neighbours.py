@@ -265,15 +265,20 @@ def test_a_failure_that_pacemaker_forgets_is_shown_and_repaired(debian: Cluster,
     add("victim", SLEEP, "--monitor=5")
     node = debian.machine(0)
     node.said("crm_resource --resource victim --meta --set-parameter failure-timeout --parameter-value 2s")
-    # Pacemaker does wait for other agents.
-    blocker = debian.home.start("service.add", debian.name, "blocker", "ocf:pacemaker:Dummy op_sleep=12")
-    eventually(lambda: "Starting" in node.said("crm_mon -1"), within=60, what="Pacemaker is busy")
-    before = kill(debian, "victim")
 
     def is_shown() -> bool:
         return any("victim has failed: it has no process" in line for line in debian.status()["problems"])
 
-    eventually(is_shown, within=5, what="the status knows better than Pacemaker")
+    # Pacemaker does wait for other agents.
+    agent = ("ocf:pacemaker:Dummy op_sleep=3", "--on=0", "--start-timeout=900")
+    blocker = debian.home.start("service.add", debian.name, "blocker", *agent)
+    node.said("until pkill -STOP --full 'Dummy [s]tart'; do sleep 0.1; done")
+    try:
+        before = kill(debian, "victim")
+        # Each monitor reminds Pacemaker for two seconds, so it may take several looks.
+        eventually(is_shown, within=20, what="the status knows better than Pacemaker")
+    finally:
+        node.said("pkill -CONT --full 'Dummy [s]tart'")
     blocker.communicate(timeout=300)
     require_return(debian, "victim", before, within=20)
 
