@@ -84,7 +84,6 @@ def prepare(
         host_names.PHASE,
         software.with_storage(session.spec, wanted.software),
         puppet.PHASE,
-        votes.PHASE,
         fencing.PHASE,
         wanted_backups.phase(wanted),
         backups.PHASE,
@@ -100,6 +99,7 @@ def prepare(
         cached_mounts.phase(wanted),
         *(phase for kind in KINDS for phase in kind.before_services(wanted, added)),
         backup_restore.end(wanted.final),
+        votes.PHASE,  # it may restart nodes, which needs current replicas on the new ones
         releases.PHASE,
         dns_setup.PHASE,
         routing.PHASE,

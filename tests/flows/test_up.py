@@ -15,7 +15,9 @@ from fabfile.effects import changes
 from fabfile.flows import loop, up
 from fabfile.flows.phase import Operation, Phase
 from fabfile.flows.postgresql import phase as databases
+from fabfile.flows.redis import phase as redis
 from fabfile.flows.session import Session
+from fabfile.flows.volumes import phase as volumes
 from fabfile.library import previews
 from tests.builders import nodes, spec
 
@@ -141,6 +143,12 @@ def test_the_questions_of_all_phases_take_one_command_for_each_machine(phases: l
 def test_databases_start_before_the_services_that_may_need_them() -> None:
     ordered = up.prepare(opened(spec())).phases
     assert ordered.index(databases.PHASE) < ordered.index(up.services.PHASE)
+
+
+def test_a_new_node_has_its_replicas_before_the_others_restart_corosync() -> None:
+    ordered = up.prepare(opened(spec())).phases
+    replicas = [ordered.index(kind.PHASE) for kind in (databases, volumes, redis)]
+    assert max(replicas) < ordered.index(up.votes.PHASE) < ordered.index(up.services.PHASE)
 
 
 def test_a_machine_that_is_slower_than_the_others_is_waited_for(phases: list[Phase[Any]]) -> None:
