@@ -22,10 +22,7 @@ def selected(*files: str) -> list[str]:
         ("tests/integration/ec2/test_ec2_cli.py", []),
         ("tests/integration/test_jobs.py", ["jobs"]),
         ("tests/integration/test_backups.py", ["backups-13", "backups-12"]),
-        (
-            "fabfile/flows/proxy/phase.py",
-            ["proxy", "handovers", "certificates", "visitors-13", "visitors-12"],
-        ),
+        ("fabfile/flows/proxy/phase.py", ["proxy", "handovers", "certificates", "visitors-13"]),
         ("fabfile/flows/rotation.py", ["rotation"]),
         ("fabfile/node/guard/memory.py", ["small-hosts"]),
     ],
