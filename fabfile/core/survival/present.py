@@ -77,7 +77,8 @@ def _member_gaps(spec: ClusterSpec, facts: Facts) -> Iterator[Gap]:
     if not facts.cluster.quorate:
         yield Gap("quorum", absent, "there is no quorum", remedy)
     elif not _has_spare_vote(spec, facts):
-        cause = missing if absent else "the quorum device does not vote for every node"
+        doubtful = sorted(facts.voters.difference(facts.device.voting if facts.device else ()))
+        cause = missing if absent else f"the vote of the quorum device is not confirmed by {listed(doubtful)}"
         yield Gap("quorum", absent, f"{cause}, so the next loss can stop all services", remedy)
     elif absent:
         yield Gap("node", absent, f"{missing}, but the others have a vote to spare", remedy)

@@ -119,6 +119,13 @@ def test_a_quorum_device_counts_while_it_votes(
     assert brief(present.survival(spec, replace(facts_of(spec, lost=lost), device=view))) == expected
 
 
+def test_a_node_that_has_not_answered_is_not_said_to_lack_the_vote_of_the_device() -> None:
+    spec = builders.spec(size=2, quorum_device="own")
+    view = DeviceView(host="own", address="198.18.0.2", voting=("node0",))
+    [gap] = present.survival(spec, replace(facts_of(spec), device=view)).exceptions
+    assert gap.text.startswith("the vote of the quorum device is not confirmed by node1, so")
+
+
 @pytest.mark.parametrize(
     ("volume", "redis", "expected"),
     [
