@@ -24,7 +24,8 @@ STUCK = "ps -o stat=,etimes= --ppid $(pgrep -ox pacemaker-fence) | awk '/^Z/ && 
 def test_a_fencer_that_missed_the_end_of_an_agent_is_woken(bookworm: Cluster, waker: str) -> None:
     nodes = [bookworm.machine(index) for index in range(3)]
     for node in nodes:
-        node.said("systemctl stop pacemaker sirikata-events")
+        # A regular run of Puppet would start the monitor, which wakes the fencer too early.
+        node.said("systemctl stop puppet && systemctl stop pacemaker sirikata-events")
         assert node.sudo("cat >/root/agent && chmod 755 /root/agent", stdin=BROKEN).exit == 0
         node.said(f"mount --bind /root/agent {AGENT}")
     for node in nodes:
@@ -44,7 +45,7 @@ def test_a_fencer_that_missed_the_end_of_an_agent_is_woken(bookworm: Cluster, wa
         assert not is_stuck()
         assert "fencing on" in bookworm.ok("cluster.status").out
     for node in nodes:
-        node.said("systemctl start sirikata-events")
+        node.said("systemctl start sirikata-events puppet")
     eventually(lambda: not is_stuck(), within=30, what="the fencer has collected the agent")
     # Pacemaker tries the device again when its failures have expired.
     eventually(lambda: "fencing on" in bookworm.fab("cluster.status").out, within=150, what="it works")
