@@ -124,5 +124,5 @@ def test_a_removed_package_is_uninstalled(cluster: Cluster) -> None:
     cluster.ok("service.remove-all")
     cluster.ok("packages.remove", "memcached")
     assert cluster.machine(1).sudo("test -e /usr/bin/memcached").exit == 1
-    left = cluster.machine(1).said("find /opt/sirikata-cluster -mindepth 2")
-    assert left == "/opt/sirikata-cluster/images/blobs", "only the empty folder for archives stays"
+    left = cluster.machine(1).said("find /opt/sirikata-cluster -mindepth 2 -printf '%P\\n' | sort")
+    assert left.split() == ["images/blobs", "images/work"], "only the empty folders for archives stay"
