@@ -35,6 +35,7 @@ class Loop:
     edits: list[Step] = field(default_factory=list)
     _warnings: dict[Phase[Any], Sequence[str]] = field(default_factory=dict)
     _shortfalls: dict[Phase[Any], Sequence[str]] = field(default_factory=dict)
+    _left_out: dict[tuple[Step, ...], list[str]] = field(default_factory=dict)
 
     def rehearse(self) -> None:
         """In a dry run, announce the steps of all phases.  Raises the refusals of their operations.
@@ -115,7 +116,7 @@ class Loop:
             self.steps += shown
             if phase.forecast:
                 self.edits += shown
-            with self._locating(phase):
+            with self._locating(phase), self._trying(tuple(shown)):
                 operation.run(self.session)
 
     def _forecast(self) -> dict[Phase[Any], list[Operation]]:
@@ -166,6 +167,17 @@ class Loop:
             if phase.forecast is None or self.locate is None:
                 raise
             raise self.locate(error.problems) from error
+
+    @contextmanager
+    def _trying(self, steps: tuple[Step, ...]) -> Iterator[None]:
+        """Of steps that the next pass takes again, only the last try can fall short."""
+        shortfalls = self.session.shortfalls
+        earlier = self._left_out.get(steps, ())
+        shortfalls[:] = [text for text in shortfalls if text not in earlier]
+        known = len(shortfalls)
+        yield
+        if steps:
+            self._left_out[steps] = shortfalls[known:]
 
     @contextmanager
     def _recording(self) -> Iterator[None]:

@@ -94,6 +94,24 @@ def test_steps_that_remain_are_the_error_and_do_not_stop_later_phases(phases: li
     assert session.report.notes == []
 
 
+def test_a_step_that_succeeds_in_the_second_pass_is_no_shortfall(phases: list[Phase[Any]]) -> None:
+    backups = ["uploads"]
+    tries = [lambda session: session.fall_short("the bucket is silent"), lambda session: backups.clear()]
+    phases.append(acting(backups, lambda session: tries.pop(0)(session)))
+    phases.append(adding(["web"], then=lambda session: session.fall_short("web keeps its files")))
+    session = opened(spec())
+    assert bring_up(session, phases) == ["uploads", "web", "uploads"]
+    assert session.shortfalls == ["web keeps its files"]
+
+
+def test_a_step_that_falls_short_in_both_passes_is_a_shortfall(phases: list[Phase[Any]]) -> None:
+    phases.append(acting(["uploads"], lambda session: session.fall_short("the bucket is silent")))
+    session = opened(spec())
+    with pytest.raises(ClusterError, match="These steps remain"):
+        bring_up(session, phases)
+    assert session.shortfalls == ["the bucket is silent"]
+
+
 def test_a_warning_does_not_make_it_fail(phases: list[Phase[Any]]) -> None:
     phases.append(replace(adding(["web"]), warnings=lambda spec, facts: ["no device"]))
     session = opened(spec())

@@ -88,7 +88,7 @@ def _with_updates(session: Session, machines: Sequence[Node]) -> set[str]:
 def restart_outdated_corosync(session: Session) -> list[str]:
     """Restart members whose corosync started with a tie-breaking rule that corosync.conf no longer has.
 
-    Returns the changes.  If the nodes cannot leave the cluster now, that is a warning.
+    Returns the changes.  If the nodes cannot leave the cluster now, that is a shortfall.
     """
     text = session.store.text(distribute.CONF)
     members = session.members()
