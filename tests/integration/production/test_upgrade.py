@@ -133,6 +133,7 @@ def upgrade(former: Former) -> Upgrade:
         mounts_before_up = mounts(site)
 
         witnesses.ask_for_disks(site)
+        witnesses.add_stranger(site)
         plan = site.steps()
         print(site.up("--yes"))
         world.await_whole()
@@ -210,6 +211,12 @@ def test_sqlite_has_moved_to_a_disk_with_all_its_rows_and_stays_there(upgraded: 
     without_disk = site.document | {"volumes": site.document["volumes"] | {"rows": {}}}
     refused = replace(site, document=without_disk).fab("up", "--yes")
     assert (refused.exit, "'notes.db' is an SQLite database" in refused.err) == (2, True), refused
+
+
+def test_a_former_data_folder_is_closed_to_new_services(upgraded: World) -> None:
+    site = upgraded.site
+    assert site.run("diary", "cat /srv/diary/entry").out.split() == ["dear"]
+    assert "Permission denied" in site.run("stranger", "cat /srv/diary/entry").err
 
 
 def test_each_node_has_one_mount_without_a_cache(upgraded: World) -> None:

@@ -28,6 +28,7 @@ _MAPPER = (
     " pages = mmap.mmap(file.fileno(), 0); time.sleep(1e6)"
 )
 _OF_ROWS = {"user": "shop", "volumes": ["rows:/srv/rows"]}
+_BOUND = {"on": 0, "failover": False}
 _VOLUMES = ("media", "rows", "index")
 # Those without a user run as root, as they did in the previous release.
 _PROGRAMS = {
@@ -36,6 +37,11 @@ _PROGRAMS = {
     "files": {**FILES, "env": {"ROUNDS": 20}},
     "keys": KEYS,
     "direct": {"command": _SLEEP, "copies": "all", "volumes": ["media:/srv/in:ro:direct"]},
+    "diary": {
+        **_BOUND,
+        "command": f"/bin/sh -c 'mkdir -p /srv/diary && echo dear >/srv/diary/entry && exec {_SLEEP}'",
+        "data": "/srv/diary",
+    },
     # These three need the cache that the mounts of the previous release have.
     "notes": {
         **_OF_ROWS,
@@ -71,12 +77,17 @@ def add_programs(site: Stores) -> None:
     site.document["services"] |= _PROGRAMS
 
 
+def add_stranger(site: Stores) -> None:
+    """Add a service beside the diary.  It is new, so it gets an account of its own."""
+    site.document["services"]["stranger"] = {**_BOUND, "command": _SLEEP}
+
+
 def remove_programs(site: Stores) -> None:
-    """Undo add_programs() in the file."""
+    """Undo add_programs() and add_stranger() in the file."""
     del site.document["users"], site.document["packages"]
     for name in _VOLUMES:
         del site.document["volumes"][name]
-    for name in _PROGRAMS:
+    for name in (*_PROGRAMS, "stranger"):
         del site.document["services"][name]
 
 
