@@ -16,11 +16,12 @@ from .stores import Stores
 from .website import await_service, describe_shop, sites
 
 ALL = ("puppet", "node0", "node1", "node2")
-# The holder of the team's lock counts only while its connection lasts.
+# The holders of the team's locks count only while their connections last.
 SET_UP = """
 cd / && set -- etc/sirikata-cluster etc/systemd/system etc/corosync etc/puppet etc/ssh var/lib/puppet/ssl \
   opt/sirikata-cluster usr/lib/sirikata-cluster usr/local/lib/sirikata-cluster
-find "$@" ! -name holder -printf '%p %m %u %l\n' -type f -exec sha256sum {} + 2>/dev/null || :
+find "$@" ! -name holder ! -name 'deploying.*' \
+  -printf '%p %m %u %l\n' -type f -exec sha256sum {} + 2>/dev/null || :
 """
 
 
