@@ -317,7 +317,7 @@ def test_an_interrupted_copy_or_restore_replaces_no_file_afterwards(opened: Bank
 def test_the_data_folder_of_a_container_moves_onto_a_disk_in_two_steps(opened: Bank) -> None:
     opened.machine("node1").said("mkdir -p /srv/box && echo kept >/srv/box/first")
     services = opened.document["services"]
-    box = {"image": search(opened.folder)["image"], "stop-timeout": 1}
+    box = {"image": search(opened.folder)["image"], "scratch": ["/index"], "stop-timeout": 1}
     bound = {"on": 1, "failover": False, "data": "/srv/box", "data-mount": "/www"}
     services["box"] = box | bound
     opened.up()
@@ -333,9 +333,8 @@ def test_the_data_folder_of_a_container_moves_onto_a_disk_in_two_steps(opened: B
 
 
 def test_the_disk_of_a_container_is_restored_for_a_user_that_the_nodes_lack(opened: Bank) -> None:
-    image = search(opened.folder)["image"]
-    service = {"image": image, "user": "4321", "volumes": ["own:/own"], "stop-timeout": 1}
-    opened.document["services"]["own"] = service
+    container = {"image": search(opened.folder)["image"], "scratch": ["/index"], "stop-timeout": 1}
+    opened.document["services"]["own"] = container | {"user": "4321", "volumes": ["own:/own"]}
     opened.document["volumes"]["own"] = {"disk": "100M", "backup": str(opened.folder / "backups")}
     opened.up()
     assert opened.run("own", "/busybox touch /own/first").exit == 0

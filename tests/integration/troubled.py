@@ -34,7 +34,8 @@ def _up(home: Home, folder: Path) -> Stores:
     (source / "busybox").write_bytes(busybox())
     (source / "busybox").chmod(0o755)
 
-    container = {"image": search(folder)["image"], "stop-timeout": 1}
+    container = {"image": search(folder)["image"], "scratch": ["/index"], "stop-timeout": 1}
+    scratch = ["/index", "/conf:755", "/tmp"]
     document = {
         "name": f"troubled-{os.getpid()}",
         "fencing": False,
@@ -44,7 +45,7 @@ def _up(home: Home, folder: Path) -> Stores:
             "db": {"postgresql": {"address": "none", "init": "create table kept as select 42"}},
             "notes": {"command": SLEEP, "volumes": ["notes:/srv/notes"]},
             "rows": {"command": SLEEP, "volumes": ["rows:/srv/rows"]},
-            "search": container | {"ready": "tcp:7700", "copies": "all", "scratch": ["/conf:755", "/tmp"]},
+            "search": container | {"ready": "tcp:7700", "copies": "all", "scratch": scratch},
             "box": dict(container),
             "built": {"image": {"build": "./app"}, "stop-timeout": 1},
             "app": {"source": "./app", "command": SLEEP},
