@@ -13,7 +13,7 @@ from fabfile.core.puppet.master import forget_script
 from tests.pages import DOCS
 from tests.releases.record import is_in_history, unpack
 
-from .checkout import Checkout, checkout
+from .checkout import NAME, Checkout, checkout
 from .hosts import Host, differences
 from .lab import FAB, call, eventually
 from .rig import Rig, rig
@@ -112,7 +112,9 @@ def former(suite: str, tmp_path_factory: pytest.TempPathFactory) -> Iterator[Age
         hosts["two"].said("systemctl stop unattended-upgrades; dpkg --purge unattended-upgrades logrotate")
         found = {host: hosts[host].listing() for host in HOSTS}
 
-        owner = checkout(hosts.owner(folder / "home"), folder, SETTINGS)
+        owner = checkout(hosts.owner(folder / "home"), folder)
+        example = (sources / "docs/examples/cluster.yaml").read_text()
+        owner.file.write_text(SETTINGS + example.replace("name: guestbook", f"name: {NAME}"))
         done = call([str(FAB), "up", f"--file={owner.file}"], cwd=sources, env=owner.home.env, timeout=3000)
         assert done.exit == 0, done
         yield Aged(hosts, owner, found)
