@@ -40,13 +40,15 @@ START_TIMEOUT = 300  # seconds for the server to respond; a start takes 14 to 27
 # One JRuby, which interprets, and the first compiler only: half the start-up time, half the memory.  With the
 # small code cache that goes with that compiler, Java collects garbage each time a part of it is full.  No TLS
 # session tickets: agents wait 30 s for them at their first run.
-# All of the heap's young generation stays in memory.  A small one leaves 100 MiB for the agent on that host.
+# All of the heap stays in memory, so it is kept close to the 165 MiB that the server needs.
 _JAVA_ARGS = (
-    "-Xms256m -Xmx512m -Xmn48m -XX:MinHeapFreeRatio=20 "
+    "-Xms208m -Xmx512m -Xmn32m -XX:MinHeapFreeRatio=10 -XX:MaxHeapFreeRatio=20 "
     "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ReservedCodeCacheSize=240m "
     "-Djdk.tls.server.newSessionTicketCount=0 "
     "-Djruby.logger.class=com.puppetlabs.jruby_utils.jruby.Slf4jLogger"
 )
+# Otherwise the C library keeps what each thread has freed: mallopt(3).
+_MALLOC = "MALLOC_ARENA_MAX=1\nMALLOC_MMAP_THRESHOLD_=65536\n"
 _SERVER_CONF = """# Managed by sirikata-cluster
 jruby-puppet: { max-active-instances: 1, compile-mode: off }
 profiler: { enabled: false }
@@ -150,7 +152,7 @@ def tuned_files(layout: Layout) -> list[File]:
     # still root's, and fails then: with this type it looks once the server is executed (systemd.service(5)).
     unit = f"[Service]\nType=exec\nEnvironmentFile={environment}\nTimeoutStartSec=600\n"
     texts = {
-        environment: f"# {MARK}\nJAVA_ARGS='{_JAVA_ARGS}'\n",
+        environment: f"# {MARK}\nJAVA_ARGS='{_JAVA_ARGS}'\n{_MALLOC}",
         f"{layout.confdir}/puppetserver/conf.d/sirikata-cluster.conf": _SERVER_CONF,
         "/etc/systemd/system/puppetserver.service.d/sirikata-cluster.conf": f"# {MARK}\n{unit}",
     }
