@@ -135,8 +135,9 @@ def filling(site: Stores, *nodes: str) -> Iterator[None]:
 
 def test_two_new_replicas_do_not_outvote_the_one_from_which_they_are_filled(site: Stores) -> None:
     node = site.machine("node0")
-    node.said(f"set -e; cd {MEDIA}; mkdir -p vote/skipped vote/renamed; cd vote")
-    node.said(f"cd {MEDIA}/vote && for name in file unfilled skipped/file renamed/file; do date >$name; done")
+    node.said(f"set -e; cd {MEDIA}; mkdir -p vote/skipped vote/renamed vote/doubled")
+    names = "file unfilled skipped/file renamed/file doubled/file"
+    node.said(f"cd {MEDIA}/vote && for name in {names}; do date >$name; done")
     wanted = listing(site, "node0", MEDIA, "vote")
 
     def is_copied() -> bool:
@@ -144,7 +145,7 @@ def test_two_new_replicas_do_not_outvote_the_one_from_which_they_are_filled(site
             site.machine(name).sudo(f"test -s {REPLICA}/vote/{file}").exit == 0 for name, file in awaited
         )
 
-    awaited = [(name, file) for name in ("node1", "node2") for file in ("skipped/file", "renamed/file")]
+    awaited = [(name, file) for name in ("node1", "node2") for file in names.split()]
     node.said("systemd-run --collect --unit=pause flock /run/sirikata-volumes/comparison.lock sleep infinity")
     with filling(site, "node1", "node2"):
         eventually(is_copied, within=60, what="the healer has copied the folder")
@@ -152,10 +153,12 @@ def test_two_new_replicas_do_not_outvote_the_one_from_which_they_are_filled(site
         # What the healer leaves behind if it meets a rename.
         for number in (1, 2):
             change_one_replica(site, number, "vote", "rm -r file skipped; : >unfilled; mv renamed former")
+        site.machine("node1").said(f"cd {REPLICA}/vote && cp --archive --link doubled twin")
         node.said("systemctl stop pause")
 
     site.await_whole()
     require_everywhere(site, "vote", wanted)
+    assert not node.ask(f"ls -d {ASIDE}/*/media/files/vote/twin").out
     for name in site.nodes:
         assert "incomplete" not in site.machine(name).said(f"getfattr --match=afr {BRICK}")
 

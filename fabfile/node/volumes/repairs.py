@@ -32,7 +32,8 @@ class Repairs:
         """The folder for the losing versions of a node's replica."""
         return f"{layout.ASIDE}/{self._began}-{node}"
 
-    def repair(self, difference: Difference, winners: Sequence[int]) -> None:
+    def repair(self, difference: Difference, winners: Sequence[int], aliases: Collection[str]) -> None:
+        """`aliases` are other paths at which the winners may have the folder that a loser has here."""
         path = difference.path
         wanted = difference.entries[winners[0]]
         for loser, entry in difference.entries.items():
@@ -45,7 +46,8 @@ class Repairs:
                 for winner in winners:
                     views.blame(winner, path, loser)
             elif entry:
-                self._keep(loser, path)
+                if not any(_adds_nothing(loser, path, winners[0], alias) for alias in aliases):
+                    self._keep(loser, path)
                 _remove(loser, path, entry)
             self._note(loser, path)
         if wanted:
@@ -74,6 +76,26 @@ def _set_permissions(place: str, wanted: views.Entry) -> None:
     os.lchown(place, wanted.uid, wanted.gid)
     if not stat.S_ISLNK(wanted.mode):
         os.chmod(place, stat.S_IMODE(wanted.mode))
+
+
+def _adds_nothing(loser: int, twin: str, winner: int, original: str) -> bool:
+    """Whether a folder has only files of the original, empty or equal.
+
+    The healer leaves such a twin in a replica if a service renames the folder that it is filling.
+    """
+    pairs = [(twin, original)]
+    while pairs:
+        own, other = pairs.pop()
+        entry, wanted = views.entry(loser, own), views.entry(winner, other)
+        if not entry or not wanted or entry.identity != wanted.identity:
+            return False
+        if stat.S_ISDIR(entry.mode):
+            children = views.listing(loser, own).entries
+            pairs += [(child, other + child.removeprefix(own)) for child in children]
+        has_content = stat.S_ISREG(entry.mode) and entry.size
+        if has_content and views.checksum(loser, own) != views.checksum(winner, other):
+            return False
+    return True
 
 
 def _remove(replica: int, path: str, entry: views.Entry) -> None:

@@ -241,7 +241,13 @@ class Walk:
         moved = self.repairs.finish_renames(differences, self.incomplete)
         for difference in differences:
             if difference.path not in moved and self._is_unchanged(difference):
-                self.repairs.repair(difference, self._winners(difference))
+                self.repairs.repair(difference, self._winners(difference), self._aliases(difference))
+
+    def _aliases(self, difference: Difference) -> set[str]:
+        """The other paths at which a folder of that difference may have been seen."""
+        identities = {entry.identity for entry in difference.entries.values() if entry}
+        first = {self.folders[identity] for identity in identities & self.folders.keys()}
+        return (first | self.moved) - {difference.path} if first else set()
 
     def _winners(self, difference: Difference) -> list[int]:
         if difference.path in self.chosen:

@@ -3,7 +3,7 @@
 The replicas are plain folders, since GlusterFS cannot be made to mark a folder at such a moment.
 """
 
-from collections.abc import Sequence
+from collections.abc import Collection, Sequence
 from dataclasses import dataclass, field
 from pathlib import Path
 
@@ -19,7 +19,7 @@ from fabfile.node.volumes.walk import Walk
 class Removals(Repairs):
     removed: list[str] = field(default_factory=list)
 
-    def repair(self, difference: Difference, winners: Sequence[int]) -> None:
+    def repair(self, difference: Difference, winners: Sequence[int], aliases: Collection[str]) -> None:
         [loser] = difference.entries.keys() - winners
         Path(views.place(loser, difference.path)).unlink()
         self.removed.append(difference.path)
