@@ -58,7 +58,7 @@ def volume(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Volume:
         os.lstat(made.place(replica, path))
         return views.Changes()
 
-    def repair(repairs: Repairs, difference: Any, _winners: object) -> None:
+    def repair(repairs: Repairs, difference: Any, _winners: object, _aliases: object) -> None:
         repairs.paths.setdefault("b", []).append(difference.path)
 
     monkeypatch.setattr(views.Entry, "of", entry)
