@@ -6,9 +6,13 @@ from xml.etree import ElementTree
 import pytest
 
 from fabfile.core.pacemaker import cib, edit
+from fabfile.node.guard import units
+from fabfile.node.proxy import copies, layout
 from fabfile.node.quorum import GRACE, SILENCE, TAKEOVER, gate, returns, rules, singles
+from fabfile.node.service.parameters import Service
 from tests.builders import nodes, service
 
+SERVED = ("single", "numbered", "gone", "web")
 DETECTION = 8
 MAJORITY = ["node0", "node2"]
 
@@ -164,6 +168,32 @@ def configuration(**options: str) -> ElementTree.Element:
 def test_only_what_another_node_would_start_is_killed(options: dict[str, str], ids: list[str]) -> None:
     assert singles.movable(configuration(**options), "node1") == ids
     assert singles.movable_units(configuration(**options), "node1") == (["nginx"] if ids else [])
+
+
+@pytest.fixture
+def served(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """The proxy knows four services, of which only `gone` has no processes."""
+    monkeypatch.setenv("HA_RSCTMP", str(tmp_path))
+    monkeypatch.setattr(layout, "RUNTIME", str(tmp_path))
+    monkeypatch.setattr(layout, "COPIES", str(tmp_path / "copies.map"))
+    monkeypatch.setattr(layout, "MASTER_SOCKET", str(tmp_path / "master.sock"))
+    running = {Service(instance).unit: [1] for instance in ("single", "numbered:0", "web")}
+    monkeypatch.setattr(units, "processes", lambda: running)
+    monkeypatch.setattr(units, "kill", running.pop)
+    for name in SERVED:
+        copies.serve(name, "8000")
+
+
+@pytest.mark.usefixtures("served")
+def test_the_proxy_forgets_the_single_instances_that_are_killed() -> None:
+    assert singles.end(["single", "numbered", "gone"], []) == ["single", "numbered"]
+    assert list(filter(copies.is_known, SERVED)) == list(filter(copies.is_served, SERVED)) == ["web"]
+
+
+@pytest.mark.usefixtures("served")
+def test_a_new_monitor_leaves_the_proxy_only_the_single_instances_that_run() -> None:
+    singles.forget_ended(["single", "numbered", "gone"])
+    assert list(filter(copies.is_served, SERVED)) == ["single", "numbered", "web"]
 
 
 def test_only_the_units_that_can_move_keep_their_gate(tmp_path: Path) -> None:

@@ -64,6 +64,11 @@ def is_closed(service: str) -> bool:
     return f"{service}.closed" in _read()
 
 
+def is_known(service: str) -> bool:
+    """Whether a copy has started, and was not forgotten since."""
+    return service in _read()
+
+
 def is_served(service: str) -> bool:
     """Whether a copy gets requests."""
     return _ready_key(service) in _read()

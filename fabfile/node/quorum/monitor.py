@@ -198,6 +198,8 @@ def _keep_gates_before_units(monitor: Monitor) -> NoReturn:
 def main(_arguments: list[str]) -> int:
     """Returns only if a thread has failed; systemd then lifts the isolation, and starts all again."""
     monitor = Monitor()
+    # Its last run may have killed them without telling the proxy.
+    singles.forget_ended(singles.movable(singles.saved_cib(), monitor.members.own))
     duties = (_keep_away_while_a_link_is_broken, _keep_gates_before_units)
     threads = [Thread(target=duty, args=[monitor], daemon=True) for duty in duties]
     for thread in threads:

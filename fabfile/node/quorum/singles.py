@@ -1,13 +1,14 @@
 """The single instances and jobs that another node would start without fencing this one first."""
 
 import os
-from collections.abc import Iterable, Sequence
+from collections.abc import Collection, Iterable, Sequence
 from contextlib import suppress
 from xml.etree import ElementTree
 
 from .. import files
 from ..commands import run
 from ..guard import units
+from ..proxy import copies
 from ..proxy.stopped import CONFIGURATION
 from ..schedule import timer
 from ..service.order import has_one_copy
@@ -81,9 +82,7 @@ def saved_cib() -> ElementTree.Element:
 def end(ids: Iterable[str], other_units: Sequence[str]) -> list[str]:
     """Kill those services and units that run here, and stop the timers of jobs.  Returns their names."""
     running = units.processes()
-    # The only copy of a service without a port has the number 0.
-    numbered = [Service(f"{name}{INSTANCE_SEPARATOR}0") for name in ids]
-    services = [copy if copy.unit in running else Service(copy.name) for copy in numbered]
+    services = _instances(ids, running)
     ended = []
     jobs = []
     is_pacemaker_unaware = False
@@ -111,7 +110,27 @@ def end(ids: Iterable[str], other_units: Sequence[str]) -> list[str]:
         _restart_pacemaker(services, jobs)
     if to_stop := [*map(timer.timer_unit, jobs), *states]:
         run("systemctl", "stop", "--no-block", "--", *to_stop, timeout=_TIMEOUT)
+    _forget(services)
     return [*ended, *states]
+
+
+def forget_ended(ids: Iterable[str]) -> None:
+    """Take those services out of the proxy that do not run here."""
+    running = units.processes()
+    _forget(service for service in _instances(ids, running) if service.unit not in running)
+
+
+def _instances(ids: Iterable[str], running: Collection[str]) -> list[Service]:
+    """The only copy of a service without a port has the number 0."""
+    numbered = [Service(f"{name}{INSTANCE_SEPARATOR}0") for name in ids]
+    return [copy if copy.unit in running else Service(copy.name) for copy in numbered]
+
+
+def _forget(services: Iterable[Service]) -> None:
+    """Pacemaker does not stop a service that it finds ended, so the proxies would keep choosing this node."""
+    for service in services:
+        if copies.is_known(service.name):
+            copies.end(service.name)
 
 
 def _restart_pacemaker(services: Iterable[Service], jobs: Iterable[Service]) -> None:

@@ -66,8 +66,10 @@ def failed(production: World, node: str, fault: str) -> Iterator[None]:
 def require_as_before(production: World, node: str) -> None:
     """The host serves visitors again, knows the others, and is closed to strangers."""
     host = production.hosts.hosts[NODES[node]]
-    order = production.customer.place_order("postgresql", at=host.address)
-    assert order.is_confirmed, order.done
+    # The proxies take turns among the nodes that claim to run the single instance behind `disk`.
+    for store in ("postgresql", *["disk"] * 8):
+        order = production.customer.place_order(store, at=host.address)
+        assert order.is_confirmed, order.done
     assert host.machine.said("getent hosts node0 node1 node2 | wc -l") == "3"
     assert open_ports(host.address) == {22, 80, 443}
 
