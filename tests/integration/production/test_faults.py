@@ -127,6 +127,11 @@ def test_a_host_with_every_primary_the_disk_and_a_lock_is_lost_and_returns(
     site.require_no_stale_read()
 
 
+def left_over_a_link(site: Stores) -> list[str]:
+    problems = str(site.cluster.status()["problems"])
+    return [node for node in NODES if f"the link between {node} and" in problems]
+
+
 def test_with_a_broken_link_two_hosts_serve_and_dns_leaves_the_third_out(production: World) -> None:
     site = production.site
     customer = production.customer
@@ -138,12 +143,15 @@ def test_with_a_broken_link_two_hosts_serve_and_dns_leaves_the_third_out(product
     with customer.ordering():
         with deaf_to(site, (primary, other), (other, primary)):
             eventually(lambda: len(production.published()) == 2, within=45, what="DNS leaves a host out")
-            majority = sorted(production.published())
-            assert bystander in majority
-            site.await_writes(majority)
+            assert bystander in production.published()
+
+            # Until one end of the link has left, the keeper of the records may take the other one out.
+            eventually(lambda: left_over_a_link(site), within=30, what="the status names a host")
+            [outside] = left_over_a_link(site)
+            assert outside != bystander
+            production.await_records(*site.others(outside), within=45)
+            site.await_writes(site.others(outside))
             customer.await_service()
-            [outside] = set(NODES) - set(majority)
-            assert f"the link between {outside} and" in str(site.cluster.status()["problems"])
         production.await_whole()
 
     customer.require_all_orders()
