@@ -66,6 +66,7 @@ def test_a_single_instance_that_ignores_its_signal_never_runs_twice(watched: Wat
     assert FAULTS[fault].make(watched.victim(former))
     try:
         eventually(lambda: process not in watched.victim(former).find("service"), within=20, what="it ends")
+        eventually(lambda: (former, process) not in watched.running(), within=5, what="the witness sees that")
         watched.place()
     finally:
         FAULTS[fault].lift(watched.victim(former))
