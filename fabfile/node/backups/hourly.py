@@ -14,6 +14,7 @@ from typing import NoReturn
 from .. import files
 from ..actions import Failure
 from ..proxy import layout as proxy
+from ..quorum import standing
 from ..redis import backups as redis
 from ..shared.backups import Repository
 from . import documents, folders, nights, places, restic, settings
@@ -68,5 +69,7 @@ def main(_arguments: list[str]) -> int:
         for folder in known["folders"]:
             with _noting(problems, folder["service"]):
                 folders.back_up_if_due(folder)
-    files.replace(settings.PROBLEMS, json.dumps(problems).encode())
+    # A node that is cut off has an alert of its own.  This one would outlast it until the next hour.
+    if not problems or standing.denial() != standing.NO_QUORUM:
+        files.replace(settings.PROBLEMS, json.dumps(problems).encode())
     return 1 if problems else 0
