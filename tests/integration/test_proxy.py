@@ -57,7 +57,7 @@ def plain(site: Site, path: str) -> tuple[int, str]:
 
 
 def answering(site: Site) -> set[str]:
-    """The nodes whose copies get some requests that all stay open."""
+    """The nodes whose ready copies get some requests that all stay open."""
     nodes = set()
     with ExitStack() as stack:
         for _ in range(6):
@@ -248,7 +248,10 @@ def test_copies_that_all_fail_their_probes_keep_serving(shop: Mirrored, sites: l
                 within=90,
                 what="an alert",
             )
-            assert answering(sites[0]) == NODES
+            # These copies take turns, so a few requests among those of the load may all miss one.
+            enough = len(result.answers) + 100
+            eventually(lambda: len(result.answers) >= enough, within=30, what="100 more answers")
+            assert {answer["node"] for answer in result.answers[-100:]} == NODES
         finally:
             cluster.ok("cluster.nodes.run", "sudo rm /run/unready")
         eventually(lambda: cluster.status()["problems"] == [], within=60, what="all copies are ready")
