@@ -171,6 +171,18 @@ def test_a_node_that_stays_off_after_a_power_failure_is_lost(scene: Scene) -> No
     assert "node-left" not in scene.kinds
 
 
+def test_a_node_whose_loss_brings_a_lost_one_back_is_lost_too(scene: Scene) -> None:
+    scene.change(fencing=False)
+    scene.lose("node1")
+    scene.run("web", "node0")
+    scene.wait(60)
+    scene.status.nodes["node1"] = Node()
+    scene.lose("node2", clean=True)
+    scene.wait(60)
+    assert scene.messages[-1] == "firing: node2 was lost; db does not run"
+    assert "node-left" not in scene.kinds
+
+
 def test_a_node_of_which_a_restarted_pacemaker_knows_nothing_yet_has_not_left(scene: Scene) -> None:
     scene.status.nodes["node0"] = Node(online=False, clean=True)
     scene.wait(5)

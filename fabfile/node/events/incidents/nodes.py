@@ -1,5 +1,7 @@
 """The rules about nodes: which are lost and which have only left, and when a loss is reported."""
 
+from dataclasses import replace
+
 from ...shared.alerts import Event
 from ..review import Review, listed
 from ..state import Member
@@ -28,12 +30,15 @@ def follow(review: Review) -> None:
         del state.members[name]
         review.resolve("node", name, f"{name} was removed from the cluster")
 
+    lost = [name for name, member in state.members.items() if member.status == "lost"]
+    has_returned = any(review.status.nodes[name].online for name in lost)
     for name, node in review.status.nodes.items():
         if name not in state.members:
             history = [fencing.time for fencing in review.status.fencings if fencing.node == name]
             status = "online" if is_first and node.online else "left"
             state.members[name] = Member(status, review.now, fenced_at=max([review.now - _EXCUSE, *history]))
-        _follow_node(review, name, node)
+        # A node that was lost may be the coordinator now.  It takes all that it has not met for shut down.
+        _follow_node(review, name, replace(node, clean=False) if has_returned else node)
     _follow_boots(review)
 
 
