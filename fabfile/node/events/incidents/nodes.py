@@ -1,7 +1,5 @@
 """The rules about nodes: which are lost and which have only left, and when a loss is reported."""
 
-from dataclasses import replace
-
 from ...shared.alerts import Event
 from ..review import Review, listed
 from ..state import Member
@@ -31,18 +29,17 @@ def follow(review: Review) -> None:
         review.resolve("node", name, f"{name} was removed from the cluster")
 
     lost = [name for name, member in state.members.items() if member.status == "lost"]
-    has_returned = any(review.status.nodes[name].online for name in lost)
+    has_any_returned = any(review.status.nodes[name].online for name in lost)
     for name, node in review.status.nodes.items():
         if name not in state.members:
             history = [fencing.time for fencing in review.status.fencings if fencing.node == name]
             status = "online" if is_first and node.online else "left"
             state.members[name] = Member(status, review.now, fenced_at=max([review.now - _EXCUSE, *history]))
-        # A node that was lost may be the coordinator now.  It takes all that it has not met for shut down.
-        _follow_node(review, name, replace(node, clean=False) if has_returned else node)
+        _follow_node(review, name, node, has_any_returned=has_any_returned)
     _follow_boots(review)
 
 
-def _follow_node(review: Review, name: str, node: Node) -> None:
+def _follow_node(review: Review, name: str, node: Node, *, has_any_returned: bool) -> None:
     member = review.state.members[name]
     fenced = _follow_fencing(review, name, member)
     is_excused = review.now < member.excused
@@ -58,7 +55,8 @@ def _follow_node(review: Review, name: str, node: Node) -> None:
     if member.status == "online":
         _go_missing(review, name, fenced)
     # After a blackout, Pacemaker has forgotten how a node has gone.
-    is_clean = node.clean and not fenced and not _restarted(review)
+    # A node that has just returned may be the coordinator, and has never known it.
+    is_clean = node.clean and not fenced and not _restarted(review) and not has_any_returned
     has_shut_down = is_clean and _is_gone(review, name, node)
     if member.status == "missing" and (is_excused or has_shut_down):
         member.status = "left"
